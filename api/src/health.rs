@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::ParamType::Text;
-use tessera_api_http::endpoint_doc::{Content, Doc, bare, optional};
+use tessera_api_http::endpoint_doc::{Content, Doc, bare_json, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, VERSION_NUMBER};
 
@@ -19,7 +19,7 @@ struct Status {
     version: &'static str,
 }
 
-pub(crate) const STATUS: Doc = Doc::new("LinOTP-compatible liveness check.", &[bare::<Status>()]);
+pub(crate) const STATUS: Doc = Doc::new("LinOTP-compatible liveness check.", &[bare_json::<Status>()]);
 
 /// `GET /healthcheck/status`: does not touch the store.
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
@@ -38,7 +38,7 @@ pub(crate) async fn alive(_: Call) -> Result<Reply, Failure> {
 
 pub(crate) const READY: Doc =
     Doc::new("Checks whether the node can serve requests.", &[Content::Other("text/plain")])
-        .takes(&[&[optional("verbose", Text, "also list warnings, one per line")]])
+        .with_params(&[&[optional("verbose", Text, "also list warnings, one per line")]])
         .statuses(&[(503, "The node is not ready. The body gives the reason.")]);
 
 /// `GET /readyz`: returns 503 with a reason if the node is not ready. `verbose` appends disk and clock warnings.

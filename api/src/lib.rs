@@ -36,7 +36,7 @@ pub struct Api {
 /// Builds the HTTP API. Run it with [`serve`], which supplies the client's address.
 ///
 /// # Errors
-/// If two metrics have the same name, which a test rules out.
+/// Fails if two metrics have the same name. A test ensures that the names are unique.
 pub fn router(api: Api) -> Result<Routes, prometheus::Error> {
     services(api).map(|(router, _)| router)
 }

@@ -7,13 +7,16 @@ use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint::{Access, Methods};
-use tessera_api_http::endpoint_doc::{Content, Doc, Param, ParamLocation, ParamType, RequestClass, bare};
+use tessera_api_http::endpoint_doc::{
+    Content, Doc, Param, ParamLocation, ParamType, RequestClass, bare_json,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::rate_limit;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_http::router::RouteSpec;
 
-pub(crate) const OPENAPI: Doc = Doc::new("Returns this OpenAPI document.", &[bare::<Map<String, Value>>()]);
+pub(crate) const OPENAPI: Doc =
+    Doc::new("Returns this OpenAPI document.", &[bare_json::<Map<String, Value>>()]);
 
 const INTRODUCTION: &str = "The HTTP API of a Tessera node. Any node in a cluster can serve any call.\n\n\
     Parameters are sent in the query string, as a form or as a JSON object. Every call accepts: \
@@ -22,7 +25,7 @@ const INTRODUCTION: &str = "The HTTP API of a Tessera node. Any node in a cluste
     `X-CSRF-TOKEN`; `session`, which only `/userservice` reads.\n\n\
     503 means that the cluster is unavailable and the outcome is unknown. Do not treat it as a rejection.";
 
-/// The document, which is set once the route table is complete.
+/// The `OpenAPI` document, which is set once the route table is complete.
 pub(crate) type Document = std::sync::OnceLock<Value>;
 
 pub(crate) fn document(routes: &[RouteSpec]) -> Value {
@@ -209,20 +212,20 @@ fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Va
                 content.insert((*media).to_owned(), json!({ "schema": { "type": "string" } }));
                 continue;
             }
-            Content::BareAs(media, schema) => {
+            Content::BareWithMediaType(media, schema) => {
                 content.insert((*media).to_owned(), json!({ "schema": schema(generator) }));
             }
-            Content::Bare(schema) => json_schemas.push(json!(schema(generator))),
+            Content::BareJson(schema) => json_schemas.push(json!(schema(generator))),
             Content::Failure => json_schemas.push(json!({ "$ref": FAILURE_SCHEMA_REF })),
             Content::Envelope { value, detail } => {
                 let value = value(generator);
-                let result = object(&json!({ "status": { "const": true }, "value": value }), &[]);
+                let result = object_schema(&json!({ "status": { "const": true }, "value": value }), &[]);
                 let detail = detail.map(|detail| json!(detail(generator)));
                 json_schemas.push(envelope(&result, detail));
             }
             Content::FalseStatus => {
                 let result = json!({ "status": { "const": false }, "value": { "const": false } });
-                json_schemas.push(envelope(&object(&result, &[]), None));
+                json_schemas.push(envelope(&object_schema(&result, &[]), None));
             }
             Content::Streamed(row) => {
                 let rows = json!({ "type": "array", "items": row(generator) });
@@ -230,7 +233,7 @@ fn content(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, Va
                 let result =
                     json!({ "status": { "const": true }, "value": rows, "queried": number, "page": number });
                 let detail = json!({ "type": "object" });
-                json_schemas.push(envelope(&object(&result, &["page"]), Some(detail)));
+                json_schemas.push(envelope(&object_schema(&result, &["page"]), Some(detail)));
             }
         }
     }
@@ -279,8 +282,9 @@ fn insert(object: &mut Value, name: &str, member: Value) {
     }
 }
 
-/// Builds the schema of a closed object. Properties are required unless listed in `optional`.
-fn object(properties: &Value, optional: &[&str]) -> Value {
+/// Builds the schema of an object that allows no additional properties. Properties are required unless listed in
+/// `optional`.
+fn object_schema(properties: &Value, optional: &[&str]) -> Value {
     let required: Vec<&String> = properties
         .as_object()
         .into_iter()
@@ -301,14 +305,14 @@ fn envelope(result: &Value, detail: Option<Value>) -> Value {
     if let Some(detail) = detail {
         insert(&mut properties, "detail", detail);
     }
-    object(&properties, &["detail", "versionNumber"])
+    object_schema(&properties, &["detail", "versionNumber"])
 }
 
 fn failure_schema() -> Value {
     let cause = json!({ "type": "string", "description": "stable code for a resolver failure" });
     let error = json!({ "code": { "type": "integer" }, "message": { "type": "string" }, "cause": cause });
-    let error = object(&error, &["cause"]);
-    envelope(&object(&json!({ "status": { "const": false }, "error": error }), &[]), None)
+    let error = object_schema(&error, &["cause"]);
+    envelope(&object_schema(&json!({ "status": { "const": false }, "error": error }), &[]), None)
 }
 
 #[cfg(test)]
@@ -319,7 +323,7 @@ mod tests {
 
     use super::*;
 
-    const DOC: Doc = Doc::new("Does something.", &[value::<bool>()]).takes(&[
+    const DOC: Doc = Doc::new("Does something.", &[value::<bool>()]).with_params(&[
         &[path_param("name", "its name")],
         &[required("pin", ParamType::Secret, "a PIN"), optional("serial", ParamType::List, "serial numbers")],
     ]);

@@ -57,7 +57,7 @@ async fn populate(node: &Node, rows: u64) {
 }
 
 fn like_condition(column: Column, pattern: &str) -> Vec<Condition> {
-    vec![Condition { column, any_of: vec![Pattern::like(pattern)] }]
+    vec![Condition { column, any_of: vec![Pattern::from_like_pattern(pattern)] }]
 }
 
 /// Prints the median and maximum latency of one page, including the read barrier, the search and the row
@@ -71,9 +71,9 @@ async fn measure(node: &Node, name: &str, conditions: Vec<Condition>, sort: Colu
         let start = Instant::now();
         let audit_log = node.audit_log().await.unwrap();
         let found = audit_log.search(query).await.unwrap();
-        let rows = audit_log.rows(found.numbers).await.unwrap();
+        let rows = audit_log.rows(found.row_numbers).await.unwrap();
         times.push(start.elapsed());
-        assert!(rows.iter().all(|row| row.proven));
+        assert!(rows.iter().all(|row| row.integrity_verified));
         total = found.total;
     }
     times.sort_unstable();
@@ -90,7 +90,7 @@ async fn main() {
     let rows =
         std::env::var("TESSERA_BENCH_ROWS").ok().and_then(|text| text.parse().ok()).unwrap_or(1_000_000);
     let dir = tempfile::tempdir().unwrap();
-    let node = Node::start(testing::single(dir.path()).unwrap()).await.unwrap();
+    let node = Node::start(testing::single_node_config(dir.path()).unwrap()).await.unwrap();
     while node.readiness().is_err() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }

@@ -132,7 +132,7 @@ fn secrets(c: &mut Criterion) {
     group.finish();
 }
 
-fn decisions(c: &mut Criterion) {
+fn bench_decisions(c: &mut Criterion) {
     let mut bench = Bench::new();
     let configuration = Arc::new(Configuration::load(&bench.state));
     let mut group = c.benchmark_group("login decision: one user, one token");
@@ -168,5 +168,5 @@ fn decisions(c: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, secrets, decisions);
+criterion_group!(benches, secrets, bench_decisions);
 criterion_main!(benches);

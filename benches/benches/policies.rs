@@ -21,7 +21,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::time_zone::WallTime;
 use tessera_core::user::{PolicyName, UserEntry};
 
-const POLICIES: usize = 1000;
+const POLICY_COUNT: usize = 1000;
 
 /// An empty directory. No policy in this benchmark needs a resolver lookup.
 struct EmptyDirectory;
@@ -36,7 +36,7 @@ impl Directory for EmptyDirectory {
 type PolicyGenerator = fn(usize) -> (&'static str, String, String, String, String);
 
 fn build_policy_set(generator: PolicyGenerator) -> PolicySet {
-    PolicySet::compile((0..POLICIES).map(|n| {
+    PolicySet::compile((0..POLICY_COUNT).map(|n| {
         let (scope, action, user, realm, client) = generator(n);
         let record = PolicyV1 {
             active: "True".into(),
@@ -52,7 +52,7 @@ fn build_policy_set(generator: PolicyGenerator) -> PolicySet {
 }
 
 /// Models a bank with 100 branches, each with its own realm and ten policies.
-fn per_realm(n: usize) -> (&'static str, String, String, String, String) {
+fn per_realm_policy(n: usize) -> (&'static str, String, String, String, String) {
     let (scope, action) = [
         ("authentication", "otppin=1"),
         ("authentication", "passthru"),
@@ -70,18 +70,18 @@ fn per_realm(n: usize) -> (&'static str, String, String, String, String) {
 }
 
 /// The realistic worst case: all policies set the same action in the same realm, each for a different user.
-fn per_user(n: usize) -> (&'static str, String, String, String, String) {
+fn per_user_policy(n: usize) -> (&'static str, String, String, String, String) {
     ("authentication", "otppin=1".to_owned(), format!("user{n}"), "branch42".to_owned(), "*".to_owned())
 }
 
-/// Like [`per_user`], but each policy matches users with a regular expression.
-fn per_regex(n: usize) -> (&'static str, String, String, String, String) {
+/// Like [`per_user_policy`], but each policy matches users with a regular expression.
+fn regex_policy(n: usize) -> (&'static str, String, String, String, String) {
     let user = format!("[a-z]+\\.name{n}");
     ("authentication", "otppin=1".to_owned(), user, "branch42".to_owned(), "*".to_owned())
 }
 
 /// Performs the policy lookups for one login.
-fn validate(set: &PolicySet, subject: &Subject<'_>) -> usize {
+fn run_login_lookups(set: &PolicySet, subject: &Subject<'_>) -> usize {
     let mut found = 0;
     for text in [&SETREALM, &FORWARD_SERVER, &TOKENTYPE, &SERIAL] {
         found += usize::from(set.value(text, subject, &mut EmptyDirectory).unwrap().is_some());
@@ -96,7 +96,7 @@ fn validate(set: &PolicySet, subject: &Subject<'_>) -> usize {
     found
 }
 
-fn policies(c: &mut Criterion) {
+fn bench_policies(c: &mut Criterion) {
     let identity = Identity {
         login: "user500",
         realm: Some("branch42"),
@@ -111,15 +111,18 @@ fn policies(c: &mut Criterion) {
         time: Some(WallTime::of(UnixMillis(1_795_293_000_000))),
     };
     let mut group = c.benchmark_group("lookups for one login, 1,000 policies");
-    let generators: [(&str, PolicyGenerator); 3] =
-        [("ten per realm", per_realm), ("one per user", per_user), ("one expression each", per_regex)];
+    let generators: [(&str, PolicyGenerator); 3] = [
+        ("ten per realm", per_realm_policy),
+        ("one per user", per_user_policy),
+        ("one expression each", regex_policy),
+    ];
     for (name, generator) in generators {
         let set = build_policy_set(generator);
-        group.bench_function(name, |b| b.iter(|| validate(black_box(&set), black_box(&subject))));
+        group.bench_function(name, |b| b.iter(|| run_login_lookups(black_box(&set), black_box(&subject))));
     }
     group.finish();
-    c.bench_function("compile 1,000 policies", |b| b.iter(|| build_policy_set(black_box(per_realm))));
+    c.bench_function("compile 1,000 policies", |b| b.iter(|| build_policy_set(black_box(per_realm_policy))));
 }
 
-criterion_group!(benches, policies);
+criterion_group!(benches, bench_policies);
 criterion_main!(benches);

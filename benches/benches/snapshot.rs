@@ -130,7 +130,7 @@ fn print_latencies(name: &str, latencies: impl Iterator<Item = Duration>, time: 
 }
 
 /// Measures logins without a snapshot, then while all nodes take one. Returns both p99 latencies.
-async fn round(nodes: &[Node], tokens: u64, round: usize) -> (u64, u64) {
+async fn run_round(nodes: &[Node], tokens: u64, round: usize) -> (u64, u64) {
     let load = Load::start(nodes, tokens, round);
     let start = Instant::now();
     tokio::time::sleep(BASELINE_DURATION).await;
@@ -165,7 +165,7 @@ fn main() {
         enroll(&nodes, tokens).await;
         println!("{tokens} tokens enrolled in {} s", start.elapsed().as_secs());
         for number in 0..ROUNDS {
-            let (baseline, during) = round(&nodes, tokens, number).await;
+            let (baseline, during) = run_round(&nodes, tokens, number).await;
             println!("p99 ratio: {}.{:02}", during / baseline, during % baseline * 100 / baseline);
         }
         for node in &nodes {

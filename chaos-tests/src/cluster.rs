@@ -38,7 +38,7 @@ pub struct Options {
     /// Puts the last node on a small disk, if the harness has permission to mount one.
     pub small_disk: bool,
     /// Keeps the default 5 s commit timeout. If false, the maximum is used to avoid 503s on slow machines.
-    pub default_commit_timeout: bool,
+    pub use_default_commit_timeout: bool,
     /// Uses the `wan` timing profile, since `lan` causes spurious elections on a busy machine. Enabled in scenarios
     /// that need a stable leader and in those run by `./test`.
     pub wan_timing: bool,
@@ -82,14 +82,14 @@ impl Cluster {
     }
 
     pub async fn start_with(nodes: u16, options: &Options, rng: &mut SeededRng) -> Result<Self> {
-        let program = options.initial_program.clone().map_or_else(environment::program, Ok)?;
+        let program = options.initial_program.clone().map_or_else(environment::binary_under_test, Ok)?;
         let directory = tempfile::Builder::new().prefix("tessera-chaos-").tempdir()?;
         let layout = Layout::create(&program, directory.path(), nodes, rng)?;
         let mut network = Network::new(rng);
         let last = layout.nodes.last().map(|node_layout| node_layout.id);
         let mut members = BTreeMap::new();
         for node_layout in layout.nodes.clone() {
-            network.add(node_layout.id, node_layout.advertised, node_layout.listening).await?;
+            network.add(node_layout.id, node_layout.advertised_address, node_layout.listen_address).await?;
             let use_small_disk = options.small_disk && last == Some(node_layout.id);
             let disk = if use_small_disk { SmallDisk::mount(&node_layout.data_dir) } else { None };
             let faults = options.faults.iter().map(|line| (first_word(line), line.clone())).collect();
@@ -186,7 +186,7 @@ impl Cluster {
 
     /// Adds a node without starting it.
     pub async fn add_node(&mut self, node_layout: NodeLayout) -> Result<()> {
-        self.network.add(node_layout.id, node_layout.advertised, node_layout.listening).await?;
+        self.network.add(node_layout.id, node_layout.advertised_address, node_layout.listen_address).await?;
         let url = format!("http://{}", node_layout.http);
         let node = Node {
             url,
@@ -293,7 +293,7 @@ impl Cluster {
 
     /// Returns the tail of every node's log.
     pub fn logs(&self) -> String {
-        self.nodes.values().map(|node| tail(&node.layout.log)).collect()
+        self.nodes.values().map(|node| read_log_tail(&node.layout.log)).collect()
     }
 }
 
@@ -305,9 +305,9 @@ impl Node {
     /// Replaces the fault file atomically, so that the node never reads a partial one.
     fn write_faults(&self) -> Result<()> {
         let lines: Vec<&str> = self.faults.values().map(String::as_str).collect();
-        let new = self.layout.faults.with_extension("new");
+        let new = self.layout.faults_path.with_extension("new");
         fs::write(&new, lines.join("\n") + "\n")?;
-        fs::rename(&new, &self.layout.faults)?;
+        fs::rename(&new, &self.layout.faults_path)?;
         Ok(())
     }
 }
@@ -331,7 +331,7 @@ fn first_word(line: &str) -> String {
 }
 
 /// Returns the path and tail of a log, followed by its first panic, which may be much earlier.
-fn tail(path: &Path) -> String {
+fn read_log_tail(path: &Path) -> String {
     let text = fs::read(path).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
     let lines: Vec<&str> = text.lines().collect();

@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, bail};
 const DEFAULT_SEED: u64 = 1;
 
 /// Returns the binary under test: `TESSERA_BIN` if set, otherwise `tessera` in this test's build directory.
-pub fn program() -> Result<PathBuf> {
+pub fn binary_under_test() -> Result<PathBuf> {
     if let Some(value) = env::var_os("TESSERA_BIN") {
         let path = PathBuf::from(value);
         if !path.is_file() {

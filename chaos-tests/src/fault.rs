@@ -1,6 +1,6 @@
 //! Fault injection. A fault is injected, lasts for a while and is then healed. Faults can overlap.
 //!
-//! To add one, add a variant to [`Fault`], give it a name, list it in [`Fault::HARD`] or [`Fault::SOFT`], and handle it
+//! To add one, add a variant to [`Fault`], give it a name, list it in [`Fault::OUTAGE_FAULTS`] or [`Fault::DEGRADATION_FAULTS`], and handle it
 //! in `Fault::inject`. Record anything that must be undone in `ActiveFaults`.
 
 mod active;
@@ -15,7 +15,8 @@ use crate::cluster::Cluster;
 use crate::environment::SeededRng;
 use crate::wait;
 
-/// How long responses are held before being dropped. Shorter than the election timeout (450 ms), to avoid an election.
+/// How long responses are held back before being dropped. Shorter than the election timeout (450 ms), to avoid an
+/// election.
 const RESPONSE_HOLD_TIME: Duration = Duration::from_millis(250);
 
 /// How long to wait for a node to exit after its disk fills up. The node exits on its next write.
@@ -45,9 +46,9 @@ pub enum Fault {
     /// Traffic to the leader is dropped; traffic from it gets through.
     LeaderInboundCut,
     /// One link is cut in one direction.
-    OneWay,
+    OneWayPartition,
     /// The cluster is split in two, with one node connected to both sides.
-    Bridge,
+    BridgedPartition,
     /// The leader's responses to a follower are repeatedly dropped and the connection is reset.
     ResponsesLost,
     /// A node's disk is full.
@@ -59,7 +60,7 @@ pub enum Fault {
     /// All traffic between nodes is delayed.
     Delay,
     /// Packets are lost and retransmitted.
-    Loss,
+    PacketLoss,
     /// A node's clock jumps by seconds, hours or days, and is later corrected.
     ClockStep,
     /// A node's disk is slow.
@@ -76,7 +77,7 @@ pub enum Fault {
 
 impl Fault {
     /// Faults that take down a node or link.
-    pub const HARD: [Self; 15] = [
+    pub const OUTAGE_FAULTS: [Self; 15] = [
         Self::LeaderKilled,
         Self::FollowerKilled,
         Self::AllKilled,
@@ -86,8 +87,8 @@ impl Fault {
         Self::MinorityCutOff,
         Self::LeaderOutboundCut,
         Self::LeaderInboundCut,
-        Self::OneWay,
-        Self::Bridge,
+        Self::OneWayPartition,
+        Self::BridgedPartition,
         Self::ResponsesLost,
         Self::DiskFull,
         Self::DiskHangs,
@@ -95,9 +96,9 @@ impl Fault {
     ];
 
     /// Faults that stress the cluster without taking down a node or link.
-    pub const SOFT: [Self; 8] = [
+    pub const DEGRADATION_FAULTS: [Self; 8] = [
         Self::Delay,
-        Self::Loss,
+        Self::PacketLoss,
         Self::ClockStep,
         Self::SlowDisk,
         Self::SlowDisks,
@@ -118,14 +119,14 @@ impl Fault {
             Self::MinorityCutOff => "minority cut off",
             Self::LeaderOutboundCut => "leader cannot send",
             Self::LeaderInboundCut => "leader cannot receive",
-            Self::OneWay => "one direction of a link cut",
-            Self::Bridge => "bridge partition",
+            Self::OneWayPartition => "one direction of a link cut",
+            Self::BridgedPartition => "bridge partition",
             Self::ResponsesLost => "responses lost",
             Self::DiskFull => "disk full",
             Self::DiskHangs => "disk hangs",
             Self::RollingRestart => "rolling restart",
             Self::Delay => "delay",
-            Self::Loss => "packet loss",
+            Self::PacketLoss => "packet loss",
             Self::ClockStep => "clock step",
             Self::SlowDisk => "slow disk",
             Self::SlowDisks => "slow disks everywhere",
@@ -135,7 +136,7 @@ impl Fault {
         }
     }
 
-    /// Injects the fault, and records what has to be healed.
+    /// Injects the fault and records what must be undone to recover from it.
     pub async fn inject(
         self,
         cluster: &mut Cluster,
@@ -158,9 +159,9 @@ impl Fault {
             }
             Self::LeaderOutboundCut => others.iter().for_each(|other| cluster.network().cut(*leader, *other)),
             Self::LeaderInboundCut => others.iter().for_each(|other| cluster.network().cut(*other, *leader)),
-            Self::OneWay if rng.between(0, 1) == 0 => cluster.network().cut(*leader, *follower),
-            Self::OneWay => cluster.network().cut(*follower, *leader),
-            Self::Bridge => {
+            Self::OneWayPartition if rng.between(0, 1) == 0 => cluster.network().cut(*leader, *follower),
+            Self::OneWayPartition => cluster.network().cut(*follower, *leader),
+            Self::BridgedPartition => {
                 let bridge = roles.leader_or_follower(rng);
                 let rest: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != bridge).collect();
                 let (one, other) = rest.split_at(rest.len() / 2);
@@ -169,34 +170,37 @@ impl Fault {
             Self::ResponsesLost => drop_responses(cluster, &roles).await,
             Self::DiskFull => disk_full(cluster, rng, active_faults, *follower).await?,
             Self::DiskHangs => {
-                active_faults.set_switch(cluster, roles.leader_or_follower(rng), "disk-hangs")?;
+                active_faults.set_fault_switch(cluster, roles.leader_or_follower(rng), "disk-hangs")?;
             }
             Self::RollingRestart => rolling_restart(cluster).await?,
             Self::Delay => {
                 // One-way latency, ranging from metropolitan to intercontinental.
                 let delay = Duration::from_millis(rng.between(3, 80));
-                cluster.network().change_all(|link| link.delay = delay);
+                cluster.network().update_all_links(|link| link.delay = delay);
             }
-            Self::Loss => {
+            Self::PacketLoss => {
                 let lost = rng.between(5, 50);
-                cluster.network().change_all(|link| link.loss_per_mille = lost);
+                cluster.network().update_all_links(|link| link.loss_per_mille = lost);
             }
             Self::ClockStep => {
                 let sign = if rng.between(0, 1) == 0 { "-" } else { "" };
                 let unit = rng.pick(&[1_000, 60_000, 3_600_000, 86_400_000]).copied().unwrap_or(1_000);
                 let step = format!("clock-step-ms {sign}{}", rng.between(2, 50) * unit);
-                active_faults.set_switch(cluster, roles.leader_or_follower(rng), &step)?;
+                active_faults.set_fault_switch(cluster, roles.leader_or_follower(rng), &step)?;
             }
             Self::SlowDisk => {
                 let delay = format!("sync-delay-ms {}", rng.between(20, 300));
-                active_faults.set_switch(cluster, roles.leader_or_follower(rng), &delay)?;
+                active_faults.set_fault_switch(cluster, roles.leader_or_follower(rng), &delay)?;
             }
             Self::SlowDisks => {
                 let delay = format!("sync-delay-ms {}", rng.between(300, 450));
-                cluster.ids().into_iter().try_for_each(|id| active_faults.set_switch(cluster, id, &delay))?;
+                cluster
+                    .ids()
+                    .into_iter()
+                    .try_for_each(|id| active_faults.set_fault_switch(cluster, id, &delay))?;
             }
             Self::LowBandwidth => {
-                cluster.network().change_all(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
+                cluster.network().update_all_links(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
             }
             Self::Snapshot => {
                 let number = format!("snapshot {}", rng.between(1, 1 << 40));
@@ -250,12 +254,13 @@ async fn drop_responses(cluster: &Cluster, roles: &Roles) {
         cluster.network().cut(roles.leader, roles.follower);
         wait::pause(RESPONSE_HOLD_TIME).await;
         cluster.network().reset(roles.follower, roles.leader);
-        cluster.network().change(roles.leader, roles.follower, |link| link.cut = false);
+        cluster.network().update_link(roles.leader, roles.follower, |link| link.is_cut = false);
         wait::pause(RESPONSE_HOLD_TIME).await;
     }
 }
 
-/// Fills a node's disk. The node may not write, and thus not exit, before the timeout. `heal` restarts it anyway.
+/// Fills a node's disk. The node exits only when it next writes, which might not happen before the timeout. `heal`
+/// restarts the node in either case.
 async fn disk_full(
     cluster: &mut Cluster,
     rng: &mut SeededRng,
@@ -283,7 +288,8 @@ mod tests {
 
     #[test]
     fn fault_names_are_unique() {
-        let mut names: Vec<&str> = Fault::HARD.iter().chain(&Fault::SOFT).map(|fault| fault.name()).collect();
+        let mut names: Vec<&str> =
+            Fault::OUTAGE_FAULTS.iter().chain(&Fault::DEGRADATION_FAULTS).map(|fault| fault.name()).collect();
         let count = names.len();
         names.sort_unstable();
         names.dedup();

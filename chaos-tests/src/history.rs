@@ -25,9 +25,9 @@ pub enum SentOtp {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// `value: true`.
+    /// The login was accepted: the reply contained `value: true`.
     Accepted,
-    /// `value: false`.
+    /// The login was rejected: the reply contained `value: false`.
     Rejected,
     /// HTTP 503: the outcome is unknown.
     Unavailable,
@@ -65,7 +65,7 @@ pub struct Attempt {
     /// When the request was sent, relative to the start of the history.
     pub started: Duration,
     /// When the request completed or failed.
-    pub ended: Duration,
+    pub ended_at: Duration,
     pub outcome: Outcome,
 }
 
@@ -86,7 +86,7 @@ impl Attempt {
 
 impl fmt::Display for Attempt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { serial, kind: _, sent, node, started, ended, outcome } = self;
+        let Self { serial, kind: _, sent, node, started, ended_at: ended, outcome } = self;
         write!(
             f,
             "{serial} {sent:?} at node {} from {} to {} ms: {outcome:?}",
@@ -108,8 +108,8 @@ pub struct Enrollment {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenRead {
     pub serial: String,
-    pub started: Duration,
-    pub ended: Duration,
+    pub started_at: Duration,
+    pub ended_at: Duration,
     pub counters: TokenCounters,
 }
 
@@ -140,7 +140,7 @@ pub struct Record {
     /// Gains and losses of quorum, in chronological order.
     pub quorum_changes: Vec<QuorumChange>,
     /// Number of times each fault was injected.
-    pub faults: BTreeMap<&'static str, usize>,
+    pub fault_counts: BTreeMap<&'static str, usize>,
 }
 
 impl Record {
@@ -161,7 +161,8 @@ impl Record {
 impl Record {
     /// Returns the longest gap between consecutive successful logins since `from`.
     pub fn longest_gap(&self, from: Duration) -> Duration {
-        let mut successes: Vec<Duration> = self.accepted_from(from).map(|attempt| attempt.ended).collect();
+        let mut successes: Vec<Duration> =
+            self.attempts_accepted_since(from).map(|attempt| attempt.ended_at).collect();
         successes.push(from);
         successes.sort();
         let gaps =
@@ -171,13 +172,15 @@ impl Record {
 
     /// Returns the highest latency of a successful login since `from`.
     pub fn slowest_login(&self, from: Duration) -> Duration {
-        let latencies = self.accepted_from(from).map(|attempt| attempt.ended.saturating_sub(attempt.started));
+        let latencies = self
+            .attempts_accepted_since(from)
+            .map(|attempt| attempt.ended_at.saturating_sub(attempt.started));
         latencies.max().unwrap_or_default()
     }
 
-    fn accepted_from(&self, from: Duration) -> impl Iterator<Item = &Attempt> {
+    fn attempts_accepted_since(&self, from: Duration) -> impl Iterator<Item = &Attempt> {
         let accepted = self.attempts.iter().filter(|attempt| attempt.outcome == Outcome::Accepted);
-        accepted.filter(move |attempt| attempt.ended >= from)
+        accepted.filter(move |attempt| attempt.ended_at >= from)
     }
 }
 
@@ -228,7 +231,7 @@ impl History {
 
     pub fn count_fault(&self, name: &'static str) {
         let mut record = self.lock();
-        let count = record.faults.entry(name).or_default();
+        let count = record.fault_counts.entry(name).or_default();
         *count = count.saturating_add(1);
     }
 
@@ -249,7 +252,7 @@ impl History {
 
     fn any_accepted(&self, since: Duration, condition: impl Fn(&Attempt) -> bool) -> bool {
         let record = self.lock();
-        let recent = record.attempts.iter().rev().take_while(|attempt| attempt.ended >= since);
+        let recent = record.attempts.iter().rev().take_while(|attempt| attempt.ended_at >= since);
         let mut accepted = recent.filter(|attempt| attempt.outcome == Outcome::Accepted);
         accepted.any(|attempt| attempt.started > since && condition(attempt))
     }
@@ -259,7 +262,7 @@ impl History {
         self.lock().outages.push(Outage { node, from, until: None });
     }
 
-    pub fn mark_up(&self, node: u64) {
+    pub fn mark_node_up(&self, node: u64) {
         let now = self.now();
         for outage in self.lock().outages.iter_mut().filter(|outage| outage.node == node) {
             outage.until.get_or_insert(now);

@@ -47,7 +47,7 @@ pub fn ensure_holds(invariant: &str, violations: &[String]) -> Result<()> {
 }
 
 /// Checks that every login was accepted, as is required during planned maintenance.
-pub fn all_accepted(record: &Record) -> Result<()> {
+pub fn ensure_all_accepted(record: &Record) -> Result<()> {
     let failed: Vec<_> = record.attempts.iter().filter(|a| a.outcome != Outcome::Accepted).collect();
     anyhow::ensure!(failed.is_empty(), "{} logins failed, for example {:?}", failed.len(), failed.first());
     Ok(())
@@ -69,7 +69,7 @@ pub(crate) mod histories {
             sent,
             node: Some(node),
             started: Duration::from_millis(from),
-            ended: Duration::from_millis(to),
+            ended_at: Duration::from_millis(to),
             outcome,
         }
     }

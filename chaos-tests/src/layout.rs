@@ -26,16 +26,16 @@ const NODES_MAX: u8 = 90;
 pub struct NodeLayout {
     pub id: u64,
     pub config: PathBuf,
-    /// Log, snapshots and history.
+    /// The directory that holds the Raft log, snapshots and history.
     pub data_dir: PathBuf,
     /// The fault switch file (`raft/src/fault_injection.rs`).
-    pub faults: PathBuf,
+    pub faults_path: PathBuf,
     /// Captured stdout and stderr.
     pub log: PathBuf,
     /// Listen address for cluster traffic.
-    pub listening: SocketAddr,
+    pub listen_address: SocketAddr,
     /// Address of the proxy through which peers reach the node.
-    pub advertised: SocketAddr,
+    pub advertised_address: SocketAddr,
     /// Listen address for clients.
     pub http: SocketAddr,
 }
@@ -88,10 +88,10 @@ impl Layout {
             id: id.into(),
             config: directory.join("node.toml"),
             data_dir: directory.join("data"),
-            faults: directory.join("faults"),
+            faults_path: directory.join("faults"),
             log: directory.join("node.log"),
-            listening: SocketAddr::from((listen_ip(id), cluster)),
-            advertised: SocketAddr::from((advertised_ip(id), cluster)),
+            listen_address: SocketAddr::from((listen_ip(id), cluster)),
+            advertised_address: SocketAddr::from((advertised_ip(id), cluster)),
             http: SocketAddr::from((listen_ip(id), http)),
         }
     }
@@ -123,7 +123,8 @@ impl Layout {
 
     /// Returns the configuration common to all nodes. `cluster_lines` holds the settings to bootstrap or join.
     pub fn base_configuration(&self, node_layout: &NodeLayout, cluster_lines: &str) -> String {
-        let NodeLayout { id, listening, advertised, http, .. } = node_layout;
+        let NodeLayout { id, listen_address: listening, advertised_address: advertised, http, .. } =
+            node_layout;
         format!(
             "[node]\nid = {id}\nname = \"node-{id}\"\ndata_dir = \"data\"\n\n\
              [cluster]\nid = \"{}\"\nlisten = \"{listening}\"\nadvertise = \"{advertised}\"\n{cluster_lines}\n\
@@ -142,7 +143,7 @@ impl Layout {
         if first {
             let _ = write!(text, "\n[admin]\nuser = \"{ADMIN}\"\npassword_file = \"../admin-password\"\n");
         }
-        for NodeLayout { id, advertised, http, .. } in &self.nodes {
+        for NodeLayout { id, advertised_address: advertised, http, .. } in &self.nodes {
             let _ = write!(
                 text,
                 "\n[[members]]\nid = {id}\ncluster = \"{advertised}\"\nhttp = \"http://{http}\"\n"

@@ -27,9 +27,9 @@ pub trait Specification {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Call<O> {
     pub operation: O,
-    pub sent: Duration,
+    pub sent_at: Duration,
     /// When the response arrived; `None` if the outcome is unknown.
-    pub answered: Option<Duration>,
+    pub answered_at: Option<Duration>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,9 +67,9 @@ struct Search<'a, S: Specification> {
     /// For each call, the index of its invocation event. `answered_at` holds the index of its response event.
     sent_at: Vec<usize>,
     answered_at: Vec<usize>,
-    /// For each call with an unknown outcome, the previous identical one. Such calls are interchangeable, so trying
+    /// For each call with an unknown outcome, the previous identical call. Such calls are interchangeable, so trying
     /// them only in the order they were sent avoids searching all their subsets.
-    previous_identical: HashMap<usize, usize>,
+    previous_identical_operation: HashMap<usize, usize>,
     linearized: Vec<u64>,
     state: S::State,
     seen: HashSet<(Vec<u64>, S::State)>,
@@ -82,8 +82,8 @@ impl<'a, S: Specification> Search<'a, S> {
         // At equal times, invocations sort before responses, so that the calls count as concurrent.
         let mut order: Vec<(Duration, bool, usize)> = Vec::new();
         for (number, call) in calls.iter().enumerate() {
-            order.push((call.sent, false, number));
-            order.extend(call.answered.map(|answered| (answered, true, number)));
+            order.push((call.sent_at, false, number));
+            order.extend(call.answered_at.map(|answered| (answered, true, number)));
         }
         order.sort_unstable();
         let (mut sent_at, mut answered_at) = (vec![NONE; calls.len()], vec![NONE; calls.len()]);
@@ -101,8 +101,8 @@ impl<'a, S: Specification> Search<'a, S> {
         let linearized = vec![0; calls.len().div_ceil(64)];
         let (state, seen, path) = (object.initial(), HashSet::new(), Vec::new());
         let mut unanswered: Vec<_> =
-            calls.iter().enumerate().filter(|(_, call)| call.answered.is_none()).collect();
-        unanswered.sort_by_key(|(_, call)| call.sent);
+            calls.iter().enumerate().filter(|(_, call)| call.answered_at.is_none()).collect();
+        unanswered.sort_by_key(|(_, call)| call.sent_at);
         let mut previous_identical = HashMap::new();
         while let Some((number, call)) = unanswered.pop() {
             let previous = unanswered.iter().rfind(|(_, other)| other.operation == call.operation);
@@ -115,7 +115,7 @@ impl<'a, S: Specification> Search<'a, S> {
             head,
             sent_at,
             answered_at,
-            previous_identical,
+            previous_identical_operation: previous_identical,
             linearized,
             state,
             seen,
@@ -124,7 +124,7 @@ impl<'a, S: Specification> Search<'a, S> {
     }
 
     fn run(&mut self, limit: usize) -> Verdict {
-        let mut waiting = self.calls.iter().filter(|call| call.answered.is_some()).count();
+        let mut waiting = self.calls.iter().filter(|call| call.answered_at.is_some()).count();
         // Remember the call at which the deepest search path got stuck, to report it as the violation.
         let (mut fewest, mut unexplained) = (usize::MAX, 0);
         let mut at = self.head;
@@ -161,12 +161,13 @@ impl<'a, S: Specification> Search<'a, S> {
     }
 
     fn is_answered(&self, call: usize) -> bool {
-        self.calls.get(call).is_some_and(|call| call.answered.is_some())
+        self.calls.get(call).is_some_and(|call| call.answered_at.is_some())
     }
 
     /// Linearizes `call` next, if that is valid and leads to an unvisited state.
     fn try_linearize(&mut self, call: usize) -> bool {
-        if self.previous_identical.get(&call).is_some_and(|previous| !self.is_linearized(*previous)) {
+        if self.previous_identical_operation.get(&call).is_some_and(|previous| !self.is_linearized(*previous))
+        {
             return false;
         }
         let Some(operation) = self.calls.get(call).map(|call| &call.operation) else { return false };
@@ -207,7 +208,7 @@ impl<'a, S: Specification> Search<'a, S> {
         else {
             return;
         };
-        self.join(previous, next, next, previous);
+        self.set_links(previous, next, next, previous);
     }
 
     fn relink(&mut self, index: Option<usize>) {
@@ -216,11 +217,11 @@ impl<'a, S: Specification> Search<'a, S> {
         else {
             return;
         };
-        self.join(previous, index, next, index);
+        self.set_links(previous, index, next, index);
     }
 
     /// Sets the successor of `previous` and the predecessor of `next`.
-    fn join(&mut self, previous: usize, successor: usize, next: usize, predecessor: usize) {
+    fn set_links(&mut self, previous: usize, successor: usize, next: usize, predecessor: usize) {
         match self.events.get_mut(previous) {
             Some(event) => event.next = successor,
             None => self.head = successor,
@@ -239,27 +240,27 @@ mod tests {
     struct Register;
 
     #[derive(Debug, Clone, PartialEq)]
-    enum Access {
+    enum RegisterOperation {
         Write(u64),
         Read(u64),
         /// Compare-and-swap, with its result if known.
-        Swap(u64, u64, Option<bool>),
+        CompareAndSwap(u64, u64, Option<bool>),
     }
-    use Access::{Read, Swap, Write};
+    use RegisterOperation::{CompareAndSwap, Read, Write};
 
     impl Specification for Register {
         type State = u64;
-        type Operation = Access;
+        type Operation = RegisterOperation;
 
         fn initial(&self) -> u64 {
             0
         }
 
-        fn apply(&self, state: &u64, access: &Access) -> Option<u64> {
+        fn apply(&self, state: &u64, access: &RegisterOperation) -> Option<u64> {
             match access {
                 Write(value) => Some(*value),
                 Read(value) => (value == state).then_some(*state),
-                Swap(expected, value, answer) => {
+                CompareAndSwap(expected, value, answer) => {
                     let done = expected == state;
                     let after = if done { *value } else { *state };
                     answer.is_none_or(|answer| answer == done).then_some(after)
@@ -268,17 +269,17 @@ mod tests {
         }
     }
 
-    fn call(sent: u64, answered: u64, operation: Access) -> Call<Access> {
+    fn call(sent: u64, answered: u64, operation: RegisterOperation) -> Call<RegisterOperation> {
         let answered = Some(Duration::from_millis(answered));
-        Call { operation, sent: Duration::from_millis(sent), answered }
+        Call { operation, sent_at: Duration::from_millis(sent), answered_at: answered }
     }
 
-    fn unanswered_call(sent: u64, operation: Access) -> Call<Access> {
-        Call { operation, sent: Duration::from_millis(sent), answered: None }
+    fn unanswered_call(sent: u64, operation: RegisterOperation) -> Call<RegisterOperation> {
+        Call { operation, sent_at: Duration::from_millis(sent), answered_at: None }
     }
 
     #[track_caller]
-    fn assert_verdict(calls: &[Call<Access>], expected: Verdict) {
+    fn assert_verdict(calls: &[Call<RegisterOperation>], expected: Verdict) {
         assert_eq!(check(&Register, calls, 1_000_000), expected);
     }
 
@@ -330,9 +331,11 @@ mod tests {
 
     #[test]
     fn only_one_concurrent_swap_succeeds() {
-        let both = [call(0, 10, Swap(0, 1, Some(true))), call(0, 10, Swap(0, 2, Some(true)))];
+        let both =
+            [call(0, 10, CompareAndSwap(0, 1, Some(true))), call(0, 10, CompareAndSwap(0, 2, Some(true)))];
         assert!(matches!(check(&Register, &both, 1_000_000), Verdict::NotLinearizable(_)));
-        let one = [call(0, 10, Swap(0, 1, Some(true))), call(0, 10, Swap(0, 2, Some(false)))];
+        let one =
+            [call(0, 10, CompareAndSwap(0, 1, Some(true))), call(0, 10, CompareAndSwap(0, 2, Some(false)))];
         assert_verdict(&one, Verdict::Linearizable);
     }
 
@@ -345,7 +348,7 @@ mod tests {
         // A request with an unknown outcome cannot take effect before it was sent, or more than once.
         assert_verdict(&[call(0, 10, Read(5)), unanswered_call(20, Write(5))], Verdict::NotLinearizable(0));
         let applied_twice = [
-            unanswered_call(0, Swap(0, 5, None)),
+            unanswered_call(0, CompareAndSwap(0, 5, None)),
             call(10, 20, Read(5)),
             call(30, 40, Write(0)),
             call(50, 60, Read(0)),
@@ -376,7 +379,7 @@ mod tests {
         let (mut yes, mut no) = (0, 0);
         for _ in 0..3_000 {
             let count = rng.between(1, 5);
-            let calls: Vec<Call<Access>> = (0..count)
+            let calls: Vec<Call<RegisterOperation>> = (0..count)
                 .map(|_| {
                     let sent = rng.between(0, 20);
                     let value = rng.between(0, 2);
@@ -386,7 +389,7 @@ mod tests {
                     let operation = match rng.between(0, 2) {
                         0 => Write(value),
                         1 if known => Read(value),
-                        _ => Swap(value, other, known.then_some(done)),
+                        _ => CompareAndSwap(value, other, known.then_some(done)),
                     };
                     let answered = sent + rng.between(1, 12);
                     if known { call(sent, answered, operation) } else { unanswered_call(sent, operation) }
@@ -401,18 +404,18 @@ mod tests {
     }
 
     /// Returns true if a valid linearization exists, by trying every ordering.
-    fn has_valid_ordering(calls: &[Call<Access>], linearized: &mut Vec<bool>, state: u64) -> bool {
+    fn has_valid_ordering(calls: &[Call<RegisterOperation>], linearized: &mut Vec<bool>, state: u64) -> bool {
         if calls
             .iter()
             .zip(linearized.iter())
-            .all(|(call, linearized)| *linearized || call.answered.is_none())
+            .all(|(call, linearized)| *linearized || call.answered_at.is_none())
         {
             return true;
         }
         for next in 0..calls.len() {
             let must_precede = |other: usize| {
                 !linearized[other]
-                    && calls[other].answered.is_some_and(|answered| answered < calls[next].sent)
+                    && calls[other].answered_at.is_some_and(|answered| answered < calls[next].sent_at)
             };
             if linearized[next] || (0..calls.len()).any(must_precede) {
                 continue;

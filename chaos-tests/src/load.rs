@@ -53,7 +53,7 @@ pub async fn enroll_hotp(
     count: usize,
     rng: &mut SeededRng,
 ) -> Result<Vec<Token>> {
-    let tokens = Token::batch(prefix, count, TokenKind::Hotp, rng);
+    let tokens = Token::generate_batch(prefix, count, TokenKind::Hotp, rng);
     enroll_all(node_clients, &tokens).await?;
     Ok(tokens)
 }
@@ -69,7 +69,7 @@ async fn enroll_with_retries(client: &TestClient, token: &Token) -> bool {
 }
 
 /// Sends the same OTP to all nodes concurrently.
-pub async fn login_on_all(node_clients: &[TestClient], token: &Token, counter: u64) -> Vec<Outcome> {
+pub async fn login_on_all_nodes(node_clients: &[TestClient], token: &Token, counter: u64) -> Vec<Outcome> {
     join_all(node_clients.iter().map(|client| client.login(token, counter))).await
 }
 
@@ -161,14 +161,15 @@ impl Load {
                     if stop.load(Ordering::Relaxed) {
                         return;
                     }
-                    login_on_all(&node_clients, token, counter).await;
+                    login_on_all_nodes(&node_clients, token, counter).await;
                     done.fetch_add(1, Ordering::Relaxed);
                 }
             }
         });
     }
 
-    /// Spawns a worker that sends each token's current TOTP to all nodes concurrently, repeating it before it expires.
+    /// Spawns a worker that sends each token's current TOTP to all nodes concurrently, and sends the same code again
+    /// before it expires.
     pub fn spawn_simultaneous_totp_logins(&mut self, tokens: Vec<Token>, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());
         self.workers.spawn(async move {
@@ -176,14 +177,14 @@ impl Load {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                login_on_all(&node_clients, token, oracle::time_step()).await;
+                login_on_all_nodes(&node_clients, token, oracle::time_step()).await;
                 done.fetch_add(1, Ordering::Relaxed);
                 wait::pause(LOW_RATE_PAUSE).await;
             }
         });
     }
 
-    /// Spawns a worker that starts push logins and confirms every other one. The confirmation and the final request
+    /// Spawns a worker that starts push logins and confirms every second login. The confirmation and the final request
     /// each go to all nodes concurrently.
     pub fn spawn_push_logins(&mut self, phone: Phone, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());

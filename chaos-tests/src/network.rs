@@ -43,7 +43,7 @@ const RETRANSMIT_DELAY: Duration = Duration::from_millis(200);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Link {
     /// Whether all traffic is blocked.
-    pub cut: bool,
+    pub is_cut: bool,
     /// Added latency.
     pub delay: Duration,
     /// How many out of every 1,000 chunks are lost and retransmitted.
@@ -106,7 +106,7 @@ impl Network {
         let address = listener.local_addr()?;
         let proxy = Proxy {
             target: node,
-            listening,
+            listen_address: listening,
             state: self.state.clone(),
             pids: self.pids.clone(),
             seed: self.seed ^ node,
@@ -122,7 +122,7 @@ impl Network {
 
     /// Cuts a link in one direction.
     pub fn cut(&self, from: u64, to: u64) {
-        self.change(from, to, |link| link.cut = true);
+        self.update_link(from, to, |link| link.is_cut = true);
     }
 
     /// Cuts all links between two groups of nodes.
@@ -133,13 +133,13 @@ impl Network {
         }
     }
 
-    pub fn change(&self, from: u64, to: u64, change: impl FnOnce(&mut Link)) {
+    pub fn update_link(&self, from: u64, to: u64, change: impl FnOnce(&mut Link)) {
         self.state.send_modify(|state| change(state.links.entry((from, to)).or_default()));
     }
 
-    pub fn change_all(&self, change: impl Fn(&mut Link)) {
+    pub fn update_all_links(&self, change: impl Fn(&mut Link)) {
         for (from, to) in self.directions() {
-            self.change(from, to, &change);
+            self.update_link(from, to, &change);
         }
     }
 
@@ -159,7 +159,7 @@ impl Network {
     /// Returns true if two nodes can talk to each other.
     pub fn is_connected(&self, one: u64, other: u64) -> bool {
         let state = self.state.borrow();
-        !state.link((one, other)).cut && !state.link((other, one)).cut
+        !state.link((one, other)).is_cut && !state.link((other, one)).is_cut
     }
 
     fn directions(&self) -> Vec<Direction> {
@@ -180,7 +180,7 @@ fn lock_ignoring_poison<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 #[derive(Debug)]
 struct Proxy {
     target: u64,
-    listening: SocketAddr,
+    listen_address: SocketAddr,
     state: Arc<watch::Sender<State>>,
     pids: Arc<Mutex<BTreeMap<u64, u32>>>,
     seed: u64,
@@ -194,7 +194,7 @@ impl Proxy {
             tokio::select! {
                 Ok((stream, peer)) = listener.accept() => {
                     let pids = lock_ignoring_poison(&self.pids).clone();
-                    let owner = stream.local_addr().ok().and_then(|local| owner_of(peer, local, &pids));
+                    let owner = stream.local_addr().ok().and_then(|local| node_owning_connection(peer, local, &pids));
                     // The connection is not from a node, or the node has just died.
                     let Some(from) = owner else { continue };
                     connections.spawn(self.connect(from, stream, &mut rng));
@@ -213,7 +213,7 @@ impl Proxy {
         rng: &mut SeededRng,
     ) -> impl Future<Output = ()> + use<> {
         let (outbound, inbound) = ((from, self.target), (self.target, from));
-        let listening = self.listening;
+        let listening = self.listen_address;
         let mut state = self.state.subscribe();
         let reset = state.borrow_and_update().reset_count(outbound);
         let (outbound_state, inbound_state) = (self.state.subscribe(), self.state.subscribe());
@@ -236,7 +236,7 @@ impl Proxy {
     }
 }
 
-/// Data in transit: bytes, or the end of the connection.
+/// An item in transit: either a chunk of bytes or a marker for the end of the connection.
 type Chunk = (Instant, Option<Vec<u8>>);
 
 async fn relay(
@@ -288,7 +288,7 @@ async fn write(
         let bandwidth = state.borrow().link(direction).bytes_per_second;
         let transmit_time = bandwidth.and_then(|rate| Duration::from_secs(length.into()).checked_div(rate));
         sleep_until(transmit_time.map_or(due, |time| due.max(Instant::now() + time))).await;
-        if state.wait_for(|state| !state.link(direction).cut).await.is_err() {
+        if state.wait_for(|state| !state.link(direction).is_cut).await.is_err() {
             return;
         }
         let written = match chunk {
@@ -302,7 +302,7 @@ async fn write(
 }
 
 /// Returns the node whose process owns the `peer` end of a connection.
-fn owner_of(peer: SocketAddr, local: SocketAddr, pids: &BTreeMap<u64, u32>) -> Option<u64> {
+fn node_owning_connection(peer: SocketAddr, local: SocketAddr, pids: &BTreeMap<u64, u32>) -> Option<u64> {
     let table = fs::read_to_string("/proc/net/tcp").ok()?;
     let inode = inode_of(&table, peer, local)?;
     let name = format!("socket:[{inode}]");
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_holds_bytes_back_until_it_heals() {
+    fn partition_delays_bytes_until_it_heals() {
         block_on(async {
             let (network, address) = proxied_echo_server().await;
             let mut stream = TcpStream::connect(address).await?;
@@ -386,8 +386,8 @@ mod tests {
         block_on(async {
             let (network, address) = proxied_echo_server().await;
             let delay = Duration::from_millis(60);
-            network.change(1, 2, |link| link.delay = delay);
-            network.change(2, 1, |link| link.delay = delay);
+            network.update_link(1, 2, |link| link.delay = delay);
+            network.update_link(2, 1, |link| link.delay = delay);
             let mut stream = TcpStream::connect(address).await?;
             let started = Instant::now();
             assert!(echoes(&mut stream, b"slowly").await);

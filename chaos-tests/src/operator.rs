@@ -83,7 +83,7 @@ pub async fn join_token(cluster: &Cluster, nodes: &[u64], arguments: &[&str]) ->
 }
 
 /// Replaces a lost node using the documented procedure. Returns the new node's ID once it is ready.
-pub async fn replace(cluster: &mut Cluster, nodes: &[u64], old: u64) -> Result<u64> {
+pub async fn replace_node(cluster: &mut Cluster, nodes: &[u64], old: u64) -> Result<u64> {
     let token = join_token(cluster, nodes, &["replace", &old.to_string()]).await?;
     cluster.remove_node(old);
     let config = provision(cluster, token.node, &JoinMethod::Command).await?.display().to_string();

@@ -20,7 +20,7 @@ const UNIQUE_OTP_RANGE: u64 = 200;
 const REPEAT_DISTANCE: usize = 60;
 
 /// A deliberately wrong OTP must differ from all valid OTPs within this many steps of the expected counter.
-const WRONG_OTP_DISTANCE: u64 = 2_000;
+const WRONG_OTP_EXCLUSION_WINDOW: u64 = 2_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TokenKind {
@@ -59,7 +59,7 @@ impl Token {
     }
 
     /// Creates `count` tokens with numbered serials.
-    pub fn batch(prefix: &str, count: usize, kind: TokenKind, rng: &mut SeededRng) -> Vec<Self> {
+    pub fn generate_batch(prefix: &str, count: usize, kind: TokenKind, rng: &mut SeededRng) -> Vec<Self> {
         (0..count).map(|number| Self::new(format!("{prefix}{number:05}"), kind, rng)).collect()
     }
 
@@ -75,8 +75,9 @@ impl Token {
 
     /// Returns digits that are not a valid OTP for any counter close to `near`.
     pub fn wrong_otp(&self, near: u64) -> String {
-        let first = near.saturating_sub(WRONG_OTP_DISTANCE);
-        let valid_otps: std::collections::BTreeSet<u32> = (first..near.saturating_add(WRONG_OTP_DISTANCE))
+        let first = near.saturating_sub(WRONG_OTP_EXCLUSION_WINDOW);
+        let valid_otps: std::collections::BTreeSet<u32> = (first
+            ..near.saturating_add(WRONG_OTP_EXCLUSION_WINDOW))
             .map(|counter| hotp(&self.key, counter))
             .collect();
         let wrong = (0..10_u32.pow(DIGITS)).find(|digits| !valid_otps.contains(digits)).unwrap_or_default();
@@ -95,7 +96,7 @@ fn has_repeated_otp(key: &[u8], kind: TokenKind) -> bool {
         TokenKind::Hotp => 0,
         TokenKind::Totp => time_step().saturating_sub(UNIQUE_OTP_RANGE / 2),
     };
-    // A long run uses more counters: up to about one per token per second.
+    // A long run uses more counters: each token uses at most about one counter value per second.
     let count = UNIQUE_OTP_RANGE.saturating_add(crate::environment::number("TESSERA_CHAOS_SECONDS", 0));
     let values: Vec<u32> = (first..first.saturating_add(count)).map(|counter| hotp(key, counter)).collect();
     values
@@ -153,8 +154,8 @@ mod tests {
         assert!((0..2_000).all(|counter| rfc_token().otp(counter) != wrong));
     }
 
-    /// Regression test: in batches of 1,000 tokens, some had the same OTP twice within a window, which was reported as
-    /// a replay (counters 4 and 5 with the first seed, 6 and 53 with the second).
+    /// Regression test: in batches of 1,000 tokens, some tokens generated the same OTP twice within a window, which was
+    /// reported as a replay (counters 4 and 5 with the first seed, 6 and 53 with the second).
     #[test]
     fn no_otp_recurs_within_a_window() {
         let window = usize::try_from(crate::cluster::COUNT_WINDOW).unwrap();
@@ -164,7 +165,7 @@ mod tests {
             for _ in 0..2 {
                 rng.next_u64();
             }
-            for token in Token::batch("T", 1_000, TokenKind::Hotp, &mut rng) {
+            for token in Token::generate_batch("T", 1_000, TokenKind::Hotp, &mut rng) {
                 let otps: Vec<String> = (0..100).map(|counter| token.otp(counter)).collect();
                 for (at, otp) in otps.iter().enumerate() {
                     let next = &otps[at + 1..];
@@ -180,7 +181,7 @@ mod tests {
 
     #[test]
     fn tokens_have_distinct_seeds_and_serials() {
-        let tokens = Token::batch("T", 3, TokenKind::Hotp, &mut SeededRng::new(9));
+        let tokens = Token::generate_batch("T", 3, TokenKind::Hotp, &mut SeededRng::new(9));
         assert_eq!(tokens[2].serial, "T00002");
         assert_ne!(tokens[0].seed_hex(), tokens[1].seed_hex());
         assert_eq!(rfc_token().seed_hex(), "3132333435363738393031323334353637383930");

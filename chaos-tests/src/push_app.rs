@@ -98,7 +98,7 @@ impl Phone {
         }
     }
 
-    /// Polls for pending logins and returns their questions and nonces.
+    /// Polls for pending logins and returns their prompt texts and nonces.
     pub async fn pending_logins(&self, client: &TestClient) -> Vec<(String, String)> {
         let now = Timestamp::try_from(SystemTime::now()).unwrap_or_default();
         let now = now.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string();

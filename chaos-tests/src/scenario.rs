@@ -107,7 +107,7 @@ where
 
 /// Prints progress during a long run.
 #[expect(clippy::print_stderr, reason = "progress output, captured by the test runner")]
-pub fn progress(cluster: &Cluster, description: &str) {
+pub fn report_progress(cluster: &Cluster, description: &str) {
     eprintln!("{:>8} ms  {description}", cluster.history().now().as_millis());
 }
 

@@ -57,7 +57,7 @@ impl SmallDisk {
         Ok(())
     }
 
-    pub fn free(&self) {
+    pub fn release_space(&self) {
         let _ = fs::remove_file(self.mount_point.join(FILLER_FILE));
     }
 }
@@ -100,7 +100,7 @@ mod tests {
         let path = directory.path().join("more");
         let full = fs::write(&path, [1; 8192]).unwrap_err();
         assert_eq!(full.kind(), std::io::ErrorKind::StorageFull);
-        disk.free();
+        disk.release_space();
         fs::write(&path, [1; 8192]).unwrap();
         drop(disk);
         assert!(!path.exists(), "the disk is gone");

@@ -64,7 +64,8 @@ impl SmsGateway {
     }
 }
 
-/// Records and acknowledges a message. The first message to each number hangs until the sender disconnects.
+/// Records and acknowledges a message. For the first message to each phone number, the gateway does not reply and waits
+/// until the sender disconnects.
 async fn handle_connection(mut stream: TcpStream, inbox: Inbox, history: Arc<History>) -> Result<()> {
     let (phone, text) = read(&mut stream).await?;
     let count = {

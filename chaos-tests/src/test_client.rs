@@ -99,8 +99,8 @@ impl TestClient {
         self.record(&token.serial, token.kind, sent, started, outcome(answer))
     }
 
-    /// Tries to complete a push login, confirmed or not. `login` is `<serial>/<transaction ID>`. The history records
-    /// each login as a separate token with a single OTP.
+    /// Tries to complete a push login, whether or not the phone has confirmed it. `login` is
+    /// `<serial>/<transaction ID>`. The history records each login as a separate token with a single OTP.
     pub async fn finish_push_login(&self, login: &str, sent: SentOtp) -> Outcome {
         let started = self.history.now();
         let (serial, transaction) = login.split_once('/').unwrap_or_default();
@@ -124,7 +124,8 @@ impl TestClient {
         outcome: Outcome,
     ) -> Outcome {
         let (serial, node, ended) = (serial.to_owned(), self.node, self.history.now());
-        let attempt = Attempt { serial, kind, sent, node, started, ended, outcome: outcome.clone() };
+        let attempt =
+            Attempt { serial, kind, sent, node, started, ended_at: ended, outcome: outcome.clone() };
         self.history.add_attempt(attempt);
         outcome
     }
@@ -137,7 +138,7 @@ impl TestClient {
         let ended = self.history.now();
         let Some(row) = page.rows.first() else { return false };
         let (serial, counters) = (token.serial.clone(), TokenCounters::from(row));
-        self.history.add_read(TokenRead { serial, started, ended, counters });
+        self.history.add_read(TokenRead { serial, started_at: started, ended_at: ended, counters });
         true
     }
 

@@ -81,7 +81,7 @@ pub(crate) fn code(error: &anyhow::Error) -> u8 {
 }
 
 /// Formats an error and its causes on one line.
-pub(crate) fn explain(error: &anyhow::Error) -> String {
+pub(crate) fn explain_error(error: &anyhow::Error) -> String {
     let mut text = String::new();
     for cause in error.chain() {
         let cause = cause.to_string();
@@ -136,8 +136,11 @@ mod tests {
         }
         let wrapped = Err::<(), _>(ClientError::NoUrls).context("while connecting").unwrap_err();
         assert_eq!(code(&wrapped), USAGE);
-        assert!(explain(&wrapped).starts_with("while connecting: "));
-        assert!(explain(&anyhow::anyhow!("invalid peer certificate: UnknownIssuer")).ends_with(" --ca FILE"));
+        assert!(explain_error(&wrapped).starts_with("while connecting: "));
+        assert!(
+            explain_error(&anyhow::anyhow!("invalid peer certificate: UnknownIssuer"))
+                .ends_with(" --ca FILE")
+        );
         for (code, word) in
             [(SUCCESS, "success"), (FAILED, "rejected"), (USAGE, "command line"), (UNREACHABLE, "reachable")]
         {

@@ -20,7 +20,7 @@ fn main() -> ExitCode {
         Err(error) => {
             // Do not print an error message after Ctrl-C.
             if !error.is::<exit::Interrupted>() {
-                output::error(&exit::explain(&error));
+                output::error(&exit::explain_error(&error));
             }
             ExitCode::from(exit::code(&error))
         }

@@ -21,7 +21,7 @@ pub(crate) enum Format {
 /// Number of characters of a hash or digest to show in tables.
 pub(crate) const DIGEST_CHARS: usize = 16;
 
-/// The minimum terminal width, in columns, at which tables show all their columns.
+/// The minimum terminal width, in characters, at which tables show all of their columns.
 const WIDE_COLUMNS: usize = 120;
 
 /// Escapes control and bidirectional characters, so that text cannot manipulate the terminal.
@@ -50,7 +50,7 @@ pub(crate) fn line(text: &str) {
 }
 
 /// Prints text to standard output unchanged.
-pub(crate) fn raw(text: &[u8]) {
+pub(crate) fn print_raw(text: &[u8]) {
     let _ = std::io::stdout().lock().write_all(text);
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn stderr_is_terminal() -> bool {
 }
 
 /// Shows the progress of a long operation on one line of standard error, overwriting it each time.
-pub(crate) fn progress(text: &str) {
+pub(crate) fn print_progress(text: &str) {
     let mut stream = std::io::stderr().lock();
     let _ = write!(stream, "\r\x1b[K{}", sanitize(text));
     let _ = stream.flush();
@@ -74,9 +74,9 @@ pub(crate) fn progress(text: &str) {
 
 /// Renders a progress bar for [`progress`].
 pub(crate) fn progress_bar(done: u64, total: u64) -> String {
-    const WIDTH: u64 = 30;
-    let full = (done.saturating_mul(WIDTH) / total.max(1)).min(WIDTH);
-    let cells: String = (0..WIDTH).map(|index| if index < full { '#' } else { '.' }).collect();
+    const BAR_WIDTH: u64 = 30;
+    let full = (done.saturating_mul(BAR_WIDTH) / total.max(1)).min(BAR_WIDTH);
+    let cells: String = (0..BAR_WIDTH).map(|index| if index < full { '#' } else { '.' }).collect();
     format!("[{cells}] {done} of {total}")
 }
 
@@ -94,12 +94,12 @@ pub(crate) fn note(text: &str) {
 
 /// Removes the repeated code from server errors such as `error 1102: ERR1102: …`. JSON output keeps it.
 fn dedup_error_code(text: &str) -> String {
-    const PREFIX: &str = "the server reported error ";
+    const SERVER_ERROR_PREFIX: &str = "the server reported error ";
     let strip_code = |chunk| {
         let split = str::split_once(chunk, ": ERR");
         split.filter(|(code, rest)| rest.starts_with(&format!("{code}: "))).map_or(chunk, |(_, rest)| rest)
     };
-    text.split(PREFIX).map(strip_code).collect::<Vec<&str>>().join(PREFIX)
+    text.split(SERVER_ERROR_PREFIX).map(strip_code).collect::<Vec<&str>>().join(SERVER_ERROR_PREFIX)
 }
 
 /// Wraps a message for the terminal. Indented lines and long words stay whole, so that they can be copied.
@@ -114,7 +114,7 @@ fn wrap_for_stderr(text: &str) -> String {
 
 /// Prints a value as indented JSON, without the escaping applied to text output.
 pub(crate) fn json(value: &impl Serialize) -> anyhow::Result<()> {
-    raw(format!("{}\n", serde_json::to_string_pretty(value)?).as_bytes());
+    print_raw(format!("{}\n", serde_json::to_string_pretty(value)?).as_bytes());
     Ok(())
 }
 
@@ -167,11 +167,11 @@ fn show(lines: &[String]) {
 
 /// Prints `text`, or `value` in JSON mode.
 pub(crate) fn result(format: Format, text: &str, value: &impl Serialize) -> anyhow::Result<()> {
-    results(format, [text], value)
+    print_results(format, [text], value)
 }
 
 /// Prints each of `texts` on its own line, or `value` in JSON mode.
-pub(crate) fn results(
+pub(crate) fn print_results(
     format: Format,
     texts: impl IntoIterator<Item = impl AsRef<str>>,
     value: &impl Serialize,
@@ -184,7 +184,7 @@ pub(crate) fn results(
 }
 
 /// Formats a JSON value as a table cell: strings without quotes, anything else as JSON.
-pub(crate) fn plain(value: &Value) -> String {
+pub(crate) fn to_plain_text(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 

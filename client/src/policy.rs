@@ -138,7 +138,8 @@ impl Client {
     /// Deletes policies (`/system/delPolicy`) and returns the names of those that existed.
     ///
     /// # Errors
-    /// Transport and API errors; -311 if administrators might lock themselves out, unless `enforce` is set.
+    /// Returns transport and API errors. Fails with error code -311 if administrators might lock themselves out, unless
+    /// `enforce` is set.
     pub async fn delete_policies(&self, names: &[&str], enforce: bool) -> Result<Vec<String>, ClientError> {
         let names = names.join(",");
         let mut parameters = vec![("name", names.as_str())];
@@ -175,7 +176,7 @@ impl Client {
         if let (Some(code), Some(message)) = (element("code"), element("message")) {
             return Err(ClientError::Api { code: code.parse().unwrap_or(-311), message });
         }
-        // A request rejected before the file is read gets the usual JSON error.
+        // If the server rejects the request before reading the file, it returns the usual JSON error.
         let reply: Option<Value> = serde_json::from_str(&text).ok();
         let field = |pointer: &str| reply.as_ref().and_then(|reply| reply.pointer(pointer));
         if let Some(message) = field("/result/error/message").and_then(Value::as_str) {

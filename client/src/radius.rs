@@ -58,7 +58,8 @@ pub struct RadiusClients {
 /// Changes to a RADIUS client. Fields set to `None` are left unchanged.
 #[derive(Debug, Clone, Default)]
 pub struct RadiusClientChange {
-    /// `Some(true)` fails if the client already exists; `Some(false)` fails if it does not.
+    /// With `Some(true)`, the request fails if the RADIUS client already exists; with `Some(false)`, it fails if the
+    /// client does not exist.
     pub is_new: Option<bool>,
     /// Addresses and networks, separated by commas.
     pub addresses: Option<String>,
@@ -76,7 +77,7 @@ pub struct RadiusClientChange {
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct RadiusClientOptions {
-    /// The NAS-Identifier that the client's requests must have; empty for any.
+    /// The NAS-Identifier that the client's requests must contain. If empty, any identifier is accepted.
     pub nas_identifier: Option<String>,
     /// Whether the start and end of sessions are written to the audit log.
     pub record_accounting: Option<bool>,
@@ -160,7 +161,7 @@ impl Client {
         self.test_radius_client_as(name, None, user, pass, state).await
     }
 
-    /// Like [`Self::test_radius_client`], with the NAS-Identifier that policies see.
+    /// Like [`Self::test_radius_client`], but also sets the NAS-Identifier that policies are matched against.
     pub async fn test_radius_client_as(
         &self,
         name: &str,

@@ -88,7 +88,7 @@ impl Client {
 
     /// Returns the default realm (`/system/getDefaultRealm`).
     pub async fn default_realm(&self) -> Result<Option<Realm>, ClientError> {
-        // If there is no default, the server lists all realms, so check the flag.
+        // If there is no default realm, the server returns all realms, so check each realm's default flag.
         let realms = realms(self.get("/system/getDefaultRealm", &[]).await?)?;
         Ok(realms.into_iter().find(|realm| realm.is_default))
     }

@@ -123,8 +123,8 @@ impl Client {
         Ok(self.test_resolver_with_cause(name).await?.0)
     }
 
-    /// Like [`Self::test_resolver`], but also returns a code for the cause of a failure, such as
-    /// `connection_refused`. LinOTP and older Tessera servers send none.
+    /// Like [`Self::test_resolver`], but also returns a code for the cause of a failure, such as `connection_refused`.
+    /// LinOTP and older Tessera servers do not send this code.
     pub async fn test_resolver_with_cause(
         &self,
         name: &str,

@@ -11,7 +11,8 @@ const CSRF_COOKIE: &str = "csrf_access_token";
 
 /// The credentials of a logged-in administrator.
 ///
-/// It can be saved to a file between runs; make that file readable only by its owner. `Debug` omits the credentials.
+/// A session can be saved to a file between runs; make that file readable only by its owner. `Debug` omits the
+/// credentials.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Session {
     /// The administrator's login name.

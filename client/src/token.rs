@@ -163,7 +163,7 @@ impl Client {
     /// Enrolls a token (`/admin/init`).
     ///
     /// # Errors
-    /// Transport and API errors; 1112 if the user does not exist.
+    /// Returns transport and API errors. Fails with error code 1112 if the user does not exist.
     pub async fn init_token(&self, request: &InitRequest) -> Result<InitResult, ClientError> {
         let owned = request.parameters();
         let parameters: Vec<(&str, &str)> =

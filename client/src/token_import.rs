@@ -27,7 +27,7 @@ pub enum ImportLine {
     Rows(Vec<ImportRow>),
     /// The import has finished.
     Done {
-        /// The error, if the import stopped early. It is safe to retry.
+        /// The error, if the import stopped early. The import can safely be retried.
         error: Option<String>,
     },
     /// Precedes a [`Self::Done`] whose error is transient, meaning that a retry may succeed.

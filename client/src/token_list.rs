@@ -91,7 +91,7 @@ pub struct TokenRow {
     /// Look-ahead window.
     #[serde(rename = "LinOtp.CountWindow", deserialize_with = "lenient::integer")]
     pub count_window: i64,
-    /// Look-ahead window for resynchronisation.
+    /// Look-ahead window for resynchronization.
     #[serde(rename = "LinOtp.SyncWindow", deserialize_with = "lenient::integer")]
     pub sync_window: i64,
     /// False if the token is disabled.
@@ -166,9 +166,9 @@ impl TokenRow {
 impl Client {
     /// Lists tokens (`/admin/show`).
     ///
-    /// The owner is first looked up in the request's realm. If that finds no tokens, the realm is used as a
-    /// token filter instead: the login may name its own realm (`alice@shop`), or belong to a user in the
-    /// default realm who has tokens in this one.
+    /// The owner is first looked up in the request's realm. If that finds no tokens, the realm is used as a token
+    /// filter instead: the login may name its own realm (`alice@shop`), or belong to a user in the default realm who
+    /// has tokens in the requested realm.
     ///
     /// # Errors
     /// Transport and API errors, including when the page is out of range.

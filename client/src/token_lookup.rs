@@ -69,7 +69,7 @@ impl Client {
     /// Finds the token whose upcoming OTPs include this one (`/admin/getSerialByOtp`).
     ///
     /// # Errors
-    /// Transport and API errors; 1200 if several tokens match.
+    /// Transport and API errors; the error code is 1200 if several tokens match.
     pub async fn token_by_otp(
         &self,
         otp: &str,

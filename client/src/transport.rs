@@ -49,9 +49,9 @@ pub(crate) type Parameters<'a> = [(&'a str, &'a str)];
 /// Whether a request may be retried when it might already have been processed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Retry {
-    /// The request is read-only or carries an idempotency key.
+    /// The request is safe to retry, because it is read-only or carries an idempotency key.
     Safe,
-    /// The request changes state.
+    /// The request changes state, so it is retried only if it was never sent.
     OnlyIfUnsent,
 }
 
@@ -145,7 +145,8 @@ impl Transport {
     /// Sends a request, failing over to other nodes as far as the retry rules allow.
     ///
     /// # Errors
-    /// Returns the last node's error, except that a connect error never hides an earlier one with an unknown outcome.
+    /// Returns the last node's error, except that a connect error never hides an earlier error that left the request's
+    /// outcome unknown.
     pub(crate) async fn send(&self, request: &Request<'_>) -> Result<RawReply, ClientError> {
         self.retry_connecting(|| self.send_with_failover(request)).await
     }

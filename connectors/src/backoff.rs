@@ -33,8 +33,8 @@ impl Backoff {
     }
 
     /// Returns how much longer the server is blocked, or `None` if it may be used.
-    pub(crate) fn blocked(&self, server: &str, now: Instant) -> Option<Duration> {
-        self.with_state(now, |state, now| Some(between(now, state.blocked_until(server, now)?)))
+    pub(crate) fn remaining_block_time(&self, server: &str, now: Instant) -> Option<Duration> {
+        self.with_state(now, |state, now| Some(duration_between(now, state.blocked_until(server, now)?)))
     }
 
     /// Returns the number of blocked servers.
@@ -53,11 +53,11 @@ impl Backoff {
 
     /// Records a failure and returns how long the server is blocked.
     pub(crate) fn record_failure(&self, server: &str, now: Instant) -> Duration {
-        self.with_state(now, |state, now| between(now, state.record_failure(server, now)))
+        self.with_state(now, |state, now| duration_between(now, state.record_failure(server, now)))
     }
 }
 
-const fn between(now: UnixMillis, until: UnixMillis) -> Duration {
+const fn duration_between(now: UnixMillis, until: UnixMillis) -> Duration {
     Duration::from_millis(until.0.saturating_sub(now.0))
 }
 
@@ -70,10 +70,10 @@ mod tests {
         let (backoff, mut now) = (Backoff::default(), Instant::now());
         for seconds in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710] {
             let time = Duration::from_secs(seconds);
-            assert_eq!(backoff.blocked("a", now), None);
+            assert_eq!(backoff.remaining_block_time("a", now), None);
             assert_eq!(backoff.record_failure("a", now), time);
-            assert_eq!(backoff.blocked("a", now), Some(time));
-            assert_eq!((backoff.blocked("b", now), backoff.count(now)), (None, 1));
+            assert_eq!(backoff.remaining_block_time("a", now), Some(time));
+            assert_eq!((backoff.remaining_block_time("b", now), backoff.count(now)), (None, 1));
             now += time;
             assert_eq!(backoff.count(now), 0);
         }
@@ -88,7 +88,7 @@ mod tests {
         assert!(backoff.has_failed("a"));
         backoff.record_success("a");
         assert!(!backoff.has_failed("a"));
-        assert_eq!(backoff.blocked("a", later), None);
+        assert_eq!(backoff.remaining_block_time("a", later), None);
         assert_eq!(backoff.record_failure("a", later), Duration::from_secs(60));
     }
 }

@@ -56,7 +56,7 @@ pub struct ConnectorStatus {
     /// Number of servers that are temporarily blocked after failures.
     pub blocked_servers: u64,
     /// Name and file fingerprint of each passwd resolver in use.
-    pub files: Vec<(String, u64)>,
+    pub passwd_file_fingerprints: Vec<(String, u64)>,
 }
 
 impl fmt::Debug for Connectors {
@@ -92,7 +92,8 @@ impl Connectors {
     ///
     /// Must be called within a tokio runtime.
     pub async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
-        // Fast path for the user lookup in every login. Other questions need a future of tens of KB, so box it.
+        // Fast path for the user lookup that every login performs. The future for the other questions is tens of KB in
+        // size, so it is boxed.
         let result = if let Question::UserByLogin { resolver, login } = question {
             self.user_by_login(resolver, login, keyring).await
         } else {
@@ -122,12 +123,15 @@ impl Connectors {
     pub fn status(&self) -> ConnectorStatus {
         let now = Instant::now();
         let blocked = self.backoff.count(now)
-            + self.messenger.blocked_count(now)
+            + self.messenger.blocked_provider_count(now)
             + self.forward.down_count(now)
             + self.yubico.down_count(now);
         let mut files = self.resolvers.fingerprints();
         files.sort_unstable();
-        ConnectorStatus { blocked_servers: u64::try_from(blocked).unwrap_or(u64::MAX), files }
+        ConnectorStatus {
+            blocked_servers: u64::try_from(blocked).unwrap_or(u64::MAX),
+            passwd_file_fingerprints: files,
+        }
     }
 
     /// Delivers a message. Must be called within a tokio runtime.
@@ -148,7 +152,8 @@ impl Connectors {
             Question::UserById { resolver, user_id } => {
                 Answer::User(self.user_by_id(resolver, user_id, keyring).await?)
             }
-            // Reject overlong passwords here. An LDAP server would take longer, revealing that the user exists.
+            // Reject overlong passwords here. An LDAP server would take longer to reject them, and the delay would
+            // reveal that the user exists.
             Question::CheckPassword { password, .. }
                 if password.expose().len() > crate::password::PASSWORD_BYTES_MAX =>
             {
@@ -165,7 +170,7 @@ impl Connectors {
             }
             Question::PasswordFingerprint { resolver, user_id } => {
                 let version = self.resolver(resolver, keyring).await?.password_version(user_id).await?;
-                // The hash itself never leaves this process.
+                // Return only a digest, so that the password hash itself never leaves this process.
                 Answer::Hash(SecretText::new(HEXLOWER.encode(&Sha256::digest(version.expose()))))
             }
             Question::SearchUsers { resolver, terms } => {

@@ -6,7 +6,7 @@
 //!
 //! Start reading at [`Connectors::answer`], then [`resolver::UserIdResolver`], which every resolver implements.
 
-// The mock servers are shared with the integration tests, so they refer to this crate by its external name.
+// The mock servers are shared with the integration tests, so their code refers to this crate by its external name.
 #[cfg(test)]
 extern crate self as tessera_connectors;
 

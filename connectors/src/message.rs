@@ -1,7 +1,7 @@
 //! Message delivery by SMS, e-mail, voice call and push.
 //!
 //! The core chooses the providers and the message content. This module tries the providers in order, and retries
-//! temporary failures within each provider's share of the time. There is one file per protocol.
+//! temporary failures within each provider's share of the overall timeout. There is one file per protocol.
 
 mod device;
 mod digest_auth;
@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use tessera_core::decide::messages::outbox::DELIVERY_SECONDS;
+use tessera_core::decide::messages::outbox::DELIVERY_TIMEOUT_SECONDS;
 use tessera_core::facts::ProviderTest;
 use tessera_core::message::failover::{Failover, NextStep, SendOutcome};
 use tessera_core::message::provider_class::ProviderClass;
@@ -47,7 +47,8 @@ pub(crate) enum ProviderError {
     /// The provider reported a temporary failure, so the request may be repeated.
     #[error("{problem}")]
     Temporary { problem: String, retry_after: Option<Duration> },
-    /// The provider stayed busy. Another one may be tried, but this one stays available for later messages.
+    /// The provider kept reporting that it is busy. Another provider may be tried for this message, but the busy
+    /// provider remains available for later messages.
     #[error("{0}")]
     Busy(String),
     /// The provider rejected the message, or its settings are invalid.
@@ -58,7 +59,7 @@ pub(crate) enum ProviderError {
     ErrorReply { problem: String, reply: String },
 }
 
-fn temporary(problem: impl std::fmt::Display) -> ProviderError {
+fn temporary_error(problem: impl std::fmt::Display) -> ProviderError {
     ProviderError::Temporary { problem: problem.to_string(), retry_after: None }
 }
 
@@ -93,7 +94,7 @@ pub(crate) struct Messenger {
 
 impl Messenger {
     /// Returns the number of currently blocked providers.
-    pub(crate) fn blocked_count(&self, now: std::time::Instant) -> usize {
+    pub(crate) fn blocked_provider_count(&self, now: std::time::Instant) -> usize {
         self.backoff.values().map(|backoff| backoff.count(now)).sum()
     }
 
@@ -107,18 +108,19 @@ impl Messenger {
         }
     }
 
-    /// Tries the message's providers until one accepts it, for at most [`DELIVERY_SECONDS`].
+    /// Tries the message's providers until one accepts it, for at most [`DELIVERY_TIMEOUT_SECONDS`].
     pub(crate) async fn deliver(
         &self,
         message: &OutgoingMessage,
         keyring: &Keyring,
     ) -> Result<(), DeliveryError> {
-        let deadline = Instant::now() + Duration::from_secs(DELIVERY_SECONDS);
+        let deadline = Instant::now() + Duration::from_secs(DELIVERY_TIMEOUT_SECONDS);
         let mut route =
             Failover::new(message.providers.iter().map(|provider| provider.name.clone()).collect());
         let no_backoff = Backoff::default();
         let shared_backoff = self.backoff.get(&message.channel).unwrap_or(&no_backoff);
-        // As in LinOTP, a blocked SMS provider is always skipped. Others are skipped only if there is an alternative.
+        // As in LinOTP, a blocked SMS provider is always skipped. Blocked providers of other types are skipped only if
+        // there is an alternative.
         let has_alternative =
             message.providers.len() > 1 && count_usable(&message.providers, shared_backoff) > 0;
         let backoff =
@@ -126,7 +128,8 @@ impl Messenger {
         let mut next = backoff.with_state(now(), |state, now| route.begin(state, now));
         let mut last_error = String::new();
         loop {
-            // Every result except "unavailable" returns early, so no next step means that all providers failed.
+            // Every result except "unavailable" returns early, so if there is no provider left to try, all providers
+            // have failed.
             let NextStep::Try(name) = next else {
                 return Err(DeliveryError::NoneReachable {
                     channel: message.channel.name(),
@@ -174,7 +177,7 @@ impl Messenger {
         content: Option<&Content>,
         keyring: &Keyring,
     ) -> ProviderTest {
-        let limit = Duration::from_secs(DELIVERY_SECONDS);
+        let limit = Duration::from_secs(DELIVERY_TIMEOUT_SECONDS);
         let settings = match Settings::open(channel, provider, keyring, limit) {
             Ok(settings) => settings.for_test(),
             Err(problem) => {
@@ -265,7 +268,9 @@ impl Messenger {
 
 /// Counts the providers that are not blocked.
 fn count_usable(providers: &[ProviderRef], backoff: &Backoff) -> u32 {
-    let usable = providers.iter().filter(|provider| backoff.blocked(provider.name.as_str(), now()).is_none());
+    let usable = providers
+        .iter()
+        .filter(|provider| backoff.remaining_block_time(provider.name.as_str(), now()).is_none());
     u32::try_from(usable.count()).unwrap_or(u32::MAX)
 }
 

@@ -100,7 +100,7 @@ pub fn check_database_password(stored: &str, submitted: &[u8]) -> PasswordVerdic
     }
     let stored = stored.trim();
     let equals_stored = |computed: String| bool::from(computed.as_bytes().ct_eq(stored.as_bytes()));
-    let matches = if let Some((scheme, rest)) = ldap_style::split(stored) {
+    let matches = if let Some((scheme, rest)) = ldap_style::split_scheme(stored) {
         if scheme.eq_ignore_ascii_case("CRYPT") {
             return check_database_password(rest, submitted);
         }
@@ -139,7 +139,7 @@ pub fn has_scheme(text: &str) -> bool {
     let is_known = markers.iter().any(|marker| text.starts_with(marker))
         || bcrypt_scheme::recognizes(text)
         || phpass::recognizes(text)
-        || ldap_style::split(text).is_some_and(|(scheme, _)| ldap_style::is_known(scheme));
+        || ldap_style::split_scheme(text).is_some_and(|(scheme, _)| ldap_style::is_known_scheme(scheme));
     is_known && text.len() >= HASH_BYTES_MIN
 }
 
@@ -189,7 +189,7 @@ fn split_salt(text: &str, salt_max: usize, checksum_length: usize) -> Result<(&s
     let (salt, checksum) = text.split_once('$').ok_or(UnusableHash::Malformed)?;
     let well_formed = salt.len() <= salt_max
         && checksum.len() == checksum_length
-        && salt.bytes().chain(checksum.bytes()).all(crypt64::is_digit);
+        && salt.bytes().chain(checksum.bytes()).all(crypt64::is_crypt64_char);
     if well_formed { Ok((salt, checksum)) } else { Err(UnusableHash::Malformed) }
 }
 
@@ -197,7 +197,7 @@ fn split_salt(text: &str, salt_max: usize, checksum_length: usize) -> Result<(&s
 mod tests {
     use super::*;
 
-    const UMLAUTS: &str = "Geheim-Wörter-äöü";
+    const PASSWORD_WITH_UMLAUTS: &str = "Geheim-Wörter-äöü";
 
     #[track_caller]
     fn check(stored: &str, submitted: &str, expected: PasswordVerdict) {
@@ -219,7 +219,7 @@ mod tests {
     fn md5_crypt_accepts_only_the_right_password() {
         assert_matches_only("$1$abcdefgh$G//4keteveJp0qb8z2DxG/", "password");
         assert_matches_only("$1$abcdefgh$M55TzYaaccxVGbptZWaxX/", "");
-        assert_matches_only("$1$abcdefgh$w8efuf/ipST06D/6ll0Jc0", UMLAUTS);
+        assert_matches_only("$1$abcdefgh$w8efuf/ipST06D/6ll0Jc0", PASSWORD_WITH_UMLAUTS);
         assert_matches_only("$1$abcdefgh$84E8/spazQHWrSgDJeC6U/", "aaaaaaaaa");
         assert_matches_only("$1$abcdefgh$Osgr7x9dpgaPTEJNWhxBi1", &"x".repeat(130));
         assert_matches_only("$1$s$86LMLBF75kT8k49Mbjn6l0", "password");
@@ -231,7 +231,7 @@ mod tests {
     fn des_crypt_accepts_only_the_right_password() {
         assert_matches_only("abJnggxhB/yWI", "password");
         assert_matches_only("abmF1QH4PEr.E", "");
-        assert_matches_only("ab6aKIykdvtlk", UMLAUTS);
+        assert_matches_only("ab6aKIykdvtlk", PASSWORD_WITH_UMLAUTS);
         assert_matches_only("./xZjzHv5vzVE", "password");
         assert_matches_only("./Una9Fi.seRo", "");
         assert_matches_only("zZDDIZ0NOlPzw", "password");
@@ -251,11 +251,11 @@ mod tests {
     fn sha1_crypt_accepts_only_the_right_password() {
         assert_matches_only("$sha1$40000$jtNX3nZ2$hBNaIXkt4wBI2o5rsi8KejSjNqIq", "password");
         assert_matches_only("$sha1$1000$saltstring$FistISjrTWcPSLnAug9KFiCXb5Wx", "");
-        assert_matches_only("$sha1$1000$saltstring$4zRtpUd0Uum71B3qbS1qjvpbZP7V", UMLAUTS);
+        assert_matches_only("$sha1$1000$saltstring$4zRtpUd0Uum71B3qbS1qjvpbZP7V", PASSWORD_WITH_UMLAUTS);
         assert_matches_only("$sha1$1000$saltstring$99wxIxA3R0QKfJTwT9Qur3tbrnAv", &"x".repeat(130));
         assert_matches_only("$sha1$1$$DHQjV2WRIIwSz6DbaJ3Nk6GLxuQI", "password");
         let longest_salt = format!("$sha1$12${}$OzJT0aQklID50pokMCdhResuxZL3", "a".repeat(64));
-        assert_matches_only(&longest_salt, UMLAUTS);
+        assert_matches_only(&longest_salt, PASSWORD_WITH_UMLAUTS);
     }
 
     /// Vectors from `openssl passwd -5 -salt …` and glibc's `crypt(3)`.
@@ -264,9 +264,15 @@ mod tests {
         assert_matches_only("$5$saltsalt$gOjOtoMpVhru2uyjeJSEc/JaLQWOXMNmlOnj6T4AtC.", "password");
         assert_matches_only("$5$saltsalt$09agN5RZ2meWdEdnEusqsq5G7RwwghB8jCKoWWADxW/", "");
         assert_matches_only("$5$saltsalt$QEfisszIf8OljVuLk/JLizSAgYKKl.AQOBdsbDg6Fk0", &"x".repeat(130));
-        assert_matches_only("$5$rounds=1000$saltsalt$SWuINtOVoR351hh31PztrqdhAyf.Zk0yAGBtoTSWpf7", UMLAUTS);
-        assert_matches_only("$5$0123456789abcdef$PX3YLE5zr/sP/9ZVvgTCBM3Fki2Fw9JDaXBHrVMrrj2", UMLAUTS);
-        assert_matches_only("$5$$CLGZSctXDzltsSzuX0KLDSrRFT56bf20ioi5f8Johv8", UMLAUTS);
+        assert_matches_only(
+            "$5$rounds=1000$saltsalt$SWuINtOVoR351hh31PztrqdhAyf.Zk0yAGBtoTSWpf7",
+            PASSWORD_WITH_UMLAUTS,
+        );
+        assert_matches_only(
+            "$5$0123456789abcdef$PX3YLE5zr/sP/9ZVvgTCBM3Fki2Fw9JDaXBHrVMrrj2",
+            PASSWORD_WITH_UMLAUTS,
+        );
+        assert_matches_only("$5$$CLGZSctXDzltsSzuX0KLDSrRFT56bf20ioi5f8Johv8", PASSWORD_WITH_UMLAUTS);
     }
 
     /// Vectors from `openssl passwd -6 -salt …` and glibc's `crypt(3)`.
@@ -286,15 +292,15 @@ mod tests {
         );
         assert_matches_only(
             "$6$rounds=1000$s$yex4Y4IL0I0cAIky9gP/Gjkpxi5941Fr6J4ENQTB/yOnygcZRqPDQ0MsPsjBzJgiu2ofwtfevzu2WEpXeKzPq0",
-            UMLAUTS,
+            PASSWORD_WITH_UMLAUTS,
         );
         assert_matches_only(
             "$6$0123456789abcdef$gwrV2pD0Hn17lT.eV3hYWa61zbmNCUDpvpLdcTIzyoL/6ZmAd4XuS1kuXi9Ey1Yv7.bhJfn0PVFhXgFLYflbo.",
-            UMLAUTS,
+            PASSWORD_WITH_UMLAUTS,
         );
     }
 
-    /// `openssl passwd -6 -salt saltsalt password`
+    /// The expected hash was generated with `openssl passwd -6 -salt saltsalt password`.
     #[test]
     fn hash_matches_openssl() {
         let expected = "$6$saltsalt$qFmFH.bQmmtXzyBY0s9v7Oicd2z4XSIecDzlB5KiA2/jctKu9YterLp8wwnSq.qc.eoxqOmSuNp2xS0ktL3nh/";
@@ -343,12 +349,12 @@ mod tests {
             "$5$rounds=999999999$s$nEGbtphtlxsTfsWNST5XxNk7CJhitu6Lbujs0YxwBn4",
             "$6$rounds=1000001$abcdefgh$kO5QXlCzir.j5T6RBIJC.2csKa1z.yisyfDhYivi6J7beOUP0NpqUkIgHqwvJyjRJIjfeyzqhH7IzIRSUa7Yl/",
         ] {
-            check(stored, UMLAUTS, PasswordVerdict::Unusable(UnusableHash::TooManyRounds));
+            check(stored, PASSWORD_WITH_UMLAUTS, PasswordVerdict::Unusable(UnusableHash::TooManyRounds));
         }
     }
 
-    /// Vectors from passlib 1.7.4 and bcrypt 4.0; the first MySQL one is also in its manual. The WordPress ones are
-    /// from `openssl dgst -sha384 -hmac wp-sha384 -binary | base64 -w0` and glibc's `crypt(3)`.
+    /// Test vectors from passlib 1.7.4 and bcrypt 4.0. The first MySQL vector also appears in the MySQL manual. The
+    /// WordPress vectors are from `openssl dgst -sha384 -hmac wp-sha384 -binary | base64 -w0` and glibc's `crypt(3)`.
     #[test]
     fn database_hashes_accept_only_the_right_password() {
         for (password, stored) in [
@@ -361,27 +367,30 @@ mod tests {
             ("password", "{ssha}Ixeqctr6CgfwWvR7qi44j5Xc9vMxMjM0NTY3OA=="),
             ("password", "{PKCS5S2}DQIXJU038u4P7FdsuFTY/+35bm41kfjZa57UrdxHp2Mu3qF2uy+ooD+jF5t1tb8J"),
             (
-                UMLAUTS,
+                PASSWORD_WITH_UMLAUTS,
                 "{CRYPT}$6$rounds=1000$saltsalt$h76pzOPnGjc2id7rQ4EJ2ngHas2BkiJj4nEk87erZuOXqXoCrGHDwmAp7IaVH2gG19GoTRhEoxmZwi8TowhdH.",
             ),
             ("password", "$P$6abcdefghBdnOAcTo80p/1Y9Dg8kIb."),
-            (UMLAUTS, "$H$6abcdefghd7pwK.bRsE41kYmfhyNi1."),
-            (UMLAUTS, "$2b$04$abcdefghijklmnopqrstuuxxIcEPTPK76C9M86Ix8vlVerajunuJK"),
+            (PASSWORD_WITH_UMLAUTS, "$H$6abcdefghd7pwK.bRsE41kYmfhyNi1."),
+            (PASSWORD_WITH_UMLAUTS, "$2b$04$abcdefghijklmnopqrstuuxxIcEPTPK76C9M86Ix8vlVerajunuJK"),
             ("password", "$2y$04$abcdefghijklmnopqrstuughE8Ev8uGFaUgY2cNEySvxngrb/Jzdm"),
             (
                 "password",
                 "$bcrypt-sha256$v=2,t=2b,r=4$abcdefghijklmnopqrstuu$6eeTxYH54oiZ0Z7.zjNaUH4ORExX7RG",
             ),
-            (UMLAUTS, "$bcrypt-sha256$2b,4$abcdefghijklmnopqrstuu$t3CeVtb4DsPbT6khErCNT2ivi4ujNNC"),
+            (
+                PASSWORD_WITH_UMLAUTS,
+                "$bcrypt-sha256$2b,4$abcdefghijklmnopqrstuu$t3CeVtb4DsPbT6khErCNT2ivi4ujNNC",
+            ),
             ("password", "$wp$2y$04$abcdefghijklmnopqrstuuvVcN26Qszf/bgHTEy5wqn1LFLMIFXUq"),
-            (UMLAUTS, "$wp$2y$04$abcdefghijklmnopqrstuuH8GIkaUKETI.K/hGlg0HKJtQPf4khP6"),
+            (PASSWORD_WITH_UMLAUTS, "$wp$2y$04$abcdefghijklmnopqrstuuH8GIkaUKETI.K/hGlg0HKJtQPf4khP6"),
             ("\t password\n", "$wp$2y$04$abcdefghijklmnopqrstuuvVcN26Qszf/bgHTEy5wqn1LFLMIFXUq"),
             ("password", "5d2e19393cc5ef67"),
             ("a b\tc", "7cd2b5942be28759"),
             ("password", "*2470C0C06DEE42FD1618BB99005ADCA2EC9D1E19"),
-            (UMLAUTS, "*b0fe515cfdb2968fc9599c7f5eb69d6935ba6816"),
+            (PASSWORD_WITH_UMLAUTS, "*b0fe515cfdb2968fc9599c7f5eb69d6935ba6816"),
             ("password", "_J9.../0zaaJ21YkuNnM"),
-            (UMLAUTS, "_J9.../0zXJgvg0Li9gs"),
+            (PASSWORD_WITH_UMLAUTS, "_J9.../0zXJgvg0Li9gs"),
             ("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", "_3...abcdh0aDLqwg2kg"),
             ("password", "$1$abcdefgh$G//4keteveJp0qb8z2DxG/"),
         ] {

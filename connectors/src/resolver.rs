@@ -92,7 +92,8 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
     /// Returns the users that match all terms, in the resolver's order. An empty list of terms matches all users.
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>>;
 
-    /// Returns a hash of the user data, for resolvers with a copy on each node. Limited to 48 bits to fit in a metric.
+    /// Returns a hash of the user data, for resolvers that keep a separate copy of the data on each node. The hash is
+    /// limited to 48 bits to fit in a metric.
     fn fingerprint(&self) -> Option<u64> {
         None
     }

@@ -16,8 +16,8 @@ use crate::resolver::{PasswdResolver, ResolverError, UserIdResolver};
 const RESOLVERS_MAX: usize = 1024;
 /// Maximum number of versions of one resolver that can be open at once.
 const DEFINITIONS_MAX: usize = 4;
-/// How long an old definition stays open after its last use. A long listing keeps the definition it started with,
-/// while logins use the new one.
+/// How long a resolver with an outdated definition stays open after its last use. A long-running listing keeps the
+/// definition it started with, while logins use the new definition.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The open resolvers of a node. A resolver is reopened when its definition changes.
@@ -35,7 +35,8 @@ type LoadResult = Result<PasswdResolver, ResolverError>;
 pub(crate) struct PendingLoad(Option<(Arc<ResolverV1>, JoinHandle<LoadResult>)>);
 
 impl PendingLoad {
-    /// Loads on a blocking thread, or joins the load in progress for this definition.
+    /// Loads the resolver on a blocking thread. If the same definition is already being loaded, waits for that load
+    /// instead.
     pub(crate) async fn finish(
         &mut self,
         definition: &Arc<ResolverV1>,
@@ -176,7 +177,7 @@ mod tests {
         let is_open = |requested, now| open.get(requested, now).is_some();
         assert!(is_open(&old, started) && is_open(&new, started));
 
-        // The old definition is closed once the listing has finished.
+        // The resolver built from the old definition is closed once the listing has finished.
         let later = started + IDLE_TIMEOUT;
         assert!(is_open(&new, later) && !is_open(&old, later));
         let (newest, resolver) = definition("carol:x:3:3:Carol:/:/");

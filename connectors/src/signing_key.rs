@@ -12,7 +12,7 @@ const KEY_BITS: usize = 2048;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeyError {
     #[error("failed to generate an RSA key")]
-    Generate(#[from] rsa::Error),
+    GenerationFailed(#[from] rsa::Error),
     #[error("failed to encode the new RSA key")]
     Encode(#[from] rsa::pkcs8::Error),
 }
@@ -36,6 +36,6 @@ mod tests {
         assert_eq!(key.sign("text"), key.sign("text"));
         assert_ne!(key.sign("text"), key.sign("texts"));
         // The PKCS#1 public key is not a valid phone key.
-        assert!(!PhoneKey::new(&key.public()).is_usable());
+        assert!(!PhoneKey::new(&key.encoded_public_key()).is_usable());
     }
 }

@@ -17,11 +17,11 @@ pub(crate) enum Trust<'a> {
     /// The system trust store: `/etc/ssl/certs` or `SSL_CERT_FILE`. If it is empty, as in a bare container, the
     /// built-in Mozilla roots are used.
     System,
-    /// The system trust store plus the Mozilla roots. For public servers, since `SSL_CERT_FILE` may contain only the
-    /// site's own CA.
+    /// The system trust store plus the Mozilla roots. Used for public servers, because `SSL_CERT_FILE` may limit the
+    /// system trust store to the organization's own CA.
     Public,
-    /// Only these CA certificates (PEM).
-    Only(&'a str),
+    /// Trust only these PEM-encoded CA certificates.
+    CustomCaOnly(&'a str),
     /// Any certificate: the connection is encrypted, but the peer is not authenticated.
     Any,
 }
@@ -31,9 +31,9 @@ pub(crate) enum TrustError {
     #[error("failed to set up TLS")]
     Tls(#[from] rustls::Error),
     #[error("the CA certificate is not in PEM format")]
-    Pem,
+    InvalidPem,
     #[error("the client certificate is not in PEM format, or its private key is missing")]
-    Identity,
+    InvalidClientCertificate,
 }
 
 /// Builds a client configuration with the given trust anchors.
@@ -52,7 +52,7 @@ pub(crate) fn client_config_with_identity(
     let roots = match trust {
         Trust::System => system_roots(),
         Trust::Public => with_public_roots(system_roots()),
-        Trust::Only(pem) => custom_roots(pem)?,
+        Trust::CustomCaOnly(pem) => custom_roots(pem)?,
         Trust::Any => {
             let verifier = Arc::new(CustomVerifier(provider, CertificateCheck::AcceptAny));
             return with_identity(builder.dangerous().with_custom_certificate_verifier(verifier), identity);
@@ -68,12 +68,13 @@ pub(crate) fn client_config_for(trust: Trust<'_>, address: IpAddr) -> Result<Cli
     let roots = match trust {
         Trust::System => system_roots(),
         Trust::Public => with_public_roots(system_roots()),
-        Trust::Only(pem) => custom_roots(pem)?,
+        Trust::CustomCaOnly(pem) => custom_roots(pem)?,
         Trust::Any => return Ok(config),
     };
     let provider = Arc::clone(config.crypto_provider());
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
-    let check = CertificateCheck::ForAddress(address.into(), verifier.build().map_err(|_| TrustError::Pem)?);
+    let check =
+        CertificateCheck::ForAddress(address.into(), verifier.build().map_err(|_| TrustError::InvalidPem)?);
     config.dangerous().set_certificate_verifier(Arc::new(CustomVerifier(provider, check)));
     Ok(config)
 }
@@ -84,8 +85,9 @@ fn with_identity(
 ) -> Result<ClientConfig, TrustError> {
     let Some(pem) = identity else { return Ok(builder.with_no_client_auth()) };
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
-    let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or(TrustError::Identity)?;
-    let key = PrivateKeyDer::from_pem_slice(pem.as_bytes()).map_err(|_| TrustError::Identity)?;
+    let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or(TrustError::InvalidClientCertificate)?;
+    let key =
+        PrivateKeyDer::from_pem_slice(pem.as_bytes()).map_err(|_| TrustError::InvalidClientCertificate)?;
     Ok(builder.with_client_auth_cert(chain, key)?)
 }
 
@@ -95,7 +97,7 @@ fn system_roots() -> RootCertStore {
     if usable == 0 { with_public_roots(roots) } else { roots }
 }
 
-/// Adds Mozilla's roots, which are compiled in.
+/// Adds Mozilla's root CA certificates, which are compiled in.
 fn with_public_roots(mut roots: RootCertStore) -> RootCertStore {
     roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
     roots
@@ -104,9 +106,9 @@ fn with_public_roots(mut roots: RootCertStore) -> RootCertStore {
 fn custom_roots(pem: &str) -> Result<RootCertStore, TrustError> {
     let mut roots = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(pem.as_bytes()) {
-        roots.add(certificate.map_err(|_| TrustError::Pem)?)?;
+        roots.add(certificate.map_err(|_| TrustError::InvalidPem)?)?;
     }
-    if roots.is_empty() { Err(TrustError::Pem) } else { Ok(roots) }
+    if roots.is_empty() { Err(TrustError::InvalidPem) } else { Ok(roots) }
 }
 
 /// Describes the TLS error, if any, that rustls has wrapped in an I/O error.

@@ -4,7 +4,7 @@
 //! accept is always final, but a reject is final only once no earlier server can still accept.
 //!
 //! An unresponsive server is tried last until it responds again. It is never skipped, because some logins have no other
-//! server. After several consecutive timeouts, logins that depend on it alone use a shorter timeout.
+//! server. After several consecutive timeouts, logins that have only this server use a shorter timeout.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -17,14 +17,15 @@ use futures::stream::FuturesUnordered;
 use tessera_core::secret::SecretText;
 use tokio::time::timeout;
 
-/// A server counts as unresponsive after this long. Exceeds the one-second reject delay of `FreeRADIUS`. Refused
-/// connections fail immediately and do not count.
+/// A server counts as unresponsive if it has not replied within this time, which is longer than the one second by which
+/// `FreeRADIUS` delays rejections. A refused connection fails immediately and does not mark the server as unresponsive.
 pub(crate) const UNRESPONSIVE_AFTER: Duration = Duration::from_millis(1200);
 /// Consecutive timeouts after which a server counts as down. A single one may just be a dropped request.
 const TIMEOUTS_UNTIL_DOWN: u32 = 3;
 /// The timeout count resets after this long.
 const RESET_AFTER: Duration = Duration::from_secs(20);
-/// Timeout for servers that are down. Most respond within this time once they have recovered.
+/// The shorter timeout used for servers that are marked as down. Most servers respond within this time once they have
+/// recovered.
 const SHORT_TIMEOUT: Duration = Duration::from_millis(1500);
 /// Limit on tracked servers. Above it, servers without a recent timeout are evicted.
 const SERVERS_MAX: usize = 1000;
@@ -33,7 +34,8 @@ const SERVERS_MAX: usize = 1000;
 pub(crate) struct ServerKey {
     /// Host and port, which are safe to show.
     address: String,
-    /// Digest of the shared secret, if any. Part of the key because RADIUS servers ignore requests with a wrong secret.
+    /// Digest of the shared secret, if any. It is part of `ServerKey` because RADIUS servers ignore requests with a
+    /// wrong secret.
     digest: u64,
 }
 
@@ -41,7 +43,8 @@ pub(crate) struct ServerKey {
 pub(crate) enum ServerReply<T> {
     /// The server accepted the OTP. This result is final.
     Accept(T),
-    /// The server rejected the OTP. This result is final unless a server that was tried earlier still accepts it.
+    /// The server rejected the OTP. This result is final unless a server that was tried earlier goes on to accept the
+    /// OTP.
     Reject(T),
     /// An inconclusive reply; the next server is tried.
     Inconclusive(T),
@@ -61,7 +64,7 @@ struct HealthRecord {
 pub(crate) struct ServerHealth {
     records: Mutex<HashMap<ServerKey, HealthRecord>>,
     /// Randomly keyed, so that a digest cannot be used to guess the secret.
-    digests: RandomState,
+    digest_hasher: RandomState,
 }
 
 impl fmt::Debug for ServerHealth {
@@ -72,7 +75,7 @@ impl fmt::Debug for ServerHealth {
 
 impl ServerHealth {
     pub(crate) fn key(&self, address: String, secret: Option<&SecretText>) -> ServerKey {
-        ServerKey { address, digest: self.digests.hash_one(secret.map(SecretText::expose)) }
+        ServerKey { address, digest: self.digest_hasher.hash_one(secret.map(SecretText::expose)) }
     }
 
     /// Sorts servers into the order in which to try them. Unresponsive servers come last, oldest timeout first.
@@ -82,7 +85,8 @@ impl ServerHealth {
         servers
     }
 
-    /// Returns how long a login waits for these servers. The timeout is short if all are down and none was ever slow.
+    /// Returns how long a login waits for these servers. The timeout is short if all of the servers are down and none
+    /// of them has ever been slow to respond.
     pub(crate) fn login_timeout<S>(&self, servers: &[(ServerKey, S)], now: Instant) -> Duration {
         let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
         let is_down = |(name, _): &(ServerKey, S)| {
@@ -173,7 +177,7 @@ impl ServerHealth {
         }
     }
 
-    /// Records that a request sent at `sent_at` timed out. Concurrent requests count as one.
+    /// Records that a request sent at `sent_at` timed out. Timeouts of concurrent requests count as a single timeout.
     fn record_timeout(&self, name: &ServerKey, sent_at: Instant, now: Instant) {
         let mut records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
         if records.len() >= SERVERS_MAX {
@@ -219,7 +223,7 @@ mod tests {
         ["a", "b", "c"].map(|address| health.key(address.to_owned(), None))
     }
 
-    fn order(health: &ServerHealth) -> String {
+    fn server_order(health: &ServerHealth) -> String {
         let servers = names(health).map(|name| (name, ()));
         health.sort_by_health(servers.into()).into_iter().map(|(name, ())| name.address).collect()
     }
@@ -229,13 +233,13 @@ mod tests {
         let (health, start) = (ServerHealth::default(), Instant::now());
         let after = |seconds| start + Duration::from_secs(seconds);
         let [a, b, _] = names(&health);
-        assert_eq!(order(&health), "abc");
+        assert_eq!(server_order(&health), "abc");
         health.record_timeout(&a, start, after(2));
-        assert_eq!(order(&health), "bca");
+        assert_eq!(server_order(&health), "bca");
         health.record_timeout(&b, after(2), after(3));
-        assert_eq!(order(&health), "cab");
+        assert_eq!(server_order(&health), "cab");
         health.record_response(&b, after(4), after(5));
-        assert_eq!(order(&health), "bca", "timeouts affect the order regardless of their age");
+        assert_eq!(server_order(&health), "bca", "timeouts affect the order regardless of their age");
     }
 
     #[test]
@@ -249,7 +253,7 @@ mod tests {
         };
         for (second, is_down) in [(2, false), (4, false), (6, true)] {
             health.record_timeout(&a, after(second - 1), after(second));
-            // Concurrent requests count as one.
+            // Timeouts of concurrent requests count as a single timeout.
             health.record_timeout(&a, start, after(second));
             assert_eq!(is_short(&[&a], second), is_down);
         }
@@ -285,7 +289,7 @@ mod tests {
                 names.iter().zip(1..).map(|(name, reply)| (name, LONG_DELAY, refuse(reply))).collect();
             assert_eq!(health.query(attempts, false, |_| false).await, Some(3));
         }
-        assert_eq!((order(&health).as_str(), health.down_count(Instant::now())), ("abc", 0));
+        assert_eq!((server_order(&health).as_str(), health.down_count(Instant::now())), ("abc", 0));
     }
 
     #[tokio::test]
@@ -313,9 +317,10 @@ mod tests {
         }
     }
 
-    /// The first server replies after the second. They may share a backend, in which the OTP is already consumed.
+    /// The first server replies later than the second. The servers may share a backend, so the second may reject the
+    /// OTP only because the first has already consumed it.
     #[tokio::test]
-    async fn reject_waits_for_earlier_servers() {
+    async fn rejection_waits_for_replies_from_earlier_servers() {
         for (first, expected) in
             [(ServerReply::Accept(1), 1), (ServerReply::Reject(1), 2), (ServerReply::Inconclusive(1), 2)]
         {

@@ -9,12 +9,13 @@ pub enum AccountRestriction {
     PasswordExpired,
     PasswordMustChange,
     LogonHours,
-    /// The account is limited to workstations other than the domain controller.
+    /// The account may log in only from certain workstations, and the domain controller is not one of them.
     Workstation,
 }
 
 impl AccountRestriction {
-    /// Returns true if a bind reports this restriction only for the correct password. A lock is reported for any.
+    /// Returns true if an LDAP bind reports this restriction only when the password is correct. In contrast, a locked
+    /// account is reported regardless of the password.
     #[must_use]
     pub const fn implies_correct_password(self) -> bool {
         !matches!(self, Self::Locked)

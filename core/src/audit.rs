@@ -41,7 +41,8 @@ pub type AuditRowV1 = AuditRowOf<SmolStr>;
 
 /// Maximum characters in a path, name or address.
 const NAME_MAX: usize = 255;
-/// Maximum characters in a token list. Larger than LinOTP's column, so that bulk operations still list their tokens.
+/// Maximum length of the list of tokens in an audit row, in characters. It is larger than LinOTP's database column, so
+/// that rows for bulk operations still list their tokens.
 const TOKENS_MAX: usize = 4000;
 /// Maximum characters in a free-text column.
 const TEXT_MAX: usize = 1000;
@@ -100,7 +101,8 @@ pub struct ReportRowV1 {
 /// Metric labels for a login. Both come from fixed sets; nothing is copied from the audit row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LoginLabels {
-    /// The token type, `none` if no token was involved, or `several` if tokens of different types were.
+    /// The token type. It is `none` if no token was involved, and `several` if tokens of more than one type were
+    /// involved.
     pub token_type: &'static str,
     /// `accepted`, `rejected` or `challenged`.
     pub result: &'static str,
@@ -110,22 +112,22 @@ impl LoginLabels {
     const ACCEPTED: &'static str = "accepted";
     const REJECTED: &'static str = "rejected";
 
-    /// Returns the label combinations that are expected in every cluster.
-    pub fn common() -> impl Iterator<Item = Self> {
-        let types = TokenType::ALL.iter().map(|known| known.name()).chain([Self::no_type()]);
+    /// Returns the metric label combinations that are expected in every cluster.
+    pub fn common_combinations() -> impl Iterator<Item = Self> {
+        let types = TokenType::ALL.iter().map(|known| known.name()).chain([Self::no_token_type_label()]);
         types
             .flat_map(|token_type| [Self::ACCEPTED, Self::REJECTED].map(|result| Self { token_type, result }))
     }
 
-    const fn no_type() -> &'static str {
+    const fn no_token_type_label() -> &'static str {
         "none"
     }
 
-    /// Derives the labels from a transaction's audit row. Returns `None` if the request is not a login.
+    /// Derives the metric labels from a transaction's audit row. Returns `None` if the request is not a login.
     #[must_use]
     pub fn from_history(history: &[HistoryRow]) -> Option<Self> {
         let HistoryRow::Audit(row) = history.first()? else { return None };
-        // Pairing, challenge initialization and offline refills are not logins.
+        // Pairing, challenge initialization and refills of offline credentials do not count as logins.
         let is_excluded =
             matches!(&*row.action, "validate/pair" | "validate/initialize" | "validate/offlinerefill");
         if !row.action.starts_with("validate/") || is_excluded {
@@ -133,7 +135,7 @@ impl LoginLabels {
         }
         let mut types = row.token_type.split_whitespace().map(TokenType::find);
         let token_type = match types.next() {
-            None => Self::no_type(),
+            None => Self::no_token_type_label(),
             Some(Some(first)) if types.all(|other| other == Some(first)) => first.name(),
             Some(_) => "several",
         };

@@ -47,7 +47,7 @@ impl Backoff {
     }
 
     /// Records a failure and returns the end of the backoff period. Concurrent attempts count only once, so that a busy
-    /// node does not mistake one failure for a series.
+    /// node does not mistake one failure for a series of failures.
     pub fn record_failure(&mut self, resource: &str, now: UnixMillis) -> UnixMillis {
         let exponent = match self.failures.get(resource) {
             Some(failure) if now < failure.blocked_until => return failure.blocked_until,
@@ -72,26 +72,29 @@ impl Backoff {
 mod tests {
     use super::*;
 
-    const AT: fn(u64) -> UnixMillis = UnixMillis::from_seconds;
+    const AT_SECOND: fn(u64) -> UnixMillis = UnixMillis::from_seconds;
 
-    /// Each failure is recorded as soon as the previous backoff period ends.
+    /// In this test, each failure is recorded as soon as the previous backoff period ends.
     #[test]
     fn delay_grows_up_to_two_hours() {
         let mut backoff = Backoff::default();
         let mut now = 1000;
         for seconds in [60, 90, 150, 270, 510, 990, 1950, 3870, 7710, 7710, 7710] {
-            assert_eq!(backoff.blocked_until("a", AT(now)), None);
-            assert_eq!(backoff.record_failure("a", AT(now)), AT(now + seconds));
+            assert_eq!(backoff.blocked_until("a", AT_SECOND(now)), None);
+            assert_eq!(backoff.record_failure("a", AT_SECOND(now)), AT_SECOND(now + seconds));
             assert_eq!(
-                backoff.record_failure("a", AT(now + 1)),
-                AT(now + seconds),
+                backoff.record_failure("a", AT_SECOND(now + 1)),
+                AT_SECOND(now + seconds),
                 "a concurrent failure counts once"
             );
-            assert_eq!(backoff.blocked_until("a", AT(now + seconds - 1)), Some(AT(now + seconds)));
+            assert_eq!(
+                backoff.blocked_until("a", AT_SECOND(now + seconds - 1)),
+                Some(AT_SECOND(now + seconds))
+            );
             now += seconds;
         }
         assert!(backoff.has_failed("a") && !backoff.has_failed("b"));
         backoff.record_success("a");
-        assert_eq!(backoff.record_failure("a", AT(now)), AT(now + 60));
+        assert_eq!(backoff.record_failure("a", AT_SECOND(now)), AT_SECOND(now + 60));
     }
 }

@@ -30,12 +30,12 @@ pub struct Configuration {
     /// Maps each alias to its realm.
     pub realm_aliases: BTreeMap<RealmName, RealmName>,
     pub resolvers: BTreeMap<ResolverName, Arc<ResolverV1>>,
-    /// Resolvers keyed by the specification that realms and token owners use.
+    /// Resolvers, keyed by the `ResolverSpec` with which realms and token owners refer to them.
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
     pub radius_clients: Vec<RadiusClientEntry>,
     pub policies: PolicySet,
-    pub zone: Zone,
+    pub time_zone: Zone,
 }
 
 impl Configuration {
@@ -54,7 +54,7 @@ impl Configuration {
         }
         configuration.policies = PolicySet::compile(policies);
         configuration.realm_aliases = realm_aliases(&configuration.settings);
-        configuration.zone = configuration.settings.policy_time_zone();
+        configuration.time_zone = configuration.settings.policy_time_zone();
         let max_age = configuration.settings.user_cache_seconds();
         let attributes = configuration.policies.attributes();
         for source in configuration.sources.values_mut() {
@@ -79,7 +79,7 @@ impl Configuration {
         preview
     }
 
-    /// Normalizes a realm name and resolves it if it is an alias. The realm may not exist.
+    /// Normalizes a realm name and resolves it if it is an alias. Does not check that the realm exists.
     #[must_use]
     pub fn canonical_realm(&self, name: &str) -> RealmName {
         let name = RealmName::normalized(name);
@@ -102,7 +102,7 @@ impl Configuration {
         let keys = self.providers.keys().filter(|(other, _)| *other == channel);
         Providers {
             names: keys.map(|(_, name)| name.clone()).collect(),
-            configured_default: self.settings.text(channel.default_key()).map(ProviderName::from),
+            configured_default: self.settings.text(channel.default_provider_key()).map(ProviderName::from),
         }
     }
 

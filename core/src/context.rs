@@ -25,7 +25,7 @@ pub trait Request: Send + Sync {
     const NEEDS_READ_BARRIER: bool = false;
 
     /// Whether the request fetches long lists from resolvers and so needs a longer timeout.
-    const SLOW: bool = false;
+    const NEEDS_LONG_TIMEOUT: bool = false;
 
     /// Maximum number of external queries (`Question`s) per request. The limit guarantees that the request terminates.
     const QUESTIONS_MAX: usize = 512;
@@ -34,10 +34,10 @@ pub trait Request: Send + Sync {
     ///
     /// The route table also declares a permission for each endpoint. This is a second check, inside the transaction;
     /// debug builds panic if the two permissions differ.
-    const RIGHT: Option<SystemRight> = None;
+    const REQUIRED_RIGHT: Option<SystemRight> = None;
 
     /// Requests with the same key run sequentially on a node to avoid conflicts. This is only an optimization. Returns
-    /// `None` for requests that do not contend.
+    /// `None` for requests that do not conflict with each other.
     fn queue_key(&self) -> Option<String> {
         None
     }
@@ -48,7 +48,8 @@ pub trait Request: Send + Sync {
         reply
     }
 
-    /// Decides the request. Returns [`Stop`] to ask a question, refuse the request or report a broken invariant.
+    /// Decides the request. Returns [`Stop`] to request external data (a `Question`), refuse the request or report a
+    /// broken invariant.
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop>;
 }
 
@@ -70,7 +71,7 @@ pub struct Context<'a> {
     /// See [`crate::decision::Decision::subjects`].
     pub subjects: BTreeSet<LoginSubject>,
     /// The subject whose token or password was verified. Stays `None` if a policy waives authentication.
-    pub verified: Option<LoginSubject>,
+    pub verified_subject: Option<LoginSubject>,
     /// Whether the decision is committed; see [`Self::skip_commit`].
     pub(crate) commits: bool,
     /// Set if a resolver did not respond, in which case "unknown user" and "no token" results are unreliable.
@@ -88,21 +89,21 @@ pub struct Context<'a> {
 impl Context<'_> {
     /// Returns true if cached resolver results may be used.
     ///
-    /// This applies only to authenticated administrators. A real or simulated login must check that the user still
-    /// exists.
+    /// Only requests from authenticated administrators may use the cache. A real or simulated login must check that the
+    /// user still exists.
     #[must_use]
     pub const fn may_use_cache(&self) -> bool {
         self.facts.caller.administrator.is_some() && self.simulated_client.is_none()
     }
 
     /// Records that a login uses this token, so that failed attempts count against its owner.
-    pub fn note_login_token(&mut self, serial: &Serial) {
+    pub fn record_login_token(&mut self, serial: &Serial) {
         let subject = self.subject_of(serial);
         self.subjects.extend(subject);
     }
 
     pub(crate) fn note_verified(&mut self, serial: &Serial) {
-        self.verified = self.subject_of(serial);
+        self.verified_subject = self.subject_of(serial);
     }
 
     fn subject_of(&mut self, serial: &Serial) -> Option<LoginSubject> {
@@ -118,12 +119,12 @@ impl Context<'_> {
 
     #[must_use]
     pub fn issues_challenge(&self) -> bool {
-        let is_new = |key: &Key| self.view.unrecorded().record(key).is_none();
+        let is_new = |key: &Key| self.view.untracked_state().record(key).is_none();
         self.view.written_keys().any(|key| matches!(key, Key::Challenge(_)) && is_new(key))
     }
 
-    /// Skips the commit, including the audit row, unless the decision [changes the state](Self::changes_state). The
-    /// node then decides on the latest committed state instead.
+    /// Skips the commit, including the audit row, unless the decision [changes the state](Self::changes_state). Instead
+    /// of committing, the node evaluates the request against the latest committed state.
     pub const fn skip_commit(&mut self) {
         self.commits = false;
     }
@@ -157,7 +158,8 @@ impl Context<'_> {
         self.facts.answers.iter().any(|(asked, _)| is_permit(asked))
     }
 
-    /// Waits for a permit to build a long list. A request that needs two permits must acquire the token permit first.
+    /// Waits for a permit to build a long list. A request that needs two permits must acquire the permit for the token
+    /// list first.
     pub(crate) fn acquire_permit(&self, list: LongList, page: Option<&Arc<SerialPage>>) -> Result<(), Stop> {
         if self.has_permit(list) {
             Ok(())
@@ -176,7 +178,7 @@ impl Context<'_> {
         let problem = match self.ask(question)?.verdict()? {
             Ok(false) => return Ok(false),
             Ok(true) => {
-                self.verified = owner.map(LoginSubject::User).or(self.verified.take());
+                self.verified_subject = owner.map(LoginSubject::User).or(self.verified_subject.take());
                 return Ok(true);
             }
             Err(problem) => problem.to_owned(),
@@ -211,15 +213,15 @@ impl Context<'_> {
         })
     }
 
-    /// Records why a login failed in the audit row's `action_detail`, after any notes from the user look-up.
-    pub(crate) fn note_failure(&mut self, reason: FailureReason) {
-        self.note_failure_with(reason, "");
+    /// Appends the reason for a failed login to the audit row's `action_detail`, after any notes from the user lookup.
+    pub(crate) fn record_failure_reason(&mut self, reason: FailureReason) {
+        self.note_failure_with_value(reason, "");
     }
 
-    /// Like [`Self::note_failure`], for a reason whose message has a placeholder.
-    pub(crate) fn note_failure_with(&mut self, reason: FailureReason, value: &str) {
+    /// Like [`Self::record_failure_reason`], for a reason whose message has a placeholder.
+    pub(crate) fn note_failure_with_value(&mut self, reason: FailureReason, value: &str) {
         self.audit.action_detail =
-            format!("{}{}", self.audit.action_detail, reason.sentence_with(value)).into();
+            format!("{}{}", self.audit.action_detail, reason.message_with_value(value)).into();
     }
 
     /// Appends a note to the audit row's `info`.
@@ -235,7 +237,11 @@ impl Answer {
         if let Self::ResolverFailed(failure) = self {
             return Ok(&failure.message);
         }
-        if let Self::Unavailable(problem) = self { Ok(problem) } else { Err(Defect::Answer(expected)) }
+        if let Self::Unavailable(problem) = self {
+            Ok(problem)
+        } else {
+            Err(Defect::UnexpectedAnswer(expected))
+        }
     }
 
     pub(crate) fn verdict(&self) -> Result<Result<&bool, &str>, Defect> {
@@ -249,7 +255,7 @@ impl Answer {
         if let Self::ResolverTested(result) = self {
             return Ok(Ok(result.clone()));
         }
-        self.resolver_failure().map(Err).ok_or(Defect::Answer("a resolver test result"))
+        self.resolver_failure().map(Err).ok_or(Defect::UnexpectedAnswer("a resolver test result"))
     }
 
     /// Returns the resolver's failure, if any. The node itself answers `Unavailable` on a timeout.
@@ -262,7 +268,8 @@ impl Answer {
     }
 }
 
-/// Generates accessors that return the expected value or an error message. Any other kind of answer is a defect.
+/// Generates accessors for an [`Answer`] that return the expected value or an error message. An answer of any other
+/// kind indicates a bug.
 macro_rules! answers {
     ($($name:ident: $variant:ident($type:ty) = $asked:literal;)*) => {
         impl Answer {
@@ -295,25 +302,26 @@ pub(crate) fn format_level(cx: &mut Context<'_>) -> u32 {
 pub const UPGRADES_LEVEL: u32 = 2;
 
 /// Minimum format level for phone and security key tokens.
-pub const PHONES_LEVEL: u32 = 4;
+pub const PHONE_TOKENS_LEVEL: u32 = 4;
 
 /// Minimum format level for user sessions and notification e-mails.
-pub const SESSIONS_LEVEL: u32 = 4;
+pub const SESSIONS_FORMAT_LEVEL: u32 = 4;
 
 /// Minimum format level for RADIUS clients and idempotent logins.
 pub const RADIUS_CLIENTS_LEVEL: u32 = 4;
 
-/// Minimum format level for binding challenges to their login, limiting prompts and messages, per-pairing keys, and
-/// signing administrators out everywhere.
+/// Minimum format level for these features: challenges bound to their login, limits on prompts and messages, a separate
+/// key per pairing, and signing administrators out everywhere.
 pub const GUARDS_LEVEL: u32 = 5;
 
-/// Minimum format level for realm aliases, and for sharing cached logins between the spellings of a name.
+/// Minimum format level for realm aliases, and for sharing cached logins between different spellings of the same login
+/// name.
 pub const ALIASES_LEVEL: u32 = 5;
 
 /// Minimum format level for NAS-Identifiers, recorded accounting and the full syntax of `radius_reply`.
 pub const RADIUS_OPTIONS_LEVEL: u32 = 5;
 
-/// Minimum format level for storing when a backup was last verified.
+/// Minimum format level required to store the time of the last backup verification.
 pub const VERIFIED_BACKUPS_LEVEL: u32 = 5;
 
 /// Returns true if passwords in URLs may be encrypted.

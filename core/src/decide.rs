@@ -1,7 +1,8 @@
 //! Request handling as pure functions of the state.
 //!
-//! A request is a type that implements [`Request`]; [`decide`] runs it on a view and returns a question, a decision or
-//! a defect. Each group of requests has its own file, where one function applies the rules in order.
+//! A request is a type that implements [`Request`]; [`decide`] runs it on a view of the state and returns a `Question`
+//! (a request for external data), a `Decision` or a `Defect` (an internal error). Each group of requests has its own
+//! file, where one function applies the rules in order.
 
 pub mod admins;
 pub mod auth_context;
@@ -51,14 +52,14 @@ pub struct RequestMeta {
 impl RequestMeta {
     #[must_use]
     pub const fn of<R: Request>() -> Self {
-        Self { right: R::RIGHT, is_audited: R::AUDITED }
+        Self { right: R::REQUIRED_RIGHT, is_audited: R::AUDITED }
     }
 }
 
 /// A type-erased request handler. It stores its reply instead of returning it.
 pub type RequestHandler<'a> = dyn FnMut(&mut Context<'_>) -> Result<(), Stop> + Send + 'a;
 
-/// Returns a handler that decides `request` and stores the reply of its latest run in `slot`.
+/// Returns a handler that evaluates `request` and stores the reply from the most recent evaluation in `slot`.
 pub fn handler_for<R: Request>(
     request: &R,
     slot: &mut Option<R::Reply>,
@@ -119,7 +120,7 @@ pub fn decide_dyn(
         history: Vec::new(),
         effects: Vec::new(),
         subjects: BTreeSet::new(),
-        verified: None,
+        verified_subject: None,
         commits: true,
         resolver_unavailable: false,
         simulated_client: None,
@@ -127,7 +128,7 @@ pub fn decide_dyn(
         session: None,
         concurrent_questions: Vec::new(),
     };
-    let allowed = meta.right.map_or(Ok(()), |right| rights::require_system(&mut cx, right));
+    let allowed = meta.right.map_or(Ok(()), |right| rights::require_system_right(&mut cx, right));
     let result = allowed.and_then(|()| handler(&mut cx));
     let result = result.and_then(|()| check_sizes(&cx));
     let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
@@ -169,9 +170,9 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
         return Decision { reply, txn, commits: false, effects: cx.effects, subjects: cx.subjects };
     }
     let Context { mut view, facts, audit, rows, history, effects, subjects, .. } = cx;
-    if view.writes_sealed() {
+    if view.has_sealed_writes() {
         // This read makes the transaction conflict with a key rotation, so no secret is encrypted with a retired key.
-        view.read(&key_rotation::key_check());
+        view.read(&key_rotation::key_check_record_key());
     }
     let rows = audited.then_some(audit).into_iter().chain(rows);
     let rows = rows.map(|row| HistoryRow::Audit(complete_audit_row(row, facts)));

@@ -1,4 +1,5 @@
-//! The outcome of deciding a request: further questions, or a reply with its transaction and side effects.
+//! The outcome of evaluating a request: either further [`Question`]s that the node must answer first, or a reply with
+//! its transaction and side effects.
 
 use std::collections::BTreeSet;
 
@@ -25,8 +26,8 @@ pub struct Decision<R> {
     /// The reply to the caller once the transaction is committed.
     pub reply: Result<R, Refusal>,
     pub txn: Txn,
-    /// If false, the transaction is empty and is not logged. The reply is then valid only if it was decided on the
-    /// latest committed state.
+    /// Whether the decision must be committed. If false, the transaction is empty and is not written to the Raft log.
+    /// The reply is then valid only if it was computed from the latest committed state.
     pub commits: bool,
     /// Side effects to run after the commit.
     pub effects: Vec<Effect>,
@@ -49,12 +50,12 @@ pub enum Effect {
     /// Delivers a message. The node then runs [`crate::decide::messages::outbox::FinishDelivery`].
     Deliver(Box<OutgoingMessage>),
     /// Waits for the delivery result of a challenge message that an earlier attempt of this request already sent.
-    Await(TransactionId),
+    AwaitDelivery(TransactionId),
 }
 
 #[derive(Debug)]
 pub enum Stop {
-    /// A question has to be answered first.
+    /// The request needs external data (a `Question`) before it can be decided.
     Ask(Question),
     /// The request is refused. Its writes are discarded and the refusal is audited.
     Refuse(Refusal),
@@ -87,7 +88,7 @@ pub enum Defect {
     Seal(#[from] crate::secret::SealError),
     /// The answer's type does not match the question.
     #[error("unexpected answer type, expected {0}")]
-    Answer(&'static str),
+    UnexpectedAnswer(&'static str),
     /// The request succeeded but produced no reply.
     #[error("the decision produced no reply")]
     NoReply,
@@ -178,7 +179,7 @@ pub enum Refusal {
     #[error("Error: {0}")]
     InvalidPin(String),
     #[error("'{0}' is not a valid policy name: only letters, digits and '_' are allowed")]
-    PolicyName(String),
+    InvalidPolicyName(String),
 }
 
 impl Refusal {

@@ -11,13 +11,13 @@ use serde::{Deserialize, Deserializer};
 
 /// Marker name for fixed-length byte strings. A decoder that recognizes it can return all bytes at once; other decoders
 /// see a tuple.
-pub const OCTETS: &str = "octets";
+pub const FIXED_BYTES_MARKER: &str = "octets";
 
 /// Reads a byte string of fixed length.
 pub(crate) fn octets<'de, const N: usize, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<[u8; N], D::Error> {
-    deserializer.deserialize_tuple_struct(OCTETS, N, ArrayVisitor)
+    deserializer.deserialize_tuple_struct(FIXED_BYTES_MARKER, N, ArrayVisitor)
 }
 
 struct ArrayVisitor<const N: usize>;
@@ -66,6 +66,8 @@ impl Visitor<'_> for BytesVisitor {
 }
 
 /// Deserializes a value directly into an `Arc`.
-pub(crate) fn shared<'de, T: Deserialize<'de>, D: Deserializer<'de>>(from: D) -> Result<Arc<T>, D::Error> {
+pub(crate) fn deserialize_arc<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+    from: D,
+) -> Result<Arc<T>, D::Error> {
     T::deserialize(from).map(Arc::new)
 }

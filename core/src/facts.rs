@@ -17,7 +17,7 @@ use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Administrator {
-    /// The login as spelled in the resolver.
+    /// The login name exactly as the resolver stores it.
     pub login: String,
     /// The lowercase login, if the resolver is case-insensitive.
     pub lowercase_login: Option<String>,
@@ -58,7 +58,7 @@ pub struct Caller {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResolverRef {
     pub spec: ResolverSpec,
-    /// The definition may not be stored yet, because `setResolver` tests it first.
+    /// The resolver definition. It might not be stored yet, because `setResolver` tests a definition before saving it.
     pub definition: Arc<ResolverV1>,
     /// Maximum age in seconds of a cached user. 0 forces a lookup and caches the result; `None` disables caching.
     pub max_age: Option<u64>,
@@ -85,8 +85,8 @@ pub struct ProviderTest {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ResolverTest {
     /// The resolver works and has this many users.
-    Rows(u64),
-    /// The resolver works, but there is a problem with its users.
+    RowCount(u64),
+    /// The resolver works, but there is a problem with the user records that it returns.
     RowsWithWarning {
         rows: u64,
         /// A warning for administrators.
@@ -154,7 +154,8 @@ pub enum Question {
         provider: ProviderRef,
         content: Option<Box<Content>>,
     },
-    /// Verifies a password against an argon2id hash in PHC format. This is deliberately slow, so the node runs it.
+    /// Verifies a password against an argon2id hash in PHC format. Hashing is deliberately slow, so the node performs
+    /// it outside the decision logic.
     VerifyPasswordHash {
         hash: SecretText,
         password: SecretText,
@@ -163,7 +164,8 @@ pub enum Question {
     HashPassword {
         password: SecretText,
     },
-    /// Generates the RSA key pair that signs push requests. This is slow, so the node runs it.
+    /// Generates the RSA key pair that signs push requests. Key generation is slow, so the node performs it outside the
+    /// decision logic.
     MakeSigningKey,
     /// Validates an OTP with a Yubico server. The connector generates the nonce.
     ValidateYubico {
@@ -219,7 +221,7 @@ pub struct SerialPage {
     /// Total number of tokens across all pages.
     pub tokens: u64,
     /// Token counts by state, if requested.
-    pub groups: [u64; 6],
+    pub counts_by_state: [u64; 6],
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -273,9 +275,9 @@ pub enum RemoteReply {
 pub enum Answer {
     /// Answers `UserByLogin` and `UserById`.
     User(Option<Arc<UserEntry>>),
-    /// Answers `SearchUsers` and `UsersById`, and `UserByLogin` if the login is ambiguous.
+    /// The answer to `SearchUsers` and `UsersById`. Also the answer to `UserByLogin` if the login name is ambiguous.
     Users(Vec<Arc<UserEntry>>),
-    /// Answers `CheckPassword`, `VerifyPasswordHash`, `VerifySignature`.
+    /// The answer to a `CheckPassword`, `VerifyPasswordHash` or `VerifySignature` question.
     Verdict(bool),
     /// Answers `CheckPassword` if the directory rejected the password because of the account's state.
     PasswordRefused(AccountRestriction),
@@ -285,7 +287,7 @@ pub enum Answer {
     Hash(SecretText),
     /// Answers `MakeSigningKey` with an RSA key in base64-encoded PKCS#8.
     SigningKey(SecretText),
-    /// Answers `ValidateYubico`.
+    /// The answer to a `ValidateYubico` question.
     Yubico {
         nonce: String,
         body: String,
@@ -358,7 +360,7 @@ impl Random {
     }
 
     /// Returns a uniformly distributed number below `bound` (0 if `bound` is 0), without modulo bias.
-    pub fn below(&mut self, bound: u32) -> u32 {
+    pub fn next_below(&mut self, bound: u32) -> u32 {
         let Some(limit) = (u32::MAX - u32::MAX.checked_rem(bound).unwrap_or(0)).checked_sub(1) else {
             return 0;
         };
@@ -383,7 +385,8 @@ mod tests {
 
     #[test]
     fn stream_is_hmac_sha256_of_a_counter() {
-        // printf '\0\0\0\0\0\0\0\0' | openssl dgst -sha256 -mac HMAC -macopt hexkey:0707…07
+        // The expected value comes from: printf '\0\0\0\0\0\0\0\0' | openssl dgst -sha256 -mac HMAC -macopt
+        // hexkey:0707…07
         let first: [u8; 4] = Random::new(&[7; 32]).bytes();
         let all_bytes: [u8; 40] = Random::new(&[7; 32]).bytes();
         assert_eq!(all_bytes.first_chunk::<4>(), Some(&first));
@@ -391,14 +394,14 @@ mod tests {
     }
 
     #[test]
-    fn numbers_stay_below_their_bound() {
+    fn random_numbers_stay_below_the_upper_bound() {
         let mut random = Random::new(&[1; 32]);
         let mut seen = [false; 10];
         for _ in 0..1000 {
-            seen[usize::try_from(random.below(10)).unwrap()] = true;
+            seen[usize::try_from(random.next_below(10)).unwrap()] = true;
         }
         assert_eq!(seen, [true; 10]);
-        assert_eq!(random.below(1), 0);
-        assert_eq!(random.below(0), 0);
+        assert_eq!(random.next_below(1), 0);
+        assert_eq!(random.next_below(0), 0);
     }
 }

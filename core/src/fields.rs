@@ -54,7 +54,7 @@ pub struct Field {
     /// The parameter name. Nested provider settings use dot notation.
     pub key: &'static str,
     pub value_type: FieldType,
-    /// Whether the field is required, and its default if not.
+    /// Whether the field is required. For an optional field, this includes the default value.
     pub presence: Presence,
     /// The field's role, if other resolver or provider types have an equivalent field.
     pub role: Option<Role>,
@@ -99,7 +99,7 @@ impl Field {
         Self { role: Some(role), is_destination, ..self }
     }
 
-    const fn destination(self) -> Self {
+    const fn mark_as_destination(self) -> Self {
         Self { is_destination: true, ..self }
     }
 

@@ -33,7 +33,7 @@ const DEFAULT_DESCRIPTION: &str = "imported";
 
 #[derive(Clone, Debug)]
 pub struct Row {
-    /// The 1-based line where the token starts, or its element number.
+    /// The 1-based number of the line on which the token starts. For XML files, the number of the token's element.
     pub line_number: usize,
     pub token: Device,
     /// The device's counter, if the file includes it.
@@ -47,7 +47,7 @@ pub struct Row {
 pub struct YubikeyIdentity {
     /// The modhex prefix of each OTP.
     pub public_id: String,
-    /// A serial with the full ID, used if the short serial is taken.
+    /// A longer serial that contains the YubiKey's full ID. It is used if the short serial is already taken.
     pub serial: String,
     pub collision: SerialCollision,
 }
@@ -56,9 +56,9 @@ pub struct YubikeyIdentity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SerialCollision {
     Unique,
-    /// This is the first of several keys with the serial.
+    /// This is the first of several keys that share the same serial.
     First,
-    /// An earlier key has the same serial.
+    /// An earlier Yubikey has the same serial.
     Subsequent,
 }
 
@@ -82,7 +82,7 @@ pub struct ParsedTokens {
     /// Rows that were skipped because they are not tokens.
     pub skipped: Vec<SkippedRow>,
     /// Tokens that failed to parse. They do not affect the others.
-    pub failed: Vec<ImportError>,
+    pub failures: Vec<ImportError>,
 }
 
 /// An error in a token file. It gives the line number but never a value that may be secret.
@@ -102,7 +102,8 @@ impl ImportError {
 impl ParsedTokens {
     /// Preallocates one row per non-empty line, because growing the vector would double the memory use.
     fn with_capacity_for(text: &str) -> Self {
-        let non_empty = lines(text).map_while(Result::ok).filter(|(_, line)| !line.trim().is_empty());
+        let non_empty =
+            numbered_lines(text).map_while(Result::ok).filter(|(_, line)| !line.trim().is_empty());
         Self { rows: Vec::with_capacity(non_empty.take(TOKENS_MAX).count()), ..Self::default() }
     }
 
@@ -122,23 +123,23 @@ impl ParsedTokens {
         Ok(())
     }
 
-    fn fail(&mut self, error: ImportError) {
+    fn record_error(&mut self, error: ImportError) {
         // Limit memory use.
-        if self.failed.len() < TOKENS_MAX {
-            self.failed.push(error);
+        if self.failures.len() < TOKENS_MAX {
+            self.failures.push(error);
         }
     }
 
     /// Returns a row's line number and cells, or records the error if the row is malformed.
     fn cells<'t>(&mut self, (line_number, cells): csv_reader::Row<'t>) -> Option<(usize, Vec<Cow<'t, str>>)> {
-        cells.map_err(|problem| self.fail(problem)).ok().map(|cells| (line_number, cells))
+        cells.map_err(|problem| self.record_error(problem)).ok().map(|cells| (line_number, cells))
     }
 
     fn add_result(&mut self, row: Result<Row, ImportError>) -> Result<(), ImportError> {
         match row {
             Ok(row) => self.add(row),
             Err(error) => {
-                self.fail(error);
+                self.record_error(error);
                 Ok(())
             }
         }
@@ -153,7 +154,7 @@ impl ParsedTokens {
 }
 
 /// Returns numbered lines, split at LF, CRLF or CR. Strips a leading byte order mark.
-fn lines(text: &str) -> impl Iterator<Item = Result<(usize, &str), ImportError>> {
+fn numbered_lines(text: &str) -> impl Iterator<Item = Result<(usize, &str), ImportError>> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let lines = text.lines().flat_map(|line| line.split('\r'));
     lines.enumerate().map(|(number, line)| {
@@ -212,8 +213,11 @@ mod tests {
     #[test]
     fn rejects_overlong_line_with_its_number() {
         let text = format!("a\n{}\n", "x".repeat(LINE_MAX + 1));
-        let problem = lines(&text).find_map(Result::err).unwrap();
+        let problem = numbered_lines(&text).find_map(Result::err).unwrap();
         assert_eq!(problem.to_string(), "line 2: longer than 16384 bytes");
-        assert_eq!(lines("\u{feff}a\r\nb").filter_map(Result::ok).collect::<Vec<_>>(), [(1, "a"), (2, "b")]);
+        assert_eq!(
+            numbered_lines("\u{feff}a\r\nb").filter_map(Result::ok).collect::<Vec<_>>(),
+            [(1, "a"), (2, "b")]
+        );
     }
 }

@@ -9,7 +9,7 @@ use crate::record::{OwnerHead, TokenType};
 use crate::state::StateRead;
 use crate::time::{DateTime, UnixMillis};
 
-const BEGIN: &str = "-----BEGIN LICENSE-----";
+const BEGIN_MARKER: &str = "-----BEGIN LICENSE-----";
 const END: &str = "-----END LICENSE-----";
 const BEGIN_SIGNATURE: &str = "-----BEGIN LICENSE SIGNATURE-----";
 const END_SIGNATURE: &str = "-----END LICENSE SIGNATURE-----";
@@ -26,7 +26,7 @@ pub struct License {
     /// The entries in file order.
     pub entries: Vec<(String, String)>,
     /// The text covered by the signature, which consists of the entry lines.
-    pub signed: String,
+    pub signed_text: String,
     /// RSA PKCS #1 v1.5 with SHA-256.
     pub signature: Vec<u8>,
 }
@@ -42,21 +42,21 @@ pub enum LicenseError {
     #[error("expected at least 10 entries, found {0}")]
     TooFewEntries(usize),
     #[error("the signature is not valid base64")]
-    Signature,
+    InvalidSignature,
 }
 
-/// The quantity that a subscription covers.
+/// The number of users or tokens that a subscription covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Volume {
     /// The number of active tokens, excluding forward tokens.
     Tokens(u64),
-    /// Users with an active token.
+    /// The number of users with an active token.
     Users(u64),
 }
 
 impl License {
     pub fn parse(text: &str) -> Result<Self, LicenseError> {
-        let lines = between(text, BEGIN, END)?;
+        let lines = text_between(text, BEGIN_MARKER, END)?;
         let mut entries = Vec::new();
         let mut signed = String::new();
         for (number, line) in lines.lines().map(str::trim).filter(|line| !line.is_empty()).enumerate() {
@@ -68,9 +68,10 @@ impl License {
         if entries.len() < ENTRIES_MIN {
             return Err(LicenseError::TooFewEntries(entries.len()));
         }
-        let encoded: String = between(text, BEGIN_SIGNATURE, END_SIGNATURE)?.split_whitespace().collect();
-        let signature = BASE64.decode(encoded.as_bytes()).map_err(|_| LicenseError::Signature)?;
-        Ok(Self { entries, signed, signature })
+        let encoded: String =
+            text_between(text, BEGIN_SIGNATURE, END_SIGNATURE)?.split_whitespace().collect();
+        let signature = BASE64.decode(encoded.as_bytes()).map_err(|_| LicenseError::InvalidSignature)?;
+        Ok(Self { entries, signed_text: signed, signature })
     }
 
     /// Returns an entry's value unless it is empty.
@@ -93,14 +94,15 @@ impl License {
     }
 
     /// Returns the start of the last valid day, or `None` if the expiry is missing, invalid or `never`. A relative
-    /// expiry counts from `installed`.
+    /// expiry counts from `installed_at`.
     #[must_use]
     pub fn last_day(&self, installed_at: UnixMillis) -> Option<UnixMillis> {
         let day = self.expiry().and_then(|text| last_day(text, installed_at)).flatten()?;
         day.checked_mul(SECONDS_PER_DAY).map(UnixMillis::from_seconds)
     }
 
-    /// Returns the reason if the subscription is invalid. A relative expiry counts from `installed`.
+    /// Returns the reason why the subscription is invalid, or `None` if it is valid. A relative expiry period is
+    /// measured from `installed`.
     #[must_use]
     pub fn problem(
         &self,
@@ -126,7 +128,7 @@ impl License {
     }
 }
 
-fn between<'a>(text: &'a str, begin: &'static str, end: &'static str) -> Result<&'a str, LicenseError> {
+fn text_between<'a>(text: &'a str, begin: &'static str, end: &'static str) -> Result<&'a str, LicenseError> {
     let (_, rest) = text.split_once(begin).ok_or(LicenseError::MissingMarker(begin))?;
     rest.split_once(end).map(|(inner, _)| inner).ok_or(LicenseError::MissingMarker(end))
 }
@@ -194,7 +196,7 @@ pub(crate) mod tests {
     /// Builds a license file that contains `entries` in addition to some standard entries.
     pub(crate) fn file(entries: &str) -> String {
         format!(
-            "{BEGIN}\ncomment=a\nissuer=b\nlicensee=c\nlicense-number=1\naddress=d\ncontact-name=e\n\
+            "{BEGIN_MARKER}\ncomment=a\nissuer=b\nlicensee=c\nlicense-number=1\naddress=d\ncontact-name=e\n\
              contact-email=f\ncontact-phone=g\nversion=2\n{entries}\n{END}\n{BEGIN_SIGNATURE}\nAAEC\nAwQ=\n{END_SIGNATURE}\n"
         )
     }
@@ -205,19 +207,20 @@ pub(crate) mod tests {
         assert_eq!(license.signature, [0, 1, 2, 3, 4]);
         assert_eq!((license.get("licensee"), license.volume()), (Some("c"), Some(Volume::Tokens(5))));
         assert!(
-            license.signed.starts_with("comment=a\nissuer=b\n") && license.signed.ends_with("expire=never\n")
+            license.signed_text.starts_with("comment=a\nissuer=b\n")
+                && license.signed_text.ends_with("expire=never\n")
         );
-        assert_eq!(License::parse("x"), Err(LicenseError::MissingMarker(BEGIN)));
+        assert_eq!(License::parse("x"), Err(LicenseError::MissingMarker(BEGIN_MARKER)));
         assert_eq!(License::parse(&file("nonsense")), Err(LicenseError::Entry(10)));
         assert_eq!(License::parse(&file("")), Err(LicenseError::TooFewEntries(9)));
         let corrupt = file("expire=never").replace("AAEC", "***");
-        assert_eq!(License::parse(&corrupt), Err(LicenseError::Signature));
+        assert_eq!(License::parse(&corrupt), Err(LicenseError::InvalidSignature));
     }
 
     #[test]
     fn parses_all_expiry_formats() {
         let state = TestState::new();
-        // 2026-11-21.
+        // The test clock is set to 2026-11-21.
         let (now, installed) = (state.now, UnixMillis(state.now.0 - 5 * SECONDS_PER_DAY * 1000));
         for (expire, valid) in [
             ("never", true),

@@ -155,7 +155,7 @@ pub enum FileError {
     },
     /// A quote is never closed, so the rest of the file would be parsed as one field.
     #[error("line {0}: unclosed quote")]
-    OpenQuote(usize),
+    UnclosedQuote(usize),
     /// A row lacks a required field. It cannot be skipped, because the import would then delete that user.
     #[error("line {line}: missing {field}")]
     Incomplete {
@@ -165,20 +165,20 @@ pub enum FileError {
     },
     /// The header lacks a required column.
     #[error("line {line}: no column is named {field}; specify the column mapping")]
-    NoColumn {
+    MissingColumn {
         line: usize,
         /// `userid` or `username`.
         field: &'static str,
     },
     #[error("line {line}: the {field} contains a control character")]
-    Control {
+    ControlCharacter {
         line: usize,
-        /// `userid` or `username`.
+        /// The name of the field: `userid` or `username`.
         field: &'static str,
     },
     /// A spreadsheet rounded the value, and the original digits cannot be recovered.
     #[error("line {line}: the {field} was rounded by a spreadsheet; format the column as text")]
-    Rounded { line: usize, field: &'static str },
+    RoundedBySpreadsheet { line: usize, field: &'static str },
     /// The file has content but no users.
     #[error("the file contains no users")]
     Empty,
@@ -195,7 +195,8 @@ pub fn parse(text: &str, form: &UserFileFormat) -> Result<Vec<ManagedUser>, File
     let rows = match form {
         UserFileFormat::Passwd => passwd_rows(text)?,
         UserFileFormat::Csv { delimiter, quote, skip_header, columns } => {
-            let rows = csv_rows(text, delimiter.unwrap_or_else(|| csv_reader::delimiter(text)), *quote)?;
+            let rows =
+                csv_rows(text, delimiter.unwrap_or_else(|| csv_reader::detect_delimiter(text)), *quote)?;
             csv_users(rows, *skip_header, columns.as_ref())?
         }
     };
@@ -272,7 +273,7 @@ fn find_header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>
             None => return Ok(Some((index, columns))),
             // A row with this many known column names is a header, not a user.
             Some(what) if columns.len() > 2 || (non_empty > 1 && known == non_empty) => {
-                return Err(FileError::NoColumn { line: *line, field: what });
+                return Err(FileError::MissingColumn { line: *line, field: what });
             }
             Some(_) if non_empty > 1 => return Ok(None),
             Some(_) => {}
@@ -297,18 +298,19 @@ fn from_row(
             return Err(FileError::Incomplete { line, field: field_name });
         }
         if text.chars().any(char::is_control) {
-            return Err(FileError::Control { line, field: field_name });
+            return Err(FileError::ControlCharacter { line, field: field_name });
         }
     }
     for (field_name, text) in [("userid", &user.userid), ("phone", &user.phone), ("mobile", &user.mobile)] {
         if is_scientific_notation(text) {
-            return Err(FileError::Rounded { line, field: field_name });
+            return Err(FileError::RoundedBySpreadsheet { line, field: field_name });
         }
     }
     Ok(user)
 }
 
-/// Accumulates CSV rows without storing empty rows or trailing empty fields. Spreadsheets can emit millions of them.
+/// Accumulates CSV rows without storing empty rows or trailing empty fields. A spreadsheet export can contain millions
+/// of empty rows and fields.
 #[derive(Default)]
 struct Rows {
     full: Vec<(usize, Vec<String>)>,
@@ -346,7 +348,7 @@ fn csv_rows(text: &str, delimiter: char, quote: char) -> Result<Vec<(usize, Vec<
     let mut rows = Rows::default();
     let (mut rest, mut line, mut begin) = (text, 1_usize, 1_usize);
     loop {
-        let field = csv::field(rest, delimiter, quote).ok_or(FileError::OpenQuote(line))?;
+        let field = csv::field(rest, delimiter, quote).ok_or(FileError::UnclosedQuote(line))?;
         line += field.value.matches(['\r', '\n']).count() - field.value.matches("\r\n").count();
         rows.end_field(field.value.into_owned())?;
         if let Some(next) = field.rest.strip_prefix(delimiter) {
@@ -387,11 +389,12 @@ fn passwd_rows(text: &str) -> Result<Vec<(usize, ManagedUser)>, FileError> {
     if rows.len() > ROWS_MAX { Err(FileError::TooLong) } else { Ok(rows) }
 }
 
-/// The changes made by an import, as maps from ID to login. Following LinOTP's naming, `updated` means unchanged.
+/// The changes made by an import, as maps from ID to login. Following LinOTP's naming, the `updated` field lists the
+/// users that did not change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserDiff {
     pub created: BTreeMap<String, String>,
-    /// Unchanged users.
+    /// Unchanged users. The field is named `updated` to match LinOTP.
     pub updated: BTreeMap<String, String>,
     pub modified: BTreeMap<String, String>,
     /// Users missing from the file.
@@ -521,11 +524,11 @@ mod tests {
             ("a,1\nb,1", duplicate(2, "userid")),
             ("a,1\nb\n", FileError::Incomplete { line: 2, field: "userid" }),
             ("a,1\n,2,Adams", FileError::Incomplete { line: 2, field: "username" }),
-            ("a,1,\"Adams,Alice\nb,2", FileError::OpenQuote(1)),
-            ("a,1\n\u{1b}[32mb,2", FileError::Control { line: 2, field: "username" }),
-            ("a,1.001E+03", FileError::Rounded { line: 1, field: "userid" }),
-            ("login,surname,email\na,Adams,a@x", FileError::NoColumn { line: 1, field: "userid" }),
-            ("username,password\na,geheim", FileError::NoColumn { line: 1, field: "userid" }),
+            ("a,1,\"Adams,Alice\nb,2", FileError::UnclosedQuote(1)),
+            ("a,1\n\u{1b}[32mb,2", FileError::ControlCharacter { line: 2, field: "username" }),
+            ("a,1.001E+03", FileError::RoundedBySpreadsheet { line: 1, field: "userid" }),
+            ("login,surname,email\na,Adams,a@x", FileError::MissingColumn { line: 1, field: "userid" }),
+            ("username,password\na,geheim", FileError::MissingColumn { line: 1, field: "userid" }),
         ] {
             assert_eq!(parse(text, &UserFileFormat::default()), Err(problem), "{text}");
         }

@@ -22,7 +22,8 @@ pub struct Providers {
 }
 
 impl Providers {
-    /// Returns the provider to use if no policy names one. Falls back to the first by name, so that all nodes agree.
+    /// Returns the provider to use if no policy names one. Falls back to the provider whose name sorts first, so that
+    /// all nodes agree.
     #[must_use]
     pub fn default_provider(&self) -> Option<&ProviderName> {
         let chosen = self.configured_default.as_ref().filter(|name| self.names.contains(*name));

@@ -1,10 +1,11 @@
-//! The NAS-Identifier, with which a gateway names itself or one of its services.
+//! The RADIUS NAS-Identifier attribute, which a RADIUS client sends to identify itself or one of its services.
 
 use sha2::{Digest as _, Sha256};
 
 use crate::algo::radius::VALUE_MAX;
 
-/// A NAS-Identifier for comparisons, which ignore case. It is a hash so that policy subjects can be `Copy`.
+/// A hash of a NAS-Identifier, used for case-insensitive comparisons. A hash is used instead of a string so that policy
+/// subjects can be `Copy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct NasKey([u8; 32]);
 

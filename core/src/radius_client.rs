@@ -28,7 +28,7 @@ impl RadiusClientEntry {
         Self { name, record, options, networks, nas }
     }
 
-    /// Returns the oldest kind of record that can hold the client.
+    /// Converts the client to the oldest record version that can represent all of its settings.
     pub(crate) fn into_record(self) -> Record {
         if self.options == RadiusOptionsV1::default() {
             Record::RadiusClient(self.record)
@@ -37,7 +37,7 @@ impl RadiusClientEntry {
         }
     }
 
-    /// Returns true if the client takes requests with this NAS-Identifier.
+    /// Returns true if requests with this NAS-Identifier are accepted for this RADIUS client.
     #[must_use]
     pub fn accepts_nas(&self, nas: Option<NasKey>) -> bool {
         self.nas.is_none() || self.nas == nas
@@ -73,8 +73,9 @@ impl RadiusClientEntry {
     }
 }
 
-/// Returns the eligible clients at `address`, most specific first: by network size, then those with a NAS-Identifier.
-pub fn clients_at(
+/// Returns the eligible clients at `address`, most specific first. Smaller networks come first; for networks of equal
+/// size, clients with a NAS-Identifier come first.
+pub fn clients_for_address(
     clients: &[RadiusClientEntry],
     address: IpAddr,
     is_eligible: impl Fn(&RadiusClientEntry) -> bool,

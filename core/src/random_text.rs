@@ -6,7 +6,7 @@ use crate::secret::SecretText;
 const LOWER: &str = "abcdefghijklmnopqrstuvwxyz";
 const UPPER: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const DIGITS: &str = "0123456789";
-const SPECIAL: &str = "!#$%&()*+,-./:;<=>?@[]^_";
+const SPECIAL_CHARACTERS: &str = "!#$%&()*+,-./:;<=>?@[]^_";
 
 pub const LENGTH_MAX: u32 = 255;
 
@@ -14,19 +14,20 @@ pub const LENGTH_MAX: u32 = 255;
 /// to letters and digits.
 #[must_use]
 pub fn alphabet(contents: &str) -> String {
-    let groups = [('c', LOWER), ('C', UPPER), ('n', DIGITS), ('s', SPECIAL)];
+    let groups = [('c', LOWER), ('C', UPPER), ('n', DIGITS), ('s', SPECIAL_CHARACTERS)];
     let chosen: String =
         groups.iter().filter(|(letter, _)| contents.contains(*letter)).map(|(_, group)| *group).collect();
     if chosen.is_empty() { [LOWER, UPPER, DIGITS].concat() } else { chosen }
 }
 
-/// Generates a random string of up to [`LENGTH_MAX`] characters. It need not contain every character class.
+/// Generates a random string of up to [`LENGTH_MAX`] characters. The result is not guaranteed to contain every
+/// character class.
 pub fn generate(random: &mut Random, length: u32, alphabet: &str) -> SecretText {
     let chars: Vec<char> = alphabet.chars().collect();
     let count = u32::try_from(chars.len()).unwrap_or(u32::MAX);
     let mut text = String::with_capacity(4 * usize::try_from(length.min(LENGTH_MAX)).unwrap_or_default());
     for _ in 0..length.min(LENGTH_MAX) {
-        let at = usize::try_from(random.below(count)).unwrap_or_default();
+        let at = usize::try_from(random.next_below(count)).unwrap_or_default();
         text.extend(chars.get(at));
     }
     SecretText::new(text)
@@ -40,7 +41,7 @@ mod tests {
     fn letters_select_character_classes() {
         assert_eq!(alphabet("n"), DIGITS);
         assert_eq!(alphabet("nc"), format!("{LOWER}{DIGITS}"));
-        assert_eq!(alphabet("Cs"), format!("{UPPER}{SPECIAL}"));
+        assert_eq!(alphabet("Cs"), format!("{UPPER}{SPECIAL_CHARACTERS}"));
         for other in ["", "x"] {
             assert_eq!(alphabet(other), format!("{LOWER}{UPPER}{DIGITS}"));
         }

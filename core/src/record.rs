@@ -28,8 +28,8 @@ use crate::user::{
 };
 
 pub use api_key::ApiKeyV1;
-pub(crate) use challenge::root as transaction_root;
-pub use challenge::{ChallengeAttributeV1, ChallengeV1, ChallengedV1, ReplyV1, RevocationV1};
+pub(crate) use challenge::root_transaction_id as transaction_root;
+pub use challenge::{ChallengeAttributeV1, ChallengeV1, IssuedChallengeV1, ReplyV1, RevocationV1};
 pub use cluster::{HistoryAnchorV1, ReportFloorsV1, UpgradesV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
@@ -65,7 +65,7 @@ pub enum Key {
     ClusterSecret(Arc<str>),
     /// The stored reply to an idempotent request, keyed by a hash of the caller and the idempotency key.
     Reply(Arc<str>),
-    /// The start of the retained history.
+    /// The anchor that marks where the retained history starts.
     HistoryAnchor,
     /// The format level all members support.
     FormatLevel,
@@ -102,8 +102,8 @@ pub enum Key {
 /// A record. Cloning is cheap because the contents are shared.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Record {
-    Token(#[serde(deserialize_with = "crate::encoding::shared")] Arc<TokenV1>),
-    Usage(#[serde(deserialize_with = "crate::encoding::shared")] Arc<UsageV1>),
+    Token(#[serde(deserialize_with = "crate::encoding::deserialize_arc")] Arc<TokenV1>),
+    Usage(#[serde(deserialize_with = "crate::encoding::deserialize_arc")] Arc<UsageV1>),
     Challenge(Arc<ChallengeV1>),
     Realm(Arc<RealmV1>),
     Resolver(Arc<ResolverV1>),
@@ -113,7 +113,7 @@ pub enum Record {
     ClusterSecret(Arc<ClusterSecretV1>),
     Reply(Arc<ReplyV1>),
     HistoryAnchor(HistoryAnchorV1),
-    /// The level is 1 if this record is absent.
+    /// The cluster's format level. If this record is absent, the level is 1.
     FormatLevel(u32),
     Nodes(Arc<NodesV1>),
     Policy(Arc<PolicyV1>),
@@ -137,8 +137,8 @@ pub enum Record {
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum IndexKey {
-    /// All records that make up [`crate::configuration::Configuration`]. Unlike other indexes, its revision also
-    /// changes when a member's content does.
+    /// All records that make up [`crate::configuration::Configuration`]. Unlike other indexes, this index also gets a
+    /// new revision when the content of one of its records changes.
     Configuration,
     TokensOfOwner(Owner),
     TokensInRealm(RealmName),
@@ -157,7 +157,7 @@ pub enum IndexKey {
 }
 
 impl IndexKey {
-    /// Returns true if the revision also changes when a member is modified.
+    /// Returns true if the index's revision also changes when a record in the index is modified.
     #[must_use]
     pub const fn tracks_content(&self) -> bool {
         matches!(self, Self::Configuration)
@@ -179,7 +179,7 @@ impl Record {
             }
             (Self::Challenge(challenge), Key::Challenge(id)) => vec![
                 IndexKey::ChallengesOfToken(challenge.serial.clone()),
-                IndexKey::ChallengesOfTransaction(challenge::root(id)),
+                IndexKey::ChallengesOfTransaction(challenge::root_transaction_id(id)),
             ],
             (
                 Self::Realm(_)

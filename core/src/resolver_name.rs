@@ -69,7 +69,7 @@ pub(crate) fn name_from_spec(spec: &str) -> &str {
 
 /// Returns true for the local administrators' resolver, whose users are stored in the cluster.
 #[must_use]
-pub fn is_local_admins(spec: &ResolverSpec) -> bool {
+pub fn is_local_admin_resolver(spec: &ResolverSpec) -> bool {
     name_of(spec) == LOCAL_ADMIN_RESOLVER
 }
 

@@ -39,7 +39,7 @@ impl Record {
                 reseal_policy(policy, visit)?.map(|new| Self::Policy(Arc::new(new)))
             }
             (Self::Provider(provider), Key::Provider(channel, name)) => {
-                reseal_provider(provider, &provider_context(*channel, name), visit)?
+                reseal_provider(provider, &provider_encryption_context(*channel, name), visit)?
                     .map(|new| Self::Provider(Arc::new(new)))
             }
             (Self::Message(message), Key::Message(id)) => {
@@ -137,7 +137,7 @@ impl Record {
 
 /// Returns the associated data for a provider's encrypted settings.
 #[must_use]
-pub fn provider_context(channel: Channel, name: &ProviderName) -> String {
+pub fn provider_encryption_context(channel: Channel, name: &ProviderName) -> String {
     format!("{}/{name}", channel.name())
 }
 
@@ -232,7 +232,8 @@ fn reseal_setting<E>(
     Ok(fresh.map(|fresh| SettingV1 { value: SettingValue::Secret(fresh), ..setting.clone() }))
 }
 
-/// Visits the `forward_server` secrets. Skips an unparsable action, although such actions are never stored.
+/// Visits the `forward_server` secrets. An unparsable action is skipped; this should not happen, because such actions
+/// are never stored.
 fn reseal_policy<E>(policy: &PolicyV1, visit: SealedVisitor<'_, E>) -> Result<Option<PolicyV1>, E> {
     match replace_sealed(&policy.action, |sealed| visit(Purpose::Policy, SEAL_CONTEXT, sealed)) {
         Ok(action) if action == *policy.action => Ok(None),

@@ -85,7 +85,7 @@ pub struct KeyId(pub u32);
 /// The purpose of a secret. It is part of the associated data, so a ciphertext cannot be reused elsewhere.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// A token's seed; bound to the serial.
+    /// A token's seed. The ciphertext is bound to the token's serial.
     Seed,
     /// A token's device PIN (mOTP, OCRA) or a reversibly stored OTP PIN; bound to the serial.
     UserPin,
@@ -93,7 +93,7 @@ pub enum Purpose {
     Resolver,
     /// A secret system setting; bound to the setting's key.
     Setting,
-    /// The password hash of a local administrator; bound to the login.
+    /// The password hash of a local administrator. The ciphertext is bound to the administrator's login name.
     Administrator,
     /// A cluster-wide secret, such as the session signing key; bound to its name.
     Cluster,
@@ -103,7 +103,7 @@ pub enum Purpose {
     Provider,
     /// An outbox message, bound to its id.
     Message,
-    /// The secret shared with a RADIUS client, bound to its name.
+    /// The secret shared with a RADIUS client, bound to the client's name.
     RadiusClient,
 }
 
@@ -201,10 +201,10 @@ pub enum SealError {
 }
 
 struct ClusterKey {
-    seal: Aes256Gcm,
+    seal_cipher: Aes256Gcm,
     check: [u8; 8],
     sealed: AtomicU64,
-    opened: AtomicU64,
+    unseal_count: AtomicU64,
 }
 
 /// Usage counters for a cluster key on this node. For monitoring only.
@@ -214,7 +214,7 @@ pub struct KeyUsageCounts {
     /// Number of encryptions.
     pub sealed: u64,
     /// Number of decryptions.
-    pub opened: u64,
+    pub unsealed: u64,
 }
 
 /// The PIN hashing key derived from a cluster key.
@@ -227,7 +227,7 @@ struct PinKey {
 pub struct Keyring {
     keys: BTreeMap<KeyId, ClusterKey>,
     /// PIN keys derived from `keys`, plus those retained for retired cluster keys.
-    pins: BTreeMap<KeyId, PinKey>,
+    pin_keys: BTreeMap<KeyId, PinKey>,
     active: KeyId,
 }
 
@@ -270,7 +270,7 @@ impl Keyring {
     /// Creates an empty keyring. The active key must be added before use.
     #[must_use]
     pub const fn empty(active: KeyId) -> Self {
-        Self { keys: BTreeMap::new(), pins: BTreeMap::new(), active }
+        Self { keys: BTreeMap::new(), pin_keys: BTreeMap::new(), active }
     }
 
     /// Adds another key (an older one during a rotation, or the next one).
@@ -283,10 +283,10 @@ impl Keyring {
         self.keys.insert(
             id,
             ClusterKey {
-                seal: Aes256Gcm::new((&*seal).into()),
+                seal_cipher: Aes256Gcm::new((&*seal).into()),
                 check: short,
                 sealed: AtomicU64::new(0),
-                opened: AtomicU64::new(0),
+                unseal_count: AtomicU64::new(0),
             },
         );
         self.add_pin_key(id, &pin);
@@ -294,12 +294,12 @@ impl Keyring {
 
     /// Adds the PIN key of a retired cluster key, so that existing PIN hashes can still be verified.
     pub fn add_pin_key(&mut self, id: KeyId, bytes: &[u8; 32]) {
-        self.pins.insert(id, PinKey { bytes: Zeroizing::new(*bytes), mac: keyed_mac(bytes) });
+        self.pin_keys.insert(id, PinKey { bytes: Zeroizing::new(*bytes), mac: keyed_mac(bytes) });
     }
 
     #[must_use]
     pub fn pin_key(&self, id: KeyId) -> Option<&[u8; 32]> {
-        self.pins.get(&id).map(|key| &*key.bytes)
+        self.pin_keys.get(&id).map(|key| &*key.bytes)
     }
 
     /// Selects the key for new secrets. Encryption fails until that key has been added.
@@ -323,11 +323,11 @@ impl Keyring {
         self.keys.iter().map(|(id, key)| KeyUsageCounts {
             key: *id,
             sealed: key.sealed.load(Ordering::Relaxed),
-            opened: key.opened.load(Ordering::Relaxed),
+            unsealed: key.unseal_count.load(Ordering::Relaxed),
         })
     }
 
-    pub fn check_values(&self) -> impl Iterator<Item = (KeyId, [u8; 8])> {
+    pub fn key_check_values(&self) -> impl Iterator<Item = (KeyId, [u8; 8])> {
         self.keys.iter().map(|(id, key)| (*id, key.check))
     }
 
@@ -358,7 +358,7 @@ impl Keyring {
         let aad = purpose.associated_data(identity);
         let cluster_key = self.key(key)?;
         let ciphertext = cluster_key
-            .seal
+            .seal_cipher
             .encrypt(&Nonce::from(nonce), Payload { msg: plaintext, aad: &aad })
             .map_err(|_| SealError::Corrupt(key))?;
         cluster_key.sealed.fetch_add(1, Ordering::Relaxed);
@@ -375,10 +375,10 @@ impl Keyring {
         let aad = purpose.associated_data(identity);
         let key = self.key(sealed.key)?;
         let plaintext = key
-            .seal
+            .seal_cipher
             .decrypt(&Nonce::from(sealed.nonce), Payload { msg: &sealed.ciphertext, aad: &aad })
             .map_err(|_| SealError::Corrupt(sealed.key))?;
-        key.opened.fetch_add(1, Ordering::Relaxed);
+        key.unseal_count.fetch_add(1, Ordering::Relaxed);
         Ok(Zeroizing::new(plaintext))
     }
 
@@ -401,7 +401,7 @@ impl Keyring {
     }
 
     fn pin_mac(&self, id: KeyId, pin: &str, salt: &[u8; 16]) -> Result<[u8; 32], SealError> {
-        let mut mac = self.pins.get(&id).ok_or(SealError::UnknownKey(id))?.mac.clone();
+        let mut mac = self.pin_keys.get(&id).ok_or(SealError::UnknownKey(id))?.mac.clone();
         mac.update(salt);
         mac.update(pin.as_bytes());
         Ok(mac.finalize().into_bytes().into())
@@ -448,7 +448,7 @@ mod tests {
         ring.open(Purpose::Seed, "A1", &sealed).unwrap();
         ring.open(Purpose::Seed, "A2", &sealed).unwrap_err();
         let uses: Vec<(u32, u64, u64)> =
-            ring.usage_counts().map(|uses| (uses.key.0, uses.sealed, uses.opened)).collect();
+            ring.usage_counts().map(|uses| (uses.key.0, uses.sealed, uses.unsealed)).collect();
         assert_eq!(uses, [(1, 1, 1), (2, 1, 0)]);
     }
 

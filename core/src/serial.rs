@@ -40,7 +40,7 @@ pub fn generate(
     let prefix =
         prefix.filter(|prefix| !prefix.is_empty()).unwrap_or(token_type.rules().profile().serial_prefix);
     // The count is only a starting point, so read it without adding a precondition. Uniqueness is checked below.
-    let tokens = view.unrecorded().index_len(&IndexKey::TokensOfType(token_type));
+    let tokens = view.untracked_state().index_len(&IndexKey::TokensOfType(token_type));
     let mut number = u64::try_from(tokens).unwrap_or(u64::MAX).saturating_add(1);
     let is_phone_token = matches!(token_type, TokenType::Qr | TokenType::Push);
     let remaining = LENGTH_MAX.saturating_sub(prefix.chars().count());
@@ -64,7 +64,7 @@ fn candidate_serial(prefix: &str, number: u64, length: usize, random: &mut Rando
     let remaining = length.saturating_sub(digits.len());
     let mut serial = format!("{prefix}{digits}");
     for _ in 0..remaining {
-        serial.push(char::from_digit(random.below(16), 16).unwrap_or('0').to_ascii_uppercase());
+        serial.push(char::from_digit(random.next_below(16), 16).unwrap_or('0').to_ascii_uppercase());
     }
     serial
 }
@@ -168,7 +168,7 @@ mod tests {
         assert_eq!(candidate_serial("P", 123_456_789, SUFFIX_LEN, &mut random), "P123456789");
     }
 
-    /// Once the random hex digit has no unused values left, the sequence number must increase.
+    /// Once every value of the serial's random hex digit is taken, the generator must increase the sequence number.
     #[test]
     fn generation_skips_existing_serials() {
         let mut state = TestState::new();
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn proposal_appends_first_free_number_to_taken_serial() {
+    fn suggested_serial_appends_first_free_number_if_serial_is_taken() {
         let mut state = TestState::new();
         let propose = |state: &mut TestState| {
             let proposal = state.run(&CheckSerialFree { serial: "S".to_owned() }).unwrap();

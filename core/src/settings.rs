@@ -18,7 +18,7 @@ use crate::time_zone::Zone;
 use crate::user::{RealmName, SettingKey};
 
 /// Keys whose values are always encrypted, regardless of their declared type.
-const ALWAYS_SECRET: [&str; 4] =
+const ALWAYS_SECRET_KEYS: [&str; 4] =
     ["EmailProviderConfig", "SMSProviderConfig", "radius.secret", "yubico.secret"];
 
 /// Audit rows older than this many days are removed.
@@ -46,7 +46,7 @@ pub struct Settings {
     entries: BTreeMap<SettingKey, Arc<SettingV1>>,
     /// The same entries, sorted primarily by key length so that lookups skip most string comparisons. This matters
     /// because each login looks up several keys.
-    by_length: Vec<(SettingKey, Arc<SettingV1>)>,
+    entries_by_key_length: Vec<(SettingKey, Arc<SettingV1>)>,
     /// Cached, because most logins need it.
     default_realm: Option<RealmName>,
 }
@@ -70,7 +70,7 @@ pub fn stored_key(key: &str) -> &str {
 #[must_use]
 pub fn is_always_secret(key: &str) -> bool {
     let key = stored_key(key);
-    ALWAYS_SECRET.contains(&key) || key.starts_with("SecretKey.Partition.")
+    ALWAYS_SECRET_KEYS.contains(&key) || key.starts_with("SecretKey.Partition.")
 }
 
 #[must_use]
@@ -86,7 +86,7 @@ impl Settings {
     pub fn insert(&mut self, key: SettingKey, entry: Arc<SettingV1>) {
         let is_default_realm = key.as_str() == DEFAULT_REALM;
         let position = self.position(key.as_str()).map_or_else(|free| free..free, |taken| taken..taken + 1);
-        self.by_length.splice(position, [(key.clone(), entry.clone())]);
+        self.entries_by_key_length.splice(position, [(key.clone(), entry.clone())]);
         self.entries.insert(key, entry);
         if is_default_realm {
             self.default_realm =
@@ -101,11 +101,11 @@ impl Settings {
     /// Looks up an entry, with or without the `linotp.` prefix.
     #[must_use]
     pub fn entry(&self, key: &str) -> Option<&Arc<SettingV1>> {
-        self.by_length.get(self.position(stored_key(key)).ok()?).map(|(_, entry)| entry)
+        self.entries_by_key_length.get(self.position(stored_key(key)).ok()?).map(|(_, entry)| entry)
     }
 
     fn position(&self, key: &str) -> Result<usize, usize> {
-        self.by_length
+        self.entries_by_key_length
             .binary_search_by(|(known, _)| (known.as_str().len(), known.as_str()).cmp(&(key.len(), key)))
     }
 
@@ -119,7 +119,7 @@ impl Settings {
     }
 
     /// Returns a value, decrypting it if necessary.
-    pub fn decrypted(&self, key: &str, keyring: &Keyring) -> Result<Option<SecretText>, SealError> {
+    pub fn decrypted_value(&self, key: &str, keyring: &Keyring) -> Result<Option<SecretText>, SealError> {
         let Some(entry) = self.entry(key) else { return Ok(None) };
         match &entry.value {
             SettingValue::Plain(text) => Ok(Some(SecretText::from(&**text))),
@@ -198,7 +198,8 @@ impl Settings {
     /// Returns the challenge lifetime from `<Type>ChallengeValidityTime`, falling back to
     /// `DefaultChallengeValidityTime`.
     ///
-    /// The type is tried as given, in uppercase and in lowercase. The last match wins.
+    /// The token type in the setting's name is tried in three forms: as given, in uppercase and in lowercase. The last
+    /// match wins.
     #[must_use]
     pub fn challenge_validity_seconds(&self, token_type: &str) -> u32 {
         let mut seconds = self.number("DefaultChallengeValidityTime", 120);
@@ -226,7 +227,8 @@ impl Settings {
         self.number("AutoResyncTimeout", 300)
     }
 
-    /// `TransactionIdLength`: the number of digits in a transaction ID. Challenges fail unless it is 12 to 17.
+    /// `TransactionIdLength`: the number of digits in a transaction ID. Issuing a challenge fails unless the value is
+    /// between 12 and 17.
     #[must_use]
     pub fn transaction_id_length(&self) -> u32 {
         self.number("TransactionIdLength", 17)
@@ -287,13 +289,13 @@ impl Settings {
 
     /// `PassOnUserNotFound`: whether unknown users are accepted.
     #[must_use]
-    pub fn passes_unknown_users(&self) -> bool {
+    pub fn accepts_unknown_users(&self) -> bool {
         self.strict_flag("PassOnUserNotFound", false)
     }
 
     /// `PassOnUserNoToken`: whether users without a token are accepted.
     #[must_use]
-    pub fn passes_users_without_token(&self) -> bool {
+    pub fn allows_users_without_token(&self) -> bool {
         self.strict_flag("PassOnUserNoToken", false)
     }
 
@@ -316,7 +318,7 @@ impl Settings {
 
     /// `client.FORWARDED`: whether to trust a proxy's `Forwarded` header (RFC 7239).
     #[must_use]
-    pub fn trusts_forwarded(&self) -> bool {
+    pub fn trusts_forwarded_header(&self) -> bool {
         self.flag("client.FORWARDED", false)
     }
 
@@ -342,7 +344,7 @@ impl Settings {
     /// `remote.verify_ssl_certificate`: whether to verify server certificates for remote tokens. Unlike in LinOTP,
     /// this is on by default, because those servers receive PINs and OTPs.
     #[must_use]
-    pub fn verifies_remote_servers(&self) -> bool {
+    pub fn verifies_remote_certificates(&self) -> bool {
         self.flag("remote.verify_ssl_certificate", true)
     }
 
@@ -470,7 +472,7 @@ mod tests {
         assert_eq!(none.last_access(), LastAccess::Off);
         assert_eq!(none.default_realm(), None);
         assert!(none.split_at_sign());
-        assert!(!none.passes_unknown_users() && !none.passes_users_without_token());
+        assert!(!none.accepts_unknown_users() && !none.allows_users_without_token());
         assert_eq!(none.user_cache_seconds(), None);
         assert_eq!(none.page_size(), 50);
     }
@@ -504,7 +506,7 @@ mod tests {
     }
 
     #[test]
-    fn last_access_is_off_exact_or_coarse() {
+    fn last_access_tracking_can_be_off_exact_or_coarse() {
         for (value, expected) in [
             ("True", LastAccess::Exact),
             ("no", LastAccess::Off),

@@ -11,14 +11,14 @@ use crate::secret::Sealed;
 use crate::view::View;
 
 /// Limit for a phone number, including punctuation. All limits in this module are in bytes.
-const PHONE_MAX: usize = 64;
+const PHONE_LEN_MAX: usize = 64;
 /// Limit for an e-mail address (RFC 5321 section 4.5.3.1.3).
 const EMAIL_MAX: usize = 254;
 /// Limit for a name or a keyword.
 const NAME_MAX: usize = 255;
 /// Limit for a description, PIN, URL or remote token parameter.
 const LINE_MAX: usize = 2048;
-/// Limit for any other token value. The longest are keys and passkeys with a certificate.
+/// Size limit for all other token values. The longest such values are keys, and passkeys that include a certificate.
 const VALUE_MAX: usize = 16 * 1024;
 /// Limit for a setting, a list, or a token's entire info map.
 const TEXT_MAX: usize = 64 * 1024;
@@ -34,7 +34,7 @@ type FieldVisitor<'a> = &'a mut dyn FnMut(&str, usize, usize);
 pub(crate) fn check_writes(view: &View<'_>) -> Result<(), Refusal> {
     view.written().try_for_each(|(key, record)| {
         check(&|visit| visit_record(key, record, visit), &|visit| {
-            if let Some(stored) = view.unrecorded().record(key) {
+            if let Some(stored) = view.untracked_state().record(key) {
                 visit_record(key, &stored.record, visit);
             }
         })
@@ -89,7 +89,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
             let name = if let Key::Setting(name) = key { name.as_str() } else { "value" };
             match &setting.value {
                 SettingValue::Plain(text) => visit(name, text.len(), TEXT_MAX),
-                SettingValue::Secret(sealed) => visit(name, length(sealed), TEXT_MAX),
+                SettingValue::Secret(sealed) => visit(name, sealed_length(sealed), TEXT_MAX),
             }
             visit("type", setting.kind.len(), NAME_MAX);
             visit("description", setting.description.len(), LINE_MAX);
@@ -106,14 +106,14 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         Record::Provider(provider) => {
             visit("class", provider.class.len(), NAME_MAX);
             visit("timeout", provider.timeout.len(), NAME_MAX);
-            visit("config", length(&provider.config), ENCODED_MAX);
-            visit("managed", provider.managed.as_ref().map_or(0, length), LINE_MAX);
+            visit("config", sealed_length(&provider.config), ENCODED_MAX);
+            visit("managed", provider.managed.as_ref().map_or(0, sealed_length), LINE_MAX);
         }
-        Record::Message(message) => visit("message", length(&message.content), ENCODED_MAX),
+        Record::Message(message) => visit("message", sealed_length(&message.content), ENCODED_MAX),
         Record::ApiKey(key) => visit("scopes", key.scopes.iter().map(|scope| scope.len()).sum(), LINE_MAX),
         Record::RadiusClient(client) => {
             if let RadiusCredential::Secret(secret) = &client.credential {
-                visit("secret", length(secret), LINE_MAX);
+                visit("secret", sealed_length(secret), LINE_MAX);
             }
         }
         Record::ChallengeOrigin(origin) => {
@@ -146,17 +146,17 @@ fn visit_resolver(resolver: &ResolverV1, visit: FieldVisitor<'_>) {
         visit("parameter name", name.len(), NAME_MAX);
         match value {
             Parameter::Plain(text) => visit(name, text.len(), limit),
-            Parameter::Secret(sealed) => visit(name, length(sealed), limit),
+            Parameter::Secret(sealed) => visit(name, sealed_length(sealed), limit),
         }
     }
 }
 
 fn visit_token(token: &TokenV1, visit: FieldVisitor<'_>) {
     visit("description", token.description.len(), LINE_MAX);
-    visit("otpkey", token.seed.as_ref().map_or(0, length), VALUE_MAX);
-    visit("userpin", token.user_pin.as_ref().map_or(0, length), LINE_MAX);
+    visit("otpkey", token.seed.as_ref().map_or(0, sealed_length), VALUE_MAX);
+    visit("userpin", token.user_pin.as_ref().map_or(0, sealed_length), LINE_MAX);
     if let Pin::Reversible(pin) = &token.pin {
-        visit("pin", length(pin), LINE_MAX);
+        visit("pin", sealed_length(pin), LINE_MAX);
     }
     visit_info(&token.info, visit);
 }
@@ -169,7 +169,7 @@ fn visit_info(info: &TokenInfo, visit: FieldVisitor<'_>) {
             InfoValue::Integer(_) => 0,
         };
         let limit = match &**name {
-            "phone" => PHONE_MAX,
+            "phone" => PHONE_LEN_MAX,
             "email_address" => EMAIL_MAX,
             _ if name.starts_with("remote.") || name.starts_with("radius.") => LINE_MAX,
             _ => VALUE_MAX,
@@ -182,7 +182,7 @@ fn visit_info(info: &TokenInfo, visit: FieldVisitor<'_>) {
     visit("token information", total, TEXT_MAX);
 }
 
-fn length(sealed: &Sealed) -> usize {
+fn sealed_length(sealed: &Sealed) -> usize {
     sealed.ciphertext.len().saturating_sub(TAG_BYTES)
 }
 
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn enforces_total_info_limit() {
+    fn enforces_total_token_info_size_limit() {
         let mut state = state();
         assert_eq!(
             ["a", "b", "c", "d"].map(|name| can_store(&mut state, name, 16_384)),

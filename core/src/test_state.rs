@@ -10,7 +10,7 @@ use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{GUARDS_LEVEL, Request};
 use tessera_core::decide::decide;
-use tessera_core::decide::messages::outbox::{ClaimMessage, FinishDelivery, unclaimed};
+use tessera_core::decide::messages::outbox::{ClaimMessage, FinishDelivery, unclaimed_messages};
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::facts::{Answer, Caller, Facts, LongList, ProviderTest, Question, ResolverTest};
 use tessera_core::message::OutgoingMessage;
@@ -63,7 +63,7 @@ pub(crate) struct TestState {
     /// Canned answers, which are used instead of querying `directory`.
     pub(crate) answers: Vec<(Question, Answer)>,
     /// Resolvers that are simulated as unreachable.
-    pub(crate) unavailable: BTreeSet<ResolverSpec>,
+    pub(crate) unavailable_resolvers: BTreeSet<ResolverSpec>,
     /// All questions asked, in order. Each is recorded once per request.
     pub(crate) questions: Vec<Question>,
     /// All list permits that were requested.
@@ -150,7 +150,7 @@ impl TestState {
             },
             directory: Vec::new(),
             answers: Vec::new(),
-            unavailable: BTreeSet::new(),
+            unavailable_resolvers: BTreeSet::new(),
             questions: Vec::new(),
             permits: Vec::new(),
             max_concurrent_questions: 0,
@@ -168,7 +168,7 @@ impl TestState {
         state.add_realm("corp", &["staff"]);
         state.add_realm("lab", &["guests"]);
         state.set("DefaultRealm", "corp");
-        state.set_level(GUARDS_LEVEL);
+        state.set_format_level(GUARDS_LEVEL);
         for (resolver, login, id) in
             [("staff", "alice", "u1"), ("staff", "bob", "u2"), ("guests", "carol", "u3")]
         {
@@ -182,7 +182,7 @@ impl TestState {
         ResolverSpec::from(format!("useridresolver.PasswdIdResolver.IdResolver.{resolver}"))
     }
 
-    /// Stores a realm, and its resolvers if they do not exist.
+    /// Stores a realm and creates any of its resolvers that do not exist yet.
     pub(crate) fn add_realm(&mut self, realm: &str, resolvers: &[&str]) {
         for name in resolvers {
             let definition =
@@ -213,7 +213,7 @@ impl TestState {
         self.put(Key::Setting(SettingKey::from(key)), Record::Setting(Arc::new(setting)));
     }
 
-    pub(crate) fn set_level(&mut self, level: u32) {
+    pub(crate) fn set_format_level(&mut self, level: u32) {
         self.put(Key::FormatLevel, Record::FormatLevel(level));
     }
 
@@ -298,7 +298,7 @@ impl TestState {
         for effect in effects {
             let (id, delivered) = match effect {
                 Effect::Deliver(message) => (message.id.clone(), self.deliver(*message)),
-                Effect::Await(id) => {
+                Effect::AwaitDelivery(id) => {
                     let delivered = self.record(&Key::Challenge(id.clone())).is_some();
                     (id, delivered)
                 }
@@ -324,7 +324,7 @@ impl TestState {
 
     /// Delivers unclaimed outbox messages, as the leader would.
     pub(crate) fn deliver_unclaimed_messages(&mut self) {
-        for id in unclaimed(self, self.now) {
+        for id in unclaimed_messages(self, self.now) {
             if let Some(message) = self.run(&ClaimMessage { id }).unwrap() {
                 self.deliver(*message);
             }
@@ -375,7 +375,7 @@ impl TestState {
         if let Some((_, answer)) = self.answers.iter().find(|(prepared, _)| prepared == question) {
             return answer.clone();
         }
-        let down = |spec: &ResolverSpec| self.unavailable.contains(spec);
+        let down = |spec: &ResolverSpec| self.unavailable_resolvers.contains(spec);
         let find_user = |spec: &ResolverSpec, matches: &dyn Fn(&DirectoryUser) -> bool| {
             self.directory.iter().find(|user| user.resolver == *spec && matches(user))
         };
@@ -421,7 +421,7 @@ impl TestState {
             Question::LoadResolver { .. } | Question::ListPermit { .. } => Answer::Loaded,
             Question::TestResolver { resolver } => {
                 let users = self.directory.iter().filter(|user| user.resolver == resolver.spec).count();
-                Answer::ResolverTested(ResolverTest::Rows(users.try_into().expect("few users")))
+                Answer::ResolverTested(ResolverTest::RowCount(users.try_into().expect("few users")))
             }
             Question::VerifyPasswordHash { hash, password } => {
                 Answer::Verdict(hash.expose() == format!("hash of {}", password.expose()))

@@ -19,14 +19,14 @@ pub enum EncodingError {
     Unknown(String),
 }
 
-/// Decodes UTF-8, falling back to Windows-1252, which is what clients that claim to send Latin-1 use in practice.
+/// Decodes UTF-8, falling back to Windows-1252. Clients that claim to send Latin-1 send Windows-1252 in practice.
 #[must_use]
-pub fn utf8_or_windows_1252(bytes: &[u8]) -> String {
+pub fn decode_utf8_or_windows_1252(bytes: &[u8]) -> String {
     if let Ok(text) = str::from_utf8(bytes) {
         return text.to_owned();
     }
     let mut decoder = encoding_rs::WINDOWS_1252.new_decoder_without_bom_handling();
-    // Reserve the worst case, because reallocating would leave copies of secrets in memory.
+    // Reserve the worst-case capacity up front, because reallocating would leave copies of secrets in memory.
     let mut text = String::with_capacity(decoder.max_utf8_buffer_length(bytes.len()).unwrap_or(0));
     // This cannot fail: there is enough room, and every byte is a character.
     let _ = decoder.decode_to_string(bytes, &mut text, true);

@@ -16,10 +16,10 @@ impl UnixMillis {
     /// Formats this instant in UTC with a [`jiff::fmt::strtime`] pattern. Instants after the year 9999 saturate.
     #[must_use]
     pub fn format(self, pattern: &'static str) -> String {
-        self.civil().strftime(pattern).to_string()
+        self.to_civil_datetime().strftime(pattern).to_string()
     }
 
-    fn civil(self) -> civil::DateTime {
+    fn to_civil_datetime(self) -> civil::DateTime {
         EPOCH.saturating_add(SignedDuration::from_millis(i64::try_from(self.0).unwrap_or(i64::MAX)))
     }
 
@@ -64,7 +64,7 @@ impl DateTime {
     pub fn of(instant: UnixMillis) -> Self {
         // `jiff` only supports years up to 9999. The calendar repeats every 400 years, so split off whole cycles first.
         const CYCLE_MILLIS: u64 = 146_097 * 86_400_000;
-        let time = UnixMillis(instant.0 % CYCLE_MILLIS).civil();
+        let time = UnixMillis(instant.0 % CYCLE_MILLIS).to_civil_datetime();
         let [month, day, hour, minute, second] =
             [time.month(), time.day(), time.hour(), time.minute(), time.second()]
                 .map(|part| part.unsigned_abs().into());

@@ -70,8 +70,9 @@ fn normalize_digits(text: &str) -> String {
 
 /// Converts user input to the stored form.
 ///
-/// Users write `UTC+1` or `GMT+05:30` for zones east of Greenwich, but POSIX reads them as west. They are stored
-/// unambiguously as `<+01>-1` and `<+0530>-5:30`. Other values are unchanged.
+/// Users write `UTC+1` or `GMT+05:30` for zones east of Greenwich, but POSIX interprets these offsets as west of
+/// Greenwich. Such values are therefore stored unambiguously as `<+01>-1` and `<+0530>-5:30`. Other values are
+/// unchanged.
 #[must_use]
 pub fn normalize(text: &str) -> String {
     utc_offset_to_posix(text.trim()).unwrap_or_else(|| text.to_owned())

@@ -49,7 +49,7 @@ use self::init::Init;
 use crate::algo::phone::PairingResponse;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
-use crate::decide::pin::Split;
+use crate::decide::pin::PinOtpSplit;
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
 use crate::policy::value::OtpPinMode;
@@ -85,11 +85,11 @@ pub trait TokenRules: Sync {
         mode: OtpPinMode,
         prepend_pin: bool,
         submitted: &'p str,
-    ) -> Split<'p> {
+    ) -> PinOtpSplit<'p> {
         if self.profile().ignores_whitespace {
-            Split::by_groups(submitted, mode, token.digits, prepend_pin)
+            PinOtpSplit::by_mode_with_grouped_otp(submitted, mode, token.digits, prepend_pin)
         } else {
-            Split::by_mode(submitted, mode, token.digits, prepend_pin)
+            PinOtpSplit::by_mode(submitted, mode, token.digits, prepend_pin)
         }
     }
 
@@ -102,8 +102,8 @@ pub trait TokenRules: Sync {
     /// Verifies an OTP without changing any state.
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError>;
 
-    /// Returns true if the OTP is the most recently accepted one. Types that cannot tell return false.
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+    /// Returns true if the OTP is the most recently accepted one. Token types that cannot determine this return false.
+    fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         let _ = attempt;
         Ok(false)
     }
@@ -149,14 +149,14 @@ pub trait TokenRules: Sync {
     }
 
     /// Computes the next `count` OTPs, starting with the current one. Read-only; ignores `attempt.otp`. Fails for types
-    /// without a [`Profile::listing_limit`].
+    /// without a [`Profile::otp_listing_limit`].
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
         let _ = (attempt, count);
         Err(TokenError::Unusable("this token type cannot list future OTPs"))
     }
 
-    /// Computes the last accepted OTP and all OTPs within `window` of the current one, whether used or not. Returns
-    /// none for types that cannot. Ignores `attempt.otp`.
+    /// Computes the last accepted OTP and all OTPs within `window` of the current one, whether used or not. Returns an
+    /// empty list if the token type cannot compute OTPs. Ignores `attempt.otp`.
     fn nearby_otps(&self, attempt: &Attempt<'_>, window: u64) -> Result<Vec<SecretText>, TokenError> {
         let _ = (attempt, window);
         Ok(Vec::new())
@@ -267,13 +267,14 @@ pub trait TokenRules: Sync {
         Ok(NewChallenge { message, data, attributes: Vec::new() })
     }
 
-    /// Returns the updated definition if a successful login changes it.
+    /// Returns the updated token record if a successful login changes it.
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
         let _ = token;
         None
     }
 
-    /// Returns the updated definition if a wrong answer changes it. `wrong_answers` is the maximum over all challenges.
+    /// Returns the updated token definition if a wrong answer changes the token. `wrong_answers` is the highest number
+    /// of wrong answers given to any one challenge.
     fn on_wrong_answer(&self, token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
         let _ = (token, settings, wrong_answers);
         None

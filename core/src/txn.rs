@@ -16,7 +16,7 @@ pub struct Revision(pub u64);
 /// A record or index that a decision depends on.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Dependency {
-    /// A record, or its absence.
+    /// The record with this key, whether or not it exists.
     Record(Key),
     Index(IndexKey),
 }
@@ -29,7 +29,7 @@ pub struct Expectation {
     pub revision: Revision,
 }
 
-/// A transaction, proposed by the node that decided it.
+/// A transaction, proposed by the node that processed the request.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Txn {
     /// Cluster time of the decision.
@@ -66,7 +66,7 @@ pub enum Outcome {
 impl Outcome {
     /// Unwraps [`Self::Duplicate`] to the original outcome.
     #[must_use]
-    pub fn settled(self) -> Self {
+    pub fn unwrap_duplicate(self) -> Self {
         match self {
             Self::Duplicate(first) => *first,
             other @ (Self::Committed(_) | Self::Conflict(..) | Self::UnknownSession) => other,

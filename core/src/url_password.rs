@@ -8,11 +8,11 @@ pub const SECRET_MASK: &str = "********";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UrlParts<'a> {
     /// Scheme and user.
-    pub before: &'a str,
+    pub before_password: &'a str,
     /// The password, still percent-encoded. `None` if there is only a user name.
     pub password: Option<&'a str>,
     /// The `@`, and everything after it.
-    pub after: &'a str,
+    pub after_password: &'a str,
 }
 
 impl<'a> UrlParts<'a> {
@@ -31,7 +31,7 @@ impl<'a> UrlParts<'a> {
         let at = authority.rfind('@').or_else(|| extended_authority()?.rfind('@'))?;
         let (login, after_login) = rest.split_at_checked(at)?;
         let (user, password) = login.split_once(':').map_or((login, None), |(user, word)| (user, Some(word)));
-        Some(Self { before: url.get(..begin + user.len())?, password, after: after_login })
+        Some(Self { before_password: url.get(..begin + user.len())?, password, after_password: after_login })
     }
 
     #[must_use]
@@ -41,21 +41,26 @@ impl<'a> UrlParts<'a> {
 
     #[must_use]
     pub fn without_password(&self) -> String {
-        format!("{}{}", self.before, self.after)
+        format!("{}{}", self.before_password, self.after_password)
     }
 
     /// Returns the URL with the given password, which this method percent-encodes.
     #[must_use]
     pub fn with_password(&self, plaintext: &str) -> String {
-        format!("{}:{}{}", self.before, utf8_percent_encode(plaintext, NON_ALPHANUMERIC), self.after)
+        format!(
+            "{}:{}{}",
+            self.before_password,
+            utf8_percent_encode(plaintext, NON_ALPHANUMERIC),
+            self.after_password
+        )
     }
 }
 
 /// Masks a URL's password. Returns `None` if it has none.
 #[must_use]
-pub fn masked(url: &str) -> Option<String> {
+pub fn with_masked_password(url: &str) -> Option<String> {
     let parts = UrlParts::parse(url)?;
-    parts.password.map(|_| format!("{}:{SECRET_MASK}{}", parts.before, parts.after))
+    parts.password.map(|_| format!("{}:{SECRET_MASK}{}", parts.before_password, parts.after_password))
 }
 
 /// Masks every password in a list of URLs. Returns `None` if there are none.
@@ -64,7 +69,7 @@ pub fn mask_all(urls: &str) -> Option<String> {
     let mut found = false;
     let mut text = String::with_capacity(urls.len());
     for piece in urls.split_inclusive([' ', ',']) {
-        let redacted = masked(piece);
+        let redacted = with_masked_password(piece);
         found |= redacted.is_some();
         text.push_str(redacted.as_deref().unwrap_or(piece));
     }
@@ -99,7 +104,7 @@ mod tests {
                 password,
                 "{url}"
             );
-            assert_eq!(masked(url).as_deref(), redacted, "{url}");
+            assert_eq!(with_masked_password(url).as_deref(), redacted, "{url}");
         }
         let all = "http://a:x@b, http://c http://d:y@e/";
         let redacted = "http://a:********@b, http://c http://d:********@e/";

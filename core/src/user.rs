@@ -10,8 +10,8 @@ use smol_str::SmolStr;
 use crate::account::AccountRestriction;
 use crate::time::UnixMillis;
 
-/// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because a
-/// login reads about thirty names on three nodes.
+/// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because
+/// each login reads about thirty names in a three-node cluster.
 macro_rules! names {
     ($($(#[$doc:meta])* $name:ident;)*) => {$(
         $(#[$doc])*
@@ -81,7 +81,10 @@ impl RealmName {
         let name = text.trim().to_lowercase().replace(' ', "-");
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
         if name.is_empty() || !name.chars().all(is_allowed) {
-            return Err(InvalidName { kind: "realm name", rule: "letters, digits, '_', '-' and '.'" });
+            return Err(InvalidName {
+                kind: "realm name",
+                allowed_characters: "letters, digits, '_', '-' and '.'",
+            });
         }
         Ok(Self(name.into()))
     }
@@ -97,10 +100,10 @@ impl RealmName {
 
 /// A name contains characters that are not allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("invalid {kind}: only {rule} are allowed")]
+#[error("invalid {kind}: only {allowed_characters} are allowed")]
 pub struct InvalidName {
     pub kind: &'static str,
-    pub rule: &'static str,
+    pub allowed_characters: &'static str,
 }
 
 impl ResolverSpec {
@@ -117,7 +120,8 @@ pub struct AccountStatus {
     pub is_disabled: bool,
     /// When the account expires, if ever.
     pub expires_at: Option<UnixMillis>,
-    /// Why the directory would reject the correct password. Logins that do not use the password are unaffected.
+    /// The reason why the directory would reject even the correct password. Logins that do not use the password are
+    /// unaffected.
     pub restriction: Option<AccountRestriction>,
     /// Whether this is a computer, managed service, trust or built-in account.
     pub is_system: bool,

@@ -37,18 +37,19 @@ pub fn to_nfd(text: &str) -> Cow<'_, str> {
 }
 
 /// Returns true if a cheap check shows that `text` has no other [`unicode_forms`].
-pub(crate) const fn has_single_form(text: &str) -> bool {
+pub(crate) const fn has_single_unicode_form(text: &str) -> bool {
     text.is_ascii()
 }
 
-/// Returns the distinct forms to try: NFC, which is the most common, then NFD, then the original.
+/// Returns the distinct Unicode normalization forms of `text` to try: NFC, which is the most common, then NFD, then the
+/// original.
 #[must_use]
 pub fn unicode_forms(text: &str) -> Vec<Zeroizing<String>> {
     let original = || Zeroizing::new(text.to_owned());
-    if has_single_form(text) {
+    if has_single_unicode_form(text) {
         return vec![original()];
     }
-    // Normalization expands a string at most threefold.
+    // Unicode normalization makes a string at most three times as long.
     let collect_secret = |chars: &mut dyn Iterator<Item = char>| {
         let mut spelling = Zeroizing::new(String::with_capacity(text.len().saturating_mul(3)));
         spelling.extend(chars);

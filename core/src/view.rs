@@ -54,7 +54,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Returns the compiled configuration and makes it a precondition.
+    /// Returns the compiled configuration, and adds a precondition that it is unchanged when the transaction commits.
     pub fn configuration(&mut self) -> Arc<Configuration> {
         self.configuration_read = Some(self.configuration.revision);
         self.configuration.clone()
@@ -133,7 +133,7 @@ impl<'a> View<'a> {
     /// Returns the underlying state, for lists and estimates. Reads are **not recorded**, so they never cause a
     /// conflict and must not affect correctness.
     #[must_use]
-    pub fn unrecorded(&self) -> &'a dyn StateRead {
+    pub fn untracked_state(&self) -> &'a dyn StateRead {
         self.state
     }
 
@@ -167,7 +167,7 @@ impl<'a> View<'a> {
     }
 
     /// Returns true if the pending writes include an encrypted secret.
-    pub(crate) fn writes_sealed(&self) -> bool {
+    pub(crate) fn has_sealed_writes(&self) -> bool {
         self.writes.iter().any(|(key, record)| record.as_ref().is_some_and(|record| record.has_sealed(key)))
     }
 

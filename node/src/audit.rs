@@ -48,7 +48,7 @@ pub struct AuditLogRow {
     pub number: u64,
     pub row: AuditRowV1,
     /// Whether a later signature, or the replicated chain head, proves that the row is unchanged.
-    pub proven: bool,
+    pub integrity_verified: bool,
 }
 
 /// Reads this node's history up to the row that was newest when the reader was created.
@@ -69,7 +69,7 @@ impl Node {
         let head = self.store().barrier().await?.history();
         self.store().wait_for_history().await.map_err(|_| RunError::Unavailable)?;
         let history = self.store().history();
-        if history.status().contiguous < head.number {
+        if history.status().contiguous_up_to < head.number {
             return Err(RunError::Unavailable);
         }
         Ok(AuditLogReader { node: self.clone(), history, head, key: self.audit_key() })
@@ -99,7 +99,7 @@ impl Node {
         };
         let audit_log = self.local_audit_log();
         let found = audit_log.search(query).await.ok()?;
-        audit_log.rows(found.numbers).await.ok()?.first().map(|found| found.row.at)
+        audit_log.rows(found.row_numbers).await.ok()?.first().map(|found| found.row.at)
     }
 }
 
@@ -143,12 +143,12 @@ impl AuditLogReader {
             rows.insert(
                 number,
                 match row.decode() {
-                    Ok(HistoryRow::Audit(row)) => AuditLogRow { number, row, proven },
+                    Ok(HistoryRow::Audit(row)) => AuditLogRow { number, row, integrity_verified: proven },
                     Ok(HistoryRow::Report(_) | HistoryRow::Seal(_)) => continue,
                     Err(_) => {
                         let row =
                             AuditRowV1 { info: "this row cannot be read".into(), ..AuditRowV1::default() };
-                        AuditLogRow { number, row, proven: false }
+                        AuditLogRow { number, row, integrity_verified: false }
                     }
                 },
             );
@@ -171,7 +171,8 @@ impl AuditLogReader {
         .await
     }
 
-    /// Returns the chain position just before row `number`, or before the oldest retained row if it was pruned.
+    /// Returns the chain position just before row `number`. If that row was pruned, returns the position just before
+    /// the oldest retained row.
     pub async fn head_before(&self, number: u64) -> Result<HistoryHead, SearchError> {
         self.read(move |audit_log| {
             let anchor = audit_log.history.anchor();
@@ -194,7 +195,7 @@ impl AuditLogReader {
         let capped_query = Query { take: query.take.min(LARGE_RESULT_ROWS), ..query.clone() };
         let found = self.search(capped_query).await?;
         if query.take <= LARGE_RESULT_ROWS
-            || u64::try_from(found.numbers.len()).is_ok_and(|count| count < LARGE_RESULT_ROWS)
+            || u64::try_from(found.row_numbers.len()).is_ok_and(|count| count < LARGE_RESULT_ROWS)
         {
             return Ok((found, ListPermits::default()));
         }

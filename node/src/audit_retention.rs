@@ -1,7 +1,7 @@
 //! Audit log retention.
 //!
-//! The log is limited by the `audit.retention_days` and `audit.retention_rows` settings and by free disk space. A full
-//! disk stops a node, and the log grows at the same rate on all nodes.
+//! The log is limited by the `audit.retention_days` and `audit.retention_rows` settings and by free disk space. The
+//! disk limit matters because a full disk stops a node, and the log grows at the same rate on every node.
 //!
 //! All nodes must remove the same rows, or they could not compare or repair each other's audit logs. Removal is
 //! therefore replicated: the leader finds the last row to remove, recomputes the hash chain up to it, and commits its
@@ -50,7 +50,7 @@ pub enum RetentionError {
 }
 
 /// Keeps the audit log within its limits while this node is the leader.
-pub(crate) async fn enforce(node: Node) {
+pub(crate) async fn enforce_retention(node: Node) {
     let mut limit = None;
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
@@ -76,7 +76,7 @@ fn low_disk_row_limit(node: &Node, previous: Option<u64>) -> Option<u64> {
     let max_rows = previous.unwrap_or_else(|| row_limit(space, rows));
     if previous.is_none() {
         tracing::warn!(
-            free_bytes = space.free,
+            free_bytes = space.free_bytes,
             rows = max_rows,
             "the disk is almost full: new audit rows now replace the oldest ones"
         );
@@ -86,7 +86,7 @@ fn low_disk_row_limit(node: &Node, previous: Option<u64>) -> Option<u64> {
 
 fn row_limit(space: DiskSpace, rows: u64) -> u64 {
     // The log may exceed the limit by up to 10% before it is pruned.
-    let rows = if space.free < space.total / 20 { rows - rows / 10 } else { rows };
+    let rows = if space.free_bytes < space.total / 20 { rows - rows / 10 } else { rows };
     rows.max(RETAINED_ROWS_MIN)
 }
 
@@ -111,7 +111,7 @@ async fn trim(node: &Node, max_rows: Option<u64>) -> Result<u64, RetentionError>
     };
     node.store().flush_history().await?;
     let (head, now, history) = (state.history().number, node.store().now(), node.store().history());
-    let find_last = move || last_to_remove(&history, TrimLimits { retention, removed, head, now });
+    let find_last = move || last_row_to_remove(&history, TrimLimits { retention, removed, head, now });
     let Some(last) = tokio::task::spawn_blocking(find_last).await.map_err(|_| RetentionError::Stopping)??
     else {
         return Ok(0);
@@ -133,7 +133,7 @@ struct TrimLimits {
     retention: AuditRetention,
     /// The last row removed and the time of its removal.
     removed: Option<(u64, UnixMillis)>,
-    /// The newest row.
+    /// The number of the newest audit row.
     head: u64,
     now: UnixMillis,
 }
@@ -160,12 +160,12 @@ impl TrimLimits {
 }
 
 /// Returns the last row to remove, with its hash from the recomputed chain.
-fn last_to_remove(
+fn last_row_to_remove(
     history: &HistoryReader,
     limits: TrimLimits,
 ) -> Result<Option<HistoryHead>, RetentionError> {
     let by_age = match limits.age_cutoff() {
-        Some(oldest) => last_before(history, limits.anchor(), limits.head, oldest, limits.now)?,
+        Some(oldest) => last_row_before(history, limits.anchor(), limits.head, oldest, limits.now)?,
         None => None,
     };
     let Some(last) = by_age.max(limits.count_cutoff()).filter(|last| *last > limits.anchor()) else {
@@ -180,7 +180,7 @@ fn last_to_remove(
 }
 
 /// Returns the last row older than `oldest`. Scans linearly, because a clock correction can leave rows out of order.
-fn last_before(
+fn last_row_before(
     history: &HistoryReader,
     anchor: u64,
     head: u64,
@@ -239,10 +239,10 @@ mod tests {
 
     #[test]
     fn low_disk_limit_leaves_room_for_slack() {
-        assert_eq!(row_limit(DiskSpace { free: 9, total: 100 }, 5_000_000), 5_000_000);
-        assert_eq!(row_limit(DiskSpace { free: 4, total: 100 }, 5_000_000), 4_500_000);
+        assert_eq!(row_limit(DiskSpace { free_bytes: 9, total: 100 }, 5_000_000), 5_000_000);
+        assert_eq!(row_limit(DiskSpace { free_bytes: 4, total: 100 }, 5_000_000), 4_500_000);
         assert_eq!(
-            row_limit(DiskSpace { free: 4, total: 100 }, 15),
+            row_limit(DiskSpace { free_bytes: 4, total: 100 }, 15),
             1_000_000,
             "a small audit log should not be trimmed"
         );

@@ -38,12 +38,12 @@ pub(crate) async fn run(node: Node) {
     loop {
         sleep(CHECK_INTERVAL).await;
         let status = node.store().status();
-        if status.role != Role::Leader || !status.quorum {
+        if status.role != Role::Leader || !status.has_quorum {
             tracker = HealthTracker::default();
             continue;
         }
         // A membership change is in progress. The health data remains valid.
-        if status.joint {
+        if status.in_joint_consensus {
             continue;
         }
         let record = nodes(&*node.store().view());
@@ -57,8 +57,8 @@ pub(crate) async fn run(node: Node) {
         let zone = leader_zone(&node);
         let preferred = answers.iter().filter(|member| zone.is_some() && member.zone == zone);
         let preferred = preferred.map(|member| member.id).collect();
-        // An unreadable file removes nothing, and the cluster status reports it.
-        let surplus = DeclaredVoters::read(&node).await.unwrap_or_default().surplus(&answers);
+        // If the voters file cannot be read, no member is removed, and the cluster status reports the problem.
+        let surplus = DeclaredVoters::read(&node).await.unwrap_or_default().surplus_nodes(&answers);
         let view = cluster_view(&status, &tracker, preferred, surplus);
         if let Some(step) = plan::next(&record, &view, &read_settings(&node)) {
             // A leadership transfer pauses logins, so do not retry a failed one every second.
@@ -80,7 +80,7 @@ pub(crate) async fn run(node: Node) {
     }
 }
 
-/// Returns true if Raft's membership differs from the record.
+/// Returns true if Raft's membership differs from the node registry in `record`.
 fn needs_reconciling(record: &NodesV1, status: &LocalStatus) -> bool {
     let desired: BTreeSet<u64> = record
         .nodes
@@ -103,7 +103,7 @@ fn cluster_view(
         members: status.members.clone(),
         health: tracker.health(Instant::now()),
         preferred_leaders,
-        surplus,
+        surplus_nodes: surplus,
     }
 }
 
@@ -151,7 +151,7 @@ pub enum MembershipState {
     Settled,
     /// A learner that becomes a voter once it has caught up.
     Joining,
-    /// Being removed. Contains the reason if the removal is blocked.
+    /// The node is being removed. Contains the reason if the removal is blocked.
     Leaving(Option<String>),
 }
 
@@ -162,15 +162,15 @@ pub struct Members {
     pub nodes: Vec<(NodeStatus, MembershipState)>,
     /// The name of each member, by node ID.
     pub names: BTreeMap<u64, String>,
-    /// Addresses in `cluster.voters_file` that have no voter.
+    /// Addresses listed in `cluster.voters_file` that do not belong to any current voter.
     pub missing_voters: Vec<String>,
     voters_file_error: Option<String>,
     /// Initial members that have not joined yet.
     pub expected: Vec<u64>,
     /// Nodes that have a join token but have not joined yet.
-    pub invited: Vec<u64>,
+    pub invited_nodes: Vec<u64>,
     /// The number of additional voter failures that the cluster can tolerate, or `None` if it has no quorum.
-    pub tolerates: Option<usize>,
+    pub failure_tolerance: Option<usize>,
     /// Problems with how the voters are spread over zones.
     pub zone_warnings: Vec<ZoneWarning>,
 }
@@ -208,7 +208,7 @@ impl Node {
             record.nodes.iter().filter(|(_, entry)| requested(entry)).map(|(id, _)| *id).collect()
         };
         let (missing_voters, voters_file_error) = match DeclaredVoters::read(self).await {
-            Ok(declared) => (declared.missing(&statuses), None),
+            Ok(declared) => (declared.missing_voters(&statuses), None),
             Err(error) => (Vec::new(), Some(format!("cluster.voters_file is ignored: {error}"))),
         };
         Members {
@@ -216,8 +216,8 @@ impl Node {
             missing_voters,
             voters_file_error,
             expected: listed(|entry| matches!(entry, NodeEntry::Expected)),
-            invited: listed(|entry| matches!(entry, NodeEntry::Invited(_))),
-            tolerates: plan::failure_tolerance(&voters, &live),
+            invited_nodes: listed(|entry| matches!(entry, NodeEntry::Invited(_))),
+            failure_tolerance: plan::failure_tolerance(&voters, &live),
             zone_warnings: zone_warnings::warnings(&statuses, leader_zone(self).as_deref()),
             nodes: statuses
                 .into_iter()
@@ -243,13 +243,13 @@ impl Node {
                 "cannot remove unknown node {node}; current members: {known}"
             )));
         }
-        // Nodes already being removed no longer count.
+        // Nodes that are already being removed do not count as voters.
         voters.retain(|id| *id == node || matches!(record.nodes.get(id), Some(NodeEntry::Member(_))));
         plan::check_removal(&voters, &live, node)
     }
 
     /// Checks that leadership can be transferred to the node.
-    pub async fn may_lead(&self, node: u64) -> Result<(), ChangeRefused> {
+    pub async fn check_may_lead(&self, node: u64) -> Result<(), ChangeRefused> {
         let answers = self.store().cluster_status().await;
         let (voters, live) = voter_and_live_ids(&answers);
         if !voters.contains(&node) {

@@ -10,7 +10,7 @@ use crate::node::{Fatal, Node};
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum number of records to remove in one transaction.
 const EXPIRY_BATCH_SIZE: usize = 256;
-const STORE_INTERVAL: Duration = Duration::from_secs(1);
+const STORE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Removes expired records while this node is the leader.
 pub(crate) async fn remove_expired(node: Node) {
@@ -56,15 +56,15 @@ pub(crate) async fn watch_store(node: Node) {
         let health = NodeHealth::measure(store);
         node.metrics().set_clock_offset(health.clock_offset_ms);
         node.metrics().set_time_ahead(store.time_ahead_ms());
-        node.metrics().certificate_days.set(node.certificates().days_left(store.now()));
+        node.metrics().certificate_days_left.set(node.certificates().days_left(store.now()));
         if let Some(space) = health.disk {
             node.metrics().set_disk_space(space);
         }
-        let alarms = health.alarms();
+        let alarms = health.disk_and_clock_alarms();
         if alarms != previous_alarms {
             health.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
         }
         previous_alarms = alarms;
-        tokio::time::sleep(STORE_INTERVAL).await;
+        tokio::time::sleep(STORE_CHECK_INTERVAL).await;
     }
 }

@@ -2,9 +2,9 @@
 //!
 //! The node streams a pinned state as an archive (`tessera-raft`), in which secrets stay encrypted with the cluster
 //! key. The client encrypts the archive into a file ([`container`]), so the passphrase or backup key never reaches a
-//! node. Browsers cannot do that, so for them the node does it ([`seal`]). The cluster key is not part of the state.
-//! The file may include a copy of the key file, but only if it is encrypted with a random key, because a guessed
-//! passphrase must not reveal every seed.
+//! node. Browsers cannot encrypt the archive, so the node encrypts browser downloads itself ([`seal`]). The cluster key
+//! is not part of the state. The backup may include a copy of the cluster key file, but only if the backup is encrypted
+//! with a random key, because a guessed passphrase must not reveal every seed.
 //!
 //! Once decrypted, a file is `length u32 LE | cluster key file, if included | archive`.
 
@@ -56,10 +56,10 @@ pub enum BackupError {
     },
     /// The cluster key cannot be included in a backup that is protected only by a passphrase.
     #[error("to include the cluster key, encrypt the backup with a backup key file instead of a passphrase")]
-    KeyUnderPassphrase,
+    ClusterKeyRequiresKeyFile,
     /// The included key file cannot be read.
     #[error("the cluster key file in the backup is corrupt at line {line}: {problem}")]
-    IncludedKeys {
+    CorruptKeyFile {
         /// 1-based line number.
         line: usize,
         problem: KeyLineProblem,
@@ -109,17 +109,17 @@ fn archive_error(path: &Path) -> impl Fn(ArchiveError) -> BackupError {
 pub struct BackupWriter {
     path: PathBuf,
     temp_path: PathBuf,
-    sealer: Encryptor<BufWriter<File>>,
+    encryptor: Encryptor<BufWriter<File>>,
 }
 
 impl BackupWriter {
-    /// Creates a backup file with mode 0600. Fails if it already exists. `include` is a cluster key file to embed.
+    /// Creates a backup file with mode 0600. `key_file` is an optional cluster key file to embed in the backup.
     ///
     /// # Errors
-    /// Also fails if `include` is given and the secret is only a passphrase.
+    /// Fails if the file already exists, or if `key_file` is given and the secret is only a passphrase.
     pub fn create(path: &Path, secret: &BackupSecret, key_file: Option<&Path>) -> Result<Self, BackupError> {
         if key_file.is_some() && !secret.is_key_file() {
-            return Err(BackupError::KeyUnderPassphrase);
+            return Err(BackupError::ClusterKeyRequiresKeyFile);
         }
         let keys = match key_file {
             Some(path) => ClusterKeys::load(path)?.text(),
@@ -131,13 +131,13 @@ impl BackupWriter {
         let mut temp_path = path.as_os_str().to_owned();
         temp_path.push(".part");
         let temp_path = PathBuf::from(temp_path);
-        let out = file::create_private(&temp_path).map_err(io_error("write", &temp_path))?;
+        let out = file::create_private_file(&temp_path).map_err(io_error("write", &temp_path))?;
         let result = Encryptor::begin(BufWriter::new(out), secret).map_err(container_error(&temp_path));
         let sealer = result.inspect_err(|_| {
             // Ignore a failed cleanup, because the original error is the one to report.
             let _ = std::fs::remove_file(&temp_path);
         })?;
-        let mut writer = Self { path: path.to_owned(), temp_path, sealer };
+        let mut writer = Self { path: path.to_owned(), temp_path, encryptor: sealer };
         let length = u32::try_from(keys.len()).unwrap_or(u32::MAX);
         writer.push(&length.to_le_bytes())?;
         writer.push(keys.as_bytes())?;
@@ -146,12 +146,12 @@ impl BackupWriter {
 
     /// Appends a chunk of the archive.
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
-        self.sealer.write_all(bytes).map_err(io_error("write", &self.temp_path))
+        self.encryptor.write_all(bytes).map_err(io_error("write", &self.temp_path))
     }
 
     /// Finishes the file, verifies it by reading it back from disk, and moves it to its final path.
     pub fn finish(self, secret: &BackupSecret) -> Result<BackupContents, BackupError> {
-        let Self { path, temp_path, sealer } = self;
+        let Self { path, temp_path, encryptor: sealer } = self;
         let finished = || {
             let out = sealer.finish().map_err(container_error(&temp_path))?;
             let file = out.into_inner().map_err(|error| io_error("write", &temp_path)(error.into_error()))?;
@@ -196,12 +196,12 @@ fn persist(temp_path: &Path, path: &Path) -> io::Result<()> {
 type FileDecryptor = Decryptor<BufReader<File>>;
 
 /// An opened backup file: the archive in it, and the cluster key file if it has one.
-struct OpenBackup {
+struct OpenedBackup {
     archive: ArchiveReader<BufReader<FileDecryptor>>,
     keys: Option<ClusterKeys>,
 }
 
-fn open(path: &Path, secret: &BackupSecret) -> Result<OpenBackup, BackupError> {
+fn open(path: &Path, secret: &BackupSecret) -> Result<OpenedBackup, BackupError> {
     let file = File::open(path).map_err(io_error("read", path))?;
     let decryptor = Decryptor::begin(BufReader::new(file), secret).map_err(container_error(path))?;
     let mut input = BufReader::with_capacity(64 * 1024, decryptor);
@@ -210,7 +210,7 @@ fn open(path: &Path, secret: &BackupSecret) -> Result<OpenBackup, BackupError> {
     input.read_exact(&mut length).map_err(failed)?;
     let length = u32::from_le_bytes(length);
     if length > KEY_FILE_BYTES_MAX {
-        return Err(BackupError::IncludedKeys { line: 1, problem: KeyLineProblem::Version });
+        return Err(BackupError::CorruptKeyFile { line: 1, problem: KeyLineProblem::Version });
     }
     let mut text = Zeroizing::new(String::new());
     let read = (&mut input).take(length.into()).read_to_string(&mut text).map_err(failed)?;
@@ -221,9 +221,9 @@ fn open(path: &Path, secret: &BackupSecret) -> Result<OpenBackup, BackupError> {
         0 => None,
         _ => {
             let keys = ClusterKeys::parse(&text);
-            Some(keys.map_err(|(line, problem)| BackupError::IncludedKeys { line, problem })?)
+            Some(keys.map_err(|(line, problem)| BackupError::CorruptKeyFile { line, problem })?)
         }
     };
     let archive = ArchiveReader::open(input).map_err(archive_error(path))?;
-    Ok(OpenBackup { archive, keys })
+    Ok(OpenedBackup { archive, keys })
 }

@@ -1,4 +1,5 @@
-//! Every node announces when its certificates expire, so that any node can warn about all of them.
+//! Every node announces when its certificates expire, so that any node can warn about expiring certificates anywhere in
+//! the cluster.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -15,7 +16,7 @@ impl Certificates {
     }
 
     /// Updates the expiry time after the HTTPS certificate has been replaced.
-    pub fn set_https(&self, expires_at: Option<UnixMillis>) {
+    pub fn set_https_expiry(&self, expires_at: Option<UnixMillis>) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).https = expires_at;
     }
 
@@ -24,7 +25,8 @@ impl Certificates {
         (expiry.node, expiry.ca) = (renewed.node, renewed.ca);
     }
 
-    /// Returns the whole days until the node's or the CA's certificate expires, or 0 once one has expired.
+    /// Returns the number of whole days until the node certificate or the CA certificate expires, whichever comes
+    /// first. Returns 0 if either has already expired.
     pub(crate) fn days_left(&self, now: UnixMillis) -> i64 {
         let CertificateExpiry { ca, node, .. } = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let seconds = ca.min(node).map_or(0, |end| end.seconds().saturating_sub(now.seconds()));
@@ -59,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn announcement_round_trips() {
+    fn expiry_announcement_round_trips() {
         let at = |seconds| Some(UnixMillis::from_seconds(seconds));
         let plain = CertificateExpiry { ca: at(30), node: at(20), https: None };
         assert_eq!(Certificates::new(plain).announcement(), "certificates=30/20/");

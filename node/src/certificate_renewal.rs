@@ -1,4 +1,4 @@
-//! Issues and renews this node's certificate if it has the CA's key (`cluster.ca_key_file`).
+//! Issues and renews this node's certificate if the node has the CA's private key (`cluster.ca_key_file`).
 //!
 //! Renewal is local, so it needs no quorum, and a node whose certificate expired while it was down can still start.
 
@@ -29,14 +29,15 @@ pub enum RenewalError {
 
 /// Issues a certificate and key in place of the current ones. Does nothing without the CA's key.
 ///
-/// A crash between the two writes leaves a mismatched pair, which the next start replaces.
+/// A crash between the two writes leaves a mismatched pair, which is replaced the next time the node starts.
 pub fn renew(config: &NodeConfig) -> Result<(), RenewalError> {
     let cluster = &config.cluster;
     let Some(renewal) = &cluster.renewal else { return Ok(()) };
     let ca = tls::load_ca(&cluster.tls.ca, &renewal.ca_key_file)?;
-    let hosts = renewal.hosts(&cluster.advertise);
+    let hosts = renewal.hosts(&cluster.advertised_address);
     let issued = tls::new_node_with_lifetime(&ca, &cluster.id, config.node.id, &hosts, renewal.lifetime)?;
-    // The files are usually in the data directory. If it cannot be created, writing them reports the error.
+    // The files are usually in the data directory. Ignore a failure to create that directory, because writing the files
+    // will report the error.
     let _ = file::create_private_dir(&config.node.data_dir);
     file::replace_secrets(&[
         (&cluster.tls.private_key, issued.private_key_pem.as_bytes()),
@@ -63,8 +64,9 @@ fn is_due(config: &NodeConfig, lifetime: Duration) -> bool {
     expires_at.is_none_or(|end| end.seconds().saturating_sub(now) < lifetime.as_secs() / 2)
 }
 
-/// Renews the certificate if that is due, and makes the store use the one on disk unless it is `in_use`.
-fn refresh(node: &Node, lifetime: Duration, in_use: &[u8]) -> Result<Vec<u8>, RenewalError> {
+/// Renews the certificate if renewal is due. Then switches the store to the certificate on disk if it differs from
+/// `in_use`.
+fn renew_and_reload(node: &Node, lifetime: Duration, in_use: &[u8]) -> Result<Vec<u8>, RenewalError> {
     let config = node.config();
     if is_due(config, lifetime) {
         renew(config)?;
@@ -87,7 +89,7 @@ pub(crate) async fn renew_periodically(node: Node) {
     loop {
         tokio::time::sleep(CHECK_INTERVAL_MAX.min(lifetime / CHECKS_PER_LIFETIME)).await;
         let (node, previous) = (node.clone(), in_use.clone());
-        match tokio::task::spawn_blocking(move || refresh(&node, lifetime, &previous)).await {
+        match tokio::task::spawn_blocking(move || renew_and_reload(&node, lifetime, &previous)).await {
             Ok(Ok(certificate)) => in_use = certificate,
             Ok(Err(error)) => log_failure(&error),
             Err(error) => tracing::error!(%error, "failed to renew the node certificate"),

@@ -182,10 +182,10 @@ impl NodeConfig {
         }
         // Kubernetes sets the variable to an empty string if the pod has no zone label.
         let is_set = |(name, value): &(String, String)| name != "TESSERA_NODE_ZONE" || !value.is_empty();
-        reader.overlay(KEYS, environment.into_iter().filter(is_set));
+        reader.overlay_environment(KEYS, environment.into_iter().filter(is_set));
         let node = read_node(&mut reader);
         let cluster = read_cluster(&mut reader);
-        let http = read_http(&mut reader, &cluster.advertise);
+        let http = read_http(&mut reader, &cluster.advertised_address);
         let mut config = Self {
             radius: RadiusSection::read(&mut reader),
             session: read_session(&mut reader),
@@ -216,7 +216,7 @@ impl NodeConfig {
             content => content?,
         };
         let mut reader = Reader::new(&String::from_utf8_lossy(&content), Path::new("."));
-        let join = read_join(&mut reader);
+        let join = read_join_addresses(&mut reader);
         if reader.problems.is_empty() {
             return Ok(join);
         }
@@ -226,7 +226,7 @@ impl NodeConfig {
     /// Returns the `host:port` of the HTTP listener itself, whereas `http.url` may point to a proxy.
     #[must_use]
     pub fn direct_http_address(&self) -> String {
-        let host = self.cluster.advertise.rsplit_once(':').map_or("localhost", |(host, _)| host);
+        let host = self.cluster.advertised_address.rsplit_once(':').map_or("localhost", |(host, _)| host);
         format!("{host}:{}", self.http.listen.port())
     }
 
@@ -235,14 +235,14 @@ impl NodeConfig {
         if self.members.is_empty() {
             self.members.push(MemberConfig {
                 id: self.node.id,
-                cluster: self.cluster.advertise.clone(),
+                cluster: self.cluster.advertised_address.clone(),
                 http: self.http.url.clone(),
             });
             return;
         }
         match self.members.iter().find(|member| member.id == self.node.id) {
             None if self.node.id != 0 => reader.reject("members", "must include this node (node.id)"),
-            Some(own) if own.cluster != self.cluster.advertise => {
+            Some(own) if own.cluster != self.cluster.advertised_address => {
                 reader.reject("members", "this node's `cluster` differs from cluster.advertise");
             }
             _ => {}
@@ -277,7 +277,7 @@ fn read_node_id(reader: &mut Reader<'_>, id_file: Option<&Path>) -> u64 {
     let Some(path) = id_file.filter(|_| !reader.is_given("node.id")) else {
         return reader.require("node.id").unwrap_or(1);
     };
-    check_files::node_id(path).unwrap_or_else(|problem| {
+    check_files::read_node_id_file(path).unwrap_or_else(|problem| {
         reader.reject("node.id_file", problem);
         1
     })
@@ -309,9 +309,9 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
     ClusterSection {
         id: id.to_ascii_lowercase(),
         listen: reader.take("cluster.listen").unwrap_or_else(|| wildcard_address(7580)),
-        advertise: advertise.unwrap_or_default(),
+        advertised_address: advertise.unwrap_or_default(),
         bootstrap: reader.take("cluster.bootstrap").unwrap_or(false),
-        join: read_join(reader),
+        join: read_join_addresses(reader),
         join_token: read_join_token(reader),
         voters_file: reader.take_path("cluster.voters_file"),
         key_file: reader.require_path("cluster.key_file"),
@@ -331,7 +331,7 @@ fn read_cluster(reader: &mut Reader<'_>) -> ClusterSection {
     }
 }
 
-fn read_join(reader: &mut Reader<'_>) -> Vec<String> {
+fn read_join_addresses(reader: &mut Reader<'_>) -> Vec<String> {
     let join: Vec<HostPort> = reader.take("cluster.join").unwrap_or_default();
     join.into_iter().map(|address| address.0).collect()
 }
@@ -409,7 +409,7 @@ fn read_http(reader: &mut Reader<'_>, advertise: &str) -> HttpSection {
         trusted_proxies,
         proxy_protocol,
         threads: reader.take_in_range("http.threads", 0..=1024).unwrap_or(0),
-        drain: Duration::from_secs(reader.take_in_range("http.drain_seconds", 0..=600).unwrap_or(3)),
+        drain_duration: Duration::from_secs(reader.take_in_range("http.drain_seconds", 0..=600).unwrap_or(3)),
         disabled_controllers,
         compatibility: read_compatibility(reader),
         selfservice_dir: reader.take_path("http.selfservice_dir"),
@@ -447,17 +447,17 @@ fn is_network(text: &str) -> bool {
 }
 
 fn read_session(reader: &mut Reader<'_>) -> SessionSection {
-    const YEAR: u64 = 31_536_000;
+    const SECONDS_PER_YEAR: u64 = 31_536_000;
     let default = SessionSection::default();
     let mut seconds = |key, limits, default: u64| reader.take_in_range(key, limits).unwrap_or(default);
     let session = SessionSection {
-        lifetime_seconds: seconds("session.lifetime_seconds", 0..=YEAR, default.lifetime_seconds),
+        lifetime_seconds: seconds("session.lifetime_seconds", 0..=SECONDS_PER_YEAR, default.lifetime_seconds),
         max_lifetime_seconds: seconds(
             "session.max_lifetime_seconds",
             1..=SESSION_SECONDS_MAX,
             default.max_lifetime_seconds,
         ),
-        refresh_seconds: seconds("session.refresh_seconds", 0..=YEAR, default.refresh_seconds),
+        refresh_seconds: seconds("session.refresh_seconds", 0..=SECONDS_PER_YEAR, default.refresh_seconds),
         cookie_secure: reader.take("session.cookie_secure").unwrap_or(default.cookie_secure),
     };
     if session.lifetime_seconds != 0 && session.refresh_seconds >= session.lifetime_seconds {
@@ -507,7 +507,7 @@ fn read_admin(reader: &mut Reader<'_>) -> AdminSection {
 
 /// Returns true if `text` is a level, or a list of levels and `target=level` directives.
 pub(crate) fn is_log_level(text: &str) -> bool {
-    // The library parses an empty string as "error".
+    // Reject an empty string explicitly, because `LevelFilter` would parse it as the `error` level.
     let level = |text: &str| !text.is_empty() && text.parse::<LevelFilter>().is_ok();
     text.split(',').map(str::trim).all(|part| match part.split_once('=') {
         Some((target, name)) => !target.is_empty() && level(name),

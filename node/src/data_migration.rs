@@ -9,8 +9,8 @@ use tessera_core::configuration::Configuration;
 use tessera_core::context::UPGRADES_LEVEL;
 use tessera_core::decide::cluster::upgrade;
 use tessera_core::decide::cluster::upgrade::{
-    CompleteMigration, FixTokenRealms, RIGHTS, RealmEvidence, RealmFixCounts, ReportLostRights, SealUrls,
-    TOKEN_REALMS, URL_PASSWORDS,
+    CompleteMigration, FixTokenRealms, RIGHTS_MIGRATION, RealmEvidence, RealmFixCounts, ReportLostRights,
+    SealUrls, TOKEN_REALMS_MIGRATION, URL_PASSWORDS_MIGRATION,
 };
 use tessera_core::decide::rights::lost_access_warnings;
 use tokio::task::{JoinError, spawn_blocking};
@@ -46,12 +46,12 @@ pub(crate) async fn upgrade(node: Node) {
     loop {
         tokio::time::sleep(INTERVAL).await;
         let state = node.store().view();
-        let done = |name| upgrade::is_done(&*state, name);
+        let done = |name| upgrade::is_migration_done(&*state, name);
         if upgrade::ALL.into_iter().all(done) {
             return;
         }
         // This node already enforces the new permissions, regardless of the other nodes' versions.
-        if !warned && !done(RIGHTS) && node.readiness().is_ok() {
+        if !warned && !done(RIGHTS_MIGRATION) && node.readiness().is_ok() {
             for sentence in lost_access_warnings(&Configuration::load(&*state).policies) {
                 tracing::warn!("{sentence}");
             }
@@ -69,11 +69,11 @@ pub(crate) async fn upgrade(node: Node) {
 
 async fn migrate(node: &Node) -> Result<(), MigrationError> {
     node.run_internal("upgrade", ReportLostRights).await??;
-    let is_due = |name| !upgrade::is_done(&*node.store().view(), name);
-    if is_due(URL_PASSWORDS) {
+    let is_due = |name| !upgrade::is_migration_done(&*node.store().view(), name);
+    if is_due(URL_PASSWORDS_MIGRATION) {
         seal_urls(node).await?;
     }
-    if is_due(TOKEN_REALMS) {
+    if is_due(TOKEN_REALMS_MIGRATION) {
         fix_token_realms(node).await?;
     }
     Ok(())
@@ -85,7 +85,7 @@ async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
     for keys in upgrade::records_with_urls(&*state).chunks(BATCH_SIZE) {
         sealed += node.run_internal("upgrade", SealUrls { keys: keys.to_vec() }).await??;
     }
-    node.run_internal("upgrade", CompleteMigration { name: URL_PASSWORDS }).await??;
+    node.run_internal("upgrade", CompleteMigration { name: URL_PASSWORDS_MIGRATION }).await??;
     if sealed > 0 {
         tracing::info!(sealed, "encrypted the passwords in token and policy URLs");
     }
@@ -107,7 +107,7 @@ async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
             counts.ambiguous += batch.ambiguous;
         }
     }
-    node.run_internal("upgrade", CompleteMigration { name: TOKEN_REALMS }).await??;
+    node.run_internal("upgrade", CompleteMigration { name: TOKEN_REALMS_MIGRATION }).await??;
     if counts != RealmFixCounts::default() {
         tracing::warn!(
             moved = counts.moved,
@@ -123,7 +123,7 @@ async fn collect_evidence(node: &Node, mut evidence: RealmEvidence) -> Result<Re
     let audit_log = node.audit_log().await?;
     let condition = |column, texts: &[&str]| Condition {
         column,
-        any_of: texts.iter().map(|text| Pattern::like(text)).collect(),
+        any_of: texts.iter().map(|text| Pattern::from_like_pattern(text)).collect(),
     };
     let mut numbers = Vec::new();
     for filter in [
@@ -131,7 +131,7 @@ async fn collect_evidence(node: &Node, mut evidence: RealmEvidence) -> Result<Re
         condition(Column::ActionDetail, &upgrade::AUTO_ASSIGN_PATTERNS),
     ] {
         let query = Query { conditions: vec![filter], ..Query::default() };
-        numbers.extend(audit_log.search(query).await?.numbers);
+        numbers.extend(audit_log.search(query).await?.row_numbers);
     }
     numbers.sort_unstable();
     for batch in numbers.chunks(READ_BATCH_ROWS) {

@@ -1,8 +1,8 @@
 //! Discovers whether a cluster exists, before this machine has a node ID.
 //!
 //! A machine that is provisioned unattended (`tessera cluster provision`) may be the first node, but must not create a
-//! second cluster just because the others are briefly unreachable. So every machine without data runs an empty store,
-//! which tells its peers that it belongs to no cluster, as any waiting node does.
+//! second cluster just because the others are briefly unreachable. Therefore, every machine without data runs an empty
+//! store. Like any node that is waiting to join, this store reports to its peers that it belongs to no cluster.
 
 use std::path::{Path, PathBuf};
 
@@ -32,7 +32,7 @@ impl Discovery {
         let mut settings = store_config(config, &tls);
         dir.clone_into(&mut settings.data_dir);
         let store = Store::open(settings).await.map_err(StartError::Open)?;
-        let own = &config.cluster.advertise;
+        let own = &config.cluster.advertised_address;
         let peers = config.cluster.join.iter().filter(|peer| *peer != own).cloned().collect();
         Ok(Self { store, temp_dir: dir.to_owned(), peers })
     }

@@ -1,4 +1,4 @@
-//! Early warnings about a node's disk and clock. Every node announces both to its peers.
+//! Early warnings about low disk space and clock skew. Every node reports its disk space and clock offset to its peers.
 
 use tessera_raft::cluster::{DiskSpace, NodeStatus, Store};
 
@@ -18,22 +18,22 @@ pub fn warnings(member: &NodeStatus) -> Vec<String> {
 pub enum HealthWarning {
     /// The disk is almost full. Contains the free bytes.
     Disk(u64),
-    /// Milliseconds that the clock is behind cluster time; negative if it is ahead.
-    Clock(i64),
+    /// How far this node's clock is behind cluster time, in milliseconds. Negative if the clock is ahead.
+    ClockOffset(i64),
 }
 
 /// Like [`warnings`], but returns structured values for callers that format their own messages.
 #[must_use]
 pub fn health_warnings(member: &NodeStatus) -> Vec<HealthWarning> {
     let health = NodeHealth::from_announcement(&member.announcement);
-    let (disk, clock) = health.alarms();
-    let disk = health.disk.filter(|_| disk).map(|disk| HealthWarning::Disk(disk.free));
-    disk.into_iter().chain(clock.then_some(HealthWarning::Clock(health.clock_offset_ms))).collect()
+    let (disk, clock) = health.disk_and_clock_alarms();
+    let disk = health.disk.filter(|_| disk).map(|disk| HealthWarning::Disk(disk.free_bytes));
+    disk.into_iter().chain(clock.then_some(HealthWarning::ClockOffset(health.clock_offset_ms))).collect()
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NodeHealth {
-    /// `None` if the operating system does not report it.
+    /// Disk space information, or `None` if the operating system does not report it.
     pub(crate) disk: Option<DiskSpace>,
     /// The cluster's time minus the node's clock.
     pub(crate) clock_offset_ms: i64,
@@ -46,7 +46,7 @@ impl NodeHealth {
 
     /// Formats the disk space and clock offset for reporting to peers.
     pub(crate) fn announcement(&self) -> String {
-        let DiskSpace { free, total } = self.disk.unwrap_or_default();
+        let DiskSpace { free_bytes: free, total } = self.disk.unwrap_or_default();
         format!("disk={free}/{total} clock={}", self.clock_offset_ms)
     }
 
@@ -55,23 +55,23 @@ impl NodeHealth {
         let word = |name| text.split_whitespace().find_map(|word: &str| word.strip_prefix(name));
         let disk = word("disk=").and_then(|disk| {
             let (free, total) = disk.split_once('/')?;
-            Some(DiskSpace { free: free.parse().ok()?, total: total.parse().ok()? })
+            Some(DiskSpace { free_bytes: free.parse().ok()?, total: total.parse().ok()? })
         });
         let clock_offset_ms = word("clock=").and_then(|clock| clock.parse().ok()).unwrap_or_default();
         Self { disk, clock_offset_ms }
     }
 
     /// Returns whether the disk and the clock, respectively, need a warning.
-    pub(crate) fn alarms(&self) -> (bool, bool) {
+    pub(crate) fn disk_and_clock_alarms(&self) -> (bool, bool) {
         (self.disk.is_some_and(|disk| disk.is_low()), self.clock_offset_ms.unsigned_abs() > CLOCK_ALARM_MS)
     }
 
     /// Returns one message per problem.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let (disk, clock) = self.alarms();
+        let (disk, clock) = self.disk_and_clock_alarms();
         let mut warnings = Vec::new();
         if let Some(disk) = self.disk.filter(|_| disk) {
-            let free = disk.free / (1024 * 1024);
+            let free = disk.free_bytes / (1024 * 1024);
             warnings.push(format!("the disk is almost full: {free} MiB free"));
         }
         if clock {
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     const HEALTHY: NodeHealth =
-        NodeHealth { disk: Some(DiskSpace { free: 50, total: 100 }), clock_offset_ms: -999 };
+        NodeHealth { disk: Some(DiskSpace { free_bytes: 50, total: 100 }), clock_offset_ms: -999 };
 
     #[test]
     fn announcement_round_trips() {
@@ -102,7 +102,7 @@ mod tests {
         assert!(HEALTHY.warnings().is_empty());
         assert!(NodeHealth::default().warnings().is_empty());
         let unhealthy = NodeHealth {
-            disk: Some(DiskSpace { free: 7 << 20, total: 100 << 20 }),
+            disk: Some(DiskSpace { free_bytes: 7 << 20, total: 100 << 20 }),
             clock_offset_ms: -86_400_500,
         };
         assert_eq!(

@@ -22,7 +22,7 @@ impl Node {
             Err(refusal) => return Ok(Err(refusal)),
         };
         let may_list =
-            self.rights_of(caller).await?.is_ok_and(|rights| rights.has_in_realms("admin/show", &[]));
+            self.rights_of(caller).await?.is_ok_and(|rights| rights.has_right_in_realms("admin/show", &[]));
         let tokens = spawn_blocking(move || check_tokens(&*state, may_list));
         findings.extend(tokens.await.map_err(|_| RunError::Unavailable)?);
         findings.extend(check_cluster(&self.cluster_facts().await?));
@@ -50,7 +50,7 @@ impl Node {
         Ok(ClusterFacts {
             now: self.store().now(),
             nodes: nodes.collect(),
-            spare_voters: members.tolerates.unwrap_or(0),
+            spare_voters: members.failure_tolerance.unwrap_or(0),
             last_backup,
         })
     }

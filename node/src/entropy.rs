@@ -22,11 +22,12 @@ pub fn bytes<const N: usize>() -> Result<[u8; N], NoEntropy> {
     Ok(bytes)
 }
 
-/// Returns the random bytes for one decision. Every login needs some, so they are fetched in batches and wiped on use.
+/// Returns the random bytes for one decision. Every login needs random bytes, so they are fetched in batches and wiped
+/// on use.
 ///
 /// New token seeds also come from this pool, so a memory dump reveals the seeds of the next few decisions. Such a dump
 /// also contains the cluster key, which decrypts all seeds anyway.
-pub(crate) fn for_decision() -> Result<[u8; 32], NoEntropy> {
+pub(crate) fn decision_seed() -> Result<[u8; 32], NoEntropy> {
     POOL.with_borrow_mut(|pool| {
         if pool.is_empty() {
             let mut fresh = vec![[0; 32]; POOL_SIZE];
@@ -51,8 +52,8 @@ mod tests {
     }
 
     #[test]
-    fn decision_bytes_are_unique_and_nonzero() {
+    fn random_bytes_for_decisions_are_unique_and_nonzero() {
         let mut seen = std::collections::BTreeSet::from([[0; 32]]);
-        assert!((0..=3 * POOL_SIZE).all(|_| seen.insert(for_decision().unwrap())));
+        assert!((0..=3 * POOL_SIZE).all(|_| seen.insert(decision_seed().unwrap())));
     }
 }

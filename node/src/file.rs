@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
 /// Mode of a secret file: only its owner may read and write it.
-const SECRET_MODE: u32 = 0o600;
+const SECRET_FILE_MODE: u32 = 0o600;
 const GROUP_OTHER_ACCESS: u32 = 0o077;
 /// The permission bits for users other than the owner and group.
-const OTHERS_ACCESS: u32 = 0o007;
-/// Forbidden permission bits for a root-owned file that a non-root server reads. Kubernetes exposes secrets to a
-/// container only through group permissions.
-const FORBIDDEN_IF_ROOT_OWNED: u32 = 0o037;
+const WORLD_PERMISSION_BITS: u32 = 0o007;
+/// Forbidden permission bits for a root-owned file that a non-root server reads. Group read access is allowed, because
+/// Kubernetes exposes secrets to a container only through group permissions.
+const FORBIDDEN_MODE_BITS_IF_ROOT_OWNED: u32 = 0o037;
 
 /// Creates an owner-only directory unless it exists. It must be private because the audit log is stored in plaintext.
 pub fn create_private_dir(path: &Path) -> io::Result<()> {
@@ -26,12 +26,13 @@ pub fn create_private_dir(path: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// Fails if the directory is accessible to others and owned by another user.
-pub fn restrict_dir(path: &Path) -> io::Result<Option<u32>> {
+pub fn restrict_dir_permissions(path: &Path) -> io::Result<Option<u32>> {
     let metadata = std::fs::metadata(path)?;
     let mode = metadata.mode() & 0o7777;
     let is_own = metadata.uid() == rustix::process::geteuid().as_raw();
-    // A container volume is owned by root and shared with the server through its group.
-    if mode & if is_own { GROUP_OTHER_ACCESS } else { OTHERS_ACCESS } == 0 {
+    // Allow group access if another user owns the file: container volumes are owned by root, and the server reads them
+    // through group permissions.
+    if mode & if is_own { GROUP_OTHER_ACCESS } else { WORLD_PERMISSION_BITS } == 0 {
         return Ok(None);
     }
     std::fs::set_permissions(path, Permissions::from_mode(mode & !GROUP_OTHER_ACCESS))?;
@@ -51,7 +52,7 @@ pub enum FileError {
     },
     /// Users other than the owner have access to the file.
     #[error("{path} has mode {mode:o}, but must be accessible only to its owner; run chmod 600 {path}")]
-    Exposed { path: PathBuf, mode: u32 },
+    InsecurePermissions { path: PathBuf, mode: u32 },
     #[error("{path} is larger than {limit} bytes")]
     TooLong {
         path: PathBuf,
@@ -65,7 +66,7 @@ impl FileError {
     pub fn kind(&self) -> io::ErrorKind {
         match self {
             Self::Io { source, .. } => source.kind(),
-            Self::Exposed { .. } => io::ErrorKind::PermissionDenied,
+            Self::InsecurePermissions { .. } => io::ErrorKind::PermissionDenied,
             Self::TooLong { .. } => io::ErrorKind::InvalidData,
         }
     }
@@ -88,14 +89,14 @@ pub fn read_secret(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileEr
     let metadata = file.metadata().map_err(io_error("read", path))?;
     let mode = metadata.mode() & 0o7777;
     if mode & forbidden_bits(metadata.uid(), rustix::process::geteuid().as_raw()) != 0 {
-        return Err(FileError::Exposed { path: path.to_owned(), mode });
+        return Err(FileError::InsecurePermissions { path: path.to_owned(), mode });
     }
     read_limited(file, path, limit)
 }
 
-/// Returns the access bits that a secret file must not have.
+/// Returns the permission bits that a secret file must not have.
 const fn forbidden_bits(owner: u32, reader: u32) -> u32 {
-    if owner == 0 && reader != 0 { FORBIDDEN_IF_ROOT_OWNED } else { GROUP_OTHER_ACCESS }
+    if owner == 0 && reader != 0 { FORBIDDEN_MODE_BITS_IF_ROOT_OWNED } else { GROUP_OTHER_ACCESS }
 }
 
 fn read_limited(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
@@ -109,19 +110,19 @@ fn read_limited(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>
 }
 
 /// Creates a file with mode 0600 for writing, replacing any existing one.
-pub fn create_private(path: &Path) -> io::Result<File> {
+pub fn create_private_file(path: &Path) -> io::Result<File> {
     match std::fs::remove_file(path) {
         Ok(()) => {}
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error),
     }
-    OpenOptions::new().write(true).create_new(true).mode(SECRET_MODE).open(path)
+    OpenOptions::new().write(true).create_new(true).mode(SECRET_FILE_MODE).open(path)
 }
 
 /// Creates a file with mode 0600 and makes it durable. An existing file is never overwritten.
-pub fn create_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
+pub fn create_secret_file(path: &Path, content: &[u8]) -> Result<(), FileError> {
     let attempt = || {
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(SECRET_MODE).open(path)?;
+        let mut file = OpenOptions::new().write(true).create_new(true).mode(SECRET_FILE_MODE).open(path)?;
         file.write_all(content)?;
         file.sync_all()
     };
@@ -133,11 +134,12 @@ pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     replace_secrets(&[(path, content)])
 }
 
-/// Replaces files that belong together. All are written before the first is renamed, so a full disk changes none.
+/// Replaces a set of related files. All new files are written before any is renamed into place, so a full disk leaves
+/// all of the old files unchanged.
 pub(crate) fn replace_secrets(files: &[(&Path, &[u8])]) -> Result<(), FileError> {
     for (path, content) in files {
         let temp_path = path.with_added_extension("new");
-        let mut file = create_private(&temp_path).map_err(io_error("write", &temp_path))?;
+        let mut file = create_private_file(&temp_path).map_err(io_error("write", &temp_path))?;
         file.write_all(content).and_then(|()| file.sync_all()).map_err(io_error("write", &temp_path))?;
     }
     for (path, _) in files {
@@ -166,12 +168,12 @@ mod tests {
     }
 
     #[test]
-    fn permissive_directory_is_restricted() {
+    fn loose_directory_permissions_are_tightened() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path();
         for (before, changed) in [(0o755, Some(0o755)), (0o750, Some(0o750)), (0o700, None)] {
             std::fs::set_permissions(path, Permissions::from_mode(before)).unwrap();
-            assert_eq!(restrict_dir(path).unwrap(), changed);
+            assert_eq!(restrict_dir_permissions(path).unwrap(), changed);
             assert_eq!(std::fs::metadata(path).unwrap().mode() & 0o777, 0o700);
         }
     }
@@ -185,6 +187,6 @@ mod tests {
         assert_eq!(std::fs::metadata(&path).unwrap().mode() & 0o777, 0o600);
         assert_eq!(read_secret(&path, 3).unwrap().as_slice(), b"two");
         assert!(matches!(read_secret(&path, 2), Err(FileError::TooLong { limit: 2, .. })));
-        assert!(create_secret(&path, b"three").is_err());
+        assert!(create_secret_file(&path, b"three").is_err());
     }
 }

@@ -6,12 +6,12 @@ use tessera_core::decide::system::maintenance::RaiseFormatLevel;
 
 use crate::node::Node;
 
-const LEVEL_INTERVAL: Duration = Duration::from_secs(10);
+const FORMAT_LEVEL_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// On the leader, raises the format level as soon as all members support a higher one.
-pub(crate) async fn raise_level(node: Node) {
+pub(crate) async fn raise_format_level(node: Node) {
     loop {
-        tokio::time::sleep(LEVEL_INTERVAL).await;
+        tokio::time::sleep(FORMAT_LEVEL_CHECK_INTERVAL).await;
         if !node.is_leader() {
             continue;
         }

@@ -34,7 +34,8 @@ const HASH_BYTES: usize = 106;
 /// The passwords in a user file cannot be imported.
 #[derive(Debug, thiserror::Error)]
 pub enum PasswordFormatError {
-    /// The password would be stored in plaintext, and the user could not log in.
+    /// The password is not a supported hash. If it were imported, it would be stored in plaintext and the user could
+    /// not log in.
     #[error(
         "the password for {0} is not a supported hash; if the file has plaintext passwords, set \
          passwords_in_plaintext or pass --plaintext-passwords"
@@ -42,7 +43,7 @@ pub enum PasswordFormatError {
     Plain(String),
     /// A password declared as plaintext is already a hash. Hashing it again would make that hash the password.
     #[error("the password for {0} is already a hash, but was declared as plaintext")]
-    Hashed(String),
+    AlreadyHashed(String),
     /// The file has too many users. This is checked up front, because hashing their passwords would take minutes.
     #[error(transparent)]
     TooMany(#[from] TooManyUsers),
@@ -55,7 +56,7 @@ pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), Pass
         // A leading `!` marks a locked account.
         let text = password.trim_start_matches('!');
         if is_plain && has_scheme(text) {
-            return Err(PasswordFormatError::Hashed(username.clone()));
+            return Err(PasswordFormatError::AlreadyHashed(username.clone()));
         }
         if !is_plain && !is_hash(text) {
             return Err(PasswordFormatError::Plain(username.clone()));

@@ -25,7 +25,7 @@ use crate::run::RunError;
 /// Tokens per transaction. Small enough not to delay logins noticeably.
 const BATCH_SIZE: usize = 200;
 /// Batch size for files with token owners, all of whom must be resolved within one request timeout.
-const OWNED_BATCH_SIZE: usize = 50;
+const BATCH_SIZE_WITH_OWNERS: usize = 50;
 /// How long a batch is retried. A leader change takes about a second.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(45);
 const RETRY_DELAY: Duration = Duration::from_millis(200);
@@ -52,7 +52,7 @@ impl ImportJob {
     fn batch_size(&self) -> usize {
         let has_owner =
             |row: &Row| row.token.assignment.as_ref().is_some_and(|assignment| assignment.user.is_some());
-        if self.rows.iter().any(has_owner) { OWNED_BATCH_SIZE } else { BATCH_SIZE }
+        if self.rows.iter().any(has_owner) { BATCH_SIZE_WITH_OWNERS } else { BATCH_SIZE }
     }
 
     /// Returns a batch request with no rows yet.

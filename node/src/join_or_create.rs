@@ -64,12 +64,12 @@ impl JoinOptions {
                 configured.read().map_err(|problem| format!("failed to read the join token: {problem}"))?,
             );
         }
-        peers.remove(&config.cluster.advertise);
+        peers.remove(&config.cluster.advertised_address);
         Ok(Self { bootstrap: found, peers, token })
     }
 }
 
-/// The result of asking all peers once.
+/// The result of one round of join requests to all peers.
 enum JoinOutcome {
     Admitted,
     Refused(String),
@@ -86,7 +86,7 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
     if let Err(error) = node.store().resume_cluster_creation().await {
         return node.fail(Fatal::NotAdmitted(error.to_string()));
     }
-    // Clear any rejection left by an earlier start.
+    // Clear any join rejection that was recorded during an earlier startup.
     let _ = start_request::record_refusal(&node.config().node.data_dir, None);
     let start = Instant::now();
     let mut last_logged = String::new();
@@ -204,7 +204,7 @@ async fn request_join(node: &Node, options: &JoinOptions) -> JoinOutcome {
 }
 
 fn own_registration(node: &Node) -> RegisterNode {
-    let address = node.store().advertised();
+    let address = node.store().advertised_member();
     RegisterNode {
         node: node.config().node.id,
         incarnation: node.store().incarnation(),
@@ -261,7 +261,7 @@ fn site_name(url: &str) -> String {
 }
 
 /// Handles join requests from other nodes.
-pub(crate) async fn serve_joins(node: Node) {
+pub(crate) async fn serve_join_requests(node: Node) {
     let Some(mut requests) = node.store().take_join_requests() else { return };
     while let Some(request) = requests.recv().await {
         let node = node.clone();
@@ -308,8 +308,8 @@ async fn decide(node: &Node, request: &JoinRequest) -> JoinDecision {
     }
 }
 
-/// Marks the data directory as removed once this node is no longer a voter. Until then, the cluster may need its data
-/// to complete the removal.
+/// Marks the data directory as removed once this node is no longer a voter. Until then, the cluster may need this
+/// node's data to complete the removal.
 pub(crate) fn record_removal(node: &Node) {
     let (own_id, store) = (node.config().node.id, node.store());
     let is_retired = matches!(nodes(&*store.view()).nodes.get(&own_id), Some(NodeEntry::Retired(_)));
@@ -335,7 +335,7 @@ pub(crate) async fn watch_membership(node: Node) {
         if store.is_founder() && status.members.len() == 1 && store.is_claimed_by_other_cluster() {
             return stop_on_rejection(&node, wiped_node_message(own));
         }
-        if status.leader.is_some() && status.quorum {
+        if status.leader.is_some() && status.has_quorum {
             leader_seen_at = Instant::now();
         }
         let leaderless = leader_seen_at.elapsed() >= LEADERLESS_TIMEOUT;
@@ -347,8 +347,8 @@ pub(crate) async fn watch_membership(node: Node) {
             }
             Some(NodeEntry::Member(member))
                 if !leaderless
-                    && (*member.raft_addr != *store.advertised().raft_addr
-                        || *member.api_url != *store.advertised().api_url) =>
+                    && (*member.raft_addr != *store.advertised_member().raft_addr
+                        || *member.api_url != *store.advertised_member().api_url) =>
             {
                 if let Ok(Err(refusal)) = node.run_internal("cluster/join", own_registration(&node)).await {
                     return node.fail(Fatal::NotAdmitted(refusal.to_string()));

@@ -29,7 +29,7 @@ pub(crate) async fn watch_keys(node: Node) {
             }
         }
         if !complete && checked.is_some() {
-            // Fails while there is no leader, and is retried in the next round.
+            // The check fails while there is no leader, and is retried in the next round.
             if let Some(missing) = missing_keys(&node).await {
                 if !missing.is_empty() {
                     tracing::error!(keys = ?missing, "{}", Fatal::MissingKeys);

@@ -18,8 +18,8 @@ use crate::member_names;
 use crate::node::Node;
 
 /// How often the key file is read again.
-const KEY_FILE_INTERVAL: Duration = Duration::from_secs(2);
-/// Number of reloads between checks of whether the keys removed from the file are still in use.
+const KEY_FILE_POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How often, counted in key file reloads, to check whether keys that were removed from the file are still in use.
 const RECHECK_ROUNDS: u32 = 15;
 /// How often the leader checks for secrets to re-encrypt.
 const RESEAL_INTERVAL: Duration = Duration::from_millis(500);
@@ -67,7 +67,7 @@ impl Node {
     #[must_use]
     pub fn newest_key(&self) -> KeyId {
         let ring = self.keyring();
-        ring.check_values().map(|(id, _)| id).max().unwrap_or(KeyId(0))
+        ring.key_check_values().map(|(id, _)| id).max().unwrap_or(KeyId(0))
     }
 
     /// Checks that every member has the same key for `id` as this node. The error lists those that do not.
@@ -126,7 +126,7 @@ pub(crate) async fn watch_key_file(node: Node) {
         let name = member_names::announcement(node.name());
         node.store()
             .set_announcement(format!("{} {health} {certificates} {name}", node.keys().announcement()));
-        tokio::time::sleep(KEY_FILE_INTERVAL).await;
+        tokio::time::sleep(KEY_FILE_POLL_INTERVAL).await;
         let reading = (node.clone(), path.clone());
         let read = spawn_blocking(move || reading.0.keys().reload(&reading.1)).await;
         let problem = match read {
@@ -210,7 +210,7 @@ async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
     let (mut after, mut done, mut unreadable): (Option<Key>, u64, u64) = (None, 0, 0);
     loop {
         let state = node.store().view();
-        let found = find_stale(state, after.clone(), current).await?;
+        let found = find_records_with_old_key(state, after.clone(), current).await?;
         let Some(last) = found.last().cloned() else { break };
         for batch in found.chunks(BATCH_SIZE) {
             if !node.is_leader() {
@@ -231,7 +231,7 @@ async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
                     return None;
                 }
             }
-            // Throttle to leave at least half of the time for logins.
+            // Sleep for as long as the work took, so that at least half of the time remains available for logins.
             tokio::time::sleep(started.elapsed()).await;
         }
         after = Some(last);
@@ -246,6 +246,10 @@ async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
     Some(unreadable)
 }
 
-async fn find_stale(state: Arc<State>, after: Option<Key>, current: KeyId) -> Option<Vec<Key>> {
+async fn find_records_with_old_key(
+    state: Arc<State>,
+    after: Option<Key>,
+    current: KeyId,
+) -> Option<Vec<Key>> {
     spawn_blocking(move || stale_records(&*state, after.as_ref(), current, SCAN_LIMIT)).await.ok()
 }

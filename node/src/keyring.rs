@@ -19,7 +19,7 @@ use crate::keys::{ClusterKeys, KeyFileError, hex};
 
 #[derive(Debug)]
 pub(crate) struct NodeKeys {
-    loaded: Mutex<ClusterKeys>,
+    loaded_keys: Mutex<ClusterKeys>,
     /// Incremented whenever `loaded` changes.
     generation: AtomicU64,
     /// The most recently built keyring.
@@ -36,7 +36,7 @@ struct CachedKeyring {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct KeyFileChanges {
-    /// Keys that are new in the file.
+    /// The IDs of the keys that were newly added to the key file.
     pub(crate) added: Vec<KeyId>,
     /// Keys that have been removed from the file but are still in memory.
     pub(crate) removed: Vec<KeyId>,
@@ -48,11 +48,15 @@ impl NodeKeys {
     pub(crate) fn new(keys: ClusterKeys) -> Self {
         let ring = Arc::new(keys.keyring());
         let ready = CachedKeyring { generation: 0, revision: Revision(0), ring };
-        Self { loaded: Mutex::new(keys), generation: AtomicU64::new(0), cached: ArcSwap::from_pointee(ready) }
+        Self {
+            loaded_keys: Mutex::new(keys),
+            generation: AtomicU64::new(0),
+            cached: ArcSwap::from_pointee(ready),
+        }
     }
 
-    fn loaded(&self) -> MutexGuard<'_, ClusterKeys> {
-        self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_loaded_keys(&self) -> MutexGuard<'_, ClusterKeys> {
+        self.loaded_keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the keyring for a state. If a key is missing, only the operations that need it fail. Use
@@ -64,13 +68,14 @@ impl NodeKeys {
         if ready.revision == revision && ready.generation == generation {
             return ready.ring.clone();
         }
-        // A concurrent key change is harmless: the cached generation is then stale, so the next call rebuilds the ring.
-        let mut ring = self.loaded().keyring();
+        // A concurrent key change is harmless: the cached generation is then stale, so the next call rebuilds the
+        // keyring.
+        let mut ring = self.lock_loaded_keys().keyring();
         if let Err(error) = key_rotation::sync_keyring(state, &mut ring) {
             tracing::error!(error = %error, "this node's keys do not match the cluster");
         }
         let ring = Arc::new(ring);
-        // A request on an older state must not evict the newer keyring.
+        // A request that is running against an older state must not replace the cached keyring of a newer state.
         if revision >= ready.revision {
             self.cached.store(Arc::new(CachedKeyring { generation, revision, ring: ring.clone() }));
         }
@@ -80,7 +85,7 @@ impl NodeKeys {
     /// Reloads the key file. On error, the keys are unchanged.
     pub(crate) fn reload(&self, path: &Path) -> Result<KeyFileChanges, KeyFileError> {
         let file = ClusterKeys::load(path)?;
-        let mut loaded = self.loaded();
+        let mut loaded = self.lock_loaded_keys();
         let before: BTreeSet<KeyId> = loaded.ids().collect();
         let file_ids: BTreeSet<KeyId> = file.ids().collect();
         let has_changed_key = !loaded.merge(&file);
@@ -95,19 +100,19 @@ impl NodeKeys {
 
     /// Forgets keys that are no longer needed.
     pub(crate) fn forget(&self, ids: &[KeyId]) {
-        let mut held = self.loaded();
+        let mut held = self.lock_loaded_keys();
         for id in ids {
-            // The last key cannot be removed.
+            // Ignore the error returned for the last remaining key, which cannot be removed.
             let _ = held.remove(*id);
         }
         self.generation.fetch_add(1, Ordering::Release);
     }
 
-    /// Returns the announcement to other nodes: `keys=1:<check value>,2:<check value>`.
+    /// Returns the key list that this node announces to other nodes: `keys=1:<check value>,2:<check value>`.
     pub(crate) fn announcement(&self) -> String {
-        let ring = self.loaded().keyring();
+        let ring = self.lock_loaded_keys().keyring();
         let keys: Vec<String> =
-            ring.check_values().map(|(id, check)| format!("{}:{}", id.0, hex(&check))).collect();
+            ring.key_check_values().map(|(id, check)| format!("{}:{}", id.0, hex(&check))).collect();
         format!("keys={}", keys.join(","))
     }
 }
@@ -127,12 +132,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn announcement_round_trips() {
+    fn key_announcement_round_trips() {
         let mut keys = ClusterKeys::generate().unwrap();
         keys.add().unwrap();
         let ring = keys.keyring();
         let expected: Vec<(KeyId, String)> =
-            ring.check_values().map(|(id, check)| (id, hex(&check))).collect();
+            ring.key_check_values().map(|(id, check)| (id, hex(&check))).collect();
         assert_eq!(parse_announcement(&NodeKeys::new(keys).announcement()), expected);
         assert_eq!(parse_announcement(""), []);
         assert_eq!(parse_announcement("keys="), []);

@@ -1,4 +1,4 @@
-//! The cluster key file: the one secret that never enters the log.
+//! The cluster key file: the only secret that is never written to the Raft log.
 //!
 //! A text file with a version line, the ID of the active key, and one line per key:
 //!
@@ -51,15 +51,15 @@ pub enum KeyLineProblem {
     #[error("expected a line starting with 'active' or 'key'")]
     UnknownKeyword,
     #[error("the key id must be a positive number")]
-    Id,
+    InvalidKeyId,
     #[error("the key must be 64 hexadecimal digits")]
     Key,
     /// A second key with the same id, or a second `active` line.
     #[error("duplicate entry")]
     Duplicate,
-    /// There is no `active` line, or no key with its id.
+    /// The key file has no `active` line, or no key has the ID given in that line.
     #[error("the 'active' line is missing or invalid")]
-    NoActive,
+    NoActiveKey,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -68,7 +68,7 @@ pub enum KeyFileError {
     #[error(transparent)]
     File(#[from] file::FileError),
     #[error("key file {path}, line {line}: {problem}")]
-    Line {
+    InvalidLine {
         path: PathBuf,
         /// 1-based line number.
         line: usize,
@@ -85,7 +85,7 @@ pub enum KeyFileError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyCheck {
     Match,
-    /// The node must not serve requests.
+    /// The cluster key does not match, so the node must not serve requests.
     Mismatch,
     /// There is no key check record yet: the cluster is not bootstrapped, or this node has not caught up.
     Unknown,
@@ -107,7 +107,7 @@ impl ClusterKeys {
         Ok(id)
     }
 
-    /// Removes a key. If it was active, the newest of the others becomes active.
+    /// Removes a key. If it was active, the newest remaining key becomes active.
     ///
     /// # Errors
     /// Fails if there is no such key or it is the only one.
@@ -129,7 +129,8 @@ impl ClusterKeys {
         self.keys.keys().copied()
     }
 
-    /// Adds the keys from `other`, keeping existing ones. Returns false if a key with the same ID differs.
+    /// Adds the keys from `other`, keeping existing ones. Returns false if the two sets contain different keys under
+    /// the same ID.
     pub(crate) fn merge(&mut self, other: &Self) -> bool {
         let mut same = true;
         for (id, key) in &other.keys {
@@ -139,7 +140,7 @@ impl ClusterKeys {
         same
     }
 
-    /// Returns the key that encrypts new secrets.
+    /// Returns the ID of the key that encrypts new secrets.
     #[must_use]
     pub const fn active(&self) -> KeyId {
         self.active
@@ -151,17 +152,17 @@ impl ClusterKeys {
     /// The error never includes the file's content.
     pub fn load(path: &Path) -> Result<Self, KeyFileError> {
         let text = file::read_secret(path, FILE_BYTES_MAX)?;
-        let text = std::str::from_utf8(&text).map_err(|_| KeyFileError::Line {
+        let text = std::str::from_utf8(&text).map_err(|_| KeyFileError::InvalidLine {
             path: path.to_owned(),
             line: 1,
             problem: KeyLineProblem::Version,
         })?;
         Self::parse(text).map_err(|(line, problem)| {
             let path = path.to_owned();
-            if problem == KeyLineProblem::NoActive {
+            if problem == KeyLineProblem::NoActiveKey {
                 return KeyFileError::NoActiveKey { path };
             }
-            KeyFileError::Line { path, line, problem }
+            KeyFileError::InvalidLine { path, line, problem }
         })
     }
 
@@ -180,7 +181,7 @@ impl ClusterKeys {
         for (line, text) in lines {
             found.add_line(text).map_err(|problem| (line, problem))?;
         }
-        if found.keys.contains_key(&found.active) { Ok(found) } else { Err((1, KeyLineProblem::NoActive)) }
+        if found.keys.contains_key(&found.active) { Ok(found) } else { Err((1, KeyLineProblem::NoActiveKey)) }
     }
 
     fn add_line(&mut self, text: &str) -> Result<(), KeyLineProblem> {
@@ -188,7 +189,7 @@ impl ClusterKeys {
         let word = words.next().unwrap_or_default();
         let id = |words: &mut std::str::SplitAsciiWhitespace<'_>| {
             let id = words.next().and_then(|id| id.parse().ok()).filter(|id| *id > 0);
-            id.map(KeyId).ok_or(KeyLineProblem::Id)
+            id.map(KeyId).ok_or(KeyLineProblem::InvalidKeyId)
         };
         match word {
             "active" => {
@@ -211,7 +212,7 @@ impl ClusterKeys {
 
     /// Writes a new key file with mode 0600; an existing file is never overwritten.
     pub fn create(&self, path: &Path) -> Result<(), KeyFileError> {
-        Ok(file::create_secret(path, self.text().as_bytes())?)
+        Ok(file::create_secret_file(path, self.text().as_bytes())?)
     }
 
     /// Replaces an existing key file atomically, so that readers see either the old one or the new one.
@@ -295,8 +296,8 @@ mod tests {
 
     use super::*;
 
-    const HEX_1: &str = "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f";
-    const HEX_2: &str = "FFEEDDCCBBAA99887766554433221100ffeeddccbbaa99887766554433221100";
+    const KEY_1_HEX: &str = "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f";
+    const SECOND_KEY_HEX: &str = "FFEEDDCCBBAA99887766554433221100ffeeddccbbaa99887766554433221100";
 
     fn write(text: &str, mode: u32) -> (tempfile::TempDir, PathBuf) {
         let dir = tempfile::tempdir().unwrap();
@@ -351,7 +352,8 @@ mod tests {
 
     #[test]
     fn parses_the_documented_format() {
-        let text = format!("# note\n\ntessera-cluster-key 1\nactive 2\nkey 1 {HEX_1}\nkey 2 {HEX_2}\n");
+        let text =
+            format!("# note\n\ntessera-cluster-key 1\nactive 2\nkey 1 {KEY_1_HEX}\nkey 2 {SECOND_KEY_HEX}\n");
         let (_dir, path) = write(&text, 0o400);
         let keys = ClusterKeys::load(&path).unwrap();
         let expected: [u8; 32] = std::array::from_fn(|index| u8::try_from(index).unwrap());
@@ -363,7 +365,7 @@ mod tests {
     #[test]
     fn key_file_with_loose_permissions_is_rejected() {
         for mode in [0o640, 0o604, 0o660, 0o644] {
-            let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 1\nkey 1 {HEX_1}\n"), mode);
+            let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 1\nkey 1 {KEY_1_HEX}\n"), mode);
             let error = ClusterKeys::load(&path).unwrap_err();
             assert!(error.to_string().contains("chmod 600"), "{mode:o}: {error}");
         }
@@ -371,19 +373,31 @@ mod tests {
 
     #[test]
     fn errors_name_the_line_and_never_the_content() {
-        let short = &HEX_1[..62];
+        let short = &KEY_1_HEX[..62];
         let cases = [
-            (format!("key 1 {HEX_1}\n"), 1, KeyLineProblem::Version),
+            (format!("key 1 {KEY_1_HEX}\n"), 1, KeyLineProblem::Version),
             (String::new(), 1, KeyLineProblem::Version),
-            (format!("tessera-cluster-key 2\nkey 1 {HEX_1}\n"), 1, KeyLineProblem::Version),
+            (format!("tessera-cluster-key 2\nkey 1 {KEY_1_HEX}\n"), 1, KeyLineProblem::Version),
             (format!("tessera-cluster-key 1\nactive 1\nkey 1 {short}\n"), 3, KeyLineProblem::Key),
             (format!("tessera-cluster-key 1\nactive 1\nkey 1 {short}zz\n"), 3, KeyLineProblem::Key),
-            (format!("tessera-cluster-key 1\nactive 1\nkey 1 {HEX_1} x\n"), 3, KeyLineProblem::Key),
-            (format!("tessera-cluster-key 1\nactive 1\nkey 0 {HEX_1}\n"), 3, KeyLineProblem::Id),
-            (format!("tessera-cluster-key 1\nactive one\nkey 1 {HEX_1}\n"), 2, KeyLineProblem::Id),
-            (format!("tessera-cluster-key 1\nactive 1\nkee 1 {HEX_1}\n"), 3, KeyLineProblem::UnknownKeyword),
+            (format!("tessera-cluster-key 1\nactive 1\nkey 1 {KEY_1_HEX} x\n"), 3, KeyLineProblem::Key),
             (
-                format!("tessera-cluster-key 1\nactive 1\nkey 1 {HEX_1}\nkey 1 {HEX_2}\n"),
+                format!("tessera-cluster-key 1\nactive 1\nkey 0 {KEY_1_HEX}\n"),
+                3,
+                KeyLineProblem::InvalidKeyId,
+            ),
+            (
+                format!("tessera-cluster-key 1\nactive one\nkey 1 {KEY_1_HEX}\n"),
+                2,
+                KeyLineProblem::InvalidKeyId,
+            ),
+            (
+                format!("tessera-cluster-key 1\nactive 1\nkee 1 {KEY_1_HEX}\n"),
+                3,
+                KeyLineProblem::UnknownKeyword,
+            ),
+            (
+                format!("tessera-cluster-key 1\nactive 1\nkey 1 {KEY_1_HEX}\nkey 1 {SECOND_KEY_HEX}\n"),
                 4,
                 KeyLineProblem::Duplicate,
             ),
@@ -392,10 +406,10 @@ mod tests {
             let (_dir, path) = write(&text, 0o600);
             let error = ClusterKeys::load(&path).unwrap_err();
             assert!(!format!("{error} {error:?}").contains("000102"), "{error:?}");
-            let KeyFileError::Line { line, problem, .. } = error else { panic!("{error}") };
+            let KeyFileError::InvalidLine { line, problem, .. } = error else { panic!("{error}") };
             assert_eq!((line, problem), (expected_line, expected));
         }
-        let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 3\nkey 1 {HEX_1}\n"), 0o600);
+        let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 3\nkey 1 {KEY_1_HEX}\n"), 0o600);
         assert!(matches!(ClusterKeys::load(&path), Err(KeyFileError::NoActiveKey { .. })));
         assert!(is_missing(&ClusterKeys::load(Path::new("/nonexistent/cluster.key")).unwrap_err()));
     }

@@ -1,8 +1,9 @@
 //! One running Tessera node.
 //!
 //! This crate wires the parts together: `tessera-core` decides a request on a pinned `tessera-raft` state,
-//! `tessera-connectors` answers its questions, and the decision is committed. The crate also owns everything that is
-//! local to one machine: the configuration file, cluster keys, certificates and logging.
+//! `tessera-connectors` performs the external lookups (`Question`s) that the decision needs, and the decision is
+//! committed. The crate also owns everything that is local to one machine: the configuration file, cluster keys,
+//! certificates and logging.
 //!
 //! This crate has no knowledge of URLs, cookies or token types. Start reading at `run.rs`, which handles every request,
 //! and then [`Node::start`].

@@ -14,13 +14,15 @@ impl Node {
     /// Starts a node: checks keys and certificates, and opens the store. With an empty data directory, the node then
     /// joins or creates its cluster. [`Node::readiness`] reports when it can serve requests.
     pub fn start(config: NodeConfig) -> BoxFuture<'static, Result<Self, StartError>> {
-        // Boxed, so that the node's tasks are compiled in this crate and not in each caller's.
+        // The future is boxed so that the node's tasks are compiled once in this crate, rather than in every calling
+        // crate.
         Box::pin(async { Self::open(config).await.inspect(Self::start_jobs) })
     }
 
     fn start_jobs(&self) {
-        // This job owns the queue, so it cannot be restarted. All it does is spawn a task for each request.
-        self.spawn(join_or_create::serve_joins(self.clone()));
+        // This job owns the queue, so it cannot be restarted. That is acceptable, because all it does is spawn a task
+        // for each request.
+        self.spawn(join_or_create::serve_join_requests(self.clone()));
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);
         self.start_job("members", autopilot::run);
@@ -33,8 +35,8 @@ impl Node {
         self.start_job("outbox", outbox::deliver);
         self.start_job("record expiry", background::remove_expired);
         self.start_job("disk and clock", background::watch_store);
-        self.start_job("format level", format_upgrade::raise_level);
-        self.start_job("audit log retention", audit_retention::enforce);
+        self.start_job("format level", format_upgrade::raise_format_level);
+        self.start_job("audit log retention", audit_retention::enforce_retention);
         self.start_job("audit log signing", audit::signing::sign_periodically);
         self.start_job("upgrade", data_migration::upgrade);
         self.start_job("log levels", |node| {

@@ -9,9 +9,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
 /// Maximum number of large token lists that may be built at the same time.
-const TOKENS_MAX: usize = 1;
-/// Limit on concurrent searches that may return all users of a resolver. Two, so that a user search is not blocked by
-/// one slow client.
+const CONCURRENT_TOKEN_LISTS_MAX: usize = 1;
+/// Limit on concurrent searches that may return all users of a resolver. The limit is two so that a user search is not
+/// blocked by one slow client.
 const MAX_USER_LISTS: usize = 2;
 /// Maximum number of large audit or report lists that may be built at the same time.
 const MAX_HISTORY_LISTS: usize = 1;
@@ -36,7 +36,7 @@ impl Default for ListLimiter {
     fn default() -> Self {
         let permits = |count| Arc::new(Semaphore::new(count));
         Self {
-            tokens: permits(TOKENS_MAX),
+            tokens: permits(CONCURRENT_TOKEN_LISTS_MAX),
             users: permits(MAX_USER_LISTS),
             history: permits(MAX_HISTORY_LISTS),
             acquire_timeout: ACQUIRE_TIMEOUT,
@@ -55,7 +55,8 @@ pub struct ListPermits {
 }
 
 impl ListPermits {
-    /// Returns true if the `users` permit has expired and no other one is free.
+    /// Returns true if this list must release its `users` permit, because the permit has expired and no other permit is
+    /// free.
     fn must_yield(&self) -> bool {
         let is_last = |permit: &OwnedSemaphorePermit| permit.semaphore().available_permits() == 0;
         self.users.as_ref().is_some_and(is_last)
@@ -63,7 +64,10 @@ impl ListPermits {
     }
 
     /// Holds the permits for the lifetime of the iterator. Yields an error once the list has taken too long.
-    pub fn hold<T>(self, items: impl Iterator<Item = T>) -> impl Iterator<Item = io::Result<T>> {
+    pub fn hold_while_iterating<T>(
+        self,
+        items: impl Iterator<Item = T>,
+    ) -> impl Iterator<Item = io::Result<T>> {
         items.map(move |item| {
             let permits = &self;
             if permits.must_yield() { Err(io::ErrorKind::TimedOut.into()) } else { Ok(item) }
@@ -118,17 +122,17 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn slow_user_list_yields_its_permit() {
+    async fn slow_user_list_releases_its_permit() {
         let lists = ListLimiter::default();
         let (mut permits, mut second) = (ListPermits::default(), ListPermits::default());
         lists.acquire(LongList::Users, &mut permits).await.unwrap();
         permits.users_deadline = permits.users_deadline.unwrap().checked_sub(USER_LIST_TIMEOUT);
-        let mut slow = permits.hold([1, 2].into_iter());
+        let mut slow = permits.hold_while_iterating([1, 2].into_iter());
         assert!(slow.next().unwrap().is_ok(), "another permit is still free");
         lists.acquire(LongList::Users, &mut second).await.unwrap();
         assert!(slow.next().unwrap().is_err());
         let mut others = ListPermits::default();
         lists.acquire(LongList::Tokens, &mut others).await.unwrap();
-        assert_eq!(others.hold([1, 2].into_iter()).map(Result::unwrap).sum::<i32>(), 3);
+        assert_eq!(others.hold_while_iterating([1, 2].into_iter()).map(Result::unwrap).sum::<i32>(), 3);
     }
 }

@@ -8,7 +8,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use tessera_raft::cluster::NodeStatus;
 
-/// Formats a name for peers. It is encoded because spaces separate the fields of an announcement.
+/// Formats the node's name for the announcement sent to peers. The name is encoded because spaces separate the fields
+/// of an announcement.
 pub(crate) fn announcement(name: &str) -> String {
     format!("name={}", URL_SAFE_NO_PAD.encode(name))
 }
@@ -31,7 +32,7 @@ fn short_host(address: &str) -> String {
 pub(crate) struct MemberNames(Mutex<BTreeMap<u64, String>>);
 
 impl MemberNames {
-    /// Records and returns the members' names. A member that has never announced one is named after its address.
+    /// Records and returns the members' names. A member that has never announced a name is identified by its address.
     pub(crate) fn update(&self, members: &[NodeStatus]) -> BTreeMap<u64, String> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let name = |member: &NodeStatus| {

@@ -22,21 +22,21 @@ pub struct NodeMetrics {
     otp_results: IntCounterVec,
     questions: IntCounterVec,
     question_seconds: HistogramVec,
-    /// The series that every login updates, cached to avoid label lookups.
-    hot: HotSeries,
+    /// The metric series that every login updates, cached to avoid label lookups.
+    hot_path_series: HotPathMetrics,
     pub(crate) request_seconds: Histogram,
     pub(crate) expired: IntCounter,
     clock_offset: Gauge,
     time_ahead: Gauge,
     disk_free: IntGauge,
     disk_size: IntGauge,
-    pub(crate) certificate_days: IntGauge,
+    pub(crate) certificate_days_left: IntGauge,
     pub(crate) unreachable_voters: IntGauge,
     pub(crate) missing_voters: IntGauge,
 }
 
 #[derive(Clone, Debug)]
-struct HotSeries {
+struct HotPathMetrics {
     committed: IntCounter,
     user_lookups: IntCounter,
     lookup_seconds: Histogram,
@@ -67,7 +67,7 @@ impl NodeMetrics {
         let question_latency = latency("tessera_connector_question_seconds", "Duration of connector calls.");
         let question_seconds = register(&registry, HistogramVec::new(question_latency, &["question"])?)?;
         let metrics = Self {
-            hot: HotSeries {
+            hot_path_series: HotPathMetrics {
                 committed: requests.with_label_values(&["committed"]),
                 user_lookups: questions.with_label_values(&["user_by_login", "answered"]),
                 lookup_seconds: question_seconds.with_label_values(&["user_by_login"]),
@@ -96,7 +96,7 @@ impl NodeMetrics {
             )?,
             disk_free: int_gauge("tessera_node_disk_free_bytes", "Free space on this node's data disk.")?,
             disk_size: int_gauge("tessera_node_disk_bytes", "Size of this node's data disk.")?,
-            certificate_days: int_gauge(
+            certificate_days_left: int_gauge(
                 "tessera_node_certificate_days",
                 "Days until the first of this node's certificates expires.",
             )?,
@@ -116,7 +116,7 @@ impl NodeMetrics {
 
     /// Initializes common label combinations to 0, so that rates are correct from the start.
     fn init_series(&self) {
-        for login in LoginLabels::common() {
+        for login in LoginLabels::common_combinations() {
             let _ = self.otp_results.with_label_values(&[login.token_type, login.result]);
         }
         let _ = self.requests.with_label_values(&["refused"]);
@@ -127,7 +127,7 @@ impl NodeMetrics {
     /// Counts a request. `Ok` means that it was committed, and `Err` holds the label for any other result.
     pub(crate) fn count_request(&self, result: Result<(), &str>) {
         match result {
-            Ok(()) => self.hot.committed.inc(),
+            Ok(()) => self.hot_path_series.committed.inc(),
             Err(label) => self.requests.with_label_values(&[label]).inc(),
         }
     }
@@ -142,8 +142,8 @@ impl NodeMetrics {
     /// Counts a connector call. `answer` is `None` if the request ran out of time.
     pub(crate) fn count_question(&self, question: &Question, answer: Option<&Answer>, elapsed: Duration) {
         if let (Question::UserByLogin { .. }, Some(Answer::User(_))) = (question, answer) {
-            self.hot.user_lookups.inc();
-            return self.hot.lookup_seconds.observe(elapsed.as_secs_f64());
+            self.hot_path_series.user_lookups.inc();
+            return self.hot_path_series.lookup_seconds.observe(elapsed.as_secs_f64());
         }
         let kind = question_label(question);
         let result = match answer {
@@ -172,7 +172,7 @@ impl NodeMetrics {
     }
 
     pub(crate) fn set_disk_space(&self, space: DiskSpace) {
-        self.disk_free.set(i64::try_from(space.free).unwrap_or(i64::MAX));
+        self.disk_free.set(i64::try_from(space.free_bytes).unwrap_or(i64::MAX));
         self.disk_size.set(i64::try_from(space.total).unwrap_or(i64::MAX));
     }
 

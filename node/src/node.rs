@@ -57,7 +57,7 @@ struct Inner {
     config: NodeConfig,
     certificates: Certificates,
     member_names: MemberNames,
-    fatal: watch::Sender<Option<Fatal>>,
+    fatal_error: watch::Sender<Option<Fatal>>,
     stopping: watch::Sender<bool>,
     leaving: watch::Sender<bool>,
     tasks: Mutex<JoinSet<()>>,
@@ -82,7 +82,7 @@ impl Node {
         report_certificate_expiry(&tls, &metrics);
         // If this fails, opening the store reports the error.
         let _ = file::create_private_dir(&config.node.data_dir);
-        restrict_data_dir(&config.node.data_dir);
+        restrict_data_dir_permissions(&config.node.data_dir);
         let store = Store::open(store_config(&config, &tls)).await.map_err(StartError::Open)?;
         if keys::check(&*store.view(), &node_keys.keyring_for(&*store.view())) == KeyCheck::Mismatch {
             store.shutdown().await;
@@ -107,7 +107,7 @@ impl Node {
             config,
             certificates: Certificates::new(tls.expiry),
             member_names: MemberNames::default(),
-            fatal: watch::Sender::new(None),
+            fatal_error: watch::Sender::new(None),
             stopping: watch::Sender::new(false),
             leaving: watch::Sender::new(false),
             tasks: Mutex::default(),
@@ -183,7 +183,7 @@ impl Node {
     }
 
     fn checked_runner(&self) -> Result<&Runner<Store, Connectors>, RunError> {
-        if self.fatal().is_some() { Err(RunError::Unavailable) } else { Ok(&self.inner.runner) }
+        if self.fatal_error().is_some() { Err(RunError::Unavailable) } else { Ok(&self.inner.runner) }
     }
 
     /// Checks whether the caller has an unrestricted permission. Uses local state, so it works without a quorum.
@@ -286,7 +286,7 @@ impl Node {
         if *self.inner.leaving.borrow() {
             return Err(NotReady::Leaving);
         }
-        if let Some(fatal) = self.fatal() {
+        if let Some(fatal) = self.fatal_error() {
             return Err(fatal.into());
         }
         if !self.store().is_admitted() || !self.store().is_initialized() {
@@ -299,18 +299,19 @@ impl Node {
         if status.stalled {
             return Err(NotReady::DiskStalled);
         }
-        // Stay ready during an election, or a load balancer would drop all nodes at once. Requests wait for the result.
-        if (status.leader.is_none() || !status.quorum) && !status.electing {
+        // Stay ready during an election, or a load balancer would drop all nodes at once. Requests wait until the
+        // election finishes.
+        if (status.leader.is_none() || !status.has_quorum) && !status.electing {
             return Err(NotReady::NoLeader);
         }
         if !status.voters.contains(&status.node_id) {
             return Err(NotReady::NotVoter);
         }
-        if status.behind {
-            return Err(NotReady::Behind);
+        if status.is_lagging {
+            return Err(NotReady::BehindLeader);
         }
         if !status.clock_synced {
-            return Err(NotReady::NoTime);
+            return Err(NotReady::NoClusterTime);
         }
         match keys::check(&*self.store().view(), &self.keyring()) {
             KeyCheck::Match => Ok(()),
@@ -326,8 +327,8 @@ impl Node {
     }
 
     /// Waits for a fatal error that requires the node to stop.
-    pub async fn failure(&self) -> Fatal {
-        let mut fatal = self.inner.fatal.subscribe();
+    pub async fn wait_for_fatal_error(&self) -> Fatal {
+        let mut fatal = self.inner.fatal_error.subscribe();
         loop {
             if let Some(fatal) = fatal.borrow_and_update().clone() {
                 return fatal;
@@ -339,12 +340,12 @@ impl Node {
         }
     }
 
-    fn fatal(&self) -> Option<Fatal> {
-        self.inner.fatal.borrow().clone()
+    fn fatal_error(&self) -> Option<Fatal> {
+        self.inner.fatal_error.borrow().clone()
     }
 
     pub(crate) fn fail(&self, fatal: Fatal) {
-        self.inner.fatal.send_replace(Some(fatal));
+        self.inner.fatal_error.send_replace(Some(fatal));
     }
 
     /// Makes [`Node::readiness`] fail so that load balancers drain the node. Requests are still served.
@@ -357,15 +358,15 @@ impl Node {
     /// The node reports itself as not ready so that load balancers drain it. It keeps serving for
     /// `http.drain_seconds`, and is then removed and stops ([`Fatal::Removed`]). The caller must have checked that a
     /// quorum remains.
-    pub fn leave(&self, caller: Caller) {
+    pub fn leave_cluster(&self, caller: Caller) {
         if self.inner.leaving.send_replace(true) {
             return;
         }
         let node = self.clone();
         self.spawn(async move {
-            sleep(node.config().http.drain).await;
+            sleep(node.config().http.drain_duration).await;
             let own = node.config().node.id;
-            // Check again, because another node may have left or failed while draining.
+            // Check again, because another node may have left or failed while this node was draining.
             let refused = match node.may_remove(own).await {
                 Ok(()) => match node.run(RetireNode { node: own }, caller).await {
                     Ok(Ok(_)) => return,
@@ -381,7 +382,7 @@ impl Node {
 
     /// Waits until the node is leaving the cluster.
     pub async fn wait_until_leaving(&self) {
-        // The sender lives as long as the node.
+        // Waiting cannot fail, because the channel's sender lives as long as the node.
         let _ = self.inner.leaving.subscribe().wait_for(|leaving| *leaving).await;
     }
 
@@ -398,9 +399,9 @@ impl Node {
 }
 
 /// Makes the data directory private, because it holds the audit log in plaintext.
-fn restrict_data_dir(dir: &Path) {
+fn restrict_data_dir_permissions(dir: &Path) {
     let dir_name = dir.display();
-    match file::restrict_dir(dir) {
+    match file::restrict_dir_permissions(dir) {
         Ok(None) => {}
         Ok(Some(mode)) => {
             tracing::warn!(folder = %dir_name, mode = format!("{mode:o}"), "the data directory was accessible to other users; restricted its permissions");
@@ -412,7 +413,7 @@ fn restrict_data_dir(dir: &Path) {
 }
 
 fn report_certificate_expiry(tls: &NodeTls, metrics: &NodeMetrics) {
-    metrics.certificate_days.set(tls.days_left);
+    metrics.certificate_days_left.set(tls.days_left);
     if tls.expires_soon() {
         tracing::warn!(
             certificate.days = tls.days_left,
@@ -430,7 +431,7 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
     let cluster = &config.cluster;
     let (dir, id) = (config.node.data_dir.clone(), cluster.id.clone());
     StoreConfig {
-        advertise: cluster.advertise.clone(),
+        advertise: cluster.advertised_address.clone(),
         api_url: config.http.url.clone(),
         zone: config.node.zone.clone(),
         timing: match cluster.timing {
@@ -443,7 +444,7 @@ pub(crate) fn store_config(config: &NodeConfig, tls: &NodeTls) -> StoreConfig {
         format_level: format_level(),
         snapshot: SnapshotPolicy {
             log_bytes: cluster.snapshot_log_bytes,
-            transactions: cluster.snapshot_transactions,
+            transaction_threshold: cluster.snapshot_transactions,
             ..SnapshotPolicy::default()
         },
         ..StoreConfig::new(dir, id, config.node.id, cluster.listen, tls)

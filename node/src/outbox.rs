@@ -1,8 +1,9 @@
-//! On the leader, delivers unclaimed messages: those left by a dead node, and those that no client is waiting for.
+//! On the leader, delivers unclaimed messages: messages left behind by a failed node, and messages that no client is
+//! waiting for.
 
 use std::time::Duration;
 
-use tessera_core::decide::messages::outbox::{ClaimMessage, unclaimed};
+use tessera_core::decide::messages::outbox::{ClaimMessage, unclaimed_messages};
 use tessera_core::user::TransactionId;
 use tokio::task::JoinSet;
 
@@ -22,7 +23,7 @@ pub(crate) async fn deliver(node: Node) {
             continue;
         }
         let free = MAX_CONCURRENT_DELIVERIES.saturating_sub(in_flight.len());
-        for id in unclaimed(&*node.store().view(), node.store().now()).into_iter().take(free) {
+        for id in unclaimed_messages(&*node.store().view(), node.store().now()).into_iter().take(free) {
             in_flight.spawn(claim_and_deliver(node.clone(), id));
         }
     }

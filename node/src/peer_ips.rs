@@ -1,8 +1,8 @@
 //! Keeps the peers' IP addresses across restarts.
 //!
-//! In a rolling restart, a pod starts while DNS still returns the old addresses of the pods before it. They cannot
-//! resolve its new address either, so neither side could connect without this file. It is only a hint: a missing or
-//! corrupt file is ignored.
+//! In a rolling restart, a pod starts while DNS still returns the old addresses of the pods that restarted earlier.
+//! Those pods cannot resolve the starting pod's new address either, so neither side could connect without this file.
+//! The file is only a hint: a missing or corrupt file is ignored.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};

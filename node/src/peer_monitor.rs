@@ -1,4 +1,4 @@
-//! Polls the other members, publishes voter metrics, and logs once when a peer becomes unreachable or returns.
+//! Polls the other members, publishes voter metrics, and logs once when a peer becomes unreachable or reachable again.
 //!
 //! The polls also tell every peer this node's current IP address.
 
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_outage_is_reported_once_and_a_short_one_never() {
+    fn long_outage_is_reported_once_and_short_outage_is_ignored() {
         let changes = |polls: &str| {
             let mut failures = Failures::default();
             polls.chars().filter_map(|poll| failures.record(poll == '+')).collect::<Vec<_>>()

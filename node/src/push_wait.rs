@@ -14,9 +14,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Node {
     /// Waits until the challenge is answered or `limit` has elapsed. Returns true if it was confirmed.
-    pub async fn wait_confirmed(&self, id: &TransactionId, limit: Duration) -> Result<bool, RunError> {
+    pub async fn wait_for_confirmation(&self, id: &TransactionId, limit: Duration) -> Result<bool, RunError> {
         let (key, deadline) = (Key::Challenge(id.clone()), Instant::now() + limit);
-        // A follower learns of the commit before it applies the transaction, so the challenge may not be here yet.
+        // A follower learns of the commit before it applies the transaction, so the challenge may not be in the local
+        // state yet.
         let mut state = self.store().barrier().await?;
         let mut timed_out = false;
         loop {
@@ -29,7 +30,8 @@ impl Node {
             drop(state);
             sleep(POLL_INTERVAL).await;
             timed_out = Instant::now() >= deadline;
-            // Use a read barrier for the last check, or a partitioned node could miss an answer that was committed.
+            // Use a read barrier for the last check. Otherwise, a partitioned node could miss a push response that has
+            // already been committed.
             state = if timed_out { self.store().barrier().await? } else { self.store().view() };
         }
     }

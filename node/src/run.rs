@@ -1,4 +1,5 @@
-//! The request loop: decide on a pinned view, answer the decision's questions, commit, and retry on conflict.
+//! The request loop: runs the decision logic against a fixed view of the state, performs the external lookups
+//! (questions) that it needs, commits the result, and retries on conflict.
 //!
 //! The loop is generic over the store and the connectors, so it can be tested without either. It never replies before
 //! the decision is committed.
@@ -49,9 +50,10 @@ pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 /// Time reserved for the commit, capped at a tenth of the request timeout. Answers that arrive later are ignored, and
 /// the decision is made and committed without them.
 const COMMIT_RESERVE: Duration = Duration::from_millis(500);
-/// If fewer than this many questions are pending, a decisive answer triggers a retry without waiting for the rest.
+/// If fewer than this many questions are pending, an answer that could decide the login causes the request to be
+/// re-evaluated without waiting for the other answers.
 const EAGER_RETRY_LIMIT: usize = 32;
-/// Timeout for a request that fetches long lists from resolvers, and for each of its questions.
+/// Timeout for a request that fetches long lists from resolvers, and for each resolver query that the request makes.
 const LONG_LIST_TIMEOUT: Duration = Duration::from_secs(60);
 /// A commit may exceed the request's deadline by this much, so that a late commit can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
@@ -83,7 +85,7 @@ pub enum RunDefect {
     Decision(#[from] Defect),
     /// The request exceeded the limit on connector queries.
     #[error("too many questions in one request")]
-    Questions,
+    TooManyQuestions,
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
     /// The store does not know this node's session and did not open a new one.
@@ -114,7 +116,7 @@ impl RunError {
 
 /// The request loop's interface to the replicated store.
 pub(crate) trait Replica: Sync {
-    /// A pinned state.
+    /// An immutable snapshot of the replicated state.
     type State: StateRead + Send + Sync;
     /// Returns the newest state this node has applied.
     fn view(&self) -> Arc<Self::State>;
@@ -144,7 +146,7 @@ pub(crate) trait ExternalServices: Sync {
 
 impl ExternalServices for tessera_connectors::Connectors {
     async fn answer(&self, question: &Question, keyring: &Keyring) -> Answer {
-        // These questions run in their own tasks, which need the request's span.
+        // These kinds of `Question` are handled in separate tasks, which need the request's tracing span.
         let spawns_task = matches!(question, Question::ForwardLogin { .. } | Question::ValidateYubico { .. });
         let span = spawns_task.then(request_span);
         let mut answer = pin!(Self::answer(self, question, keyring));
@@ -208,7 +210,7 @@ impl RequestState {
     }
 }
 
-/// Everything the loop needs besides the request.
+/// The dependencies of the request processing loop, apart from the request itself.
 pub(crate) struct Runner<S, O> {
     pub(crate) store: S,
     pub(crate) connectors: O,
@@ -278,7 +280,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         for effect in effects {
             let (id, delivered) = match effect {
                 Effect::Deliver(message) => (message.id.clone(), Box::pin(self.deliver(&message)).await),
-                Effect::Await(id) => {
+                Effect::AwaitDelivery(id) => {
                     let delivered = self.was_delivered(&id).await;
                     (id, delivered)
                 }
@@ -329,7 +331,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         caller: &Caller,
     ) -> Result<CommittedDecision<S::State>, RunError> {
         let max_wait =
-            if job.slow { self.request_timeout.max(LONG_LIST_TIMEOUT) } else { self.request_timeout };
+            if job.is_slow { self.request_timeout.max(LONG_LIST_TIMEOUT) } else { self.request_timeout };
         let mut progress = RequestState::new(max_wait);
         let deadline = progress.deadline;
         lazy_timeout_at(deadline, pin!(self.store.wait_for_time()))
@@ -363,7 +365,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 return Ok(CommittedDecision { reply, effects, subjects, state, permits: progress.permits });
             }
             let login = LoginLabels::from_history(&txn.history);
-            match self.store.commit(txn, deadline + COMMIT_GRACE).await?.settled() {
+            match self.store.commit(txn, deadline + COMMIT_GRACE).await?.unwrap_duplicate() {
                 Outcome::Committed(_) => {
                     self.metrics.count_login(login);
                     return Ok(CommittedDecision {
@@ -422,8 +424,8 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         })
     }
 
-    /// Runs the decision, answering its questions until it completes. A question that is still pending at the
-    /// deadline counts as unavailable.
+    /// Runs the decision logic to completion, fetching an `Answer` for each `Question` that it asks. A question that is
+    /// still pending at the deadline is answered as unavailable.
     async fn decide(
         &self,
         job: &mut Job<'_>,
@@ -433,15 +435,16 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
     ) -> Result<Decision<()>, RunError> {
         let configuration = self.configuration_of(state);
         let keyring = self.keys.keyring_for(state);
-        let entropy = entropy::for_decision().map_err(|error| RunError::Defect(error.into()))?;
+        let entropy = entropy::decision_seed().map_err(|error| RunError::Defect(error.into()))?;
         let now = self.store.now().max(state.time());
         let max_wait =
-            if job.slow { self.answer_timeout.max(LONG_LIST_TIMEOUT) } else { self.answer_timeout };
+            if job.is_slow { self.answer_timeout.max(LONG_LIST_TIMEOUT) } else { self.answer_timeout };
         let (mut in_flight, mut pending) = (None, Vec::new());
         loop {
             let answers = &progress.answers;
             let facts = Facts { now, entropy: &entropy, keyring: &keyring, caller, answers };
-            let mut decide = || decide_dyn(state, configuration.clone(), facts, job.meta, job.rules);
+            let mut decide =
+                || decide_dyn(state, configuration.clone(), facts, job.meta, job.request_handler);
             let started = job.needs_read_barrier.then(Instant::now);
             let step = if progress.permits.holds_any() { run_blocking(decide) } else { decide() };
             // Exclude compute time from the timeout, or a list that is slow to build would always time out.
@@ -475,7 +478,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                     continue;
                 }
                 if progress.answers.len() + pending.len() >= job.questions_max {
-                    return Err(RunError::Defect(RunDefect::Questions));
+                    return Err(RunError::Defect(RunDefect::TooManyQuestions));
                 }
                 pending.push(question.clone());
                 let keyring = &keyring;
@@ -487,10 +490,11 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             let is_bulk = pending.len() > EAGER_RETRY_LIMIT;
             while let Some((question, answer)) = in_flight.next().await {
                 pending.retain(|other| *other != question);
-                let may_decide = can_be_decisive(&question)
+                let may_decide = can_decide_login_alone(&question)
                     && !(is_bulk && matches!(question, Question::UserByLogin { .. }));
                 progress.answers.push((question, answer));
-                // An import looks up many users, and would otherwise be re-evaluated after every answer.
+                // The limit matters for imports, which look up many users and would otherwise be re-evaluated after
+                // every lookup.
                 if may_decide && pending.len() < EAGER_RETRY_LIMIT {
                     break;
                 }
@@ -524,7 +528,8 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             return Arc::clone(&cached);
         }
         let fresh = Arc::new(Configuration::load(state));
-        // A request on an older state must not replace a newer configuration that others are about to use.
+        // A request running against an older state must not replace a newer cached configuration that other requests
+        // are about to use.
         if fresh.revision > cached.revision {
             self.configuration.store(fresh.clone());
         }
@@ -535,8 +540,8 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         timeout_at(deadline, self.store.barrier()).await.map_err(|_| RunError::Unavailable)?
     }
 
-    /// Returns a state that includes the conflicting change. If the record was deleted, its revision is 0 and cannot
-    /// be waited for, so this falls back to a read barrier.
+    /// Returns a state that includes the conflicting change. If the record was deleted, there is no revision to wait
+    /// for (`revision` is 0), so this falls back to a read barrier.
     async fn state_after(&self, revision: Revision, deadline: Instant) -> Result<Arc<S::State>, RunError> {
         if revision == Revision(0) {
             return self.latest_state(deadline).await;
@@ -549,7 +554,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
 
 /// Returns true if the answer to this question alone may decide a login, even if other servers are down. This applies
 /// when an upstream server accepts the login, or when a resolver finds the administrator.
-const fn can_be_decisive(question: &Question) -> bool {
+const fn can_decide_login_alone(question: &Question) -> bool {
     matches!(
         question,
         Question::ForwardLogin { .. }

@@ -7,7 +7,7 @@ use crate::keys::{from_hex, hex};
 
 #[derive(Clone, Debug)]
 pub struct SetupToken {
-    /// The part that is sent to the cluster.
+    /// The secret part of the setup token, which is sent to the cluster.
     pub secret: SecretText,
     ca_fingerprint: String,
 }
@@ -31,7 +31,7 @@ impl SetupToken {
     }
 
     #[must_use]
-    pub fn pins(&self, ca_pem: &str) -> bool {
+    pub fn matches_ca(&self, ca_pem: &str) -> bool {
         self.ca_fingerprint == fingerprint(ca_pem)
     }
 
@@ -51,7 +51,9 @@ mod tests {
         let text = "2-xyz.ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
         assert_eq!(SetupToken::new("2-xyz".into(), "abc").expose(), text);
         let token = SetupToken::parse(&format!(" {text}\n")).unwrap();
-        assert!(token.pins("abc") && !token.pins("abcd") && !format!("{token:?}").contains("xyz"));
+        assert!(
+            token.matches_ca("abc") && !token.matches_ca("abcd") && !format!("{token:?}").contains("xyz")
+        );
         assert!(["", "2-xyz", "2-xyz.", &text[..60]].iter().all(|text| SetupToken::parse(text).is_none()));
     }
 }

@@ -47,7 +47,7 @@ impl StartRequest {
         file::replace_secret(&path(data_dir), text.as_bytes())
     }
 
-    /// Reads the request from a data directory, if there is one.
+    /// Reads the start request from the data directory. Returns `None` if there is no request.
     pub fn read(data_dir: &Path) -> Result<Option<Self>, FileError> {
         let path = path(data_dir);
         let content = match file::read_secret(&path, BYTES_MAX) {
@@ -98,7 +98,7 @@ pub fn is_admitted(data_dir: &Path) -> bool {
 
 /// Returns the saved rejection reason, if any. Used by the CLI on the same machine.
 #[must_use]
-pub fn refusal(data_dir: &Path) -> Option<String> {
+pub fn read_refusal(data_dir: &Path) -> Option<String> {
     let content = file::read_secret(&refusal_path(data_dir), BYTES_MAX).ok()?;
     String::from_utf8(content.to_vec()).ok()
 }
@@ -121,15 +121,15 @@ pub(crate) fn record_refusal(data_dir: &Path, reason: Option<&str>) -> Result<()
 /// down during its removal has no such mark.
 #[must_use]
 pub fn was_removed(data_dir: &Path) -> bool {
-    removal_path(data_dir).exists()
+    removal_marker_path(data_dir).exists()
 }
 
 /// Marks the node as removed, so that it can be replaced even when no other node is reachable.
 pub(crate) fn record_removal(data_dir: &Path) -> Result<(), FileError> {
-    file::replace_secret(&removal_path(data_dir), b"removed from the cluster, for ever\n")
+    file::replace_secret(&removal_marker_path(data_dir), b"removed from the cluster, for ever\n")
 }
 
-fn removal_path(data_dir: &Path) -> PathBuf {
+fn removal_marker_path(data_dir: &Path) -> PathBuf {
     data_dir.join("removed")
 }
 

@@ -13,7 +13,7 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::util::TryInitError;
 
 use self::raft_noise::HideRaftNoise;
-use self::request_context::WithRequest;
+use self::request_context::WithRequestContext;
 pub use self::request_context::{RequestLogContext, request_span};
 use crate::config::{LogFormat, LogSection, is_log_level};
 
@@ -26,7 +26,7 @@ static RELOAD_HOOK: OnceLock<Box<dyn Fn(EnvFilter) + Send + Sync>> = OnceLock::n
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
     #[error("invalid log level")]
-    Level(#[from] tracing_subscriber::filter::ParseError),
+    InvalidLogLevel(#[from] tracing_subscriber::filter::ParseError),
     #[error("logging is already initialized")]
     AlreadyInitialized(#[from] TryInitError),
 }
@@ -40,14 +40,14 @@ pub fn start(log: &LogSection) -> Result<(), TelemetryError> {
     let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     match log.format {
         LogFormat::Text => {
-            let builder = builder.map_event_format(WithRequest).with_filter_reloading();
+            let builder = builder.map_event_format(WithRequestContext).with_filter_reloading();
             let handle = builder.reload_handle();
             builder.finish().with(HideRaftNoise).try_init()?;
             set_reload_hook(move |filter| handle.reload(filter).is_ok());
         }
         LogFormat::Json => {
             let builder = builder.json().flatten_event(true).with_span_list(false);
-            let builder = builder.map_event_format(WithRequest).with_filter_reloading();
+            let builder = builder.map_event_format(WithRequestContext).with_filter_reloading();
             let handle = builder.reload_handle();
             builder.finish().with(HideRaftNoise).try_init()?;
             set_reload_hook(move |filter| handle.reload(filter).is_ok());
@@ -65,7 +65,7 @@ fn set_reload_hook(reload: impl Fn(EnvFilter) -> bool + Send + Sync + 'static) {
     }));
 }
 
-/// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's own.
+/// Applies the replicated log levels (`/maintenance/setLogLevel`) on top of the node's locally configured levels.
 pub(crate) async fn watch_log_levels(local_levels: String, configuration: impl Fn() -> Arc<Configuration>) {
     let Some(reload) = RELOAD_HOOK.get() else { return };
     let mut active = local_levels.clone();
@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replicated_levels_override_local_ones() {
+    fn replicated_log_levels_override_local_ones() {
         let mut settings = Settings::default();
         for (key, value) in [("log_level", "warn"), ("log_level.tessera_raft", "debug"), ("log_levels", "x")]
         {

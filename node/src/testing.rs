@@ -14,12 +14,12 @@ pub const PASSWORD: &str = "geheim";
 
 /// Writes keys and certificates to a fresh directory, and returns the configuration of a single-node cluster that
 /// listens on free ports and bootstraps itself.
-pub fn single(dir: &Path) -> Result<NodeConfig, Box<dyn Error>> {
+pub fn single_node_config(dir: &Path) -> Result<NodeConfig, Box<dyn Error>> {
     let path = |name: &str| dir.join(name);
     ClusterKeys::generate()?.create(&path("cluster.key"))?;
     let ca = tls::new_ca(CLUSTER_ID)?;
     ca.create(&path("ca.pem"), &path("ca-key.pem"))?;
-    let node = tls::new_node(&ca, CLUSTER_ID, 1, &["127.0.0.1".to_owned()])?;
+    let node = tls::issue_node_certificate(&ca, CLUSTER_ID, 1, &["127.0.0.1".to_owned()])?;
     node.create(&path("node.pem"), &path("node-key.pem"))?;
     configuration(dir)
 }

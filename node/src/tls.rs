@@ -114,8 +114,8 @@ impl IssuedCertificate {
 
     /// Writes both files with mode 0600; existing files are never overwritten.
     pub fn create(&self, certificate: &Path, private_key: &Path) -> Result<(), file::FileError> {
-        file::create_secret(private_key, self.private_key_pem.as_bytes())?;
-        file::create_secret(certificate, self.certificate_pem.as_bytes())
+        file::create_secret_file(private_key, self.private_key_pem.as_bytes())?;
+        file::create_secret_file(certificate, self.certificate_pem.as_bytes())
     }
 }
 
@@ -138,9 +138,9 @@ pub fn new_ca(cluster_id: &str) -> Result<IssuedCertificate, IssueError> {
     Ok(IssuedCertificate::new(&params.self_signed(&key)?, &key))
 }
 
-/// Issues a node's certificate (ECDSA P-256), valid as server and as client, for the given host names and addresses and
-/// the node's own name ([`node_name`]).
-pub fn new_node(
+/// Issues a node's certificate (ECDSA P-256) for both server and client authentication. It covers the given host names
+/// and addresses, and the node's own name ([`node_name`]).
+pub fn issue_node_certificate(
     ca: &IssuedCertificate,
     cluster_id: &str,
     node_id: u64,
@@ -233,7 +233,7 @@ pub struct TlsFiles {
     pub private_key: PathBuf,
 }
 
-/// The checked TLS material of a node, as PEM text.
+/// The validated TLS material of a node, as PEM text.
 pub struct NodeTls {
     /// Certificate of the cluster's CA.
     pub ca_pem: Vec<u8>,
@@ -264,10 +264,12 @@ pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls,
     let ca_pem = file::read(&files.ca, PEM_BYTES_MAX)?.to_vec();
     let certificate_pem = file::read(&files.certificate, PEM_BYTES_MAX)?.to_vec();
     let private_key_pem = file::read_secret(&files.private_key, PEM_BYTES_MAX)?;
-    let chain = certificates(&files.certificate, &certificate_pem)?;
+    let chain = parse_pem_certificates(&files.certificate, &certificate_pem)?;
     check_key(&files.certificate, &files.private_key, &chain, &private_key_pem)?;
     let roots = parse_root_store(&files.ca, &ca_pem)?;
-    let (Some(node), Some(ca)) = (chain.first(), certificates(&files.ca, &ca_pem)?.into_iter().next()) else {
+    let (Some(node), Some(ca)) =
+        (chain.first(), parse_pem_certificates(&files.ca, &ca_pem)?.into_iter().next())
+    else {
         return Err(TlsError::BadCa { path: files.ca.clone() });
     };
     check_chain(files, roots, &chain)?;
@@ -281,7 +283,7 @@ pub fn load(files: &TlsFiles, cluster_id: &str, node_id: u64) -> Result<NodeTls,
 }
 
 /// Parses the certificates in a PEM file, and fails if there are none.
-pub fn certificates(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
+pub fn parse_pem_certificates(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let not_pem = || TlsError::NotPem { path: path.to_owned(), expected: "certificate" };
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     found.ok().filter(|found| !found.is_empty()).ok_or_else(not_pem)
@@ -303,7 +305,7 @@ pub struct ServerTls {
 impl ServerTls {
     /// Returns true if the certificate is valid for `host` (RFC 6125, section 6.4).
     #[must_use]
-    pub fn covers(&self, host: &str) -> bool {
+    pub fn covers_host(&self, host: &str) -> bool {
         let parent = host.split_once('.').map(|(_, parent)| parent);
         self.hosts.iter().any(|own| {
             let any_of = own.strip_prefix("*.");
@@ -323,7 +325,7 @@ impl std::fmt::Debug for ServerTls {
 pub fn load_server(certificate: &Path, private_key: &Path) -> Result<ServerTls, TlsError> {
     let certificate_pem = file::read(certificate, PEM_BYTES_MAX)?.to_vec();
     let private_key_pem = file::read_secret(private_key, PEM_BYTES_MAX)?;
-    let chain = certificates(certificate, &certificate_pem)?;
+    let chain = parse_pem_certificates(certificate, &certificate_pem)?;
     check_key(certificate, private_key, &chain, &private_key_pem)?;
     let days_left = chain.first().map_or(0, days_left);
     let hosts = chain.first().map(dns_names).unwrap_or_default();
@@ -364,7 +366,7 @@ fn check_key(
 
 fn parse_root_store(path: &Path, pem: &[u8]) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
-    for certificate in certificates(path, pem)? {
+    for certificate in parse_pem_certificates(path, pem)? {
         roots.add(certificate).map_err(|_| TlsError::BadCa { path: path.to_owned() })?;
     }
     Ok(roots)
@@ -441,10 +443,10 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     fn certificate_matches_exact_and_wildcard_names() {
         let Fixture { _dir, files } = fixture(&new_ca(CLUSTER).unwrap(), CLUSTER, 1);
         let mut material = load_server(&files.certificate, &files.private_key).unwrap();
-        assert!(material.covers("OTP.example.com") && !material.covers("otp1.example.com"));
+        assert!(material.covers_host("OTP.example.com") && !material.covers_host("otp1.example.com"));
         material.hosts = vec!["*.example.com".to_owned()];
-        assert!(material.covers("otp1.example.com"));
-        assert!(!material.covers("example.com") && !material.covers("a.otp1.example.com"));
+        assert!(material.covers_host("otp1.example.com"));
+        assert!(!material.covers_host("example.com") && !material.covers_host("a.otp1.example.com"));
     }
 
     struct Fixture {
@@ -459,7 +461,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
             TlsFiles { ca: path("ca.pem"), certificate: path("node.pem"), private_key: path("node-key.pem") };
         std::fs::write(&files.ca, &ca.certificate_pem).unwrap();
         let hosts = ["127.0.0.1", "otp1", "otp.example.com"].map(str::to_owned);
-        let issued = new_node(ca, cluster, node, &hosts).unwrap();
+        let issued = issue_node_certificate(ca, cluster, node, &hosts).unwrap();
         issued.create(&files.certificate, &files.private_key).unwrap();
         Fixture { _dir: dir, files }
     }
@@ -474,7 +476,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
             .unwrap()
             .with_client_cert_verifier(verifier)
             .with_single_cert(
-                certificates(path, &tls.certificate_pem).unwrap(),
+                parse_pem_certificates(path, &tls.certificate_pem).unwrap(),
                 PrivateKeyDer::from_pem_slice(&tls.private_key_pem).unwrap(),
             )
             .unwrap()
@@ -487,7 +489,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
             .unwrap()
             .with_root_certificates(parse_root_store(path, &tls.ca_pem).unwrap())
             .with_client_auth_cert(
-                certificates(path, &tls.certificate_pem).unwrap(),
+                parse_pem_certificates(path, &tls.certificate_pem).unwrap(),
                 PrivateKeyDer::from_pem_slice(&tls.private_key_pem).unwrap(),
             )
             .unwrap()
@@ -557,7 +559,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
     fn rejects_invalid_host_names() {
         let ca = new_ca(CLUSTER).unwrap();
         for host in ["", "a b", "otp1/24", "ö.example"] {
-            let result = new_node(&ca, CLUSTER, 1, &[host.to_owned()]);
+            let result = issue_node_certificate(&ca, CLUSTER, 1, &[host.to_owned()]);
             assert!(matches!(result, Err(IssueError::Host(_))), "{host:?}");
         }
     }

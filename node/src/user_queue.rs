@@ -30,9 +30,10 @@ impl Default for UserQueues {
 }
 
 impl UserQueues {
-    /// Waits for its turn in the named FIFO queue. If the future is dropped, the request gives up its place.
+    /// Waits until the request reaches the front of the FIFO queue called `name`. Dropping the future removes the
+    /// request from the queue.
     pub(crate) async fn enter(&self, name: &str) -> QueueGuard<'_> {
-        // A hash collision only makes two users share a queue.
+        // A hash collision is harmless: the two users just share a queue.
         let name = self.hasher.hash_one(name);
         let shard = self.shard(name);
         let queue = shard.map(|shard| lock_shard(shard).entry(name).or_default().clone());
@@ -72,7 +73,8 @@ impl Drop for QueueGuard<'_> {
         self.guard = None;
         let Some(shard) = self.shard else { return };
         let mut queues = lock_shard(shard);
-        // The holder and all waiters have a reference, and new references are created only under this lock.
+        // The request being processed and all waiting requests each hold a reference to the queue. New references are
+        // created only under this lock.
         if queues.get(&self.name).is_some_and(|queue| Arc::strong_count(queue) == 1) {
             queues.remove(&self.name);
         }

@@ -1,5 +1,5 @@
-//! Compiles `raft/proto/raft.proto` to `tessera.raft.v1.rs`, beside it or in the directory given as an argument:
-//! `cargo run -p tessera-raft-codegen --features generate`.
+//! Compiles `raft/proto/raft.proto` to `tessera.raft.v1.rs`, placed next to the `.proto` file or in the directory given
+//! as an argument: `cargo run -p tessera-raft-codegen --features generate`.
 
 use std::env;
 use std::error::Error;

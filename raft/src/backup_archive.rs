@@ -6,7 +6,7 @@
 //! everything before it. Only one block is in memory at a time.
 //!
 //! The caller must encrypt the stream. Sessions are omitted because they belong to the original cluster, and indexes
-//! because they are rebuilt from the records.
+//! are omitted because they are rebuilt from the records.
 
 use std::io::{self, Read, Write};
 
@@ -219,7 +219,7 @@ pub struct ArchiveReader<R> {
     offset: usize,
     blocks: u64,
     total: u64,
-    ended: bool,
+    reached_end: bool,
 }
 
 impl<R> std::fmt::Debug for ArchiveReader<R> {
@@ -242,7 +242,16 @@ impl<R: Read> ArchiveReader<R> {
             return Err(ArchiveError::UnsupportedLevel { found: header.level });
         }
         hasher.update(&bytes);
-        Ok(Self { input, header, hasher, raw: Vec::new(), offset: 0, blocks: 0, total: 0, ended: false })
+        Ok(Self {
+            input,
+            header,
+            hasher,
+            raw: Vec::new(),
+            offset: 0,
+            blocks: 0,
+            total: 0,
+            reached_end: false,
+        })
     }
 
     #[must_use]
@@ -253,7 +262,7 @@ impl<R: Read> ArchiveReader<R> {
     /// Returns the next record, or `None` at the end after verifying all checksums and counts.
     pub fn next_record(&mut self) -> Result<Option<(Key, Slot)>, ArchiveError> {
         while self.offset == self.raw.len() {
-            if self.ended || !self.next_block()? {
+            if self.reached_end || !self.next_block()? {
                 return Ok(None);
             }
         }
@@ -269,7 +278,7 @@ impl<R: Read> ArchiveReader<R> {
         let (kind, bytes) = read_envelope(&mut self.input)?;
         if kind == EnvelopeKind::ArchiveTrailer as u8 {
             self.verify_trailer(&bytes)?;
-            self.ended = true;
+            self.reached_end = true;
             return Ok(false);
         }
         let block: Block = codec::decode(EnvelopeKind::ArchiveBlock, &bytes)

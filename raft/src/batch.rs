@@ -36,7 +36,7 @@ pub enum Command {
     },
     /// Removes idle sessions.
     ExpireSessions {
-        /// Sessions last used before this are removed.
+        /// Sessions that were last used before this time are removed.
         idle_since: UnixMillis,
     },
     /// A no-op after which every node computes a state digest, to detect divergence.

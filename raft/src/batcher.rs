@@ -1,7 +1,7 @@
 //! The leader's proposal queue, which batches commands into log entries.
 //!
-//! The next batch fills while one is in flight, so batches are small when idle and large under load. This requires
-//! acquiring the permit before draining the queue.
+//! The next batch fills while one is in flight, so batches are small when idle and large under load. For this to work,
+//! the batcher must acquire the permit to send a batch before it drains the queue.
 //!
 //! Within one site, only one batch is in flight. A second would barely reduce latency but halve the batch size, and
 //! each batch costs every node an fsync and several messages. Across sites, the round-trip time dominates, so batches
@@ -59,9 +59,9 @@ pub(crate) enum BatchOutcome {
 /// Delivers the result of a proposal to its submitter.
 #[derive(Debug)]
 pub(crate) enum Responder {
-    /// A task on this node.
+    /// The result goes to a task on this node.
     Local(oneshot::Sender<BatchOutcome>),
-    /// Another node, through its forwarding stream.
+    /// The reply goes to another node, through that node's forwarding stream.
     Stream { id: u64, replies: mpsc::Sender<proto::ForwardReply> },
 }
 
@@ -84,7 +84,7 @@ impl Responder {
                     BatchOutcome::Busy => Reply::Busy(true),
                     BatchOutcome::Unknown => Reply::Unknown(true),
                 };
-                // If the peer is not reading, drop the reply. It will retry with the same ID.
+                // If the peer is not reading, drop the reply. The peer will retry with the same ID.
                 let _ = replies.try_send(proto::ForwardReply { id, reply: Some(reply) });
             }
         }
@@ -101,7 +101,7 @@ struct Proposal {
 pub(crate) struct BatchCounters {
     pub(crate) bytes: AtomicU64,
     pub(crate) refused: AtomicU64,
-    pub(crate) unknown: AtomicU64,
+    pub(crate) unknown_outcomes: AtomicU64,
     pub(crate) latency: Latency,
     pub(crate) sizes: Histogram,
 }
@@ -291,7 +291,9 @@ async fn wait_for_replies(
 fn respond_all(responders: Vec<Responder>, reply: Option<BatchReply>, counters: &BatchCounters) {
     let replies = reply.map(|reply| reply.0).filter(|replies| replies.len() == responders.len());
     let Some(replies) = replies else {
-        counters.unknown.fetch_add(u64::try_from(responders.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
+        counters
+            .unknown_outcomes
+            .fetch_add(u64::try_from(responders.len()).unwrap_or(u64::MAX), Ordering::Relaxed);
         for responder in responders {
             responder.send(BatchOutcome::Unknown);
         }

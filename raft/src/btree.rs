@@ -199,7 +199,7 @@ impl Branch {
         })
     }
 
-    /// Merges child `at` with its right sibling. Returns false if they do not fit.
+    /// Merges child `at` with its right sibling. Returns false if their contents do not fit in one node.
     fn try_merge(&mut self, at: usize) -> bool {
         let (Some([child, next]), Some(separator)) = (self.children.get(at..at + 2), self.separators.get(at))
         else {
@@ -251,8 +251,8 @@ impl<'a> Iterator for Pages<'a> {
 
 /// Prefetches pages by touching each cache line, so that cache misses overlap.
 ///
-/// Without this, a scan spends a third of its time stalled on memory. The window starts at one page because most scans
-/// are short.
+/// Without this, a scan spends a third of its time stalled on memory. The prefetch window starts at one page because
+/// most scans are short.
 fn with_prefetch<'a>(mut pages: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item = &'a [u8]> {
     let mut window = Vec::new().into_iter();
     let mut window_size = 1;
@@ -319,7 +319,7 @@ mod tests {
         }
     }
 
-    fn pages(map: &PagedMap) -> usize {
+    fn page_count(map: &PagedMap) -> usize {
         Pages::seek(&map.root, &[]).1.count() + 1
     }
 
@@ -387,16 +387,16 @@ mod tests {
             map.insert(&key(number), &[7; 94]);
         }
         // Each page holds ten 100-byte entries.
-        assert_eq!(pages(&map), 1000);
+        assert_eq!(page_count(&map), 1000);
         for number in (0..10_000).filter(|number| number % 50 != 0) {
             map.remove(&key(number));
         }
         assert_eq!(map.len(), 200);
-        assert!(pages(&map) < 80, "{} pages for 200 entries", pages(&map));
+        assert!(page_count(&map) < 80, "{} pages for 200 entries", page_count(&map));
         for number in 0..10_000 {
             map.remove(&key(number));
         }
         assert_eq!((map.len(), map.iter().count()), (0, 0));
-        assert_eq!((pages(&map), depth(&map.root, &[], None)), (1, 0));
+        assert_eq!((page_count(&map), depth(&map.root, &[], None)), (1, 0));
     }
 }

@@ -7,8 +7,8 @@
 //!
 //! **Expired sessions.** A session and its outcomes expire after ten idle minutes of replicated time. If the first
 //! attempt finds the session expired, the transaction is retried in a new session. If an earlier attempt had an unknown
-//! outcome, a new ID could apply it twice, so the commit fails with [`CommitError::OutcomeUnknown`]. This is unlikely
-//! in practice, because commits time out after five seconds.
+//! outcome, retrying with a new ID could apply the transaction twice, so the commit fails with
+//! [`CommitError::OutcomeUnknown`]. This is unlikely in practice, because commits time out after five seconds.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -49,7 +49,8 @@ impl Session {
         Self { id, sequences: Mutex::default() }
     }
 
-    /// Allocates the next sequence number. Returns `None` if the oldest pending one is too far behind.
+    /// Allocates the next sequence number. Returns `None` if the new number would be too far ahead of the oldest
+    /// pending sequence number.
     fn next(self: &Arc<Self>) -> Option<SequenceGuard> {
         let mut numbers = locked(&self.sequences);
         let number = numbers.last.saturating_add(1);

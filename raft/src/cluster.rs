@@ -121,7 +121,8 @@ impl Store {
     /// Returns true if this node was bootstrapped or has received entries or a snapshot from a leader.
     #[must_use]
     pub fn is_initialized(&self) -> bool {
-        self.inner.log.last_log_id().is_some() || self.inner.published.applied().borrow().log_id.is_some()
+        self.inner.log.last_log_id().is_some()
+            || self.inner.published_state.applied().borrow().log_id.is_some()
     }
 
     /// Uses these certificates for new peer connections. Open connections are not affected.
@@ -139,7 +140,7 @@ impl Store {
     /// Returns an immutable view of the latest locally applied state. Other nodes may be ahead.
     #[must_use]
     pub fn view(&self) -> Arc<State> {
-        self.inner.published.state()
+        self.inner.published_state.state()
     }
 
     /// Commits a transaction from any node. It is applied at most once.
@@ -185,7 +186,7 @@ impl Store {
                 Ok(None) | Err(_) => return Err(CommitError::Unavailable),
             }
         };
-        let mut applied = self.inner.published.applied();
+        let mut applied = self.inner.published_state.applied();
         let caught_up =
             |applied: &AppliedPosition| index == 0 || applied.log_id.is_some_and(|id| id.index >= index);
         self.view_after_wait(&timeout_at(deadline, wait_until(&mut applied, caught_up)).await)
@@ -197,7 +198,7 @@ impl Store {
         revision: Revision,
         deadline: Instant,
     ) -> Result<Arc<State>, CommitError> {
-        let mut applied = self.inner.published.applied();
+        let mut applied = self.inner.published_state.applied();
         let caught_up = |applied: &AppliedPosition| applied.revision >= revision;
         self.view_after_wait(&timeout_at(deadline, wait_until(&mut applied, caught_up)).await)
     }
@@ -227,8 +228,8 @@ impl Store {
         self.inner.clock.wall_offset_ms()
     }
 
-    /// Returns how far the state's time is ahead of the cluster time. Time-dependent features fail until the leader
-    /// corrects this, which takes a few seconds.
+    /// Returns how far the timestamp in the replicated state is ahead of the cluster time. Time-dependent features fail
+    /// until the leader corrects this, which takes a few seconds.
     #[must_use]
     pub fn time_ahead_ms(&self) -> u64 {
         StateRead::time(&*self.view()).0.saturating_sub(self.inner.clock.now().0)
@@ -252,8 +253,9 @@ impl Store {
         let inner = &self.inner;
         let metrics = inner.raft.metrics().borrow().clone();
         let members = metrics.membership_config.membership();
-        // Read this first. Inside the struct literal, the lock would still be held when `is_behind` acquires it.
-        let revision = inner.published.applied().borrow().revision.0;
+        // Read the revision before building the struct. If it were read inside the struct literal, the lock would still
+        // be held when `is_behind` tries to acquire it.
+        let revision = inner.published_state.applied().borrow().revision.0;
         LocalStatus {
             node_id: inner.node,
             role: role(metrics.state),
@@ -265,17 +267,17 @@ impl Store {
             snapshot_index: metrics.snapshot.map_or(0, |id| id.index),
             voters: members.voter_ids().collect(),
             members: members.nodes().map(|(id, info)| (*id, info.clone())).collect(),
-            joint: members.get_joint_config().len() > 1,
-            quorum: metrics.current_leader.is_some() && inner.health.has_quorum(),
+            in_joint_consensus: members.get_joint_config().len() > 1,
+            has_quorum: metrics.current_leader.is_some() && inner.health.has_quorum(),
             stalled: inner.health.is_stalled(),
-            behind: inner.health.is_behind(),
+            is_lagging: inner.health.is_behind(),
             clock_synced: inner.clock.is_synced(),
             electing: !metrics.state.is_leader() && inner.timers.is_electing(inner.config.commit_timeout),
             running: self.is_running(),
             checkpoint: inner.divergence.checkpoints.newest(),
             diverged_from: inner.divergence.checkpoints.diverged_nodes(),
             supported_level: inner.config.format_level,
-            format_level: inner.published.format_level(),
+            format_level: inner.published_state.format_level(),
         }
     }
 
@@ -315,7 +317,8 @@ impl Store {
         statuses
     }
 
-    /// Returns the IP address that each peer last connected from, which is tried if its host name fails.
+    /// Returns the IP address that each peer last connected from. This address is the fallback if the peer cannot be
+    /// reached by its host name.
     pub fn peer_ips(&self) -> &Mutex<BTreeMap<u64, IpAddr>> {
         &self.inner.peers.last_ips
     }

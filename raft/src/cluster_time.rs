@@ -30,7 +30,8 @@ const MAX_READING_AGE_MS: i64 = 10_000;
 const TOLERANCE_MS: i64 = 100;
 /// Maximum correction per tick. The leader ticks once a second.
 const MAX_SLEW_PER_TICK_MS: i64 = 50;
-/// Clock differences up to this size are treated as drift and corrected gradually. Larger ones cause a step.
+/// Clock differences up to this size are treated as drift and corrected gradually. Larger differences are corrected in
+/// a single jump.
 const STEP_THRESHOLD_MS: i64 = 2000;
 /// How long a difference above [`STEP_THRESHOLD_MS`] must persist before the leader steps the time.
 const STEP_DELAY_MS: i64 = 10_000;
@@ -41,13 +42,13 @@ const ROUND_TRIP_MAX_MS: i64 = 1000;
 
 /// A remote clock reading, as an offset from the local monotonic clock.
 #[derive(Clone, Copy, Debug)]
-struct Reading {
+struct ClockReading {
     round_trip_ms: i64,
     offset_ms: i64,
     at: i64,
 }
 
-impl Reading {
+impl ClockReading {
     /// `sent_at` and `received_at` are local monotonic times.
     fn new(sent_at: i64, received_at: i64, remote_ms: u64) -> Self {
         let round_trip_ms = received_at.saturating_sub(sent_at).max(0);
@@ -69,13 +70,14 @@ impl Reading {
 #[derive(Debug, Default)]
 struct SyncState {
     leader: Option<NodeId>,
-    readings: VecDeque<Reading>,
+    readings: VecDeque<ClockReading>,
     /// The other members' wall clocks.
-    wall_clocks: BTreeMap<NodeId, Reading>,
-    /// When the difference from the median first exceeded [`STEP_THRESHOLD_MS`]. `None` while it is within that limit.
+    wall_clocks: BTreeMap<NodeId, ClockReading>,
+    /// The time at which the clock's difference from the median first exceeded [`STEP_THRESHOLD_MS`]. `None` while it
+    /// is within that limit.
     skewed_since: Option<i64>,
-    /// When the first leader started waiting for a tie-breaking clock.
-    tied_since: Option<i64>,
+    /// The time at which the first leader started waiting for another node's clock to break the tie.
+    awaiting_tiebreak_since: Option<i64>,
     /// True if the cluster time is unconfirmed because the wait for a tie-breaking clock timed out.
     is_provisional: bool,
 }
@@ -84,17 +86,18 @@ struct SyncState {
 #[derive(Clone, Copy, Debug)]
 struct Median {
     offset_ms: i64,
-    /// Whether the missing readings could move the median by more than [`STEP_THRESHOLD_MS`].
+    /// Whether the missing clock readings could move the median by more than [`STEP_THRESHOLD_MS`].
     is_uncertain: bool,
 }
 
-/// Breaks the tie between the two middle clocks.
+/// Selects which of the two middle clock readings is used as the median.
 #[derive(Clone, Copy, Debug)]
 enum TieBreaker {
     /// Prefer the clock closer to the current cluster time.
     Offset(i64),
-    /// Used while the cluster time is unknown. Prefers the earlier clock, because running fast does more harm than
-    /// running slow. The later clock wins only if the earlier one is behind this timestamp of the replicated state.
+    /// Used while the cluster time is unknown. Holds the timestamp of the replicated state. The clock with the earlier
+    /// time is preferred, because running fast does more harm than running slow. The clock with the later time wins
+    /// only if the earlier time is before this timestamp.
     State(UnixMillis),
 }
 
@@ -145,7 +148,7 @@ impl Clock {
     /// Waits for synchronization. Requests must not run until then, because the local clock may be wrong.
     pub(crate) async fn wait_synced(&self) {
         if !self.is_synced() {
-            // The sender lives as long as `self`.
+            // Waiting cannot fail, because the channel's sender lives as long as `self`.
             let _ = self.synced.subscribe().wait_for(|synced| *synced).await;
         }
     }
@@ -170,7 +173,7 @@ impl Clock {
 
     /// Records the cluster time reported by the leader.
     pub(crate) fn record_leader_time(&self, leader: NodeId, sent_at: i64, received_at: i64, remote_ms: u64) {
-        let reading = Reading::new(sent_at, received_at, remote_ms);
+        let reading = ClockReading::new(sent_at, received_at, remote_ms);
         let mut sync = self.sync_state();
         sync.set_leader(leader);
         sync.readings.retain(|earlier| earlier.is_consistent_with(&reading));
@@ -188,7 +191,7 @@ impl Clock {
     /// Records a peer's wall clock. Older versions do not report it and send 0.
     pub(crate) fn record_wall_clock(&self, member: NodeId, sent_at: i64, received_at: i64, remote_ms: u64) {
         if remote_ms != 0 && received_at.saturating_sub(sent_at) <= ROUND_TRIP_MAX_MS {
-            self.sync_state().wall_clocks.insert(member, Reading::new(sent_at, received_at, remote_ms));
+            self.sync_state().wall_clocks.insert(member, ClockReading::new(sent_at, received_at, remote_ms));
         }
     }
 
@@ -220,7 +223,8 @@ impl Clock {
 
     /// Adjusts the cluster time towards the median wall clock. The leader calls this once a second.
     ///
-    /// Returns true if the cluster time is close to the median, and can thus be trusted over the replicated time.
+    /// Returns true if the cluster time is close to the median, which makes it more reliable than the timestamp in the
+    /// replicated state.
     pub(crate) fn leader_tick(&self, voters: &BTreeSet<NodeId>, state: UnixMillis) -> bool {
         let now_ms = monotonic_ms();
         self.leader_tick_at(now_ms, local_offset(now_ms), voters, state)
@@ -240,7 +244,8 @@ impl Clock {
         let Some(Median { offset_ms: median_ms, is_uncertain: uncertain }) =
             sync.median(self.node, local_offset_ms, voters, now_ms, reference)
         else {
-            // If the others run a version that does not report its clock, the leader has to trust its own.
+            // If the other nodes run a version that does not report clock readings, the leader has to trust its own
+            // clock.
             let since = *sync.skewed_since.get_or_insert(now_ms);
             if self.is_synced() || now_ms.saturating_sub(since) >= STEP_THRESHOLD_MS {
                 self.mark_synced();
@@ -251,7 +256,8 @@ impl Clock {
         let is_first_reading = !self.is_synced() || (sync.is_provisional && !uncertain);
         if is_first_reading {
             if uncertain
-                && now_ms.saturating_sub(*sync.tied_since.get_or_insert(now_ms)) < TIE_BREAK_TIMEOUT_MS
+                && now_ms.saturating_sub(*sync.awaiting_tiebreak_since.get_or_insert(now_ms))
+                    < TIE_BREAK_TIMEOUT_MS
             {
                 return false;
             }
@@ -295,7 +301,7 @@ impl SyncState {
         }
     }
 
-    /// Returns the median of the voters' wall clocks, or `None` without readings from a majority.
+    /// Returns the median of the voters' wall clocks, or `None` unless a majority of voters have provided a reading.
     ///
     /// With an even number of readings, `reference` chooses between the middle two.
     fn median(
@@ -360,7 +366,7 @@ mod tests {
         local_skew: i64,
         peer_skews: Vec<i64>,
         /// Number of unreachable voters.
-        absent: u64,
+        unreachable_voters: u64,
         now_ms: i64,
     }
 
@@ -368,7 +374,7 @@ mod tests {
         fn new(local_skew: i64, peer_skews: &[i64]) -> Self {
             let clock = Clock::new(1);
             clock.offset_ms.store(TRUE_OFFSET + local_skew, Ordering::Relaxed);
-            Self { clock, local_skew, peer_skews: peer_skews.to_vec(), absent: 0, now_ms: 5000 }
+            Self { clock, local_skew, peer_skews: peer_skews.to_vec(), unreachable_voters: 0, now_ms: 5000 }
         }
 
         fn clock_error_ms(&self) -> i64 {
@@ -382,7 +388,7 @@ mod tests {
                 let wall = u64::try_from(self.now_ms + TRUE_OFFSET + skew).unwrap();
                 self.clock.record_wall_clock(member, self.now_ms - 1, self.now_ms + 1, wall);
             }
-            let voters = voters(1 + self.absent + u64::try_from(self.peer_skews.len()).unwrap());
+            let voters = voters(1 + self.unreachable_voters + u64::try_from(self.peer_skews.len()).unwrap());
             self.clock.leader_tick_at(self.now_ms, TRUE_OFFSET + self.local_skew, &voters, UnixMillis(0))
         }
     }
@@ -406,11 +412,11 @@ mod tests {
     #[test]
     fn third_clock_breaks_tie_at_cold_start() {
         for (own, second) in [(-DAY, 0), (0, -DAY), (DAY, 0), (0, DAY)] {
-            let mut cluster = Cluster { absent: 1, ..Cluster::new(own, &[second]) };
+            let mut cluster = Cluster { unreachable_voters: 1, ..Cluster::new(own, &[second]) };
             assert!(!cluster.tick());
             cluster.clock.prepare_at(cluster.now_ms, TRUE_OFFSET + own, &voters(3), UnixMillis(0));
             assert!(!cluster.clock.is_synced(), "{own} {second}");
-            (cluster.peer_skews, cluster.absent) = (vec![second, 0], 0);
+            (cluster.peer_skews, cluster.unreachable_voters) = (vec![second, 0], 0);
             assert!(cluster.tick() && cluster.clock.is_synced());
             assert_eq!(cluster.clock_error_ms(), 0, "{own} {second}");
         }
@@ -418,12 +424,12 @@ mod tests {
 
     #[test]
     fn guessed_time_is_corrected_when_third_clock_appears() {
-        let mut cluster = Cluster { absent: 1, ..Cluster::new(0, &[-DAY]) };
+        let mut cluster = Cluster { unreachable_voters: 1, ..Cluster::new(0, &[-DAY]) };
         for _ in 0..20 {
             cluster.tick();
         }
         assert_eq!((cluster.clock.is_synced(), cluster.clock_error_ms()), (true, -DAY));
-        (cluster.peer_skews, cluster.absent) = (vec![-DAY, 0], 0);
+        (cluster.peer_skews, cluster.unreachable_voters) = (vec![-DAY, 0], 0);
         cluster.tick();
         assert_eq!(cluster.clock_error_ms(), 0);
         cluster.peer_skews = vec![DAY, DAY];
@@ -433,12 +439,12 @@ mod tests {
 
     #[test]
     fn no_tie_breaker_is_needed_when_two_clocks_agree() {
-        let mut cluster = Cluster { absent: 1, ..Cluster::new(0, &[5]) };
+        let mut cluster = Cluster { unreachable_voters: 1, ..Cluster::new(0, &[5]) };
         assert!(cluster.tick() && cluster.clock.is_synced());
     }
 
     #[test]
-    fn clock_behind_state_time_loses_tie() {
+    fn a_clock_that_lags_the_state_time_loses_the_tie_break() {
         let clock = Cluster::new(-DAY, &[]).clock;
         let now_ms = 10 * MINUTE;
         clock.record_wall_clock(2, now_ms, now_ms, u64::try_from(now_ms + TRUE_OFFSET).unwrap());
@@ -458,7 +464,7 @@ mod tests {
     }
 
     #[test]
-    fn stepped_clock_loses_tie() {
+    fn clock_that_jumped_loses_the_tie_break() {
         for step in [-DAY, DAY] {
             let mut cluster = Cluster::new(0, &[0]);
             cluster.tick();
@@ -471,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn step_requires_sustained_difference() {
+    fn clock_steps_only_after_sustained_offset() {
         let mut cluster = Cluster::new(0, &[0, 0]);
         cluster.tick();
         cluster.peer_skews = vec![DAY, DAY];
@@ -538,7 +544,7 @@ mod tests {
     }
 
     #[test]
-    fn follower_steps_immediately_with_leader() {
+    fn follower_adopts_leader_clock_step_immediately() {
         let clock = Cluster::new(0, &[]).clock;
         clock.record_leader_time(2, 1000, 1000, u64::try_from(1000 + TRUE_OFFSET).unwrap());
         clock.record_leader_time(2, 2000, 2010, u64::try_from(2005 + TRUE_OFFSET + DAY).unwrap());

@@ -12,7 +12,8 @@ use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio::task::yield_now;
 
-/// If the wakeup is still pending after this long, the next writer sends it. The first writer's thread may be busy.
+/// If the wakeup is still pending after this long, the next writer sends the wakeup instead, because the first writer's
+/// thread may be busy.
 const MAX_WAKE_DELAY: Duration = Duration::from_millis(2);
 
 #[derive(Debug)]
@@ -44,7 +45,7 @@ pub(crate) struct Writer<T>(Arc<Shared<T>>);
 #[derive(Debug)]
 pub(crate) struct Reader<T>(Arc<Shared<T>>);
 
-/// An item that was not queued.
+/// The reason why an item was not queued, together with the item.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum PushError<T> {
     Full(T),
@@ -130,7 +131,7 @@ impl<T> Reader<T> {
         }
     }
 
-    /// Dequeues items until `count_max` or `bytes_max` is reached.
+    /// Dequeues items until `max_count` or `max_bytes` is reached.
     pub(crate) fn take(&self, max_count: usize, max_bytes: usize, size: impl Fn(&T) -> usize) -> Vec<T> {
         let waiting = &mut self.0.items().waiting;
         let mut bytes = 0;

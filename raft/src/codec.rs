@@ -48,7 +48,7 @@ pub enum CodecError {
     TooLong(usize),
     /// A field of the envelope has the wrong value.
     #[error("expected {0}")]
-    Expected(String),
+    UnexpectedValue(String),
     /// A decoding error from the zero-copy reader, which reports no details.
     #[error("the body is not a valid encoding of the expected type")]
     Malformed,
@@ -98,7 +98,10 @@ pub(crate) fn encode_with_capacity<T: Serialize + ?Sized>(
 
 fn split_envelope(bytes: &[u8]) -> Result<([u8; ENVELOPE_LEN], &[u8]), CodecError> {
     bytes.split_first_chunk().map(|(head, body)| (*head, body)).ok_or_else(|| {
-        CodecError::Expected(format!("an envelope of {ENVELOPE_LEN} bytes, found {} bytes", bytes.len()))
+        CodecError::UnexpectedValue(format!(
+            "an envelope of {ENVELOPE_LEN} bytes, found {} bytes",
+            bytes.len()
+        ))
     })
 }
 
@@ -106,16 +109,19 @@ fn split_envelope(bytes: &[u8]) -> Result<([u8; ENVELOPE_LEN], &[u8]), CodecErro
 pub fn envelope_len(kind: EnvelopeKind, bytes: &[u8]) -> Result<usize, CodecError> {
     let [magic, version, found_kind, flags, _, _, _, _, l0, l1, l2, l3] = split_envelope(bytes)?.0;
     if magic != MAGIC {
-        return Err(CodecError::Expected(format!("magic byte {MAGIC:#04x}, found {magic:#04x}")));
+        return Err(CodecError::UnexpectedValue(format!("magic byte {MAGIC:#04x}, found {magic:#04x}")));
     }
     if version != FORMAT_VERSION {
-        return Err(CodecError::Expected(format!("format version {FORMAT_VERSION}, found {version}")));
+        return Err(CodecError::UnexpectedValue(format!("format version {FORMAT_VERSION}, found {version}")));
     }
     if found_kind != kind as u8 {
-        return Err(CodecError::Expected(format!("kind {} ({kind:?}), found kind {found_kind}", kind as u8)));
+        return Err(CodecError::UnexpectedValue(format!(
+            "kind {} ({kind:?}), found kind {found_kind}",
+            kind as u8
+        )));
     }
     if flags != 0 {
-        return Err(CodecError::Expected(format!("flags 0, found {flags:#04x}")));
+        return Err(CodecError::UnexpectedValue(format!("flags 0, found {flags:#04x}")));
     }
     let len = usize::try_from(u32::from_le_bytes([l0, l1, l2, l3])).unwrap_or(usize::MAX);
     if len > MAX_BODY {
@@ -134,12 +140,15 @@ pub(crate) fn body(kind: EnvelopeKind, bytes: &[u8]) -> Result<&[u8], CodecError
     let needed = envelope_len(kind, bytes)? - ENVELOPE_LEN;
     let ([m, v, k, f, c0, c1, c2, c3, ..], body) = split_envelope(bytes)?;
     if body.len() != needed {
-        return Err(CodecError::Expected(format!("a body of {needed} bytes, found {} bytes", body.len())));
+        return Err(CodecError::UnexpectedValue(format!(
+            "a body of {needed} bytes, found {} bytes",
+            body.len()
+        )));
     }
     let expected = u32::from_le_bytes([c0, c1, c2, c3]);
     let found = checksum(&[m, v, k, f], body);
     if expected != found {
-        return Err(CodecError::Expected(format!("checksum {expected:08x}, found {found:08x}")));
+        return Err(CodecError::UnexpectedValue(format!("checksum {expected:08x}, found {found:08x}")));
     }
     Ok(body)
 }
@@ -269,7 +278,8 @@ mod tests {
 
     #[test]
     fn oversized_length_in_body_is_rejected() {
-        // A string of 2^62 bytes: varint marker 0xfd and eight bytes.
+        // A length prefix that claims a string of 2^62 bytes: the varint marker 0xfd, followed by the eight-byte
+        // length.
         let body = [0xfd, 0, 0, 0, 0, 0, 0, 0, 0x40];
         assert!(decode_plain::<String>(&body).is_err());
         assert!(decode_plain::<Vec<u64>>(&body).is_err());

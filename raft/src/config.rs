@@ -36,10 +36,11 @@ pub struct StoreConfig {
     pub threads: usize,
     pub snapshot: SnapshotPolicy,
     /// Idle timeout for sessions. Must be at least ten times `commit_timeout`.
-    pub session_idle: Duration,
+    pub session_idle_timeout: Duration,
     /// Interval between state digest comparisons.
     pub checkpoint_interval: Duration,
-    /// The replicated time is never rewound this soon after startup, because NTP may not have set the clocks yet.
+    /// Period after startup during which the replicated time is never rewound, because NTP may not have set the clocks
+    /// yet.
     pub clock_grace_period: Duration,
     /// The highest format level this node supports; lets tests simulate another version.
     #[doc(hidden)]
@@ -69,7 +70,7 @@ impl StoreConfig {
             commit_timeout: Duration::from_secs(5),
             threads: 1,
             snapshot: SnapshotPolicy::default(),
-            session_idle: Duration::from_secs(600),
+            session_idle_timeout: Duration::from_secs(600),
             checkpoint_interval: Duration::from_secs(300),
             clock_grace_period: Duration::from_secs(60),
             format_level: FORMAT_LEVEL,
@@ -91,7 +92,7 @@ impl StoreConfig {
         if timing.election_max_ms <= timing.election_min_ms {
             problems.push("the maximum election timeout must exceed the minimum");
         }
-        if self.session_idle < self.commit_timeout.saturating_mul(10) {
+        if self.session_idle_timeout < self.commit_timeout.saturating_mul(10) {
             problems.push("the session idle timeout must be at least ten times the commit timeout");
         }
         if self.checkpoint_interval.is_zero() {
@@ -154,7 +155,7 @@ pub struct SnapshotPolicy {
     /// Snapshot after this many bytes have been written to the log.
     pub log_bytes: u64,
     /// Snapshot after this many transactions.
-    pub transactions: u64,
+    pub transaction_threshold: u64,
     /// Snapshot after this much time, if anything has changed.
     pub interval: Duration,
     /// Minimum time between snapshots.
@@ -168,7 +169,7 @@ impl Default for SnapshotPolicy {
     fn default() -> Self {
         Self {
             log_bytes: 64 * 1024 * 1024,
-            transactions: 200_000,
+            transaction_threshold: 200_000,
             interval: Duration::from_secs(3600),
             min_interval: Duration::from_secs(60),
             keep_entries: 20_000,
@@ -198,7 +199,7 @@ mod tests {
         invalid.threads = 0;
         invalid.cluster_id = "x".into();
         invalid.timing = Timing { heartbeat_ms: 100, election_min_ms: 100, election_max_ms: 100 };
-        invalid.session_idle = Duration::from_secs(5);
+        invalid.session_idle_timeout = Duration::from_secs(5);
         invalid.checkpoint_interval = Duration::ZERO;
         assert_eq!(invalid.validate().unwrap_err().problems.len(), 7);
     }

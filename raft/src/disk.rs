@@ -12,7 +12,7 @@ pub(crate) const MIN_FREE_BYTES: u64 = 8 * 1024 * 1024;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskSpace {
     /// Bytes available to this process.
-    pub free: u64,
+    pub free_bytes: u64,
     /// Size of the file system in bytes.
     pub total: u64,
 }
@@ -28,13 +28,13 @@ impl DiskSpace {
         let existing = dir.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."));
         let disk = statvfs(existing)?;
         let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);
-        Ok(Self { free: bytes(disk.f_bavail), total: bytes(disk.f_blocks) })
+        Ok(Self { free_bytes: bytes(disk.f_bavail), total: bytes(disk.f_blocks) })
     }
 
     /// Returns true if less than 10% is free.
     #[must_use]
     pub const fn is_low(&self) -> bool {
-        self.free < self.total / 10
+        self.free_bytes < self.total / 10
     }
 }
 
@@ -59,13 +59,13 @@ mod tests {
     fn missing_directory_uses_parent_file_system() {
         let dir = tempfile::tempdir().unwrap();
         let space = DiskSpace::for_path(&dir.path().join("a/b")).unwrap();
-        assert!(space.total > 0 && space.free <= space.total, "{space:?}");
+        assert!(space.total > 0 && space.free_bytes <= space.total, "{space:?}");
         assert_eq!(space.total, DiskSpace::for_path(dir.path()).unwrap().total);
     }
 
     #[test]
     fn space_is_low_below_ten_percent() {
-        assert!(DiskSpace { free: 9, total: 100 }.is_low());
-        assert!(!DiskSpace { free: 10, total: 100 }.is_low());
+        assert!(DiskSpace { free_bytes: 9, total: 100 }.is_low());
+        assert!(!DiskSpace { free_bytes: 10, total: 100 }.is_low());
     }
 }

@@ -59,7 +59,7 @@ impl fmt::Debug for StateCheckpoint {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ComparedState {
     pub node: u64,
-    /// The latest checkpoint that both this peer and the local node have, or `None` if the peer timed out.
+    /// The latest checkpoint that this peer shares with the local node, or `None` if the peer timed out.
     pub checkpoint: Option<StateCheckpoint>,
     /// Whether the digests match at that checkpoint.
     pub equal: bool,
@@ -67,8 +67,8 @@ pub struct ComparedState {
 
 #[derive(Clone, Copy, Debug)]
 struct PeerComparison {
-    theirs: StateCheckpoint,
-    equal: bool,
+    peer_checkpoint: StateCheckpoint,
+    digests_match: bool,
 }
 
 /// This node's digests and the latest comparison result for each peer.
@@ -100,7 +100,7 @@ impl Checkpoints {
     /// Returns the members whose state differed from this node's in the last comparison.
     pub(crate) fn diverged_nodes(&self) -> Vec<NodeId> {
         let compared = locked(&self.comparisons);
-        compared.iter().filter(|(_, compared)| !compared.equal).map(|(node, _)| *node).collect()
+        compared.iter().filter(|(_, compared)| !compared.digests_match).map(|(node, _)| *node).collect()
     }
 
     fn add(&self, checkpoint: StateCheckpoint, elapsed: Duration) {
@@ -124,10 +124,10 @@ impl Checkpoints {
             };
             own.iter().rev().take_while(|own| own.index >= from).find_map(pair)?
         };
-        let compared = PeerComparison { theirs, equal: own.digest == theirs.digest };
+        let compared = PeerComparison { peer_checkpoint: theirs, digests_match: own.digest == theirs.digest };
         let previous = locked(&self.comparisons).insert(node, compared);
-        let is_new = previous.is_none_or(|previous| previous.theirs != theirs);
-        if is_new && compared.equal {
+        let is_new = previous.is_none_or(|previous| previous.peer_checkpoint != theirs);
+        if is_new && compared.digests_match {
             tracing::debug!(node, raft.index = own.index, "state digests match");
         } else if is_new {
             self.divergences.fetch_add(1, Ordering::Relaxed);
@@ -150,7 +150,7 @@ impl Checkpoints {
 
     fn already_compared(&self, node: NodeId, index: u64) -> bool {
         let compared = locked(&self.comparisons);
-        compared.get(&node).is_some_and(|compared| compared.theirs.index >= index)
+        compared.get(&node).is_some_and(|compared| compared.peer_checkpoint.index >= index)
     }
 }
 
@@ -309,11 +309,11 @@ impl DivergenceChecker {
         let mut states =
             vec![ComparedState { node: self.node, checkpoint: self.checkpoints.newest(), equal: true }];
         states.extend(self.peer_addresses().into_keys().map(|node| {
-            let comparison = compared.get(&node).filter(|compared| compared.theirs.index >= index);
+            let comparison = compared.get(&node).filter(|compared| compared.peer_checkpoint.index >= index);
             ComparedState {
                 node,
-                checkpoint: comparison.map(|compared| compared.theirs),
-                equal: comparison.is_some_and(|compared| compared.equal),
+                checkpoint: comparison.map(|compared| compared.peer_checkpoint),
+                equal: comparison.is_some_and(|compared| compared.digests_match),
             }
         }));
         states.sort_unstable_by_key(|state| state.node);
@@ -336,7 +336,9 @@ mod tests {
         for index in [10, 20, 30] {
             checkpoints.add(checkpoint_at(index, 1), Duration::ZERO);
         }
-        assert!(checkpoints.compare(2, &[checkpoint_at(10, 1), checkpoint_at(20, 1)], 0).unwrap().equal);
+        assert!(
+            checkpoints.compare(2, &[checkpoint_at(10, 1), checkpoint_at(20, 1)], 0).unwrap().digests_match
+        );
         assert!(
             checkpoints.compare(2, &[checkpoint_at(10, 1), checkpoint_at(20, 1)], 30).is_none(),
             "the peer has not reached index 30"
@@ -346,7 +348,7 @@ mod tests {
             !checkpoints
                 .compare(3, &[checkpoint_at(20, 1), checkpoint_at(30, 9), checkpoint_at(40, 9)], 30)
                 .unwrap()
-                .equal
+                .digests_match
         );
         assert_eq!(
             (checkpoints.diverged_nodes(), checkpoints.divergences.load(Ordering::Relaxed)),
@@ -401,7 +403,7 @@ mod tests {
     }
 
     #[test]
-    fn replay_discards_later_checkpoints() {
+    fn log_replay_discards_later_checkpoints() {
         let checkpoints = Checkpoints::new(1);
         checkpoints.add(checkpoint_at(10, 1), Duration::ZERO);
         checkpoints.add(checkpoint_at(20, 1), Duration::ZERO);

@@ -36,7 +36,7 @@ use crate::type_config::{LogId, Membership, NodeId, TypeConfig, Vote};
 const JITTER_MS: std::ops::Range<u64> = 40..200;
 /// Upper bound on how long a candidate waits for votes.
 const MAX_VOTE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time allowed for a leadership transfer in addition to lease expiry.
+/// Extra time allowed for a leadership transfer, on top of the time it takes for the leader's lease to expire.
 const TRANSFER_MARGIN: Duration = Duration::from_millis(500);
 
 /// Returns how long the target of a leadership transfer keeps campaigning. This outlasts the old leader's lease.
@@ -47,31 +47,36 @@ pub(crate) fn transfer_timeout(timing: Timing) -> Duration {
 /// Timestamps of the last leader contact, the last election and the last granted vote.
 #[derive(Debug)]
 pub(crate) struct ElectionTimers {
-    origin: Instant,
-    leader_ms: AtomicU64,
+    base_instant: Instant,
+    last_leader_contact_ms: AtomicU64,
     election_ms: AtomicU64,
-    vote_ms: AtomicU64,
+    last_vote_ms: AtomicU64,
 }
 
 impl ElectionTimers {
     /// Starts the timers as if the leader had just been heard from, so that a new node waits a full election timeout.
     pub(crate) fn new() -> Self {
         let never = AtomicU64::default;
-        Self { origin: Instant::now(), leader_ms: never(), election_ms: never(), vote_ms: never() }
+        Self {
+            base_instant: Instant::now(),
+            last_leader_contact_ms: never(),
+            election_ms: never(),
+            last_vote_ms: never(),
+        }
     }
 
     fn record(&self, event: &AtomicU64, now: Instant) {
-        let elapsed = now.saturating_duration_since(self.origin).as_millis();
+        let elapsed = now.saturating_duration_since(self.base_instant).as_millis();
         event.fetch_max(u64::try_from(elapsed).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 
-    fn instant(&self, event: &AtomicU64) -> Instant {
-        self.origin + Duration::from_millis(event.load(Ordering::Relaxed))
+    fn event_instant(&self, event: &AtomicU64) -> Instant {
+        self.base_instant + Duration::from_millis(event.load(Ordering::Relaxed))
     }
 
     /// Records that a message from the leader was accepted.
     pub(crate) fn record_leader_contact(&self) {
-        self.record(&self.leader_ms, Instant::now());
+        self.record(&self.last_leader_contact_ms, Instant::now());
     }
 
     /// Records that some node started an election, which implies that a quorum has lost contact with the leader.
@@ -81,11 +86,11 @@ impl ElectionTimers {
 
     /// Records a granted vote, which resets the election timer to give the candidate time to win.
     pub(crate) fn record_vote(&self) {
-        self.record(&self.vote_ms, Instant::now());
+        self.record(&self.last_vote_ms, Instant::now());
     }
 
     fn last_event(&self) -> Instant {
-        self.instant(&self.leader_ms).max(self.instant(&self.vote_ms))
+        self.event_instant(&self.last_leader_contact_ms).max(self.event_instant(&self.last_vote_ms))
     }
 
     /// Returns true if there has been no leader contact for at least `limit`.
@@ -94,7 +99,7 @@ impl ElectionTimers {
     }
 
     fn leader_timed_out_at(&self, now: Instant, limit: Duration) -> bool {
-        now.saturating_duration_since(self.instant(&self.leader_ms)) >= limit
+        now.saturating_duration_since(self.event_instant(&self.last_leader_contact_ms)) >= limit
     }
 
     /// Returns true if the last leader contact was within `limit` and an election has started since.
@@ -103,15 +108,16 @@ impl ElectionTimers {
     }
 
     fn is_electing_at(&self, now: Instant, limit: Duration) -> bool {
-        let leader = self.instant(&self.leader_ms);
+        let leader = self.event_instant(&self.last_leader_contact_ms);
         // A node that has not seen a leader since startup may be far behind.
-        leader > self.origin
-            && self.instant(&self.election_ms) > leader
+        leader > self.base_instant
+            && self.event_instant(&self.election_ms) > leader
             && !self.leader_timed_out_at(now, limit)
     }
 }
 
-/// Returns true if `granted` is a majority of every config. There are two configs during joint consensus.
+/// Returns true if the nodes in `granted` form a majority in every voter configuration. There are two configurations
+/// during joint consensus.
 pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> bool {
     let configs = members.get_joint_config();
     !configs.is_empty()
@@ -121,7 +127,8 @@ pub(crate) fn is_quorum(members: &Membership, granted: &BTreeSet<NodeId>) -> boo
 /// Returns true if this node would vote for a candidate whose last log ID is `last`.
 ///
 /// The candidate need not be a voter in the local membership, which may be stale (Ongaro, "Consensus: Bridging Theory
-/// and Practice", 4.1). The leader contact and log checks stop removed nodes from disrupting the cluster.
+/// and Practice", 4.1). Removed nodes still cannot disrupt the cluster, because this function also checks for recent
+/// leader contact and an up-to-date log.
 pub(crate) fn would_vote(
     raft: &Raft<TypeConfig>,
     timers: &ElectionTimers,
@@ -140,7 +147,7 @@ pub(crate) struct ElectionDriver<V> {
     pub(crate) peers: Arc<V>,
     pub(crate) timers: Arc<ElectionTimers>,
     pub(crate) clock: Arc<Clock>,
-    pub(crate) published: Arc<PublishedState>,
+    pub(crate) published_state: Arc<PublishedState>,
     pub(crate) health: Arc<Health>,
     pub(crate) timing: Timing,
     pub(crate) node: NodeId,
@@ -184,7 +191,8 @@ impl<V: VoteTransport> ElectionDriver<V> {
             }
             tracing::info!(node = self.node, "election timeout expired; starting an election");
             self.timers.record_election();
-            if let Some(limit) = early_vote_timeout(self.timing, lost_rounds, self.health.disk().allowance())
+            if let Some(limit) =
+                early_vote_timeout(self.timing, lost_rounds, self.health.disk().timeout_allowance())
             {
                 self.request_early_votes(&metrics, limit).await;
                 if !self.timers.leader_timed_out(election_max) {
@@ -193,8 +201,9 @@ impl<V: VoteTransport> ElectionDriver<V> {
                 not_before = Instant::now();
             }
             lost_rounds += 1;
-            // The first batch may be created before the other tasks notice that this node is the leader.
-            let state = StateRead::time(&*self.published.state());
+            // Prepare the cluster clock before the election, because the first batch may be created before the other
+            // tasks notice that this node has become the leader.
+            let state = StateRead::time(&*self.published_state.state());
             self.clock.prepare(&members.voter_ids().collect(), state);
             if self.raft.trigger().elect().await.is_err() {
                 return;
@@ -219,8 +228,8 @@ impl<V: VoteTransport> ElectionDriver<V> {
     /// Asks the voters to persist their votes before openraft starts the election.
     ///
     /// openraft discards votes that take longer than `election_min`, including the voter's fsync. A voter that has
-    /// already persisted its vote responds immediately. Only that second response counts, and the voter compares the
-    /// logs again for it.
+    /// already persisted its vote responds to openraft's vote request immediately. Only the response to openraft's
+    /// request counts as a vote, and the voter compares the logs again before sending it.
     async fn request_early_votes(&self, metrics: &ServerMetrics, limit: Duration) {
         let vote = Vote::new(metrics.vote.leader_id.term.saturating_add(1), self.node);
         let request = &VoteRequest::new(vote, last_log_id(&self.raft));
@@ -273,7 +282,7 @@ pub(crate) async fn campaign_for_transfer(
 ) {
     let from = previous_vote.leader_id.node_id;
     let deadline = Instant::now() + transfer_timeout(timing);
-    // Wait out the vote timeout. Starting another election sooner would discard this one's votes.
+    // Wait out the vote timeout. Starting another election sooner would discard the votes cast in the current election.
     let step = Duration::from_millis(timing.election_min_ms);
     peers.set_transfer_source(Some(previous_vote));
     while Instant::now() < deadline {
@@ -327,7 +336,7 @@ pub(crate) async fn heartbeat_loop(
 
 pub(crate) fn jitter() -> Duration {
     let mut random = [0; 8];
-    // Without randomness, the worst case is a split vote and a retry.
+    // Ignore a failure to get random bytes: the worst case is a split vote and a retry.
     let _ = getrandom::fill(&mut random);
     let span = JITTER_MS.end - JITTER_MS.start;
     Duration::from_millis(JITTER_MS.start + u64::from_le_bytes(random) % span)
@@ -383,12 +392,12 @@ mod tests {
     #[test]
     fn timeout_starts_at_last_leader_contact() {
         let timers = ElectionTimers::new();
-        let (start, limit) = (timers.origin, Duration::from_millis(450));
+        let (start, limit) = (timers.base_instant, Duration::from_millis(450));
         assert!(!timers.leader_timed_out_at(start, limit), "startup counts as leader contact");
         assert!(timers.leader_timed_out_at(start + limit, limit));
-        timers.record(&timers.leader_ms, start + limit);
+        timers.record(&timers.last_leader_contact_ms, start + limit);
         assert!(!timers.leader_timed_out_at(start + limit, limit));
-        timers.record(&timers.vote_ms, start + limit * 2);
+        timers.record(&timers.last_vote_ms, start + limit * 2);
         assert!(timers.leader_timed_out_at(start + limit * 2, limit), "a vote is not leader contact");
         assert_eq!(timers.last_event(), start + limit * 2, "a vote resets the election timer");
     }
@@ -396,16 +405,17 @@ mod tests {
     #[test]
     fn electing_state_expires_after_leader_loss() {
         let timers = ElectionTimers::new();
-        let (at, limit) = (|seconds| timers.origin + Duration::from_secs(seconds), Duration::from_secs(5));
+        let (at, limit) =
+            (|seconds| timers.base_instant + Duration::from_secs(seconds), Duration::from_secs(5));
         timers.record(&timers.election_ms, at(1));
         assert!(!timers.is_electing_at(at(1), limit), "there has been no leader yet");
-        timers.record(&timers.leader_ms, at(2));
+        timers.record(&timers.last_leader_contact_ms, at(2));
         assert!(!timers.is_electing_at(at(3), limit), "a partitioned node sees no election");
         timers.record(&timers.election_ms, at(3));
         assert!(timers.is_electing_at(at(6), limit));
         timers.record(&timers.election_ms, at(7));
         assert!(!timers.is_electing_at(at(7), limit), "further rounds do not extend the limit");
-        timers.record(&timers.leader_ms, at(8));
+        timers.record(&timers.last_leader_contact_ms, at(8));
         assert!(!timers.is_electing_at(at(8), limit), "a leader has been elected");
     }
 }

@@ -3,7 +3,7 @@
 use std::error::Error;
 
 /// Formats an error followed by its immediate source.
-pub(crate) fn with_source(error: &dyn Error) -> String {
+pub(crate) fn format_with_source(error: &dyn Error) -> String {
     error.source().map_or_else(|| error.to_string(), |source| format!("{error}: {source}"))
 }
 

@@ -45,7 +45,7 @@ pub(crate) struct Faults {
     /// If non-zero, overrides the number of log entries retained after a snapshot.
     keep_entries: u64,
     /// The stage at which to panic.
-    panic: Option<Step>,
+    panic_at_step: Option<Step>,
 }
 
 /// Returns how early to acknowledge log writes. This injected bug lets acknowledged writes get lost.
@@ -66,10 +66,10 @@ pub(crate) fn before_write() -> io::Result<()> {
 
 /// Panics if a panic is injected at `step`, simulating a failed assertion in a library.
 pub(crate) fn maybe_panic(step: Step) {
-    assert!(current().panic != Some(step), "injected panic: {step:?}");
+    assert!(current().panic_at_step != Some(step), "injected panic: {step:?}");
 }
 
-pub(crate) fn keep_entries() -> Option<u64> {
+pub(crate) fn log_entries_to_keep() -> Option<u64> {
     Some(current().keep_entries).filter(|entries| *entries > 0)
 }
 
@@ -141,10 +141,10 @@ mod watcher {
                 "disk-full" => faults.disk_full = true,
                 "snapshot" => faults.snapshot = magnitude,
                 "keep-entries" => faults.keep_entries = magnitude,
-                "panic-in-batch" => faults.panic = Some(Step::Batch),
-                "panic-in-append" => faults.panic = Some(Step::Append),
-                "panic-in-write" => faults.panic = Some(Step::Write),
-                "panic-in-apply" => faults.panic = Some(Step::Apply),
+                "panic-in-batch" => faults.panic_at_step = Some(Step::Batch),
+                "panic-in-append" => faults.panic_at_step = Some(Step::Append),
+                "panic-in-write" => faults.panic_at_step = Some(Step::Write),
+                "panic-in-apply" => faults.panic_at_step = Some(Step::Apply),
                 _ => {}
             }
         }

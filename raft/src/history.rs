@@ -53,11 +53,11 @@ const LINGER: Duration = Duration::from_millis(20);
 const FLUSH_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval between background indexing runs. A search first indexes any rows added since the last run.
 const INDEX_INTERVAL: Duration = Duration::from_millis(500);
-/// Maximum number of retries for a read that races with retention.
+/// Maximum number of retries for a read that races with the removal of old rows.
 const MAX_READ_RETRIES: usize = 16;
-/// Meta tree key for the highest row number with no gap before it.
+/// Key in the metadata tree that stores the highest row number up to which no rows are missing.
 const CONTIGUOUS_KEY: &[u8] = b"complete";
-/// Meta tree key for the number and hash of the last removed row.
+/// The key in the `meta` tree that stores the number and hash of the last removed row.
 const ANCHOR_KEY: &[u8] = b"anchor";
 
 /// A row with its position in the hash chain. Rows are numbered from 1.
@@ -86,7 +86,7 @@ impl ChainedRow {
 /// Encodes a row and computes its chain hash.
 pub fn chain_row(previous: &ChainHash, number: u64, row: &HistoryRow) -> Result<ChainHash, HistoryError> {
     let bytes = codec::encode_plain(row).map_err(|_| HistoryError::CorruptRow(number))?;
-    Ok(chain(previous, number, &bytes))
+    Ok(next_chain_hash(previous, number, &bytes))
 }
 
 /// A position in the hash chain.
@@ -101,7 +101,7 @@ pub struct HistoryHead {
 
 /// Computes `SHA-256(previous || number as u64 big endian || row)`. The initial hash is all zeros.
 #[must_use]
-pub fn chain(previous: &ChainHash, number: u64, row: &[u8]) -> ChainHash {
+pub fn next_chain_hash(previous: &ChainHash, number: u64, row: &[u8]) -> ChainHash {
     let mut hasher = Sha256::new();
     hasher.update(previous);
     hasher.update(number.to_be_bytes());
@@ -115,7 +115,7 @@ pub enum HistoryError {
     Io(#[from] FileError),
     #[error("failed to access the audit log")]
     Store(#[from] sled::Error),
-    /// sled panics on some kinds of corruption.
+    /// sled panicked, as it does on some kinds of database corruption.
     #[error("the audit log database is corrupt")]
     Panicked,
     /// A stored row is truncated or incomplete.
@@ -138,7 +138,7 @@ pub enum HistoryError {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct HistoryStatus {
     /// Highest row number with no gap before it.
-    pub contiguous: u64,
+    pub contiguous_up_to: u64,
     /// Number of rows rejected because they did not match the hash chain.
     pub chain_mismatches: u64,
     /// Number of batches that could not be written.
@@ -147,7 +147,7 @@ pub struct HistoryStatus {
 
 #[derive(Debug, Default)]
 struct Counters {
-    contiguous: AtomicU64,
+    last_contiguous_row: AtomicU64,
     anchor: Mutex<HistoryHead>,
     chain_mismatches: AtomicU64,
     failures: AtomicU64,
@@ -198,7 +198,7 @@ impl History {
             meta,
             reader: reader.clone(),
             requests: receiver,
-            unflushed: false,
+            has_unflushed_writes: false,
             flushed_at: Instant::now(),
         };
         let thread = std::thread::Builder::new()
@@ -294,7 +294,8 @@ impl Drop for History {
     }
 }
 
-/// Starts the thread that keeps the index up to date, so that a search has little left to index.
+/// Starts the background thread that keeps the search index up to date, so that few rows still need to be indexed when
+/// a search runs.
 fn spawn_indexer(
     reader: HistoryReader,
     dir: &Path,
@@ -317,7 +318,7 @@ impl HistoryReader {
     #[must_use]
     pub fn status(&self) -> HistoryStatus {
         HistoryStatus {
-            contiguous: self.counters.contiguous.load(Ordering::Acquire),
+            contiguous_up_to: self.counters.last_contiguous_row.load(Ordering::Acquire),
             chain_mismatches: self.counters.chain_mismatches.load(Ordering::Relaxed),
             failures: self.counters.failures.load(Ordering::Relaxed),
         }
@@ -389,7 +390,7 @@ impl HistoryReader {
 
     /// Returns the first range of missing rows up to `head`.
     pub fn first_gap(&self, head: u64) -> Result<Option<RangeInclusive<u64>>, HistoryError> {
-        let complete = self.counters.contiguous.load(Ordering::Acquire).max(self.anchor().number);
+        let complete = self.counters.last_contiguous_row.load(Ordering::Acquire).max(self.anchor().number);
         let first = complete.saturating_add(1);
         if first > head {
             return Ok(None);

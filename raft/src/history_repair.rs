@@ -23,8 +23,8 @@ const MESSAGE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Periodically checks the history for gaps and fills them from peers.
 pub(crate) async fn run(context: Arc<NodeContext>) {
-    let mut applied = context.published.applied();
-    // The head is unknown until the first entry has been applied.
+    let mut applied = context.published_state.applied();
+    // The head of the history is unknown until the first log entry has been applied.
     if !wait_until(&mut applied, |applied| applied.log_id.is_some()).await {
         return;
     }
@@ -39,14 +39,14 @@ pub(crate) async fn run(context: Arc<NodeContext>) {
 
 async fn repair(context: &NodeContext) -> Result<(), HistoryError> {
     let (anchor, head) = {
-        let state = context.published.state();
+        let state = context.published_state.state();
         (state.history_anchor(), state.history().number)
     };
     if anchor.number > context.history.reader().anchor().number {
         context.history.run_blocking(move |history| history.trim(anchor)).await?;
     }
     while let Some(gap) = first_gap(context, head).await? {
-        if !fetch(context, &gap).await {
+        if !fetch_missing_rows(context, &gap).await {
             tracing::warn!(
                 first = gap.start(),
                 last = gap.end(),
@@ -67,7 +67,7 @@ async fn first_gap(context: &NodeContext, head: u64) -> Result<Option<RangeInclu
 }
 
 /// Tries each peer in turn. Returns true if any rows were fetched.
-async fn fetch(context: &NodeContext, gap: &RangeInclusive<u64>) -> bool {
+async fn fetch_missing_rows(context: &NodeContext, gap: &RangeInclusive<u64>) -> bool {
     let metrics = server_metrics(&context.raft);
     let others = metrics.membership_config.membership().nodes().filter(|(id, _)| **id != context.node);
     for (peer, info) in others {

@@ -59,7 +59,7 @@ pub enum IdentityError {
 struct Admission {
     genesis: RandomId,
     /// Whether this node created the cluster.
-    founder: bool,
+    is_founder: bool,
 }
 
 /// The identity of a data directory.
@@ -93,8 +93,13 @@ impl NodeIdentity {
         Self { path, cluster, node, incarnation, admission: OnceLock::new(), claimed: AtomicBool::new(false) }
     }
 
-    /// Marks a restored directory as a new cluster's first node. Until then, [`Self::open`] rejects it as incomplete.
-    pub(crate) fn create_founder(dir: &Path, cluster: ClusterId, node: NodeId) -> Result<(), IdentityError> {
+    /// Marks a restored data directory as belonging to the first node of a new cluster. Until this is called,
+    /// [`Self::open`] rejects the directory as incomplete.
+    pub(crate) fn create_for_first_node(
+        dir: &Path,
+        cluster: ClusterId,
+        node: NodeId,
+    ) -> Result<(), IdentityError> {
         Self::new(dir.join(FILE), cluster, node, random_id()?).admit(random_id()?, true)
     }
 
@@ -137,7 +142,7 @@ impl NodeIdentity {
             hex(&self.incarnation)
         );
         if let Some(admission) = admission {
-            let role = if admission.founder { "founder" } else { "joined" };
+            let role = if admission.is_founder { "founder" } else { "joined" };
             // Writing to a string cannot fail.
             let _ = writeln!(text, "genesis {}\nrole {role}", hex(&admission.genesis));
         }
@@ -162,7 +167,7 @@ impl NodeIdentity {
         if let Some(genesis) = next("genesis") {
             let genesis = unhex(genesis).ok_or("invalid genesis id")?;
             let founder = next("role").ok_or("missing role")? == "founder";
-            let _ = admission.set(Admission { genesis, founder });
+            let _ = admission.set(Admission { genesis, is_founder: founder });
         }
         Ok(Self { admission, ..Self::new(path, cluster, node, incarnation) })
     }
@@ -186,7 +191,7 @@ impl NodeIdentity {
         if self.admission.get().is_some() {
             return Ok(());
         }
-        let admission = Admission { genesis, founder };
+        let admission = Admission { genesis, is_founder: founder };
         self.write(Some(admission))?;
         // Only one task calls this, and a concurrent call would set the same value.
         let _ = self.admission.set(admission);
@@ -212,7 +217,7 @@ impl NodeIdentity {
     }
 
     pub(crate) fn is_founder(&self) -> bool {
-        self.admission.get().is_some_and(|admission| admission.founder)
+        self.admission.get().is_some_and(|admission| admission.is_founder)
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-/// Node IDs are never reused.
+/// The ID of a cluster node. IDs are never reused.
 pub type NodeId = u64;
 
 pub type LogId = openraft::LogId<NodeId>;

@@ -3,9 +3,10 @@
 //! All live entries are kept in memory, so replication and the state machine never read from disk. The on-disk format
 //! is independent of openraft's types, which may change between releases.
 //!
-//! The leader replicates entries while writing them, so after a crash its followers may have an entry that it lacks. If
-//! it resumed its term, as openraft does after a restart, it would reuse that log ID. A node's vote for itself is
-//! therefore never stored as committed, which forces a new election regardless of which version opens the log.
+//! The leader replicates entries while writing them, so after a crash its followers may have an entry that the leader
+//! itself lacks. If the leader resumed its term, as openraft does after a restart, it would reuse that log ID. A node's
+//! vote for itself is therefore never stored as committed, which forces a new election regardless of which version
+//! opens the log.
 
 #[cfg(test)]
 pub(crate) mod memory;
@@ -37,14 +38,14 @@ pub(crate) const MAX_READ_BYTES: usize = 256 * 1024;
 /// Approximate per-entry overhead in a message, in bytes.
 const ENTRY_OVERHEAD: usize = 64;
 /// Approximate size of a membership entry, in bytes.
-const MEMBERSHIP_SIZE: usize = 4096;
+const MEMBERSHIP_ENTRY_BYTES: usize = 4096;
 
 #[derive(Debug, Error)]
 pub enum LogOpenError {
     #[error(transparent)]
     Wal(#[from] OpenError),
     #[error("failed to decode the membership in log entry {index}")]
-    Membership { index: u64, source: CodecError },
+    UndecodableMembership { index: u64, source: CodecError },
 }
 
 #[derive(Debug, Error)]
@@ -52,9 +53,9 @@ enum LogStoreError {
     #[error("entry {found} cannot follow entry {last}")]
     Gap { last: u64, found: u64 },
     #[error("entry {index} is not in the log, which contains entries {first:?} to {last:?}")]
-    Missing { index: u64, first: Option<u64>, last: Option<u64> },
-    #[error("cannot truncate the log at index {from}: entries up to {purged} are already purged")]
-    TruncatePurged { from: u64, purged: u64 },
+    MissingEntry { index: u64, first: Option<u64>, last: Option<u64> },
+    #[error("cannot truncate the log at index {from}: entries up to {purged_index} are already purged_index")]
+    TruncatePurged { from: u64, purged_index: u64 },
     #[error("the log writer thread exited without replying")]
     WriterExited,
     #[error(transparent)]
@@ -86,7 +87,7 @@ pub(crate) fn size(entry: &Entry) -> usize {
         + match &entry.payload {
             EntryPayload::Blank => 0,
             EntryPayload::Normal(payload) => payload.0.len(),
-            EntryPayload::Membership(_) => MEMBERSHIP_SIZE,
+            EntryPayload::Membership(_) => MEMBERSHIP_ENTRY_BYTES,
         }
 }
 
@@ -172,8 +173,8 @@ impl LogStore {
         };
         for record in contents.entries {
             let index = record.position.index;
-            let entry =
-                entry_from_record(record).map_err(|source| LogOpenError::Membership { index, source })?;
+            let entry = entry_from_record(record)
+                .map_err(|source| LogOpenError::UndecodableMembership { index, source })?;
             cache.bytes += size(&entry);
             cache.entries.push_back(entry);
         }
@@ -186,7 +187,11 @@ impl LogStore {
     }
 
     /// Builds the early replication request for `entry`, if it is a batch proposed by this node as the current leader.
-    fn early_request(&self, cache: &Cache, entry: &Entry) -> Option<AppendEntriesRequest<TypeConfig>> {
+    fn early_replication_request(
+        &self,
+        cache: &Cache,
+        entry: &Entry,
+    ) -> Option<AppendEntriesRequest<TypeConfig>> {
         let vote = cache.leader_vote(self.reader.node)?;
         let is_own_batch =
             entry.log_id.leader_id == vote.leader_id && matches!(entry.payload, EntryPayload::Normal(_));
@@ -217,7 +222,7 @@ impl LogReader {
     }
 
     /// Returns the last index to purge so that the log shrinks to `bytes`, or `None` if there is nothing to purge. The
-    /// result never exceeds `covered`, the last index in the snapshot.
+    /// result never exceeds `snapshot_index`, the last index in the snapshot.
     pub(crate) fn purge_target(&self, bytes: u64, snapshot_index: u64) -> Option<u64> {
         let cache = locked(&self.cache);
         let mut surplus = cache.bytes.saturating_sub(usize::try_from(bytes).unwrap_or(usize::MAX));
@@ -285,12 +290,12 @@ impl RaftLogReader<TypeConfig> for LogReader {
             found.push(entry.clone());
         }
         if found.first().is_none_or(|entry| entry.log_id.index != start) {
-            // A replication task that outlives this node's leadership may request deleted entries. An error would stop
-            // the node.
+            // A replication task that outlives this node's leadership may request deleted entries. Returning an error
+            // in that case would stop the node.
             if cache.leader_vote(self.node).is_none() {
                 return Ok(Vec::new());
             }
-            let error = LogStoreError::Missing {
+            let error = LogStoreError::MissingEntry {
                 index: start,
                 first: cache.entries.front().map(|entry| entry.log_id.index),
                 last: cache.last().map(|last| last.index),
@@ -360,7 +365,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             let mut cache = locked(&self.reader.cache);
             for entry in entries {
                 let log_id = entry.log_id;
-                ahead = ahead.or_else(|| self.early_request(&cache, &entry));
+                ahead = ahead.or_else(|| self.early_replication_request(&cache, &entry));
                 let stored = entry_record(&entry)
                     .map_err(LogStoreError::from)
                     .and_then(|record| cache.push(entry).map(|()| record))
@@ -380,7 +385,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         let last = {
             let mut cache = locked(&self.reader.cache);
             if let Some(purged) = cache.purged.filter(|purged| log_id.index <= purged.index) {
-                let error = LogStoreError::TruncatePurged { from: log_id.index, purged: purged.index };
+                let error = LogStoreError::TruncatePurged { from: log_id.index, purged_index: purged.index };
                 return Err(StorageIOError::write_logs(&error).into());
             }
             cache.truncate(log_id.index);
@@ -410,7 +415,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 fn completion_channel() -> (Completion, oneshot::Receiver<Result<(), WalFailure>>) {
     let (sender, receiver) = oneshot::channel();
     let done: Completion = Box::new(|outcome| {
-        // The caller may have been cancelled.
+        // Ignore send errors, because the caller may have been cancelled.
         let _ = sender.send(outcome);
     });
     (done, receiver)

@@ -134,7 +134,7 @@ impl MembershipManager {
         let existing = members.nodes().map(|(id, info)| (*id, info.raft_addr.as_str()));
         let addresses: Vec<_> = existing.chain([(node, member.raft_addr.as_str())]).collect();
         check_addresses(&addresses)?;
-        self.change(ChangeMembers::AddNodes(BTreeMap::from([(node, member)]))).await
+        self.change_members(ChangeMembers::AddNodes(BTreeMap::from([(node, member)]))).await
     }
 
     /// Returns a member's replication lag in entries, or `None` if it is not a replication target.
@@ -152,7 +152,7 @@ impl MembershipManager {
             return Ok(());
         }
         self.require_caught_up(node)?;
-        self.change(ChangeMembers::AddVoterIds(BTreeSet::from([node]))).await
+        self.change_members(ChangeMembers::AddVoterIds(BTreeSet::from([node]))).await
     }
 
     /// Removes a node permanently. Its ID must not be reused.
@@ -162,12 +162,12 @@ impl MembershipManager {
             return Err(ClusterError::IsLeader(node));
         }
         if members.voter_ids().any(|id| id == node) {
-            self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node]))).await?;
+            self.change_members(ChangeMembers::RemoveVoters(BTreeSet::from([node]))).await?;
         }
         // Keep the node as a learner briefly, so that it sees its removal and starts no elections. This is best effort,
         // because the node may be down.
         self.wait_for_catch_up(node).await;
-        self.change(ChangeMembers::RemoveNodes(BTreeSet::from([node]))).await
+        self.change_members(ChangeMembers::RemoveNodes(BTreeSet::from([node]))).await
     }
 
     pub(crate) async fn set_address(&self, node: NodeId, member: Member) -> Result<(), ClusterError> {
@@ -176,7 +176,7 @@ impl MembershipManager {
         let existing = others.map(|(id, info)| (*id, info.raft_addr.as_str()));
         let addresses: Vec<_> = existing.chain([(node, member.raft_addr.as_str())]).collect();
         check_addresses(&addresses)?;
-        self.change(ChangeMembers::SetNodes(BTreeMap::from([(node, member)]))).await
+        self.change_members(ChangeMembers::SetNodes(BTreeMap::from([(node, member)]))).await
     }
 
     /// Completes a membership change that the previous leader left in joint consensus. Call this on becoming leader.
@@ -188,10 +188,10 @@ impl MembershipManager {
         };
         if target.contains(&self.node) {
             tracing::info!(voters = ?target, "completing the previous leader's membership change");
-            return self.change(ChangeMembers::ReplaceAllVoters(target.clone())).await;
+            return self.change_members(ChangeMembers::ReplaceAllVoters(target.clone())).await;
         }
-        // This leader is being removed, so transfer leadership first. If the final entry reached only its own log, it
-        // could neither vote nor become a candidate.
+        // This leader is being removed, so transfer leadership first. Otherwise, if the final membership entry reached
+        // only this node's log, this node could neither vote nor become a candidate.
         drop(guard);
         let successor = target.iter().min_by_key(|id| self.lag(**id).unwrap_or(u64::MAX));
         self.transfer_leadership(*successor.ok_or(ClusterError::LastVoter(self.node))?).await
@@ -206,7 +206,7 @@ impl MembershipManager {
             }
             self.require_caught_up(new)?;
             let voters = members.voter_ids().filter(|id| *id != old).chain([new]).collect();
-            self.change(ChangeMembers::ReplaceAllVoters(voters)).await?;
+            self.change_members(ChangeMembers::ReplaceAllVoters(voters)).await?;
         }
         self.remove(old).await
     }
@@ -215,8 +215,8 @@ impl MembershipManager {
         self.raft.trigger().snapshot().await.map_err(|_| ClusterError::Stopping)
     }
 
-    /// Transfers leadership to a voter. An entry appended during the target's campaign makes the attempt fail, so it is
-    /// retried while this node remains leader.
+    /// Transfers leadership to a voter. An entry appended during the target's campaign makes the attempt fail, so the
+    /// transfer is retried as long as this node remains leader.
     pub(crate) async fn transfer_leadership(&self, target: NodeId) -> Result<(), ClusterError> {
         let mut attempt = 1;
         loop {
@@ -224,7 +224,8 @@ impl MembershipManager {
             if !matches!(result, Err(ClusterError::TransferTimedOut(_))) {
                 return result;
             }
-            // The target may have won after the attempt timed out, or an election may still be in progress.
+            // The target may have won the election after the transfer attempt timed out, or an election may still be in
+            // progress.
             let mut server = self.raft.server_metrics();
             let has_leader = wait_until(&mut server, |metrics| metrics.current_leader.is_some());
             let _ = timeout(LEADER_WAIT, has_leader).await;
@@ -248,8 +249,8 @@ impl MembershipManager {
             return Ok(());
         }
         let _guard = self.change_lock.try_lock().map_err(|_| ClusterError::InProgress)?;
-        // Block new entries. The target cannot win with a shorter log, and as a candidate it rejects entries from this
-        // leader.
+        // Block new entries. The transfer target cannot win the election with a shorter log, and once it is a
+        // candidate, it no longer accepts entries from this leader.
         let Ok(_paused) = timeout(CATCH_UP_TIMEOUT, self.batcher.pause()).await else {
             return Err(ClusterError::TransferTimedOut(target));
         };
@@ -286,7 +287,8 @@ impl MembershipManager {
     }
 
     fn require_caught_up(&self, node: NodeId) -> Result<(), ClusterError> {
-        // Require a response from the node first. If the log is short, even an empty node is within the lag limit.
+        // Require a response from the node first, because with a short log, even a node that has no entries would be
+        // within the lag limit.
         let replication = self.raft.data_metrics().borrow().replication.clone().unwrap_or_default();
         if replication.get(&node).is_none_or(Option::is_none) {
             return Err(ClusterError::NoResponse(node));
@@ -303,7 +305,7 @@ impl MembershipManager {
         Err(ClusterError::NotLeader { leader: metrics.current_leader })
     }
 
-    async fn change(&self, changes: ChangeMembers<NodeId, Member>) -> Result<(), ClusterError> {
+    async fn change_members(&self, changes: ChangeMembers<NodeId, Member>) -> Result<(), ClusterError> {
         // Removed voters stay learners until `RemoveNodes` removes them entirely.
         let changed = timeout(CHANGE_TIMEOUT, self.raft.change_membership(changes, true));
         let error = match changed.await {

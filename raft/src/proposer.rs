@@ -117,7 +117,7 @@ impl Proposer {
         match leader {
             Leader::Local => self.batcher.propose(command).await,
             Leader::Remote(node, info) => self.forwarder.propose(*node, info, command).await,
-            // The caller cancels this once a leader is elected.
+            // Wait indefinitely. The caller cancels this future once a leader is elected.
             Leader::Unknown => std::future::pending().await,
         }
     }

@@ -28,7 +28,8 @@ pub(crate) fn last_log_id(raft: &Raft<TypeConfig>) -> Option<LogId> {
     raft.data_metrics().borrow().last_log
 }
 
-/// Returns true if the Raft core is running. After a panic, the only sign is that the metrics channel is closed.
+/// Returns true if the Raft core is running. If the core has panicked, the only way to tell is that its metrics channel
+/// is closed.
 pub(crate) fn is_running(raft: &Raft<TypeConfig>) -> bool {
     let metrics = raft.metrics();
     metrics.has_changed().is_ok() && metrics.borrow().running_state.is_ok()

@@ -36,7 +36,7 @@ impl ReadIndexBatcher {
                 // Only readers that were queued before the round started may use its result.
                 let index = timeout(ROUND_TIMEOUT, round()).await.ok().flatten();
                 for waiter in waiting.drain(..) {
-                    // The reader may have given up.
+                    // Ignore send errors, because the reader may have stopped waiting.
                     let _ = waiter.send(index);
                 }
             }

@@ -24,10 +24,11 @@ pub(crate) struct Health {
     node: NodeId,
     /// The configured minimum election timeout.
     election_timeout: Duration,
-    /// Time limit for a log write or an apply. It is half the commit timeout, since a login may wait for two of them.
+    /// Time limit for writing to the log or applying entries. It is half the commit timeout, because a login may have
+    /// to wait for two such operations.
     stall_limit: Duration,
     wal: Arc<WalMetrics>,
-    published: Arc<PublishedState>,
+    published_state: Arc<PublishedState>,
     /// Set after Raft starts, because the transport must be created first.
     metrics: OnceLock<watch::Receiver<ServerMetrics>>,
     observations: Mutex<Observations>,
@@ -41,7 +42,7 @@ struct Observations {
     round_trip_to_leader: Duration,
     /// When a quorum last acknowledged the leader, as reported by that leader.
     leader_quorum_ack: Option<Instant>,
-    progress: ApplyProgress,
+    apply_progress: ApplyProgress,
 }
 
 /// The leader's most recent contact with a member.
@@ -55,7 +56,7 @@ struct Contact {
 
 impl Observations {
     fn touch(&mut self, member: NodeId) -> &mut Contact {
-        self.progress.is_keeping_up = true;
+        self.apply_progress.is_keeping_up = true;
         let at = Instant::now();
         let new_contact = || Contact { at, round_trip: RoundTrip::default(), sync_time: Duration::ZERO };
         let contact = self.contacts.entry(member).or_insert_with(new_contact);
@@ -69,7 +70,7 @@ impl Observations {
 struct ApplyProgress {
     /// The next commit index to reach, and when the leader announced it.
     target: Option<(u64, Instant)>,
-    /// Whether the previous target was reached in time. False at startup.
+    /// Whether the previous target commit index was reached in time. False at startup.
     is_keeping_up: bool,
 }
 
@@ -91,7 +92,8 @@ impl ApplyProgress {
     }
 }
 
-/// Returns the lowest limit that `value` meets for a majority of each voter set, or `None` if too few have a value.
+/// Returns the smallest duration `d` such that `value(node) <= d` for a majority of each voter set. Returns `None` if
+/// too few voters have a value.
 fn majority_bound(members: &Membership, value: impl Fn(NodeId) -> Option<Duration>) -> Option<Duration> {
     let mut bound = None;
     for voters in members.get_joint_config() {
@@ -109,7 +111,7 @@ impl Health {
             election_timeout: Duration::from_millis(config.timing.election_max_ms),
             stall_limit: config.commit_timeout / 2,
             wal,
-            published,
+            published_state: published,
             metrics: OnceLock::new(),
             observations: Mutex::default(),
         }
@@ -117,7 +119,7 @@ impl Health {
 
     /// Starts tracking this node's role and the membership.
     pub(crate) fn watch_metrics(&self, metrics: watch::Receiver<ServerMetrics>) {
-        // Called only once per node.
+        // Setting the value cannot fail, because this function is called only once per node.
         let _ = self.metrics.set(metrics);
     }
 
@@ -173,15 +175,16 @@ impl Health {
 
     /// Records a request from the leader. `age` is the time since a quorum last acknowledged that leader.
     pub(crate) fn record_leader_request(&self, age: Duration, committed: Option<u64>) {
-        let applied = self.published.applied_index();
+        let applied = self.published_state.applied_index();
         let mut state = locked(&self.observations);
         state.leader_quorum_ack = state.leader_quorum_ack.max(Instant::now().checked_sub(age));
         if let Some(committed) = committed {
-            state.progress.record_commit(committed, applied, self.stall_limit);
+            state.apply_progress.record_commit(committed, applied, self.stall_limit);
         }
     }
 
-    /// Returns the lowest limit that `measure` meets for a quorum of voters, or `None` if no quorum has responded.
+    /// Returns the smallest duration `d` such that `measure` is at most `d` for a quorum of voters, or `None` if no
+    /// quorum has responded.
     fn quorum_bound(&self, measure: impl Fn(&Contact) -> Duration) -> Option<Duration> {
         let members = self.metrics.get()?.borrow().membership_config.clone();
         let state = locked(&self.observations);
@@ -192,8 +195,8 @@ impl Health {
 
     /// Returns the time since a quorum last acknowledged this node as leader, minus an allowance for slow disks.
     pub(crate) fn time_since_quorum_ack(&self) -> Duration {
-        let (now, own) = (Instant::now(), self.disk().allowance());
-        // The callers' limits already include the allowance for the local disk.
+        let (now, own) = (Instant::now(), self.disk().timeout_allowance());
+        // The time limits passed by callers already include an allowance for the local disk's latency.
         let disk_allowance = |contact: &Contact| latency_allowance(contact.sync_time).saturating_sub(own);
         self.quorum_bound(|contact| (now - contact.at).saturating_sub(disk_allowance(contact)))
             .unwrap_or(Duration::MAX)
@@ -206,7 +209,8 @@ impl Health {
     /// Returns true if this node is the leader and no other node can have been elected yet.
     pub(crate) fn may_propose(&self) -> bool {
         self.is_leader()
-            && self.time_since_quorum_ack() <= self.followers_election_timeout() + self.disk().allowance()
+            && self.time_since_quorum_ack()
+                <= self.followers_election_timeout() + self.disk().timeout_allowance()
     }
 
     /// Returns true if this node is the leader but has not heard from a quorum within the timeout.
@@ -224,7 +228,7 @@ impl Health {
     pub(crate) fn quorum_timeout(&self) -> Duration {
         let timeout =
             if self.is_leader() { self.followers_election_timeout() } else { self.election_timeout() };
-        timeout * 2 + self.disk().allowance()
+        timeout * 2 + self.disk().timeout_allowance()
     }
 
     /// Returns true if a log write has been in progress for too long.
@@ -234,8 +238,8 @@ impl Health {
 
     /// Returns true if the state machine lags too far to serve a login in time.
     pub(crate) fn is_behind(&self) -> bool {
-        let applied = self.published.applied_index();
-        locked(&self.observations).progress.is_behind(applied, self.stall_limit)
+        let applied = self.published_state.applied_index();
+        locked(&self.observations).apply_progress.is_behind(applied, self.stall_limit)
     }
 }
 
@@ -249,7 +253,7 @@ mod tests {
 
     #[test]
     fn majority_bound_is_set_by_slowest_required_voter() {
-        // Node N last responded N seconds ago. Nodes above 5 never responded.
+        // Node N last responded N seconds ago. Nodes with an ID above 5 never responded.
         let age = |voter| (voter <= 5).then(|| Duration::from_secs(voter));
         let table: [(&[&[NodeId]], _); 7] = [
             (&[&[1]], Some(1)),

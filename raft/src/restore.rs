@@ -38,7 +38,7 @@ pub struct RestoreTarget {
     pub cluster_id: String,
     pub node_id: u64,
     /// The addresses that the node advertises.
-    pub advertised: Member,
+    pub advertised_member: Member,
 }
 
 #[derive(Debug, Error)]
@@ -106,7 +106,7 @@ impl RestoreTarget {
             ));
         }
         self.write(cluster, &state, rows)?;
-        Ok(NodeIdentity::create_founder(&self.data_dir, cluster, self.node_id)?)
+        Ok(NodeIdentity::create_for_first_node(&self.data_dir, cluster, self.node_id)?)
     }
 
     /// Writes everything except the identity file.
@@ -125,7 +125,7 @@ impl RestoreTarget {
     }
 
     fn membership(&self) -> Membership {
-        let nodes = BTreeMap::from([(self.node_id, self.advertised.clone())]);
+        let nodes = BTreeMap::from([(self.node_id, self.advertised_member.clone())]);
         Membership::new(vec![BTreeSet::from([self.node_id])], nodes)
     }
 }
@@ -158,7 +158,7 @@ mod tests {
             data_dir: dir.path().join("data"),
             cluster_id: "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10".to_owned(),
             node_id: 1,
-            advertised,
+            advertised_member: advertised,
         };
         let cluster = parse_cluster_id(&target.cluster_id).unwrap();
         // Simulate a restore that was interrupted right after its first step.
@@ -172,7 +172,7 @@ mod tests {
             !target.data_dir.join("identity").exists(),
             "`tessera cluster provision` would treat the node as a member"
         );
-        NodeIdentity::create_founder(&target.data_dir, cluster, 1).unwrap();
+        NodeIdentity::create_for_first_node(&target.data_dir, cluster, 1).unwrap();
         assert!(open().unwrap().is_founder());
     }
 }

@@ -6,9 +6,10 @@ use tokio::time::Instant;
 
 /// Maximum number of batches in flight on high-latency links.
 pub(crate) const IN_FLIGHT_MAX: u8 = 32;
-/// Sampling window. Each sample is retained for one to two windows.
+/// Sampling window. Each sample is retained for at least one window and at most two.
 const WINDOW: Duration = Duration::from_secs(30);
-/// The election timeout in round trips. Allows for a few lost packets, each of which costs at least one round trip.
+/// The election timeout as a multiple of the round-trip time. Allows for a few lost packets, each of which costs at
+/// least one round trip.
 const ROUND_TRIPS_PER_TIMEOUT: u32 = 6;
 /// Caps the derived timeout, so that a congested link cannot block failover.
 const DERIVED_TIMEOUT_MAX: Duration = Duration::from_secs(3);
@@ -37,7 +38,7 @@ impl RoundTrip {
     }
 }
 
-/// Returns the election timeout for a link with this round trip. It is never less than `configured`.
+/// Returns the election timeout for a link with the given round-trip time. It is never less than `configured`.
 pub(crate) fn election_timeout(configured: Duration, round_trip: Duration) -> Duration {
     round_trip.saturating_mul(ROUND_TRIPS_PER_TIMEOUT).min(DERIVED_TIMEOUT_MAX).max(configured)
 }

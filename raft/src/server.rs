@@ -44,7 +44,7 @@ use crate::{election, format_level, proto};
 const MAX_RESET_STREAMS: usize = 4096;
 /// Delay after `accept` runs out of file descriptors. tonic would otherwise retry in a busy loop.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
-/// High, so that idle connections do not keep peers out.
+/// The limit is deliberately high, so that idle connections cannot use up all handshake slots and lock out peers.
 const MAX_CONCURRENT_HANDSHAKES: usize = 65_536;
 const ROWS_PER_MESSAGE: usize = 256;
 const CERTIFICATE_CACHE_SIZE: usize = 64;
@@ -55,7 +55,7 @@ struct Service {
     /// The last rejection for each peer, used to suppress repeated log messages.
     last_rejections: Mutex<BTreeMap<NodeId, String>>,
     /// Caches each certificate's node ID, to avoid parsing the certificate for every message.
-    senders: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
+    node_ids_by_certificate: Mutex<BTreeMap<Vec<u8>, Option<NodeId>>>,
     /// Ensures that only one snapshot is received at a time.
     snapshot_lock: tokio::sync::Mutex<()>,
 }
@@ -72,7 +72,7 @@ pub(crate) async fn serve(context: Arc<NodeContext>, listener: TcpListener) {
     let service = Arc::new(Service {
         context,
         last_rejections: Mutex::default(),
-        senders: Mutex::default(),
+        node_ids_by_certificate: Mutex::default(),
         snapshot_lock: tokio::sync::Mutex::default(),
     });
     let raft = RaftServer::new(service.clone())
@@ -113,7 +113,7 @@ impl Service {
         let rejection = || Status::unauthenticated("the certificate does not belong to this cluster");
         let certificates = request.peer_certs().ok_or_else(rejection)?;
         let certificate: &CertificateDer<'_> = certificates.first().ok_or_else(rejection)?;
-        let mut senders = locked(&self.senders);
+        let mut senders = locked(&self.node_ids_by_certificate);
         if senders.len() >= CERTIFICATE_CACHE_SIZE {
             senders.clear();
         }
@@ -143,7 +143,8 @@ impl Service {
             )));
         }
         let sender = check_sender(sender, header.from)?;
-        // A node must not vote before admission, because it may have voted before its directory was wiped.
+        // A node must not vote until the cluster has admitted it. Its data directory may have been wiped, in which case
+        // it has forgotten its earlier votes.
         let own = self.context.identity.genesis();
         if !header.genesis.is_empty() && own.is_none_or(|own| *header.genesis != own) {
             self.context.identity.mark_claimed();
@@ -163,7 +164,7 @@ impl Service {
             sender,
             &header,
             self.context.config.format_level,
-            self.context.published.format_level(),
+            self.context.published_state.format_level(),
         )
         .inspect_err(|status| self.log_rejection(sender, status))?;
         Ok(sender)
@@ -172,8 +173,8 @@ impl Service {
     /// Ends the old leader's lease during a leadership transfer. `previous_vote` is that leader's vote.
     ///
     /// openraft denies votes shortly after hearing from a leader, but in a five-node cluster the transfer target needs
-    /// them. An append request with the candidate's vote and an impossible `prev_log_id` clears the lease and changes
-    /// nothing else. The vote is then decided as usual.
+    /// those votes to reach a quorum. An append request with the candidate's vote and an impossible `prev_log_id`
+    /// clears the lease and changes nothing else. The vote is then decided as usual.
     async fn expire_leader_lease(
         &self,
         previous_vote: &Vote,
@@ -192,7 +193,7 @@ impl Service {
             entries: Vec::new(),
             leader_commit: None,
         };
-        self.context.raft.append_entries(append).await.map(drop).map_err(|error| stop_status(&error))
+        self.context.raft.append_entries(append).await.map(drop).map_err(|error| node_stopping_status(&error))
     }
 
     /// Validates an `AppendEntries` request and passes it to Raft.
@@ -214,7 +215,8 @@ impl Service {
                 .record_leader_request(quorum_ack_age, request.leader_commit.map(|id| id.index));
             self.context.health.set_round_trip_to_leader(round_trip);
         }
-        let reply = self.context.raft.append_entries(request).await.map_err(|error| stop_status(&error))?;
+        let reply =
+            self.context.raft.append_entries(request).await.map_err(|error| node_stopping_status(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
             self.context.timers.record_leader_contact();
         }
@@ -258,7 +260,7 @@ fn check_sender(sender: NodeId, claimed: NodeId) -> Result<NodeId, Status> {
     Err(Status::permission_denied(format!("node {sender} claims to be node {claimed}")))
 }
 
-fn stop_status(error: &dyn std::error::Error) -> Status {
+fn node_stopping_status(error: &dyn std::error::Error) -> Status {
     Status::unavailable(format!("the node is stopping: {error}"))
 }
 
@@ -297,7 +299,7 @@ impl proto::raft_server::Raft for Arc<Service> {
         if let Some(previous_vote) = previous_vote {
             self.expire_leader_lease(&previous_vote, &request).await?;
         }
-        let reply = self.context.raft.vote(request).await.map_err(|error| stop_status(&error))?;
+        let reply = self.context.raft.vote(request).await.map_err(|error| node_stopping_status(&error))?;
         if reply.vote_granted {
             self.context.timers.record_vote();
         }
@@ -368,7 +370,7 @@ impl proto::store_server::Store for Service {
             .raft
             .install_full_snapshot(vote, snapshot)
             .await
-            .map_err(|error| stop_status(&error))?;
+            .map_err(|error| node_stopping_status(&error))?;
         if self.is_current_vote(&vote) {
             self.context.timers.record_leader_contact();
         }
@@ -386,7 +388,9 @@ impl proto::store_server::Store for Service {
         let first =
             incoming.message().await?.ok_or_else(|| Status::invalid_argument("the stream is empty"))?;
         self.check_header(sender, first.header)?;
-        Ok(Response::new(Box::pin(forward::replies(self.context.clone(), first.requests, incoming).map(Ok))))
+        Ok(Response::new(Box::pin(
+            forward::reply_stream(self.context.clone(), first.requests, incoming).map(Ok),
+        )))
     }
 
     type FetchHistoryStream = Replies<proto::HistoryRows>;

@@ -175,7 +175,8 @@ impl SnapshotDir {
         for path in list_files(&self.dir, EXTENSION)? {
             match SnapshotReader::open(&path, self.cluster) {
                 Ok(reader) => found.push(reader.file),
-                // Skipping the file would make `prune` delete a valid snapshot.
+                // Return transient errors, because treating the file as unreadable would make `prune` delete a valid
+                // snapshot.
                 Err(error) if error.is_transient() => return Err(error),
                 Err(error) => {
                     tracing::warn!(path = %path.display(), error = %error, "ignoring an unreadable snapshot");
@@ -199,7 +200,7 @@ impl SnapshotDir {
     pub fn receive(&self) -> Result<SnapshotReceiver, SnapshotError> {
         let temporary = self.temporary_path("receive")?;
         let file = File::create_new(&temporary).map_err(io_error("create", &temporary))?;
-        Ok(SnapshotReceiver { dir: self.clone(), file, temporary: TempFile(temporary) })
+        Ok(SnapshotReceiver { dir: self.clone(), file, temp_file: TempFile(temporary) })
     }
 
     /// Renames a synced temporary file into place and prunes old snapshots.
@@ -216,7 +217,8 @@ impl SnapshotDir {
         Ok(SnapshotFile { path, header })
     }
 
-    /// Deletes all but the two newest readable snapshots; one with a bad header or footer does not count.
+    /// Deletes all snapshots except the two newest readable ones. A snapshot with a corrupt header or footer does not
+    /// count as readable.
     fn prune(&self) -> Result<(), SnapshotError> {
         let keep: Vec<PathBuf> =
             self.list()?.into_iter().take(RETAINED_SNAPSHOTS).map(|file| file.path).collect();
@@ -254,7 +256,8 @@ struct TempFile(PathBuf);
 
 impl Drop for TempFile {
     fn drop(&mut self) {
-        // The path no longer exists after a rename. Any other leftover is deleted at the next startup.
+        // Ignore errors: the path no longer exists if the file was renamed, and any file left behind is deleted at the
+        // next startup.
         let _ = fs::remove_file(&self.0);
     }
 }
@@ -264,18 +267,18 @@ impl Drop for TempFile {
 pub struct SnapshotReceiver {
     dir: SnapshotDir,
     file: File,
-    temporary: TempFile,
+    temp_file: TempFile,
 }
 
 impl SnapshotReceiver {
     pub fn push(&mut self, chunk: &[u8]) -> Result<(), SnapshotError> {
-        Ok(self.file.write_all(chunk).map_err(io_error("write", &self.temporary.0))?)
+        Ok(self.file.write_all(chunk).map_err(io_error("write", &self.temp_file.0))?)
     }
 
     /// Syncs and verifies the file, then renames it into place.
     pub fn finish(self) -> Result<SnapshotFile, SnapshotError> {
-        self.file.sync_all().map_err(io_error("sync", &self.temporary.0))?;
-        let header = verify(&self.temporary.0, self.dir.cluster)?.header;
-        self.dir.publish(&self.temporary, header)
+        self.file.sync_all().map_err(io_error("sync", &self.temp_file.0))?;
+        let header = verify(&self.temp_file.0, self.dir.cluster)?.header;
+        self.dir.publish(&self.temp_file, header)
     }
 }

@@ -13,7 +13,7 @@ use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 
 use crate::batch::{Command, CommandReply, ParsedCommand};
-use crate::history::{ChainedRow, chain};
+use crate::history::{ChainedRow, next_chain_hash};
 use crate::{codec, fault_injection};
 use records::Records;
 
@@ -33,7 +33,7 @@ pub struct State {
     history: HistoryHead,
 }
 
-/// Stored in snapshots, so the fields and their order must not change.
+/// This struct is stored in snapshots, so its fields and their order must not change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Counters {
     /// Revision of the newest change.
@@ -198,7 +198,7 @@ impl State {
         }
         for bytes in encoded.iter().map(AsRef::as_ref) {
             let number = self.history.number.saturating_add(1);
-            let hash = chain(&self.history.hash, number, bytes);
+            let hash = next_chain_hash(&self.history.hash, number, bytes);
             self.history = HistoryHead { number, hash };
             rows.push(ChainedRow { number, bytes: bytes.to_vec(), hash });
         }
@@ -288,7 +288,7 @@ impl State {
 
     /// Applies a transaction outside the log, while restoring from a backup.
     pub(crate) fn apply_during_restore(&mut self, mut txn: Txn, rows: &mut Vec<ChainedRow>) -> Outcome {
-        // The backup may come from a cluster whose clock was ahead.
+        // Set the time even if it moves backwards, because the backup may come from a cluster whose clock was ahead.
         self.counters.time = txn.now;
         let encoded = take_rows(&mut txn);
         let outcome = self.apply_txn(txn);

@@ -19,7 +19,7 @@ use tokio::sync::{Notify, oneshot, watch};
 
 use crate::batch::{Batch, Command, CommandReply, ParsedCommand};
 use crate::blocking::{lower_priority, run_blocking_if_large};
-use crate::error_chain::with_source;
+use crate::error_chain::format_with_source;
 use crate::fault_injection::{self, Step};
 use crate::history::ChainedRow;
 use crate::mutex::locked;
@@ -61,7 +61,7 @@ pub struct PublishedState {
 pub(crate) struct SnapshotCounters {
     pub(crate) built: AtomicU64,
     pub(crate) received: AtomicU64,
-    pub(crate) last_micros: AtomicU64,
+    pub(crate) last_duration_micros: AtomicU64,
     pub(crate) last_bytes: AtomicU64,
 }
 
@@ -140,7 +140,7 @@ impl StateMachine {
     }
 
     #[must_use]
-    pub fn published(&self) -> Arc<PublishedState> {
+    pub fn published_state(&self) -> Arc<PublishedState> {
         self.published.clone()
     }
 
@@ -250,7 +250,7 @@ fn retry_transient<T>(
     loop {
         match work() {
             Err(error) if error.is_transient() && published.strong_count() > 0 => {
-                tracing::warn!(error = %with_source(&error), "failed to {verb} a snapshot; retrying");
+                tracing::warn!(error = %format_with_source(&error), "failed to {verb} a snapshot; retrying");
                 fault_injection::pause(SNAPSHOT_RETRY_DELAY);
             }
             done => return done,
@@ -278,7 +278,7 @@ pub struct SnapshotBuilder {
     last_applied: Option<LogId>,
     membership: StoredMembership,
     snapshots: SnapshotDir,
-    published: Arc<PublishedState>,
+    published_state: Arc<PublishedState>,
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
@@ -287,18 +287,18 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let state = std::mem::take(&mut self.state);
         let (snapshots, last_applied, membership) =
             (self.snapshots.clone(), self.last_applied, self.membership.clone());
-        let open = Arc::downgrade(&self.published);
+        let open = Arc::downgrade(&self.published_state);
         let store = move || state_snapshot::store(&snapshots, &state, last_applied, &membership);
         let result = run_low_priority(move || retry_transient(&open, "build", store)).await;
         let file =
             result.map_err(snapshot_error(ErrorVerb::Write))?.map_err(snapshot_error(ErrorVerb::Write))?;
-        let counters = &self.published.snapshots;
+        let counters = &self.published_state.snapshots;
         counters.built.fetch_add(1, Ordering::Relaxed);
         let micros = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
-        counters.last_micros.store(micros, Ordering::Relaxed);
+        counters.last_duration_micros.store(micros, Ordering::Relaxed);
         let bytes = std::fs::metadata(&file.path).map_or(0, |metadata| metadata.len());
         counters.last_bytes.store(bytes, Ordering::Relaxed);
-        self.published.set_snapshot(file.clone());
+        self.published_state.set_snapshot(file.clone());
         Ok(to_raft_snapshot(file))
     }
 }
@@ -326,7 +326,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             last_applied: self.last_applied,
             membership: self.membership.clone(),
             snapshots: self.snapshots.clone(),
-            published: self.published.clone(),
+            published_state: self.published.clone(),
         }
     }
 
@@ -349,7 +349,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         self.published.snapshots.received.fetch_add(1, Ordering::Relaxed);
         self.published.set_snapshot(*snapshot);
         self.publish();
-        // Freeing a large state takes a while, so it must not delay the next entries.
+        // Freeing a large state is slow, so do it on a blocking thread to avoid delaying the next log entries.
         drop(tokio::task::spawn_blocking(move || drop(old)));
         Ok(())
     }
@@ -359,7 +359,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 }
 
-/// Passes the state at a checkpoint from the state machine to the digest task. Only the latest one is kept.
+/// Passes the state at a checkpoint from the state machine to the digest task. Only the most recent state is kept.
 #[derive(Debug, Default)]
 pub(crate) struct CheckpointSlot {
     state: Mutex<Option<(u64, State)>>,
@@ -432,7 +432,10 @@ mod tests {
         let mut store = store(&dir);
         let error = store.apply(vec![entry(1, set_level_commands(2))]).await.unwrap_err().to_string();
         assert!(error.contains("format level 2") && error.contains("only level 1"), "{error}");
-        assert_eq!((store.published().format_level(), store.published().state().format_level()), (1, 1));
+        assert_eq!(
+            (store.published_state().format_level(), store.published_state().state().format_level()),
+            (1, 1)
+        );
     }
 
     #[tokio::test]
@@ -444,7 +447,7 @@ mod tests {
         commands.extend(set_level_commands(1));
         let replies = store.apply(vec![entry(5, commands)]).await.unwrap();
         assert_eq!(replies[0].0[0], CommandReply::Checkpoint(5));
-        let (index, state) = store.published().checkpoint.take().await;
+        let (index, state) = store.published_state().checkpoint.take().await;
         assert_eq!((index, state.digest()), (5, store.state.digest()));
     }
 }

@@ -96,7 +96,7 @@ fn load_record(
             let (index, revision): (IndexKey, Revision) = codec::decode_plain(bytes)?;
             records.add_index(&index, revision)?;
         }
-        // This must be the sessions section, because the format level check rules out unknown ones.
+        // This must be the sessions section, because the format level check rules out unknown sections.
         _ => {
             let (id, session) = codec::decode_plain(bytes)?;
             state.restore_session(id, session);

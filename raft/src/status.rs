@@ -32,13 +32,13 @@ pub struct LocalStatus {
     /// All members, including learners.
     pub members: BTreeMap<u64, Member>,
     /// Whether the cluster is in joint consensus.
-    pub joint: bool,
+    pub in_joint_consensus: bool,
     /// Whether a quorum has recently acknowledged the leader, as far as this node knows.
-    pub quorum: bool,
+    pub has_quorum: bool,
     /// Whether a log write has been in progress for at least half the commit timeout.
     pub stalled: bool,
     /// Whether the state machine lags by at least half the commit timeout, or has not caught up since startup.
-    pub behind: bool,
+    pub is_lagging: bool,
     pub clock_synced: bool,
     /// Whether an election is in progress and the last leader contact was within the commit timeout.
     pub electing: bool,
@@ -79,11 +79,11 @@ pub struct NodeStatus {
     pub checkpoint: Option<StateCheckpoint>,
     /// See [`LocalStatus::diverged_from`].
     pub diverged_from: Vec<u64>,
-    /// The highest supported format level, or 0 if unreachable.
+    /// The highest format level that the node supports, or 0 if the node is unreachable.
     pub supported_level: u32,
     pub raft_addr: String,
     pub api_url: String,
-    /// The value set by [`crate::cluster::Store::set_announcement`], or empty if unreachable.
+    /// The value set by [`crate::cluster::Store::set_announcement`], or empty if the node is unreachable.
     pub announcement: String,
     /// `None` if the node has no zone label or is unreachable.
     pub zone: Option<String>,
@@ -111,9 +111,9 @@ pub struct StoreMetrics {
     /// Commands rejected because the queue was full.
     pub refused: u64,
     /// Commands whose batch had an unknown outcome.
-    pub unknown: u64,
+    pub unknown_outcomes: u64,
     /// Time from proposing the last batch to receiving its replies.
-    pub batch_last_micros: u64,
+    pub last_batch_micros: u64,
     /// Maximum batch latency since the metrics were last read.
     pub batch_max_micros: u64,
     /// Number of commits requested on this node.
@@ -122,7 +122,7 @@ pub struct StoreMetrics {
     pub conflicts: u64,
     pub commit_failures: u64,
     /// Duration of the last log fsync.
-    pub sync_last_micros: u64,
+    pub last_sync_micros: u64,
     /// Maximum fsync duration since the metrics were last read.
     pub sync_max_micros: u64,
     /// Number of log fsyncs.
@@ -143,7 +143,7 @@ pub struct StoreMetrics {
     /// Forwarded commands for which the leader returned a result.
     pub forwarded: u64,
     pub forward_refused: u64,
-    pub forward_unknown: u64,
+    pub forward_outcome_unknown: u64,
     pub snapshots_built: u64,
     /// Snapshots received from the leader.
     pub snapshots_received: u64,

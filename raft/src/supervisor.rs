@@ -9,7 +9,7 @@ use tokio::time::sleep;
 
 use crate::type_config::TypeConfig;
 
-/// Initial restart delay. It doubles after each panic, because the same data is likely to cause another.
+/// Initial restart delay. It doubles after each panic, because the same data is likely to cause another panic.
 const BACKOFF_MIN: Duration = Duration::from_millis(250);
 const BACKOFF_MAX: Duration = Duration::from_secs(60);
 
@@ -25,8 +25,8 @@ pub async fn supervise<Job: Future<Output = ()>>(name: &'static str, mut start: 
     }
 }
 
-/// Spawns a task and shuts down Raft if it panics, so that the node exits and is restarted. Otherwise the node could
-/// remain leader and report ready without committing anything.
+/// Spawns a task and shuts down Raft if the task panics, so that the node exits and is restarted. Otherwise the node
+/// could remain leader and report ready without committing anything.
 pub(crate) fn spawn_critical(raft: &Raft<TypeConfig>, task: impl Future<Output = ()> + Send + 'static) {
     let (raft, task) = (raft.clone(), tokio::spawn(task));
     tokio::spawn(async move {

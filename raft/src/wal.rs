@@ -14,7 +14,7 @@ use std::{fmt, io};
 
 use thiserror::Error;
 
-use self::high_water_mark::{HighWaterMark, MarkFile};
+use self::high_water_mark::{HighWaterMark, HighWaterMarkFile};
 use self::segment::{ActiveSegment, SegmentHeader};
 use self::writer::{Request, Writer, WriterState};
 use crate::disk::io_error;
@@ -113,7 +113,7 @@ impl WalMetrics {
         self.syncs.histogram.read().count
     }
 
-    /// Returns the record bytes written since the log was opened.
+    /// Returns the number of record bytes written since the log was opened.
     #[must_use]
     pub fn bytes_written(&self) -> u64 {
         self.bytes_written.load(Ordering::Relaxed)
@@ -163,14 +163,15 @@ impl Wal {
             next_sequence: recovered.next_sequence,
             last: contents.last(),
             vote: contents.vote,
-            purged: contents.purged,
+            last_purged: contents.purged,
             committed: contents.committed,
         };
         let sequence = recovered.next_sequence.saturating_sub(1);
         let mark = HighWaterMark::new(config.node, sequence, position.last, position.vote);
         let mark_path = config.mark_path();
-        let create_mark = || MarkFile::create(&mark_path, &mark).map_err(io_error("write", &mark_path));
-        let (active, mark) = match recovered.newest {
+        let create_mark =
+            || HighWaterMarkFile::create(&mark_path, &mark).map_err(io_error("write", &mark_path));
+        let (active, mark) = match recovered.newest_segment {
             Some((path, number, used, last_index)) => {
                 let active = ActiveSegment::reopen(&path, number, used, last_index)
                     .map_err(io_error("repair", &path))?;
@@ -200,7 +201,7 @@ impl Wal {
             shared: Arc::clone(&shared),
             sealed: recovered.sealed,
             active: Some(active),
-            mark,
+            mark_file: mark,
             position,
             buffer: Vec::new(),
             staged_records: 0,

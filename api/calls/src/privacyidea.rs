@@ -15,16 +15,16 @@ mod service_account;
 use http::header::CONTENT_TYPE;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, bare};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, bare_json};
 use tessera_api_http::params::BodyKind;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
 
 use self::plugin::Plugin;
 
-/// The emulated privacyIDEA version. Plugins enable more features if they see a later one.
+/// The emulated privacyIDEA version. Plugins enable more features if they see a later version.
 const VERSION: &str = "3.11";
 
-const ENVELOPE: &[Content] = &[bare::<AnyJson>()];
+const ENVELOPE: &[Content] = &[bare_json::<AnyJson>()];
 
 /// Wraps `result` and its sibling fields in the envelope.
 fn envelope(call: &Call, members: Value) -> Reply {

@@ -1,4 +1,5 @@
-//! Fuzzes the PROXY protocol parser. It must not panic or return an address without a header.
+//! Fuzzes the PROXY protocol parser. The parser must not panic, and must not return an address if the input has no
+//! PROXY header.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

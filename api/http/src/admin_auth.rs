@@ -8,14 +8,14 @@ use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decide::rights::{Permission, Right};
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
-use tessera_core::resolver_name::is_local_admins;
+use tessera_core::resolver_name::is_local_admin_resolver;
 use tessera_core::state::StateRead;
 
 use crate::auth::session::{self, RequestCredentials, ScopedToken, Session};
 use crate::call::Call;
 use crate::endpoint::{Access, Endpoint, Methods};
 use crate::error::{self, Failure, HttpErrors};
-use crate::path_prefixes::PRIVACYIDEA;
+use crate::path_prefixes::PRIVACYIDEA_PREFIX;
 use crate::reply::{Reply, plain_page};
 use crate::state::SharedState;
 use crate::throttle;
@@ -42,14 +42,16 @@ fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then(|| key.trim())
 }
 
-/// Returns the token issued by `/privacyidea/auth`, which is sent without a scheme.
+/// Returns the token issued by `/privacyidea/auth`, which clients send without an authentication scheme such as
+/// `Bearer`.
 fn privacyidea_token(headers: &HeaderMap) -> Option<&str> {
     headers.get("pi-authorization").or_else(|| headers.get(AUTHORIZATION))?.to_str().ok()
 }
 
-/// Returns the API key scope for a path. No scope covers managing administrators or keys, so that requires a session.
+/// Returns the API key scope for a path. No scope covers managing administrators or keys, so those operations require a
+/// session.
 pub(crate) fn scope_for_path(path: &str) -> &str {
-    if path.starts_with(PRIVACYIDEA) {
+    if path.starts_with(PRIVACYIDEA_PREFIX) {
         return "admin";
     }
     let path = path.trim_start_matches('/');
@@ -67,7 +69,9 @@ pub(crate) async fn admit(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -
     match endpoint.access {
         Access::Open => Ok(()),
         Access::User => call.user_session().map(drop).ok_or(AccessError::NotAuthenticated),
-        Access::Admin(_) | Access::AdminLocal(_) => Box::pin(authenticate(call, endpoint, parts)).await,
+        Access::Admin(_) | Access::AdminWithoutQuorum(_) => {
+            Box::pin(authenticate(call, endpoint, parts)).await
+        }
         Access::Monitoring => check_monitoring_access(call, endpoint, parts),
     }
 }
@@ -77,13 +81,15 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
     let node = &call.shared.node;
     let state = match endpoint.access {
         Access::Admin(_) => node.store().barrier().await.map_err(|error| AccessError::Run(error.into()))?,
-        Access::AdminLocal(_) | Access::Open | Access::User | Access::Monitoring => node.store().view(),
+        Access::AdminWithoutQuorum(_) | Access::Open | Access::User | Access::Monitoring => {
+            node.store().view()
+        }
     };
     // Web pages do not accept API keys, because one page can perform actions from several scopes.
     if let Some(key) = bearer_token(&parts.headers).filter(|_| !endpoint.is_page) {
         return check_api_key_access(call, endpoint, &*state, key);
     }
-    if endpoint.metrics.path.starts_with(PRIVACYIDEA) && privacyidea_token(&parts.headers).is_some() {
+    if endpoint.metrics.path.starts_with(PRIVACYIDEA_PREFIX) && privacyidea_token(&parts.headers).is_some() {
         let is_valid = check_service_token(&call.shared, &mut call.caller, &*state, &parts.headers).await;
         return if is_valid { Ok(()) } else { Err(AccessError::NotAuthenticated) };
     }
@@ -116,7 +122,7 @@ async fn authenticate(call: &mut Call, endpoint: &Endpoint, parts: &Parts) -> Re
         }
         session.is_outdated = session.claims != credentials;
     } else {
-        session.may_renew = is_local_admins(&session.claims.administrator().resolver);
+        session.may_renew = is_local_admin_resolver(&session.claims.administrator().resolver);
     }
     call.caller.administrator = Some(session.claims.administrator());
     call.caller.session = Some(session.claims.session());
@@ -134,7 +140,8 @@ pub async fn identify_service_account(call: &mut Call) -> Result<bool, Failure> 
     Ok(check_service_token(&call.shared, &mut call.caller, &*state, &call.headers).await)
 }
 
-/// Sets the caller's administrator and returns true if the headers have a valid token from `/privacyidea/auth`.
+/// If the headers contain a valid token from `/privacyidea/auth`, records the token's administrator as the caller and
+/// returns true.
 async fn check_service_token(
     shared: &SharedState,
     caller: &mut Caller,
@@ -157,10 +164,11 @@ async fn check_service_token(
 /// Checks the route's permission, unless it depends on a realm. The state used for this check is at least as
 /// recent as the state used for authentication.
 pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure> {
-    let (Access::Admin(Right::Global(action)) | Access::AdminLocal(Right::Global(action))) = access else {
+    let (Access::Admin(Right::Global(action)) | Access::AdminWithoutQuorum(Right::Global(action))) = access
+    else {
         return Ok(());
     };
-    // Boxed to keep the future small for logins.
+    // Boxed so that this call does not increase the size of the future that handles login requests.
     Box::pin(call.shared.node.permits(Permission(action), &call.caller)).await?.map_err(Failure::Unaudited)
 }
 
@@ -244,7 +252,7 @@ pub(crate) async fn deny(call: &Call, denial: AccessError, errors: HttpErrors<'_
 ///
 /// If a credential fingerprint was just added to the session, the cookie is reissued at once. Otherwise every
 /// request would pick up the current fingerprint, and the session would survive a password change.
-pub(crate) fn refresh(shared: &SharedState, session: Option<&Session>, reply: Reply) -> Reply {
+pub(crate) fn refresh_session(shared: &SharedState, session: Option<&Session>, reply: Reply) -> Reply {
     let Some(session) = session else { return reply };
     let (lifetime, now) = (shared.settings.lifetime(), shared.node.store().now());
     let is_due = session.may_renew && session.claims.needs_renewal(now, lifetime);
@@ -258,7 +266,9 @@ pub(crate) fn refresh(shared: &SharedState, session: Option<&Session>, reply: Re
         session::reissue(&*state, &keyring, &session.claims)
     };
     match issued {
-        Ok(issued) => shared.settings.cookies().set(reply, &session.names, &issued.token, &issued.csrf),
+        Ok(issued) => {
+            shared.settings.cookie_options().set(reply, &session.names, &issued.token, &issued.csrf)
+        }
         Err(_) => reply,
     }
 }

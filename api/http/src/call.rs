@@ -70,7 +70,11 @@ impl Call {
 
     /// Runs a request under the given audit action. A page performs several actions at one URL, and the audit log must
     /// distinguish them.
-    pub async fn run_as<R: context::Request>(&self, action: &str, request: R) -> Result<R::Reply, Failure> {
+    pub async fn run_as_action<R: context::Request>(
+        &self,
+        action: &str,
+        request: R,
+    ) -> Result<R::Reply, Failure> {
         self.run_with_caller(&Caller { action: action.to_owned(), ..self.caller.clone() }, request).await
     }
 
@@ -86,7 +90,7 @@ impl Call {
         request: R,
     ) -> Result<R::Reply, Failure> {
         debug_assert!(
-            self.access.covers(R::RIGHT),
+            self.access.covers(R::REQUIRED_RIGHT),
             "the route table declares a different permission: {}",
             self.caller.action
         );
@@ -143,7 +147,7 @@ impl Call {
     /// Runs a list request whose remaining rows are built while the reply is streamed.
     pub async fn run_list<R: context::Request>(&self, request: R) -> Result<(R::Reply, PinnedList), Failure> {
         debug_assert!(
-            self.access.covers(R::RIGHT),
+            self.access.covers(R::REQUIRED_RIGHT),
             "the route table declares a different permission: {}",
             self.caller.action
         );
@@ -171,6 +175,6 @@ impl Call {
     }
 
     pub fn selection(&self) -> Selection {
-        Selection { serial: self.params.owned("serial"), user: self.user(), ..Selection::default() }
+        Selection { serial: self.params.get_owned("serial"), user: self.user(), ..Selection::default() }
     }
 }

@@ -54,10 +54,10 @@ impl Network {
 pub struct AddressSources<'a> {
     pub peer: IpAddr,
     pub headers: &'a HeaderMap,
-    /// The `client` parameter, if the node honours it.
+    /// The request's `client` parameter, if the node is configured to accept it.
     pub parameter: Option<&'a str>,
     /// The node's trusted proxies.
-    pub trusted: &'a [Network],
+    pub trusted_networks: &'a [Network],
     pub settings: &'a Settings,
 }
 
@@ -65,8 +65,8 @@ impl<'a> AddressSources<'a> {
     /// Returns the client's IP address, ignoring values that cannot be parsed.
     pub fn address(self) -> IpAddr {
         let mut address = self.peer.to_canonical();
-        if self.trusted.iter().any(|network| network.contains(address)) {
-            address = self.forwarded_for(self.trusted).unwrap_or(address);
+        if self.trusted_networks.iter().any(|network| network.contains(address)) {
+            address = self.forwarded_for(self.trusted_networks).unwrap_or(address);
         } else if let Some(networks) = self.settings.text("client.FORWARDED_PROXY") {
             address = self.via_configured_proxies(networks).unwrap_or(address);
         }
@@ -86,7 +86,8 @@ impl<'a> AddressSources<'a> {
             return None;
         }
         let x_forwarded_for = self.settings.trusts_x_forwarded_for();
-        let from_forwarded = if self.settings.trusts_forwarded() { self.forwarded(&proxies) } else { None };
+        let from_forwarded =
+            if self.settings.trusts_forwarded_header() { self.forwarded_address(&proxies) } else { None };
         from_forwarded.or_else(|| if x_forwarded_for { self.forwarded_for(&proxies) } else { None })
     }
 
@@ -104,7 +105,7 @@ impl<'a> AddressSources<'a> {
     }
 
     /// Returns the client address from the `for=` pairs of `Forwarded` (RFC 7239 section 5.2).
-    fn forwarded(self, proxies: &[Network]) -> Option<IpAddr> {
+    fn forwarded_address(self, proxies: &[Network]) -> Option<IpAddr> {
         let lines = self.header_values(&FORWARDED);
         let pairs = lines.iter().flat_map(|line| line.split([',', ';'])).filter_map(|pair| {
             let (name, value) = pair.split_once('=')?;
@@ -167,7 +168,7 @@ mod tests {
         peer: &'static str,
         headers: &'static [(&'static str, &'static str)],
         parameter: Option<&'static str>,
-        trusted: &'static [&'static str],
+        trusted_proxies: &'static [&'static str],
         settings: &'static [(&'static str, &'static str)],
     }
 
@@ -183,12 +184,12 @@ mod tests {
         for (name, value) in case.headers {
             headers.insert(*name, http::HeaderValue::from_static(value));
         }
-        let trusted: Vec<Network> = case.trusted.iter().map(|text| text.parse().unwrap()).collect();
+        let trusted: Vec<Network> = case.trusted_proxies.iter().map(|text| text.parse().unwrap()).collect();
         let sources = AddressSources {
             peer: case.peer.parse().unwrap(),
             headers: &headers,
             parameter: case.parameter,
-            trusted: &trusted,
+            trusted_networks: &trusted,
             settings: &settings,
         };
         assert_eq!(sources.address().to_string(), expected);
@@ -211,20 +212,29 @@ mod tests {
     }
 
     #[test]
-    fn node_proxies_take_precedence() {
+    fn proxies_in_node_config_take_precedence() {
         let settings: &[_] = &[("client.FORWARDED_PROXY", "10.0.0.0/8"), ("client.FORWARDED", "true")];
         let headers: &[_] = &[("x-forwarded-for", "1.2.3.4, 10.0.0.9"), ("forwarded", "for=5.6.7.8")];
         let trusted: &[_] = &["10.0.0.0/24"];
-        check(&Case { peer: "10.0.0.1", headers, trusted, settings, ..Case::default() }, "1.2.3.4");
-        check(&Case { peer: "10.0.1.1", headers, trusted, settings, ..Case::default() }, "5.6.7.8");
-        check(&Case { peer: "11.0.0.1", headers, trusted, settings, ..Case::default() }, "11.0.0.1");
+        check(
+            &Case { peer: "10.0.0.1", headers, trusted_proxies: trusted, settings, ..Case::default() },
+            "1.2.3.4",
+        );
+        check(
+            &Case { peer: "10.0.1.1", headers, trusted_proxies: trusted, settings, ..Case::default() },
+            "5.6.7.8",
+        );
+        check(
+            &Case { peer: "11.0.0.1", headers, trusted_proxies: trusted, settings, ..Case::default() },
+            "11.0.0.1",
+        );
     }
 
     /// Values that the client sends appear to the left of those that proxies append.
     #[test]
     fn client_cannot_spoof_its_address() {
         let trusted: &[_] = &["10.0.0.0/24"];
-        let case = |headers| Case { peer: "10.0.0.1", headers, trusted, ..Case::default() };
+        let case = |headers| Case { peer: "10.0.0.1", headers, trusted_proxies: trusted, ..Case::default() };
         for (header, expected) in [
             ("127.0.0.1, 198.51.100.7", "198.51.100.7"),
             ("127.0.0.1, 198.51.100.7, 10.0.0.2", "198.51.100.7"),

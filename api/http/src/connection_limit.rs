@@ -12,11 +12,12 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 /// The maximum number of connections, even if the file descriptor limit allows more.
 const CONNECTIONS_MAX: u64 = 16_384;
-/// File descriptors that client connections may not use.
+/// Number of file descriptors that are reserved and not available for client connections.
 const RESERVED_FDS: u64 = 256;
 /// When the limit is reached, connections that have never sent a request are evicted after this idle time.
 const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
-/// When the limit is reached, other connections are evicted after this idle time. Load balancers keep them open.
+/// When the connection limit is reached, keep-alive connections are evicted after being idle for this long. Load
+/// balancers keep such connections open.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Debug)]
@@ -38,7 +39,7 @@ impl ConnectionLimit {
 
     pub async fn acquire(&self) -> Option<OwnedSemaphorePermit> {
         if let Some(permit) = self.try_acquire() {
-            // An earlier waiter may have been cancelled.
+            // Clear the `full` flag, which may still be set if an earlier waiter was cancelled.
             self.full.send_if_modified(|full| std::mem::replace(full, false));
             return Some(permit);
         }
@@ -104,7 +105,7 @@ impl Activity {
     }
 
     /// Completes once the connection has been idle for `limit`.
-    pub(crate) async fn idle_for(&self, limit: Duration) {
+    pub(crate) async fn wait_until_idle_for(&self, limit: Duration) {
         loop {
             match self.remaining(limit) {
                 Some(left) if left.is_zero() => return,

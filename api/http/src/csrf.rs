@@ -4,8 +4,8 @@ use tessera_core::secret::constant_time_eq;
 
 use crate::call::Call;
 
-/// Returns true if the request carries the session's CSRF token. Links never do, so following one from an email cannot
-/// delete a token.
+/// Returns true if the request carries the session's CSRF token. Links never include the CSRF token, so following a
+/// link in an email cannot delete an OTP token.
 pub fn has_valid_token(call: &Call) -> bool {
     let submitted = call.params.control().csrf_token.as_deref().unwrap_or_default();
     let expected = call.session.as_ref().map(|session| session.claims.csrf.as_str()).unwrap_or_default();

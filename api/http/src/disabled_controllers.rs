@@ -1,12 +1,12 @@
 //! `http.disabled_controllers`: the paths that a node does not serve.
 
-use crate::path_prefixes::PRIVACYIDEA;
+use crate::path_prefixes::PRIVACYIDEA_PREFIX;
 use crate::settings::ApiSettings;
 
 impl ApiSettings {
     /// Returns true if the path belongs to a disabled controller.
     pub fn is_disabled(&self, path: &str) -> bool {
-        let controller = match path.strip_prefix(PRIVACYIDEA) {
+        let controller = match path.strip_prefix(PRIVACYIDEA_PREFIX) {
             Some(_) if !self.serves_privacyidea => return true,
             Some("auth" | "token/" | "token/init" | "validate/triggerchallenge") => "admin",
             Some(_) => "validate",

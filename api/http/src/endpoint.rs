@@ -11,7 +11,8 @@ use crate::endpoint_doc::{Doc, RequestClass};
 use crate::metrics::EndpointMetrics;
 
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
-/// The timeout for requests that list a resolver's users. Longer than the node's own timeout for them.
+/// The timeout for HTTP requests that list a resolver's users. It is longer than the node's internal timeout for such a
+/// listing.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(70);
 
 /// The HTTP methods that an endpoint accepts.
@@ -49,19 +50,20 @@ impl Methods {
 pub enum Access {
     /// No authentication.
     Open,
-    /// Requires an administrator with this permission. The node first catches up with the leader to see all logouts.
+    /// Requires an administrator with this permission. The node first catches up with the leader so that it knows about
+    /// every logout.
     Admin(Right),
     /// Like `Admin`, but checked against the local state, so it works without quorum.
-    AdminLocal(Right),
+    AdminWithoutQuorum(Right),
     /// Users with a self-service session. Each action checks its own permissions.
     User,
-    /// Monitoring: API keys, and the addresses in `metrics_clients`.
+    /// A monitoring endpoint, which accepts requests that have an API key or come from an address in `metrics_clients`.
     Monitoring,
 }
 
 impl Access {
     pub const fn is_administrative(self) -> bool {
-        matches!(self, Self::Admin(_) | Self::AdminLocal(_))
+        matches!(self, Self::Admin(_) | Self::AdminWithoutQuorum(_))
     }
 
     pub const fn needs_session(self) -> bool {
@@ -71,10 +73,10 @@ impl Access {
     /// Returns the realm-independent permission as `scope/action`.
     pub fn permission(self) -> Option<String> {
         match self {
-            Self::Admin(Right::Global(action)) | Self::AdminLocal(Right::Global(action)) => {
+            Self::Admin(Right::Global(action)) | Self::AdminWithoutQuorum(Right::Global(action)) => {
                 Some(format!("{}/{}", action.scope, action.name))
             }
-            Self::Open | Self::User | Self::Monitoring | Self::Admin(_) | Self::AdminLocal(_) => None,
+            Self::Open | Self::User | Self::Monitoring | Self::Admin(_) | Self::AdminWithoutQuorum(_) => None,
         }
     }
 
@@ -82,7 +84,7 @@ impl Access {
     pub(crate) fn covers(self, required: Option<SystemRight>) -> bool {
         match self {
             Self::Open | Self::User | Self::Monitoring => required.is_none(),
-            Self::Admin(right) | Self::AdminLocal(right) => {
+            Self::Admin(right) | Self::AdminWithoutQuorum(right) => {
                 required.is_none_or(|required| right.covers(required))
             }
         }
@@ -117,14 +119,14 @@ impl RequestClass {
 pub const SESSION: Access = Access::Admin(Right::Session);
 /// Requires an administrator, but leaves the permission check to the handler. Used when the check depends on the
 /// realm, or when a denial needs a special format.
-pub const IN_HANDLER: Access = Access::Admin(Right::CheckedByRequest);
+pub const ADMIN_CHECKED_IN_HANDLER: Access = Access::Admin(Right::CheckedByRequest);
 
 /// Requires a realm-independent permission.
-pub const fn needs(action: &'static Action<bool>) -> Access {
+pub const fn requires_action(action: &'static Action<bool>) -> Access {
     Access::Admin(Right::Global(action))
 }
 
 /// Requires a realm-independent permission, checked without quorum.
 pub const fn needs_local(action: &'static Action<bool>) -> Access {
-    Access::AdminLocal(Right::Global(action))
+    Access::AdminWithoutQuorum(Right::Global(action))
 }

@@ -69,7 +69,7 @@ pub enum ParamType {
     Number,
     /// `true` or `false` (also `1`, `yes`, `0`, `no`).
     Flag,
-    /// One of these values.
+    /// The parameter must be one of the listed values.
     OneOf(&'static [&'static str]),
     /// One string, or several as `name[]`.
     List,
@@ -94,9 +94,9 @@ pub enum Content {
     /// The error envelope. Only needed for public endpoints; it is implied for all others.
     Failure,
     /// JSON without the envelope.
-    Bare(SchemaFn),
+    BareJson(SchemaFn),
     /// JSON without the envelope, with a custom media type.
-    BareAs(&'static str, SchemaFn),
+    BareWithMediaType(&'static str, SchemaFn),
     /// Any other content, by media type.
     Other(&'static str),
 }
@@ -117,7 +117,7 @@ impl Doc {
 
     /// Adds groups of parameters.
     #[must_use]
-    pub const fn takes(self, params: &'static [&'static [Param]]) -> Self {
+    pub const fn with_params(self, params: &'static [&'static [Param]]) -> Self {
         Self { params, ..self }
     }
 
@@ -144,7 +144,7 @@ impl Doc {
         Self { idempotent: true, ..self }
     }
 
-    /// Accepts file uploads.
+    /// Marks the endpoint as accepting file uploads.
     #[must_use]
     pub const fn upload(self) -> Self {
         Self { class: RequestClass::File, ..self }
@@ -198,13 +198,13 @@ pub const fn streamed<T: JsonSchema>() -> Content {
 }
 
 /// Describes JSON without the envelope.
-pub const fn bare<T: JsonSchema>() -> Content {
-    Content::Bare(SchemaGenerator::subschema_for::<T>)
+pub const fn bare_json<T: JsonSchema>() -> Content {
+    Content::BareJson(SchemaGenerator::subschema_for::<T>)
 }
 
 /// Describes JSON with a custom media type.
 pub const fn bare_with_media_type<T: JsonSchema>(media: &'static str) -> Content {
-    Content::BareAs(media, SchemaGenerator::subschema_for::<T>)
+    Content::BareWithMediaType(media, SchemaGenerator::subschema_for::<T>)
 }
 
 /// Parameters that select a user.
@@ -221,7 +221,7 @@ pub const SERIAL: &[Param] = &[optional("serial", Text, "serial number of a toke
 pub const ONE_SERIAL: &[Param] = &[required("serial", Text, "serial number of the token")];
 
 /// Parameters that identify a challenge.
-pub const TRANSACTION: &[Param] = &[
+pub const TRANSACTION_PARAMS: &[Param] = &[
     optional("transactionid", Text, "transaction ID of the challenge"),
     optional("state", Text, "alias of `transactionid`; takes precedence"),
     optional("transaction_id", Text, "alias of `transactionid`; lowest precedence"),
@@ -233,8 +233,8 @@ pub const PAGE: &[Param] = &[
     optional("rp", Number, "records per page (default: 16)"),
 ];
 
-/// Requests the reply as a QR code.
-pub const QR: &[Param] = &[
+/// The parameters with which a client requests the reply as a QR code.
+pub const QR_PARAMS: &[Param] = &[
     optional("qr", Text, "`png` for an image; `html`, `img` or `embed` to wrap the image in HTML"),
     optional("width", Number, "width of the image in HTML"),
     optional("alt", Text, "alt text for the image in HTML output"),

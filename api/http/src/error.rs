@@ -8,7 +8,7 @@ use crate::params::DecodeError;
 use crate::reply::{self, Reply, ReplyOutcome, error_page, plain_page};
 
 /// The fallback for errors without a specific code.
-pub const GENERIC_CODE: i32 = -311;
+pub const GENERIC_ERROR_CODE: i32 = -311;
 
 /// Returns LinOTP's error code for a refusal.
 #[must_use]
@@ -26,7 +26,7 @@ pub const fn code(refusal: &Refusal) -> i32 {
         | Refusal::TokenAlreadyAssigned
         | Refusal::AuditSearchFailed(_)
         | Refusal::InvalidSeed(_)
-        | Refusal::Other(_) => GENERIC_CODE,
+        | Refusal::Other(_) => GENERIC_ERROR_CODE,
         Refusal::TokenTypeMismatch { .. } => 10,
         Refusal::Usage(_) => 77,
         Refusal::SeedGivenAndGenerated => 344,
@@ -43,15 +43,15 @@ pub const fn code(refusal: &Refusal) -> i32 {
         Refusal::NoSelection => 1212,
         Refusal::UnknownTokenType(_) => 1610,
         Refusal::NoRelyingParty => 1901,
-        Refusal::PolicyName(_) => 8888,
+        Refusal::InvalidPolicyName(_) => 8888,
     }
 }
 
-/// Formats a refusal, prefixed with its error code unless that is the generic one.
+/// Formats a refusal, prefixed with its error code unless it has the generic error code.
 #[must_use]
 pub fn message(refusal: &Refusal) -> String {
     match code(refusal) {
-        GENERIC_CODE => refusal.to_string(),
+        GENERIC_ERROR_CODE => refusal.to_string(),
         number => format!("ERR{number}: {refusal}"),
     }
 }
@@ -116,7 +116,7 @@ pub fn reply_for_run_error(error: &RunError) -> Reply {
 pub(crate) fn malformed_reply(problem: DecodeError) -> Reply {
     let status = match problem {
         DecodeError::Json | DecodeError::Multipart => StatusCode::BAD_REQUEST,
-        DecodeError::TooMany => StatusCode::PAYLOAD_TOO_LARGE,
+        DecodeError::TooManyParameters => StatusCode::PAYLOAD_TOO_LARGE,
     };
     plain_page(status, &problem.to_string())
 }
@@ -190,7 +190,7 @@ mod tests {
             (Refusal::TooManyTokens(text()), 411),
             (Refusal::TooManyTokensOfType(text()), 412),
             (Refusal::NoRelyingParty, 1901),
-            (Refusal::PolicyName(text()), 8888),
+            (Refusal::InvalidPolicyName(text()), 8888),
         ] {
             assert_eq!(code(&refusal), number, "{refusal:?}");
         }

@@ -24,21 +24,21 @@ impl std::fmt::Debug for Tls {
 
 #[derive(Debug)]
 struct Certificates {
-    public: RwLock<Arc<CertifiedKey>>,
+    public_certificate: RwLock<Arc<CertifiedKey>>,
     /// The certificate for internal clients, and the SNI host names that select it.
-    internal: RwLock<Option<(Vec<String>, Arc<CertifiedKey>)>>,
+    internal_certificate: RwLock<Option<(Vec<String>, Arc<CertifiedKey>)>>,
 }
 
 impl ResolvesServerCert for Certificates {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let requested = hello.server_name().unwrap_or_default();
-        let internal = self.internal.read().unwrap_or_else(PoisonError::into_inner);
+        let internal = self.internal_certificate.read().unwrap_or_else(PoisonError::into_inner);
         match internal
             .as_ref()
             .filter(|(hosts, _)| hosts.iter().any(|host| host.eq_ignore_ascii_case(requested)))
         {
             Some((_, key)) => Some(key.clone()),
-            None => Some(self.public.read().unwrap_or_else(PoisonError::into_inner).clone()),
+            None => Some(self.public_certificate.read().unwrap_or_else(PoisonError::into_inner).clone()),
         }
     }
 }
@@ -82,7 +82,8 @@ pub enum TlsError {
 }
 
 impl Tls {
-    /// Presents `public` unless the client requests one of the `internal` host names.
+    /// Creates a TLS configuration that presents the `public` certificate unless the client requests one of the
+    /// `internal` host names.
     ///
     /// # Errors
     /// If a certificate or key cannot be read, or they do not match.
@@ -91,8 +92,10 @@ impl Tls {
             Some((hosts, pem)) => Some((hosts, pem.key()?)),
             None => None,
         };
-        let certificates =
-            Arc::new(Certificates { public: RwLock::new(public.key()?), internal: RwLock::new(internal) });
+        let certificates = Arc::new(Certificates {
+            public_certificate: RwLock::new(public.key()?),
+            internal_certificate: RwLock::new(internal),
+        });
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let mut config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
@@ -115,9 +118,10 @@ impl Tls {
     }
 
     /// Replaces the certificate for internal clients, and the host names that select it. Fails like [`Self::renew`].
-    pub fn renew_internal(&self, hosts: Vec<String>, internal: Pem<'_>) -> Result<(), TlsError> {
+    pub fn renew_internal_certificate(&self, hosts: Vec<String>, internal: Pem<'_>) -> Result<(), TlsError> {
         let key = internal.key()?;
-        *self.certificates.internal.write().unwrap_or_else(PoisonError::into_inner) = Some((hosts, key));
+        *self.certificates.internal_certificate.write().unwrap_or_else(PoisonError::into_inner) =
+            Some((hosts, key));
         Ok(())
     }
 
@@ -127,7 +131,7 @@ impl Tls {
     /// Fails like [`Self::new`], leaving the previous certificate in use.
     pub fn renew(&self, public: Pem<'_>) -> Result<(), TlsError> {
         let key = public.key()?;
-        *self.certificates.public.write().unwrap_or_else(PoisonError::into_inner) = key;
+        *self.certificates.public_certificate.write().unwrap_or_else(PoisonError::into_inner) = key;
         Ok(())
     }
 }

@@ -10,7 +10,7 @@ use prometheus::{
     Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
 };
 
-use self::login_stats::Readings;
+use self::login_stats::LoginCountsSnapshots;
 use self::radius_drops::DropTracker;
 use crate::rate_limit::LimitKey;
 use crate::reply::ReplyOutcome;
@@ -25,8 +25,8 @@ pub struct Metrics {
     duration: HistogramVec,
     in_flight: IntGauge,
     rate_limited: [IntCounter; 6],
-    readings: Readings,
-    pub drops: DropTracker,
+    readings: LoginCountsSnapshots,
+    pub drop_tracker: DropTracker,
 }
 
 /// The limit that a request exceeded.
@@ -36,11 +36,11 @@ pub enum Limit {
     Client,
     /// Failures per user.
     User,
-    /// Request size.
+    /// The limit on the request size.
     Size,
     /// Request timeout.
     Time,
-    /// The limit on state changes by unauthenticated requests.
+    /// The rate limit on state changes made by unauthenticated requests.
     Writes,
     /// The limit on audit rows from unauthenticated requests. The request was served but not audited.
     Audit,
@@ -99,13 +99,13 @@ impl Metrics {
         let rate_limited = ["client", "user", "size", "time", "writes", "audit"]
             .map(|limit| rate_limited.with_label_values(&[limit]));
         Ok(Self {
-            drops: DropTracker::new(&registry)?,
+            drop_tracker: DropTracker::new(&registry)?,
             registry,
             requests,
             duration,
             in_flight,
             rate_limited,
-            readings: Readings::default(),
+            readings: LoginCountsSnapshots::default(),
         })
     }
 

@@ -12,14 +12,14 @@ use crate::reply::{Reply, see_other};
 use crate::request_id::RequestId;
 
 /// The home page of the self-service portal.
-pub(crate) const PORTAL: &str = "/selfservice/";
+pub(crate) const SELFSERVICE_PATH_PREFIX: &str = "/selfservice/";
 
 pub const LANGUAGE_COOKIE: &str = "tessera_language";
 
 /// Renders error pages. The web UI supplies the functions, because this crate has no templates.
 pub struct ErrorPages {
     pub render_refusal: fn(&PageRequest, &Refusal) -> Reply,
-    /// Replaces a bare 500 or 503 with a page, and returns any other reply unchanged.
+    /// Replaces a plain 500 or 503 response with an HTML error page, and returns any other reply unchanged.
     pub render_failure: fn(&PageRequest, Reply) -> Reply,
 }
 
@@ -57,7 +57,7 @@ impl PageRequest {
             was_signed_in: cookie::common_csrf(headers).is_some(),
             is_fragment: headers.contains_key("tessera-part"),
             is_post,
-            is_in_portal: request.uri().path().starts_with(PORTAL),
+            is_in_portal: request.uri().path().starts_with(SELFSERVICE_PATH_PREFIX),
         }
     }
 
@@ -68,7 +68,7 @@ impl PageRequest {
 
     /// Returns the home page of the portal or the admin UI.
     pub const fn home(&self) -> &'static str {
-        if self.is_in_portal { PORTAL } else { "/manage/" }
+        if self.is_in_portal { SELFSERVICE_PATH_PREFIX } else { "/manage/" }
     }
 
     /// Returns `address` if it is within this UI, otherwise the home page.

@@ -56,7 +56,7 @@ pub struct Params {
     /// Uploaded files: field name, file name, content.
     files: Vec<(String, String, Vec<u8>)>,
     control: ControlParams,
-    /// Whether any text was not UTF-8.
+    /// Whether any parameter was not valid UTF-8 and was decoded as Latin-1.
     latin1: bool,
     /// Whether any text contains U+FFFD, left by an upstream program that failed to decode it.
     garbled: bool,
@@ -154,7 +154,7 @@ impl Params {
 
     /// Returns an owned copy of a parameter unless it is missing or empty.
     #[must_use]
-    pub fn owned(&self, name: &str) -> Option<String> {
+    pub fn get_owned(&self, name: &str) -> Option<String> {
         self.non_empty(name).map(str::to_owned)
     }
 
@@ -209,7 +209,7 @@ impl Params {
     /// Parses a boolean. An empty parameter is treated as absent.
     pub fn flag(&self, name: &str) -> Result<Option<bool>, Refusal> {
         let Some(text) = self.non_empty(name) else { return Ok(None) };
-        parse_bool(text).map(Some).ok_or_else(|| invalid(name, "expected true or false"))
+        parse_bool(text).map(Some).ok_or_else(|| invalid_param(name, "expected true or false"))
     }
 
     /// Parses a boolean, treating a missing or invalid value as false.
@@ -221,7 +221,7 @@ impl Params {
     /// Parses a number. An empty parameter is treated as absent.
     pub fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Refusal> {
         let Some(text) = self.non_empty(name) else { return Ok(None) };
-        text.trim().parse().map(Some).map_err(|_| invalid(name, "expected a whole number"))
+        text.trim().parse().map(Some).map_err(|_| invalid_param(name, "expected a whole number"))
     }
 
     /// Iterates over the parameters in request order. Lists yield their first element.
@@ -243,7 +243,7 @@ impl Params {
 }
 
 /// Builds an invalid-parameter error. Never echoes the value, which may be a secret.
-pub fn invalid(name: &str, problem: &str) -> Refusal {
+pub fn invalid_param(name: &str, problem: &str) -> Refusal {
     Refusal::invalid(name, problem)
 }
 
@@ -251,8 +251,8 @@ pub fn invalid(name: &str, problem: &str) -> Refusal {
 pub(crate) fn user_params(params: &Params) -> UserParams {
     UserParams {
         user: params.text("user").unwrap_or_default().to_owned(),
-        realm: params.owned("realm"),
-        res_conf: params.owned("resConf").or_else(|| params.owned("resconf")),
+        realm: params.get_owned("realm"),
+        res_conf: params.get_owned("resConf").or_else(|| params.get_owned("resconf")),
     }
 }
 

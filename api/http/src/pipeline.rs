@@ -28,7 +28,7 @@ use crate::endpoint::{Endpoint, Methods};
 use crate::error::{Failure, HttpErrors};
 use crate::metrics::Limit;
 use crate::page_request::PageRequest;
-use crate::params::{Params, invalid};
+use crate::params::{Params, invalid_param};
 use crate::reply::{Reply, ReplyOutcome, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::selfservice_cookie::UserCookie;
@@ -129,7 +129,7 @@ async fn handle(
     };
     let (limit_state, mut limit_keys) =
         throttle::begin(shared, &configuration, endpoint, (peer, &parts), &caller, &params);
-    if let Some(page) = throttle::rate_limited(shared, &limit_keys) {
+    if let Some(page) = throttle::rate_limit_reply(shared, &limit_keys) {
         return page;
     }
     let (limit_state, rejection_delay) =
@@ -179,14 +179,14 @@ async fn handle(
     if let Some(time) = rejection_delay {
         time.wait(shared, &limit_state, reply.outcome).await;
     }
-    admin_auth::refresh(shared, session.as_ref(), reply)
+    admin_auth::refresh_session(shared, session.as_ref(), reply)
 }
 
 /// Authorizes the call and prepares it for the handler.
 async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
     admin_auth::authorize(call, call.access).await?;
     if call.access.needs_session() && call.params.has_invalid_utf8() {
-        return Err(Failure::Unaudited(invalid("request", "not valid UTF-8")));
+        return Err(Failure::Unaudited(invalid_param("request", "not valid UTF-8")));
     }
     call.params.set_endpoint_doc(endpoint.doc);
     Ok(())

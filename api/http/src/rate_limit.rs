@@ -26,7 +26,7 @@ use tessera_core::user_input::to_nfc;
 use self::refunds::Refunds;
 use crate::client_address::Network;
 use crate::params::Params;
-use crate::path_prefixes::PRIVACYIDEA;
+use crate::path_prefixes::PRIVACYIDEA_PREFIX;
 use crate::reply::{Reply, plain_page};
 
 /// The maximum number of tracked clients and users. Each entry takes about 100 bytes.
@@ -39,15 +39,15 @@ pub struct Limits {
     /// Failures per minute for one client address, and also the burst size. 0 disables the limit.
     pub client_refusals: u64,
     /// Failures per minute for one user, across all addresses.
-    pub user_refusals: u64,
+    pub refusals_per_user: u64,
     /// Clients exempt from all limits.
-    pub trusted: Vec<Network>,
+    pub trusted_networks: Vec<Network>,
 }
 
 impl Default for Limits {
     fn default() -> Self {
         let loopback = ["127.0.0.0/8", "::1"].iter().filter_map(|text| text.parse().ok());
-        Self { client_refusals: 600, user_refusals: 60, trusted: loopback.collect() }
+        Self { client_refusals: 600, refusals_per_user: 60, trusted_networks: loopback.collect() }
     }
 }
 
@@ -83,7 +83,7 @@ pub fn is_brute_force_target(path: &str) -> bool {
     (path.starts_with("/validate/") && !probe)
         || is_admin_login(path)
         || path == "/tools/setPassword"
-        || matches!(path.strip_prefix(PRIVACYIDEA), Some("validate/check" | "validate/radiuscheck"))
+        || matches!(path.strip_prefix(PRIVACYIDEA_PREFIX), Some("validate/check" | "validate/radiuscheck"))
         || path.starts_with("/auth/")
         || is_selfservice_credential_path(path)
 }
@@ -92,8 +92,8 @@ pub(crate) fn is_admin_login(path: &str) -> bool {
     matches!(path, "/admin/login" | "/admin/getsession" | "/manage/login" | "/privacyidea/auth")
 }
 
-/// Returns true for self-service paths that accept passwords or codes. These also serve other steps, such as polling
-/// for a phone's response.
+/// Returns true for self-service paths that accept passwords or codes. The same paths also handle other steps, such as
+/// polling for a phone's response.
 pub(crate) fn is_selfservice_credential_path(path: &str) -> bool {
     matches!(
         path.strip_prefix("/userservice/"),
@@ -139,7 +139,8 @@ fn name_key(kind: &str, names: &[&str]) -> LimitKey {
     LimitKey::Name(hash(kind, names))
 }
 
-/// Hashes names after normalising them, so that spellings that resolvers treat as equal get the same hash.
+/// Normalizes and hashes names, so that different spellings get the same hash whenever resolvers treat them as the same
+/// name.
 fn hash(kind: &str, names: &[&str]) -> [u8; 16] {
     let mut hash = Sha256::new();
     hash.update(kind);
@@ -173,7 +174,7 @@ impl FailureLimiter {
     /// Returns the keys for a client's address and networks, or none if the client is trusted.
     pub fn client_keys(&self, client: &str) -> Vec<LimitKey> {
         let Ok(address) = client.parse::<IpAddr>() else { return Vec::new() };
-        if self.limits.trusted.iter().any(|network| network.contains(address)) {
+        if self.limits.trusted_networks.iter().any(|network| network.contains(address)) {
             return Vec::new();
         }
         match address.to_canonical() {
@@ -187,7 +188,7 @@ impl FailureLimiter {
         }
     }
 
-    /// Returns the keys that are known before a request runs, or none if the client is trusted.
+    /// Returns the rate limit keys that are known before a request runs, or none if the client is trusted.
     pub fn request_keys(
         &self,
         client: &[LimitKey],
@@ -231,11 +232,14 @@ impl FailureLimiter {
         aliases.insert(*name, user);
     }
 
-    /// Returns the cost of one failure in microseconds, or `None` if there is no limit.
+    /// Returns how much of the rate limit budget one failure uses up, expressed in microseconds, or `None` if there is
+    /// no limit.
     fn failure_cost(&self, key: LimitKey) -> Option<u64> {
         let per_minute = match key {
-            LimitKey::Client(_, prefix) => self.limits.client_refusals.saturating_mul(multiplier(prefix)),
-            LimitKey::Name(_) | LimitKey::User(_) => self.limits.user_refusals,
+            LimitKey::Client(_, prefix) => {
+                self.limits.client_refusals.saturating_mul(allowance_multiplier(prefix))
+            }
+            LimitKey::Name(_) | LimitKey::User(_) => self.limits.refusals_per_user,
         };
         MICROS_PER_MINUTE.checked_div(per_minute)
     }
@@ -279,7 +283,8 @@ impl FailureLimiter {
         }
     }
 
-    /// Refunds one failure after a verified login by `owner`, for each key that [`Refunds`] allows.
+    /// Refunds one failure after a verified login by `owner`. Applies to each of `keys` for which [`Refunds`] permits a
+    /// refund.
     pub(crate) fn refund(&self, keys: &[LimitKey], owner: LimitKey) {
         self.refund_at(keys, owner, self.now());
     }
@@ -297,8 +302,8 @@ impl FailureLimiter {
     }
 }
 
-/// Returns the allowance multiplier for a prefix length.
-fn multiplier(prefix: u8) -> u64 {
+/// Returns the factor by which the rate limit is multiplied for an IPv6 prefix of this length.
+fn allowance_multiplier(prefix: u8) -> u64 {
     IPV6_PREFIX_MULTIPLIERS.iter().find(|(known, _)| *known == prefix).map_or(1, |(_, times)| *times)
 }
 

@@ -32,7 +32,7 @@ pub use self::chunked::{ChunkSender, ChunkedBody};
 pub use self::csv::{escape_token_cell, quoted_cell, token_table};
 pub(crate) use self::html::error_page;
 pub use self::html::{escape, plain_page, see_other, web_page};
-pub use self::json::one_line;
+pub use self::json::to_single_line_json;
 pub use self::lazy_list::LazyList;
 pub use self::ndjson::Lines;
 pub use self::paged_list::{Page, list_with_detail};
@@ -54,7 +54,7 @@ const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 
 type Header = (HeaderName, HeaderValue);
 
-/// Disables content sniffing and, because replies contain secrets, caching.
+/// Headers that disable content sniffing and caching. Caching is disabled because replies contain secrets.
 static DEFAULT_HEADERS: [Header; 2] = [
     (X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     (CACHE_CONTROL, HeaderValue::from_static("no-store")),
@@ -70,7 +70,7 @@ static HTML_HEADERS: [Header; 3] = [
     (X_FRAME_OPTIONS, HeaderValue::from_static("DENY")),
     (REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
 ];
-static STRICT_TRANSPORT: Header = (STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
+static HSTS_HEADER: Header = (STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
 
 /// A request's outcome, for metrics and the access log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,7 +79,7 @@ pub enum ReplyOutcome {
     Ok,
     /// Processed with a negative result, such as a failed login.
     Rejected,
-    /// Failed with an error code, or malformed.
+    /// The request failed with an error code or was malformed.
     Refused,
     /// The cluster could not serve the request.
     Unavailable,
@@ -147,7 +147,7 @@ impl Reply {
 
     /// Creates a single-line JSON reply without the envelope.
     pub fn bare_json<T: Serialize>(value: &T) -> Self {
-        Self::new(JSON, one_line(value))
+        Self::new(JSON, to_single_line_json(value))
     }
 
     pub fn empty(status: StatusCode, outcome: ReplyOutcome) -> Self {
@@ -181,7 +181,7 @@ impl Reply {
     pub(crate) fn with_security_headers(mut self, https: bool) -> Self {
         let is_page =
             self.headers.get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"));
-        let transport = https.then_some(&STRICT_TRANSPORT);
+        let transport = https.then_some(&HSTS_HEADER);
         for (name, value) in
             DEFAULT_HEADERS.iter().chain(transport).chain(HTML_HEADERS.iter().filter(|_| is_page))
         {
@@ -239,7 +239,7 @@ impl<R, D> Envelope<R, D> {
 }
 
 fn envelope<R: Serialize, D: Serialize>(result: R, id: u64, detail: Option<D>) -> Reply {
-    Reply::new(JSON, json::pretty(&Envelope::new(result, id, detail)))
+    Reply::new(JSON, json::to_pretty_json(&Envelope::new(result, id, detail)))
 }
 
 /// Builds the success envelope. Pass `None` rather than an empty `detail`.
@@ -249,9 +249,9 @@ pub fn success<V: Serialize, D: Serialize>(value: V, id: u64, detail: Option<D>)
 
 /// Returns a cached [`success`] envelope with `id` 0 and no detail. Nearly all logins use it.
 pub fn login_result(accepted: bool) -> Reply {
-    static BODIES: LazyLock<[Bytes; 2]> =
+    static BOOLEAN_REPLY_BODIES: LazyLock<[Bytes; 2]> =
         LazyLock::new(|| [true, false].map(|value| success(value, 0, NO_DETAIL).body));
-    let [yes, no] = &*BODIES;
+    let [yes, no] = &*BOOLEAN_REPLY_BODIES;
     Reply::new(JSON, Bytes::from_static(if accepted { yes } else { no }))
 }
 
@@ -321,7 +321,7 @@ pub fn envelope_parts() -> (String, String) {
 }
 
 /// Builds LinOTP's envelope with `status` and `value` both false and no error object.
-pub fn false_status() -> Reply {
+pub fn status_false_reply() -> Reply {
     envelope(Success { status: false, value: false }, 0, NO_DETAIL).outcome(ReplyOutcome::Rejected)
 }
 
@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_cannot_be_framed_and_nothing_is_cached() {
+    fn pages_forbid_framing_and_responses_forbid_caching() {
         let json = value(true).with_security_headers(false);
         assert_eq!(
             (&json.headers["x-content-type-options"], &json.headers["cache-control"]),
@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn detail_follows_the_id() {
+    fn detail_field_comes_after_id_field() {
         let reply = success(1, 1, Some(serde_json::json!({"message": "Gr\u{fc}\u{df}e \u{1f600}"})));
         assert!(text(&reply).ends_with(
             "   \"id\": 1,\n   \"detail\": {\n      \"message\": \"Gr\\u00fc\\u00dfe \\ud83d\\ude00\"\n   }\n}"
@@ -392,7 +392,7 @@ mod tests {
 
     #[test]
     fn false_status_has_no_error_object() {
-        let value: serde_json::Value = serde_json::from_slice(&false_status().body).unwrap();
+        let value: serde_json::Value = serde_json::from_slice(&status_false_reply().body).unwrap();
         assert_eq!(value["result"], serde_json::json!({"status": false, "value": false}));
         assert_eq!(value["id"], 0);
     }

@@ -26,7 +26,8 @@ impl RequestId {
             .map_or_else(Self::generate, |text| Self(text.to_owned()))
     }
 
-    /// Generates a pseudorandom 64-bit ID, as a counter would reveal traffic volume. It need only be unique for days.
+    /// Generates a pseudorandom 64-bit request ID, because a counter would reveal the traffic volume. IDs only need to
+    /// be unique over a period of days.
     pub fn generate() -> Self {
         static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
         static COUNT: AtomicU64 = AtomicU64::new(0);

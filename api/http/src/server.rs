@@ -4,7 +4,8 @@
 //!
 //! Shutdown loses no requests. If a server closes a keep-alive connection just as a request arrives, the client cannot
 //! know whether it was read. The server therefore first asks clients to close (`ServerState::Draining`). It then stops
-//! listening, serves the connections in the accept queue, and closes a connection only after it has been idle a while.
+//! listening, serves the connections in the accept queue, and closes a connection only after it has been idle for a
+//! while.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -31,15 +32,15 @@ use crate::proxy_protocol::{self, Origin};
 /// The timeout for a TLS handshake, and for the PROXY header before it.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a connection may go without a complete request head. Exceeds the idle timeout of cloud load balancers (up
-/// to ten minutes). [`ConnectionLimit`] may evict it sooner.
-const HEAD_TIMEOUT: Duration = Duration::from_secs(620);
+/// to ten minutes). [`ConnectionLimit`] may close the connection sooner.
+const REQUEST_HEADER_TIMEOUT: Duration = Duration::from_secs(620);
 /// The default time to wait for in-flight requests at shutdown.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long idle connections may still send a request after the listener closes.
+/// How long the server still accepts a request on an idle connection after the listener has closed.
 const LINGER: Duration = Duration::from_millis(300);
 /// Pause after a failed accept (too many open files), so that the loop does not spin.
 pub const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
-const CLOSE: HeaderValue = HeaderValue::from_static("close");
+const CONNECTION_CLOSE: HeaderValue = HeaderValue::from_static("close");
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
 /// The server's shutdown state.
@@ -90,10 +91,10 @@ async fn run(
     let start = |connections: &mut JoinSet<()>, (stream, peer, permit): AcceptedSocket| {
         let (tls, routes) = (tls.clone(), routes.clone());
         let control = ConnectionControl {
-            serving: serving.clone(),
+            server_state: serving.clone(),
             closing: closing.clone(),
             limit: limit.clone(),
-            head_timeout: HEAD_TIMEOUT,
+            head_timeout: REQUEST_HEADER_TIMEOUT,
         };
         let proxied = proxies.iter().any(|network| network.contains(peer.ip()));
         connections.spawn(async move {
@@ -134,7 +135,7 @@ async fn run(
 /// Shutdown signals and limits for a connection.
 #[derive(Clone)]
 struct ConnectionControl {
-    serving: watch::Receiver<ServerState>,
+    server_state: watch::Receiver<ServerState>,
     closing: watch::Receiver<bool>,
     limit: ConnectionLimit,
     head_timeout: Duration,
@@ -145,7 +146,7 @@ type AcceptedSocket = (TcpStream, SocketAddr, OwnedSemaphorePermit);
 async fn accept(listener: &TcpListener, limit: &ConnectionLimit) -> Option<AcceptedSocket> {
     let permit = limit.acquire().await?;
     match listener.accept().await {
-        Ok((stream, peer)) => Some((stream, canonical(peer), permit)),
+        Ok((stream, peer)) => Some((stream, canonical_address(peer), permit)),
         Err(error) => {
             tracing::warn!(%error, "failed to accept a connection");
             None
@@ -162,14 +163,14 @@ fn stop_listening(listener: TcpListener) -> Vec<(TcpStream, SocketAddr)> {
     std::iter::from_fn(|| listener.accept().ok())
         .filter_map(|(stream, peer)| {
             stream.set_nonblocking(true).ok()?;
-            Some((TcpStream::from_std(stream).ok()?, canonical(peer)))
+            Some((TcpStream::from_std(stream).ok()?, canonical_address(peer)))
         })
         .collect()
 }
 
 /// Converts an IPv4-mapped address to plain IPv4. A dual-stack socket reports `::ffff:192.0.2.1`, which policies and
 /// audit log searches would not match.
-pub fn canonical(peer: SocketAddr) -> SocketAddr {
+pub fn canonical_address(peer: SocketAddr) -> SocketAddr {
     SocketAddr::new(peer.ip().to_canonical(), peer.port())
 }
 
@@ -179,8 +180,8 @@ pub fn canonical(peer: SocketAddr) -> SocketAddr {
 #[cfg(target_os = "linux")]
 fn refuse_handshakes(listener: &std::net::TcpListener) {
     /// `BPF_RET | BPF_K` from `linux/bpf_common.h`. Its operand is the number of packet bytes to keep.
-    const RETURN: u16 = 0x06;
-    let drop_all = socket2::SockFilter::new(RETURN, 0, 0, 0);
+    const BPF_RETURN: u16 = 0x06;
+    let drop_all = socket2::SockFilter::new(BPF_RETURN, 0, 0, 0);
     if let Err(error) = socket2::SockRef::from(listener).attach_filter(&[drop_all]) {
         tracing::debug!(%error, "failed to block new handshakes before closing the listener");
     }
@@ -199,7 +200,7 @@ async fn resolve_client(
         return Some((stream, peer));
     }
     match tokio::time::timeout(HANDSHAKE_TIMEOUT, proxy_protocol::read(&mut stream)).await {
-        Ok(Ok(Origin::Client(client))) => Some((stream, canonical(client))),
+        Ok(Ok(Origin::Client(client))) => Some((stream, canonical_address(client))),
         Ok(Ok(Origin::Proxy)) => Some((stream, peer)),
         Ok(Err(error)) => {
             tracing::debug!(%error, %peer, "failed to read the PROXY header, closing the connection");
@@ -234,7 +235,7 @@ async fn serve_http<S>(stream: S, peer: SocketAddr, routes: Routes, control: Con
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let ConnectionControl { serving, mut closing, limit, head_timeout } = control;
+    let ConnectionControl { server_state: serving, mut closing, limit, head_timeout } = control;
     let activity = Activity::new();
     let (activity, serving) = (&activity, &serving);
     let service = service_fn(|request: http::Request<Incoming>| {
@@ -244,7 +245,7 @@ where
             let mut reply = reply.await;
             activity.request_ended();
             if *serving.borrow() != ServerState::Normal {
-                reply.headers_mut().insert(CONNECTION, CLOSE);
+                reply.headers_mut().insert(CONNECTION, CONNECTION_CLOSE);
             }
             Ok::<_, Infallible>(reply)
         }
@@ -252,7 +253,8 @@ where
     // hyper's default limit is 100 headers. Setting it explicitly would add a copy to every request.
     let mut server = http1::Builder::new();
     server
-        // hyper would start a timer per request. The one below is shared across requests.
+        // Disable hyper's timeout, which would start a new timer for each request. The timer below is shared across
+        // requests.
         .header_read_timeout(None)
         .max_buf_size(HEAD_BYTES_MAX)
         // Send headers and body in one write. `pipeline_flush` also does that, but drops replies to malformed requests.
@@ -264,7 +266,7 @@ where
             _ = closing.wait_for(|close| *close) => true,
             // A connection that has served a request may still be sending its last reply.
             () = limit.wait_for_eviction(activity) => activity.was_used(),
-            () = activity.idle_for(head_timeout) => activity.was_used(),
+            () = activity.wait_until_idle_for(head_timeout) => activity.was_used(),
         }
     }]);
     let result = match select(connection.as_mut(), shutdown.next()).await {
@@ -289,12 +291,13 @@ mod tests {
 
     const LIMIT: Duration = Duration::from_millis(200);
 
-    /// Reads until the server closes the connection. The handler takes longer than the head timeout.
+    /// Reads until the server closes the connection. The handler takes longer than the timeout for reading the request
+    /// headers.
     async fn read_until_closed(request: &str) -> String {
         let (_serve, serving) = watch::channel(ServerState::Normal);
         let (_close, closing) = watch::channel(false);
         let phase = ConnectionControl {
-            serving,
+            server_state: serving,
             closing,
             limit: ConnectionLimit::from_rlimit(),
             head_timeout: LIMIT,

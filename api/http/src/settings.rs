@@ -79,7 +79,7 @@ impl Default for ApiSettings {
 }
 
 impl ApiSettings {
-    pub const fn cookies(&self) -> CookieOptions {
+    pub const fn cookie_options(&self) -> CookieOptions {
         CookieOptions { secure: self.cookie_secure, session: self.cookie_session }
     }
 

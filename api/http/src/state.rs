@@ -16,7 +16,7 @@ use crate::settings::ApiSettings;
 use crate::upload_budget::{UploadBudget, memory_limit};
 
 /// The maximum number of concurrent token imports per node. A file with 500,000 tokens needs about 150 MB.
-const IMPORTS_MAX: usize = 2;
+const CONCURRENT_IMPORTS_MAX: usize = 2;
 
 /// With less memory than this, only one import runs at a time.
 const PARALLEL_IMPORT_MEMORY: usize = 2 * 1024 * 1024 * 1024;
@@ -31,12 +31,12 @@ pub struct SharedState {
     pub started: Instant,
     pub(crate) uploads: UploadBudget,
     /// Limits concurrent token imports, each of which holds its parsed file in memory.
-    pub(crate) imports: Arc<Semaphore>,
-    /// Rate limits failed logins.
-    pub failures: FailureLimiter,
-    /// Rate limits writes to the replicated log by unauthenticated requests.
-    pub(crate) writes: WriteLimiter,
-    /// Cached resolver checks of administrators.
+    pub(crate) import_permits: Arc<Semaphore>,
+    /// The rate limiter for failed logins.
+    pub failure_limiter: FailureLimiter,
+    /// Limits the rate at which unauthenticated requests can write to the replicated log.
+    pub(crate) write_limiter: WriteLimiter,
+    /// Cached results of revalidating administrator accounts against their resolvers.
     pub revalidations: RevalidationCache,
     pub(crate) error_pages: ErrorPages,
     extensions: Mutex<Extensions>,
@@ -46,24 +46,24 @@ impl SharedState {
     /// Creates the state shared by a node's HTTP and RADIUS servers.
     ///
     /// # Errors
-    /// If two metrics have the same name.
+    /// Fails if two metrics have the same name.
     pub fn new(
         node: Node,
         settings: ApiSettings,
         error_pages: ErrorPages,
     ) -> Result<Self, prometheus::Error> {
         let memory = memory_limit();
-        let imports = if memory < PARALLEL_IMPORT_MEMORY { 1 } else { IMPORTS_MAX };
+        let imports = if memory < PARALLEL_IMPORT_MEMORY { 1 } else { CONCURRENT_IMPORTS_MAX };
         Ok(Self {
             node,
-            failures: FailureLimiter::new(settings.limits.clone()),
-            writes: WriteLimiter::new(settings.limits.clone()),
+            failure_limiter: FailureLimiter::new(settings.limits.clone()),
+            write_limiter: WriteLimiter::new(settings.limits.clone()),
             revalidations: RevalidationCache::new(settings.revalidation_ttl),
             settings,
             metrics: Metrics::new()?,
             started: Instant::now(),
             uploads: UploadBudget::new(memory),
-            imports: Arc::new(Semaphore::new(imports)),
+            import_permits: Arc::new(Semaphore::new(imports)),
             error_pages,
             extensions: Mutex::default(),
         })
@@ -76,7 +76,7 @@ impl SharedState {
     }
 
     /// Waits briefly for an import permit. Returns `None` on timeout.
-    pub async fn import_permit(&self) -> Option<OwnedSemaphorePermit> {
-        tokio::time::timeout(IMPORT_TIMEOUT, self.imports.clone().acquire_owned()).await.ok()?.ok()
+    pub async fn acquire_import_permit(&self) -> Option<OwnedSemaphorePermit> {
+        tokio::time::timeout(IMPORT_TIMEOUT, self.import_permits.clone().acquire_owned()).await.ok()?.ok()
     }
 }

@@ -1,5 +1,5 @@
-//! Applies rate limits twice: before a request runs, based on its parameters, and again once its subject and writes are
-//! known (see the submodule).
+//! Applies rate limits twice: before a request runs, based on its parameters, and again once the login subject and the
+//! request's writes are known (see the `guarded` submodule).
 
 pub mod guarded;
 
@@ -37,8 +37,8 @@ pub struct LimitState {
     /// The client's address and networks; empty if it is trusted.
     client: Vec<LimitKey>,
     /// Whether the request could be a credential guess from an untrusted client.
-    is_guarded: bool,
-    observed: Mutex<GuardObservations>,
+    may_be_guess: bool,
+    observations: Mutex<GuardObservations>,
 }
 
 #[derive(Debug, Default)]
@@ -46,25 +46,25 @@ struct GuardObservations {
     /// The users and tokens that the request involved.
     subjects: Vec<LimitKey>,
     /// The subject whose credential was verified.
-    verified: Option<LimitKey>,
+    verified_key: Option<LimitKey>,
     has_issued_challenge: bool,
-    throttled: Option<ThrottleReason>,
+    throttle_reason: Option<ThrottleReason>,
 }
 
 /// The limit that blocked a request, and the time to wait.
 #[derive(Clone, Copy, Debug)]
 enum ThrottleReason {
-    Failures(LimitKey, Duration),
+    TooManyFailures(LimitKey, Duration),
     Writes(Duration),
 }
 
 impl LimitState {
     pub fn new(client: Vec<LimitKey>, keys: &[LimitKey]) -> Self {
-        Self { client, is_guarded: !keys.is_empty(), observed: Mutex::default() }
+        Self { client, may_be_guess: !keys.is_empty(), observations: Mutex::default() }
     }
 
-    fn observed(&self) -> MutexGuard<'_, GuardObservations> {
-        self.observed.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_observations(&self) -> MutexGuard<'_, GuardObservations> {
+        self.observations.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -78,11 +78,11 @@ pub(crate) fn begin(
     caller: &Caller,
     params: &Params,
 ) -> (LimitState, Vec<LimitKey>) {
-    let mut networks = shared.failures.client_keys(&caller.client);
+    let mut networks = shared.failure_limiter.client_keys(&caller.client);
     if networks.is_empty() && params.control().client.is_some() {
         // An address passed as a parameter never exempts the client from the limits.
         networks = shared
-            .failures
+            .failure_limiter
             .client_keys(&client_address(shared, configuration, (peer, parts), None).to_string());
     }
     let path = endpoint.metrics.path;
@@ -91,15 +91,17 @@ pub(crate) fn begin(
         && (!endpoint.is_page || parts.method == Method::POST)
         && (!rate_limit::is_selfservice_credential_path(path) || has_guess());
     let keys = match is_guess {
-        true => shared.failures.request_keys(&networks, path, params, &user_params(params), configuration),
+        true => {
+            shared.failure_limiter.request_keys(&networks, path, params, &user_params(params), configuration)
+        }
         false => Vec::new(),
     };
     (LimitState::new(networks, &keys), keys)
 }
 
 /// Returns a 429 reply if any of these keys is over its limit.
-pub fn rate_limited(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply> {
-    let (key, time) = shared.failures.retry_after(keys)?;
+pub fn rate_limit_reply(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply> {
+    let (key, time) = shared.failure_limiter.retry_after(keys)?;
     shared.metrics.record_limit_exceeded(key.into());
     Some(rate_limit::throttled_reply(key, time))
 }
@@ -117,26 +119,26 @@ pub(crate) fn caller_rate_limited(
         user_id,
     }));
     keys.push(caller_key);
-    rate_limited(shared, &[caller_key])
+    rate_limit_reply(shared, &[caller_key])
 }
 
 /// Records a request's outcome. Returns a replacement reply if the request was throttled.
 ///
-/// Only the first throttled request for a name counts against the client; later ones are blocked before any lookup.
-/// A server is therefore not throttled just because one of its users is under attack, but a client that keeps trying
-/// new spellings of the name is.
+/// Only the first throttled request for a name counts against the client; later ones are blocked before any lookup. As
+/// a result, a client that serves many users is not throttled just because one of them is under attack. A client that
+/// keeps trying new spellings of the name is still throttled.
 pub fn record_outcome(
     shared: &SharedState,
     mut keys: Vec<LimitKey>,
     limit_state: &LimitState,
     outcome: ReplyOutcome,
 ) -> Option<Reply> {
-    let mut observed = limit_state.observed();
-    match observed.throttled {
-        Some(ThrottleReason::Failures(key, time)) => {
-            shared.failures.record_alias(&keys, key);
+    let mut observed = limit_state.lock_observations();
+    match observed.throttle_reason {
+        Some(ThrottleReason::TooManyFailures(key, time)) => {
+            shared.failure_limiter.record_alias(&keys, key);
             keys.retain(|key| matches!(key, LimitKey::Client(..)));
-            shared.failures.record_failure(&keys, &[]);
+            shared.failure_limiter.record_failure(&keys, &[]);
             shared.metrics.record_limit_exceeded(key.into());
             return Some(rate_limit::throttled_reply(key, time));
         }
@@ -153,35 +155,37 @@ pub fn record_outcome(
             keys.push(*key);
         }
     }
-    match (outcome, observed.verified) {
-        (ReplyOutcome::Ok, Some(owner)) => shared.failures.refund(&keys, owner),
-        // No credential was verified (an empty form, a poll, or a policy skipped the check), so there is no refund.
+    match (outcome, observed.verified_key) {
+        (ReplyOutcome::Ok, Some(owner)) => shared.failure_limiter.refund(&keys, owner),
+        // No credential was verified: the form was empty, the request was a poll, or a policy skipped the check.
+        // Earlier failures are therefore not refunded.
         (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
         (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
-            // The PIN was correct. Do not count this against the client, which gets no refund if it only polls.
+            // A challenge was issued, so the PIN was correct. Do not count a failure against the client: if it then
+            // only polls for the result, that failure would never be refunded.
             if observed.has_issued_challenge && !subjects.is_empty() {
                 keys.retain(|key| !matches!(key, LimitKey::Client(..)));
             }
             subjects.extend(verified.filter(|owner| !subjects.contains(owner)));
-            shared.failures.record_failure(&keys, &subjects);
+            shared.failure_limiter.record_failure(&keys, &subjects);
         }
     }
     None
 }
 
-/// Pads failed logins to a constant duration, because resolvers check passwords only for users who exist. Self-service
-/// has its own delay.
+/// Pads failed logins to a constant duration, so that timing does not reveal whether a user exists: resolvers check
+/// passwords only for existing users. Self-service has its own delay.
 pub struct RejectionDelay {
-    earliest: Instant,
+    earliest_reply_at: Instant,
     is_administrator: bool,
 }
 
 impl RejectionDelay {
-    /// Starts the timer for a user login.
+    /// Starts the rejection delay timer for a user login.
     pub fn for_user(password_bytes: usize) -> Self {
         let bytes = u32::try_from(password_bytes).unwrap_or(u32::MAX).min(PASSWORD_BYTES_MAX);
         Self {
-            earliest: Instant::now() + MIN_REJECTION_TIME + REJECTION_TIME_PER_BYTE * bytes,
+            earliest_reply_at: Instant::now() + MIN_REJECTION_TIME + REJECTION_TIME_PER_BYTE * bytes,
             is_administrator: false,
         }
     }
@@ -200,7 +204,7 @@ impl RejectionDelay {
     /// Waits if the login was refused. Successes and challenges are never delayed.
     pub async fn wait(self, shared: &SharedState, limit_state: &LimitState, outcome: ReplyOutcome) {
         if !matches!(outcome, ReplyOutcome::Rejected | ReplyOutcome::Refused)
-            || limit_state.observed().has_issued_challenge
+            || limit_state.lock_observations().has_issued_challenge
         {
             return;
         }
@@ -214,14 +218,14 @@ impl RejectionDelay {
             false => configuration.policies.checks_passwords(),
         };
         if checks_passwords {
-            // Boxed to keep the future small for other logins.
-            Box::pin(tokio::time::sleep_until(self.earliest)).await;
+            // Boxed so that the future stays small for logins that are not delayed.
+            Box::pin(tokio::time::sleep_until(self.earliest_reply_at)).await;
         }
     }
 }
 
-/// Returns the client's address. Trusted callers may pass their user's address in `parameter`; pass `None` wherever the
-/// address itself grants access.
+/// Returns the client's address. Trusted callers may supply the end user's address in `parameter`. Set `parameter` to
+/// `None` wherever access is granted based on the address alone.
 pub(crate) fn client_address(
     shared: &SharedState,
     configuration: &Configuration,
@@ -232,7 +236,7 @@ pub(crate) fn client_address(
         peer,
         headers: &parts.headers,
         parameter,
-        trusted: &shared.settings.trusted_proxies,
+        trusted_networks: &shared.settings.trusted_proxies,
         settings: &configuration.settings,
     };
     sources.address()

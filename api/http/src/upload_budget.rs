@@ -14,7 +14,8 @@ use crate::settings::BODY_BYTES_MAX;
 const MIB: usize = 1024 * 1024;
 /// The maximum total size of concurrent uploads.
 const BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
-/// Uploads may use 1/16 of memory: a file is copied once, and its parsed contents may be several times larger.
+/// Uploads may use only 1/16 of the memory, because each file is copied once, and its parsed contents may be several
+/// times larger.
 const MEMORY_DIVISOR: usize = 16;
 /// The minimum budget, regardless of available memory.
 const BYTES_MIN: usize = 16 * MIB;
@@ -24,7 +25,7 @@ const RESERVE_TIMEOUT: Duration = Duration::from_secs(8);
 #[derive(Debug)]
 pub struct UploadBudget {
     /// One permit per MiB.
-    free: Arc<Semaphore>,
+    free_capacity: Arc<Semaphore>,
     bytes: usize,
     timeout: Duration,
 }
@@ -32,7 +33,7 @@ pub struct UploadBudget {
 /// A request's share of the budget. Released on drop.
 #[derive(Debug)]
 pub struct Reservation {
-    free: Arc<Semaphore>,
+    available_budget: Arc<Semaphore>,
     timeout: Duration,
     permits: Vec<OwnedSemaphorePermit>,
 }
@@ -41,7 +42,7 @@ impl UploadBudget {
     /// Sizes the budget for a process limited to `memory` bytes.
     pub fn new(memory: usize) -> Self {
         let bytes = (memory / MEMORY_DIVISOR).clamp(BYTES_MIN, BYTES_MAX);
-        Self { free: Arc::new(Semaphore::new(bytes / MIB)), bytes, timeout: RESERVE_TIMEOUT }
+        Self { free_capacity: Arc::new(Semaphore::new(bytes / MIB)), bytes, timeout: RESERVE_TIMEOUT }
     }
 
     /// Returns the maximum upload size in bytes.
@@ -51,7 +52,11 @@ impl UploadBudget {
 
     /// Creates an empty reservation.
     pub(crate) fn reserve(&self) -> Reservation {
-        Reservation { free: Arc::clone(&self.free), timeout: self.timeout, permits: Vec::new() }
+        Reservation {
+            available_budget: Arc::clone(&self.free_capacity),
+            timeout: self.timeout,
+            permits: Vec::new(),
+        }
     }
 }
 
@@ -62,7 +67,9 @@ impl Reservation {
     /// The first MiB does not count against the budget. Returns false on timeout.
     pub(crate) async fn grow(&mut self, length: usize) -> bool {
         while self.permits.len() < length.div_ceil(MIB).saturating_sub(1) {
-            let Ok(Ok(permit)) = timeout(self.timeout, Arc::clone(&self.free).acquire_owned()).await else {
+            let Ok(Ok(permit)) =
+                timeout(self.timeout, Arc::clone(&self.available_budget).acquire_owned()).await
+            else {
                 return false;
             };
             self.permits.push(permit);
@@ -81,17 +88,17 @@ impl Reservation {
 /// resident, so ten stalled clients would tie up enough memory for ten whole files.
 #[derive(Debug, Default)]
 pub struct BodyBuffer {
-    full: Vec<Vec<u8>>,
+    full_chunks: Vec<Vec<u8>>,
     last: Vec<u8>,
 }
 
 impl BodyBuffer {
     pub fn new(declared_len: usize) -> Self {
-        Self { full: Vec::new(), last: Vec::with_capacity(declared_len.min(MIB)) }
+        Self { full_chunks: Vec::new(), last: Vec::with_capacity(declared_len.min(MIB)) }
     }
 
     pub(crate) const fn len(&self) -> usize {
-        self.full.len() * MIB + self.last.len()
+        self.full_chunks.len() * MIB + self.last.len()
     }
 
     pub fn add(&mut self, mut data: &[u8]) {
@@ -99,25 +106,26 @@ impl BodyBuffer {
             && !rest.is_empty()
         {
             self.last.extend_from_slice(chunk);
-            self.full.push(std::mem::replace(&mut self.last, Vec::with_capacity(MIB)));
+            self.full_chunks.push(std::mem::replace(&mut self.last, Vec::with_capacity(MIB)));
             data = rest;
         }
         self.last.extend_from_slice(data);
     }
 
     pub fn into_vec(self) -> Vec<u8> {
-        if self.full.is_empty() {
+        if self.full_chunks.is_empty() {
             return self.last;
         }
         let mut buffer = Vec::with_capacity(self.len());
-        for chunk in self.full.into_iter().chain([self.last]) {
+        for chunk in self.full_chunks.into_iter().chain([self.last]) {
             buffer.extend_from_slice(&chunk);
         }
         buffer
     }
 }
 
-/// Runs `work` inline for small inputs, and without blocking other requests for large ones.
+/// Runs `work` inline if the input is small. For a large input, the work is offloaded so that it does not block other
+/// requests.
 pub fn offload_if_large<T>(length: usize, work: impl FnOnce() -> T) -> T {
     if length > BODY_BYTES_MAX { run_blocking(work) } else { work() }
 }
@@ -186,7 +194,7 @@ mod tests {
             let mut body = BodyBuffer::new(100 * MIB);
             for data in sent[..length].chunks(step) {
                 body.add(data);
-                let allocated: usize = body.full.iter().chain([&body.last]).map(Vec::capacity).sum();
+                let allocated: usize = body.full_chunks.iter().chain([&body.last]).map(Vec::capacity).sum();
                 assert!(allocated < body.len() + MIB, "{allocated} for {}", body.len());
             }
             assert_eq!(body.len(), length);

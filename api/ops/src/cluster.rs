@@ -27,29 +27,29 @@ pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
 
 /// Removes a member. Returns false if it was already removed.
 pub async fn remove_node(call: &Call, node: u64) -> Result<bool, Failure> {
-    call.shared.node.may_remove(node).await.map_err(refused)?;
+    call.shared.node.may_remove(node).await.map_err(refusal_failure)?;
     call.run(RetireNode { node }).await
 }
 
 /// Starts removing this node.
 pub async fn leave_cluster(call: &Call) -> Result<(), Failure> {
     let node = &call.shared.node;
-    node.may_remove(node.config().node.id).await.map_err(refused)?;
-    node.leave(call.caller.clone());
+    node.may_remove(node.config().node.id).await.map_err(refusal_failure)?;
+    node.leave_cluster(call.caller.clone());
     Ok(())
 }
 
 /// Transfers leadership to a member and returns how long it took.
 pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Failure> {
-    call.shared.node.may_lead(node).await.map_err(refused)?;
+    call.shared.node.check_may_lead(node).await.map_err(refusal_failure)?;
     call.run(AuditClusterCommand { description: format!("leadership handed over to node {node}") }).await?;
     let started = Instant::now();
-    call.shared.node.store().request_leadership_transfer(node).await.map_err(refused)?;
+    call.shared.node.store().request_leadership_transfer(node).await.map_err(refusal_failure)?;
     Ok(started.elapsed())
 }
 
 /// Wraps a reason in a refusal that will be audited.
-fn refused(reason: impl std::fmt::Display) -> Failure {
+fn refusal_failure(reason: impl std::fmt::Display) -> Failure {
     Refusal::Other(reason.to_string()).into()
 }
 

@@ -16,7 +16,7 @@ use self::policy::RiskyPolicy;
 /// The kind of object that a finding is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Object {
+pub enum AffectedObject {
     Setting,
     Policy,
     Administrator,
@@ -31,7 +31,7 @@ pub enum Object {
 /// A localised finding.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Description {
-    pub object: Object,
+    pub object: AffectedObject,
     /// The names of the affected objects; may be empty.
     pub names: Vec<String>,
     pub message: String,
@@ -47,33 +47,33 @@ pub fn count_serious(findings: &[Finding]) -> usize {
 /// Describes a finding for the API and the admin UI.
 pub fn describe(finding: &Finding, language: Language) -> Description {
     match finding {
-        Finding::PassOnUserNotFound => access::pass_on_user_not_found(language),
+        Finding::PassOnUserNotFound => access::describe_pass_on_user_not_found(language),
         Finding::PassOnUserNoToken => access::pass_on_user_no_token(language),
-        Finding::Policy { name, risk, actions, has_no_other_actions, shared } => {
+        Finding::Policy { name, risk, actions, has_no_other_actions, shared_resolver: shared } => {
             let policy = RiskyPolicy { name, actions, has_no_other_actions: *has_no_other_actions };
             policy.describe(language, risk, shared.as_ref())
         }
         Finding::AdminMfaMissing { administrators, new_policy } => {
-            access::mfa_missing(language, administrators, new_policy)
+            access::describe_missing_mfa(language, administrators, new_policy)
         }
         Finding::AdminMfaOverridden { administrators, policy } => {
-            access::mfa_overridden(language, administrators, policy)
+            access::describe_mfa_overridden(language, administrators, policy)
         }
         Finding::AdminWithoutToken(administrators) => access::admins_without_token(language, administrators),
-        Finding::AdminsUnchecked(resolver) => access::unchecked_resolver(language, resolver),
+        Finding::AdminListingFailed(resolver) => access::unchecked_resolver(language, resolver),
         Finding::SafeDefaultOff { setting, .. } => access::describe_safe_default(language, *setting),
-        Finding::UnsignedRadius(client) => access::unsigned_radius(language, client),
-        Finding::UnlimitedPairing(tokens) => access::unlimited_pairing(language, tokens),
-        Finding::StaticTokens(tokens) => access::static_tokens(language, tokens),
-        Finding::PlainHttp { nodes, .. } => cluster::plain_http(language, nodes),
+        Finding::UnsignedRadius(client) => access::describe_unsigned_radius(language, client),
+        Finding::UnlimitedPairing(tokens) => access::describe_unlimited_pairing(language, tokens),
+        Finding::StaticTokens(tokens) => access::describe_static_tokens(language, tokens),
+        Finding::PlainHttp { nodes, .. } => cluster::describe_plain_http(language, nodes),
         Finding::CertificateExpiry { certificate, nodes, expires_at, days_left } => {
             cluster::certificate_finding(language, *certificate, nodes, *expires_at, *days_left < 0)
         }
         Finding::NoRecentBackup(last) => cluster::backup_finding(language, *last),
-        Finding::NoSpareVoter { voters, unreachable } => {
+        Finding::NoSpareVoter { voters, unreachable_nodes: unreachable } => {
             cluster::no_spare_voter(language, *voters, unreachable)
         }
-        Finding::NodesUnreachable(nodes) => cluster::unreachable(language, nodes),
+        Finding::NodesUnreachable(nodes) => cluster::describe_unreachable_nodes(language, nodes),
         Finding::IgnoredProviderSettings { channel, name, settings } => {
             provider::ignored_settings(language, *channel, name, settings)
         }

@@ -3,7 +3,7 @@
 use std::iter;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
@@ -30,64 +30,64 @@ pub fn read(call: &mut Call) -> Result<Init, Refusal> {
     let device_pin = call.params.take_secret("otppin").or_else(|| call.params.take_secret("ocrapin"));
     let card_pins = CardPins {
         user: call.params.take_secret("userpin"),
-        security_officer: call.params.take_secret("sopin"),
+        security_officer_pin: call.params.take_secret("sopin"),
     };
     let activation_code = call.params.take_secret("activationcode").filter(|code| !code.expose().is_empty());
     let params = &call.params;
     Ok(Init {
-        token_type: params.owned("type"),
-        serial: params.owned("serial"),
-        prefix: params.owned("prefix"),
+        token_type: params.get_owned("type"),
+        serial: params.get_owned("serial"),
+        prefix: params.get_owned("prefix"),
         seed: SeedSource { provided: supplied_seed, generate: parse_genkey(params)? },
         otplen: params.number("otplen")?,
-        hashlib: params.owned("hashlib"),
+        hashlib: params.get_owned("hashlib"),
         pin,
         encrypt_pin: params.is_set("encryptpin"),
         user,
         description: params.text("description").map(str::to_owned),
         enable: params.flag("enable")?,
-        scope: params.owned("scope"),
+        scope: params.get_owned("scope"),
         verify: params.flag("verify")?,
         rollout: params.has("rollout"),
         time_step: params.number("timeStep")?,
         time_window: params.number("timeWindow")?,
         time_shift: params.number("timeShift")?,
-        once: params.has("onetime"),
+        single_use: params.has("onetime"),
         device_pin,
         card_pins,
         public_uid: params.text("public_uid").map(str::to_owned),
         ocra: OcraParams {
-            suite: params.owned("ocrasuite"),
+            suite: params.get_owned("ocrasuite"),
             shared_secret: params.has("sharedsecret"),
             activation_code,
-            message: params.owned("message"),
+            message: params.get_owned("message"),
             callback: CallbackParams {
-                suppressed: params.has("no_callback"),
-                id: params.owned("callback.id"),
-                user: params.owned("callback.user"),
-                password: params.owned("callback.password").map(SecretText::new),
+                callback_disabled: params.has("no_callback"),
+                id: params.get_owned("callback.id"),
+                user: params.get_owned("callback.user"),
+                password: params.get_owned("callback.password").map(SecretText::new),
             },
         },
-        forward_serial: params.owned("forward.serial"),
-        yubico_id: params.owned("yubico.tokenid"),
-        phone: params.owned("phone"),
-        email_address: params.owned("email_address"),
+        forward_serial: params.get_owned("forward.serial"),
+        yubico_id: params.get_owned("yubico.tokenid"),
+        phone: params.get_owned("phone"),
+        email_address: params.get_owned("email_address"),
         remote: remote_token_params(params)?,
         radius: radius_token_params(params)?,
-        phase: params.owned("phase"),
-        app_id: params.owned("appid"),
-        attestation: params.owned("attestationResponse"),
+        phase: params.get_owned("phase"),
+        app_id: params.get_owned("appid"),
+        attestation: params.get_owned("attestationResponse"),
     })
 }
 
 fn remote_token_params(params: &Params) -> Result<UpstreamParams, Refusal> {
     Ok(UpstreamParams {
-        server: params.owned("remote.server"),
-        path: params.owned("remote.path"),
-        user: params.owned("remote.user"),
-        serial: params.owned("remote.serial"),
-        realm: params.owned("remote.realm"),
-        res_conf: params.owned("remote.resConf"),
+        server: params.get_owned("remote.server"),
+        path: params.get_owned("remote.path"),
+        user: params.get_owned("remote.user"),
+        serial: params.get_owned("remote.serial"),
+        realm: params.get_owned("remote.realm"),
+        res_conf: params.get_owned("remote.resConf"),
         checks_pin: params.flag("remote.local_checkpin")?,
         secret: None,
     })
@@ -95,9 +95,9 @@ fn remote_token_params(params: &Params) -> Result<UpstreamParams, Refusal> {
 
 fn radius_token_params(params: &Params) -> Result<UpstreamParams, Refusal> {
     Ok(UpstreamParams {
-        server: params.owned("radius.server"),
-        user: params.owned("radius.user"),
-        secret: params.owned("radius.secret").map(SecretText::new),
+        server: params.get_owned("radius.server"),
+        user: params.get_owned("radius.user"),
+        secret: params.get_owned("radius.secret").map(SecretText::new),
         checks_pin: params.flag("radius.local_checkpin")?,
         ..UpstreamParams::default()
     })
@@ -107,6 +107,6 @@ pub fn parse_genkey(params: &Params) -> Result<bool, Refusal> {
     match params.non_empty("genkey").map(str::trim) {
         None | Some("0") => Ok(false),
         Some("1") => Ok(true),
-        Some(_) => Err(invalid("genkey", "expected 0 or 1")),
+        Some(_) => Err(invalid_param("genkey", "expected 0 or 1")),
     }
 }

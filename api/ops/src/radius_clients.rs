@@ -39,11 +39,11 @@ pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
         radius_client: call.params.required("name")?.to_owned(),
         user: call.params.required("user")?.to_owned(),
         password: Some(call.params.take_secret("pass").ok_or(Refusal::MissingParameter("pass"))?),
-        state: call.params.owned("state"),
-        nas_identifier: call.params.owned("nas_identifier"),
+        state: call.params.get_owned("state"),
+        nas_identifier: call.params.get_owned("nas_identifier"),
         ..RadiusLogin::default()
     };
-    let (verdict, reason) = call.run_as(ACTION, TestRadiusClient(login)).await?;
+    let (verdict, reason) = call.run_as_action(ACTION, TestRadiusClient(login)).await?;
     let (reply, attributes) = match verdict.into() {
         RadiusAnswer::Accept(attributes) | RadiusAnswer::AcceptMsChap(attributes, _) => {
             ("Access-Accept", attributes.into_iter().map(Into::into).collect())

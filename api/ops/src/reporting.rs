@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::decide::reports::count_history::{DeleteReports, DeletionWatermarks, ViewReports};
 use tessera_core::decide::reports::token_counts::TokenStatus;
@@ -28,7 +28,7 @@ fn realms(params: &Params) -> String {
 /// Parses a `YYYY-MM-DD` parameter as midnight UTC.
 pub fn date_param(params: &Params, name: &str) -> Result<Option<UnixMillis>, Refusal> {
     let Some(text) = params.non_empty(name) else { return Ok(None) };
-    parse_date(text.trim()).map(Some).ok_or_else(|| invalid(name, "expected a date such as 2026-11-21"))
+    parse_date(text.trim()).map(Some).ok_or_else(|| invalid_param(name, "expected a date such as 2026-11-21"))
 }
 
 /// Returns the realms that the caller may see, along with their reports. Deleted reports are excluded.
@@ -51,7 +51,7 @@ fn is_deleted(watermarks: &DeletionWatermarks, number: u64, report: &ReportRowV1
     watermarks.deleted.get(&key).is_some_and(|last| number <= *last)
 }
 
-/// Deletes the reports for these states that are older than `before`, and returns the count.
+/// Deletes reports older than `before` for the given token states, and returns the number deleted.
 pub async fn remove(
     call: &Call,
     action: &'static Action<bool>,

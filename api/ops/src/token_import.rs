@@ -4,7 +4,7 @@ pub mod preview;
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::error::GENERIC_CODE;
+use tessera_api_http::error::GENERIC_ERROR_CODE;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Lines, Reply, xml_failure, xml_success};
 use tessera_api_http::upload_budget::offload_if_large;
@@ -12,7 +12,7 @@ use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
 use tessera_core::decision::Refusal;
 use tessera_core::import::format::{Format, Options};
 use tessera_core::import::owner_mode::OwnerMode;
-use tessera_core::import::pskc::Protection;
+use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken};
 use tessera_core::secret::SecretText;
 use tessera_core::text_encoding::decode_text;
@@ -35,8 +35,8 @@ pub enum ImportReplyFormat {
 impl ImportReplyFormat {
     pub fn failure(&self, message: &str) -> Reply {
         match self {
-            Self::Xml(_) => xml_failure(GENERIC_CODE, message),
-            Self::Json | Self::Lines => reply::failure(GENERIC_CODE, message, 1),
+            Self::Xml(_) => xml_failure(GENERIC_ERROR_CODE, message),
+            Self::Json | Self::Lines => reply::failure(GENERIC_ERROR_CODE, message, 1),
         }
     }
 }
@@ -46,7 +46,7 @@ pub struct ImportOptions {
     pub options: Options,
     /// The target realm.
     pub realm: Option<RealmName>,
-    pub owners: OwnerMode,
+    pub owner_mode: OwnerMode,
     pub enable: bool,
 }
 
@@ -65,8 +65,8 @@ pub async fn parse_file(
     options: ImportOptions,
     text: SecretText,
 ) -> Result<ParsedFile, ImportError> {
-    let ImportOptions { format, options, realm, owners, enable } = options;
-    let ParsedTokens { mut rows, skipped, failed } =
+    let ImportOptions { format, options, realm, owner_mode: owners, enable } = options;
+    let ParsedTokens { mut rows, skipped, failures: failed } =
         node.read_tokens(TokenFile { format, text, options }).await?;
     let has_owners = rows.iter().any(|row| row.token.assignment.is_some());
     owners.apply(&mut rows);
@@ -142,9 +142,9 @@ impl Import {
 
 /// An error in the import parameters.
 pub enum ReadError {
-    /// Always reported as JSON.
+    /// An error that is always reported as JSON.
     Json(Refusal),
-    /// Reported in the request's reply format.
+    /// An error that is reported in the reply format that the request asked for.
     Formatted(String),
 }
 
@@ -166,7 +166,7 @@ pub fn decode_file(params: &Params, content: Vec<u8>) -> Result<SecretText, Read
 
 /// Reads the import options for this format.
 pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, ReadError> {
-    let protection = if format == Format::Pskc { pskc_protection(params)? } else { Protection::Plain };
+    let protection = if format == Format::Pskc { pskc_protection(params)? } else { KeyProtection::Plain };
     let owners = match params.non_empty("owners") {
         None => OwnerMode::default(),
         Some(name) => OwnerMode::find(name).ok_or_else(|| {
@@ -187,23 +187,23 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
     let realm =
         params.non_empty("realm").or_else(|| params.non_empty("targetrealm")).map(RealmName::normalized);
     let enable = params.flag("enable").map_err(ReadError::Json)?.unwrap_or(true);
-    Ok(ImportOptions { format, options, realm, owners, enable })
+    Ok(ImportOptions { format, options, realm, owner_mode: owners, enable })
 }
 
 /// Reads the PSKC decryption options. All three parameters are required, but unused ones may be empty.
-fn pskc_protection(params: &mut Params) -> Result<Protection, ReadError> {
+fn pskc_protection(params: &mut Params) -> Result<KeyProtection, ReadError> {
     let kind = params.text("pskc_type").map(str::to_owned);
     let password = params.take_secret("pskc_password");
     let key = params.take_secret("pskc_preshared");
-    // Reported with the generic error code, not 905.
+    // A missing parameter is reported here with the generic error code instead of the usual code 905.
     let missing = |name| ReadError::Json(Refusal::Other(Refusal::MissingParameter(name).to_string()));
     let kind = kind.ok_or_else(|| missing("pskc_type"))?;
     let password = password.ok_or_else(|| missing("pskc_password"))?;
     let key = key.ok_or_else(|| missing("pskc_preshared"))?;
     match kind.as_str() {
-        "plain" => Ok(Protection::Plain),
-        "key" => Ok(Protection::Key(key)),
-        "password" => Ok(Protection::Password(password)),
+        "plain" => Ok(KeyProtection::Plain),
+        "key" => Ok(KeyProtection::Key(key)),
+        "password" => Ok(KeyProtection::Password(password)),
         _ => Err(ReadError::Formatted("pskc_type must be one of plain, key, password".to_owned())),
     }
 }
@@ -216,7 +216,7 @@ pub struct Summary {
     pub unchanged: usize,
     /// Imported tokens that already existed with a different seed.
     pub replaced: usize,
-    pub failed: Vec<ImportError>,
+    pub failed_rows: Vec<ImportError>,
     /// A preview of the first tokens; filled only in a dry run.
     pub preview: Vec<Value>,
 }
@@ -235,7 +235,7 @@ impl Summary {
                     self.unchanged += 1;
                 }
                 ImportOutcome::Failed(problem) => {
-                    self.failed.push(ImportError { line_number, problem });
+                    self.failed_rows.push(ImportError { line_number, problem });
                 }
             }
         }
@@ -252,19 +252,19 @@ impl Summary {
         if self.unchanged > 0 {
             message.push_str(&format!("; {} already existed and are unchanged", self.unchanged));
         }
-        if !self.failed.is_empty() {
+        if !self.failed_rows.is_empty() {
             let details: Vec<String> =
-                self.failed.iter().take(LISTED_FAILURES_MAX).map(ToString::to_string).collect();
-            message.push_str(&format!("; {} {negated}: {}", self.failed.len(), details.join("; ")));
+                self.failed_rows.iter().take(LISTED_FAILURES_MAX).map(ToString::to_string).collect();
+            message.push_str(&format!("; {} {negated}: {}", self.failed_rows.len(), details.join("; ")));
         }
         let mut options = vec![("imported", self.imported.to_string())];
-        if !self.failed.is_empty() {
-            options.push(("failed", self.failed.len().to_string()));
+        if !self.failed_rows.is_empty() {
+            options.push(("failed", self.failed_rows.len().to_string()));
         }
         match reply_format {
             ImportReplyFormat::Xml(_) => xml_success(&message, &options),
             ImportReplyFormat::Json | ImportReplyFormat::Lines => {
-                let mut detail = json!({ "imported": self.imported, "failed": failures(&self.failed) });
+                let mut detail = json!({ "imported": self.imported, "failed": failures(&self.failed_rows) });
                 if let Some(members) = detail.as_object_mut().filter(|_| dry_run) {
                     members.insert("first".to_owned(), self.preview.clone().into());
                 }

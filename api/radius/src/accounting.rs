@@ -24,7 +24,8 @@ pub(crate) async fn acknowledge(request: &AdmittedRequest, packet: &Packet<'_>) 
     Some(request.start_reply(ACCOUNTING_RESPONSE, packet)?.finish_accounting())
 }
 
-/// Skips events over the limit. They are still acknowledged, because some gateways would disconnect the user.
+/// Records an accounting event unless the limit is exceeded. Skipped events are still acknowledged, because some RADIUS
+/// clients would otherwise disconnect the user.
 async fn record(request: &AdmittedRequest, packet: &Packet<'_>) -> Result<(), RunError> {
     let shared = &request.server.shared;
     let Some(event) = AccountingEvent::read(packet) else { return Ok(()) };

@@ -14,7 +14,7 @@ use tessera_core::algo::radius::{
     ACCESS_ACCEPT, ACCESS_REQUEST, ACCOUNTING_REQUEST, ACCOUNTING_RESPONSE, Authenticator, COA_NAK,
     COA_REQUEST, DISCONNECT_NAK, DISCONNECT_REQUEST, Packet, PacketBuilder, STATUS_SERVER,
 };
-use tessera_core::radius_client::{RadiusClientEntry, clients_at};
+use tessera_core::radius_client::{RadiusClientEntry, clients_for_address};
 use tessera_core::user::{RadiusClientName, RealmName};
 use zeroize::Zeroizing;
 
@@ -31,7 +31,7 @@ type PacketKey = (SocketAddr, u8, Authenticator);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Port {
     Udp,
-    /// A UDP port that serves no logins.
+    /// The UDP accounting port, which does not handle logins.
     Accounting,
     Tls,
 }
@@ -86,7 +86,7 @@ pub(crate) struct AdmittedRequest {
     pub(crate) realm: Option<RealmName>,
     pub(crate) secret: Zeroizing<Vec<u8>>,
     pub(crate) bytes: Zeroizing<Vec<u8>>,
-    identity: PacketKey,
+    packet_key: PacketKey,
 }
 
 impl AdmittedRequest {
@@ -100,7 +100,7 @@ impl AdmittedRequest {
 
 impl Drop for AdmittedRequest {
     fn drop(&mut self) {
-        self.server.in_flight().remove(&self.identity);
+        self.server.in_flight().remove(&self.packet_key);
     }
 }
 
@@ -130,10 +130,11 @@ impl Server {
     }
 
     pub(crate) fn record_drop(&self, reason: DropReason, peer: SocketAddr) {
-        self.shared.metrics.drops.record_drop(reason, peer.ip(), self.shared.node.store().now());
+        self.shared.metrics.drop_tracker.record_drop(reason, peer.ip(), self.shared.node.store().now());
     }
 
-    /// Authenticates a packet. `is_eligible` selects the RADIUS clients allowed on its transport.
+    /// Authenticates a packet. `is_eligible` selects the RADIUS clients that may use the transport on which the packet
+    /// arrived.
     pub(crate) fn admit(
         self: &Arc<Self>,
         bytes: &[u8],
@@ -142,7 +143,7 @@ impl Server {
         is_eligible: impl Fn(&RadiusClientEntry) -> bool,
     ) -> Result<AdmittedRequest, DropReason> {
         let configuration = self.shared.node.configuration();
-        let candidates = clients_at(&configuration.radius_clients, peer.ip(), is_eligible);
+        let candidates = clients_for_address(&configuration.radius_clients, peer.ip(), is_eligible);
         // Catch panics. A single loop receives all packets, so one bad packet could otherwise stop RADIUS on all nodes.
         catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, port, &candidates)))
             .unwrap_or(Err(DropReason::Malformed))
@@ -185,7 +186,7 @@ impl Server {
             realm,
             secret,
             bytes: bytes.to_vec().into(),
-            identity,
+            packet_key: identity,
         })
     }
 }

@@ -22,7 +22,7 @@ use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
 use tessera_core::decide::login::validate::Verdict;
 use tessera_core::facts::Caller;
 use tessera_core::secret::{SecretText, hmac_sha256};
-use tessera_core::text_encoding::utf8_or_windows_1252;
+use tessera_core::text_encoding::decode_utf8_or_windows_1252;
 use tessera_node::RunError;
 
 use crate::accounting::acknowledge;
@@ -70,8 +70,8 @@ impl AdmittedRequest {
 
     fn parse_login(&self, packet: &Packet<'_>) -> RadiusLogin {
         let non_empty = |kind| packet.get(kind).filter(|value| !value.is_empty()).map(decode_text);
-        // The key omits the port and identifier, which may change when the client retries on another node. It includes
-        // the attributes in case the client reuses authenticators.
+        // The deduplication key omits the port and identifier, which may change when the client retries on another
+        // node. It includes the attributes in case the client reuses authenticators.
         let mut key = Sha256::new().chain_update(packet.authenticator).chain_update(self.client.as_str());
         for value in [USER_NAME, USER_PASSWORD, STATE].map(|kind| packet.get(kind).unwrap_or_default()) {
             key.update(u8::try_from(value.len()).unwrap_or(u8::MAX).to_be_bytes());
@@ -79,7 +79,8 @@ impl AdmittedRequest {
         }
         let chap = ChapResponse::read(packet).map(Box::new);
         if let Some(response) = &chap {
-            // Include the secret, or the stored key would allow offline guesses at the credential.
+            // Mix in the shared secret. Otherwise an attacker could use the stored key to brute-force the credential
+            // offline.
             key.update(hmac_sha256(&self.secret, &[&response.to_bytes()]));
         }
         RadiusLogin {
@@ -89,7 +90,7 @@ impl AdmittedRequest {
             chap,
             is_password_too_long: packet.is_password_too_long(),
             state: non_empty(STATE),
-            station: non_empty(CALLING_STATION_ID),
+            calling_station: non_empty(CALLING_STATION_ID),
             nas_identifier: packet.line(NAS_IDENTIFIER),
             idempotency_key: Some(HEXLOWER.encode(&key.finalize())),
         }
@@ -104,9 +105,9 @@ impl AdmittedRequest {
             ..UserParams::login(&login.user)
         };
         let client = self.peer.ip().to_string();
-        let networks = shared.failures.client_keys(&client);
-        let keys = shared.failures.radius_keys(&networks, &user, &shared.node.configuration());
-        if throttle::rate_limited(shared, &keys).is_some() {
+        let networks = shared.failure_limiter.client_keys(&client);
+        let keys = shared.failure_limiter.radius_keys(&networks, &user, &shared.node.configuration());
+        if throttle::rate_limit_reply(shared, &keys).is_some() {
             return Ok(RadiusAnswer::Reject);
         }
         let limit_state = LimitState::new(networks, &keys);
@@ -134,7 +135,7 @@ impl AdmittedRequest {
         let Some((token, seconds)) = verdict.pending_push() else { return Ok(verdict.into()) };
         let challenge = &token.transaction_id;
         // Commit rejections too: a retransmission may be waiting on another node and must get the same result.
-        self.server.shared.node.wait_confirmed(challenge, Duration::from_secs(seconds)).await?;
+        self.server.shared.node.wait_for_confirmation(challenge, Duration::from_secs(seconds)).await?;
         let last = self.decide(login.into_push_follow_up(challenge), caller, limit_state).await?;
         Ok(Verdict { challenge: None, ..last }.into())
     }
@@ -197,5 +198,5 @@ const fn outcome(answer: &Result<RadiusAnswer, RunError>) -> ReplyOutcome {
 /// Decodes UTF-8, falling back to Windows-1252 like the HTTP API. Strips the NUL terminator that some devices send.
 fn decode_text(bytes: &[u8]) -> String {
     let bytes = bytes.strip_suffix(&[0]).unwrap_or(bytes);
-    utf8_or_windows_1252(bytes)
+    decode_utf8_or_windows_1252(bytes)
 }

@@ -1,4 +1,4 @@
-//! Limits the audit rows that accounting writes, and suppresses those of retransmissions.
+//! Limits the number of audit rows written for RADIUS accounting, and skips retransmitted requests.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,25 +13,25 @@ const WINDOW: Duration = Duration::from_secs(60);
 const EVENTS_MAX: usize = 600;
 
 /// Initialized once an event's audit row is committed. Retransmissions of the event share it.
-type Committed = Arc<OnceCell<()>>;
+type CommitSignal = Arc<OnceCell<()>>;
 
 struct Entry {
     received_at: Instant,
     event: AccountingEvent,
-    committed: Committed,
+    committed: CommitSignal,
 }
 
 #[derive(Default)]
 pub(crate) struct RecentEvents(Mutex<BTreeMap<RadiusClientName, VecDeque<Entry>>>);
 
 impl RecentEvents {
-    /// Registers an event. Returns `None` if it is new and the client has reached its limit.
+    /// Registers an event. Returns `None` if the event is new and the client has reached its limit.
     pub(crate) fn register(
         &self,
         client: &RadiusClientName,
         event: &AccountingEvent,
         now: Instant,
-    ) -> Option<Committed> {
+    ) -> Option<CommitSignal> {
         let is_recent = |entry: &Entry| now.duration_since(entry.received_at) < WINDOW;
         let mut clients = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         clients.retain(|_, entries| entries.back().is_some_and(is_recent));
@@ -41,7 +41,7 @@ impl RecentEvents {
             return Some(entry.committed.clone());
         }
         (entries.len() < EVENTS_MAX).then(|| {
-            let committed = Committed::default();
+            let committed = CommitSignal::default();
             entries.push_back(Entry { received_at: now, event: event.clone(), committed: committed.clone() });
             committed
         })
@@ -54,7 +54,7 @@ mod tests {
 
     use super::*;
 
-    fn start_of(session: usize) -> AccountingEvent {
+    fn session_start_event(session: usize) -> AccountingEvent {
         AccountingEvent {
             status: AccountingStatus::Start,
             session: Some(session.to_string()),
@@ -71,7 +71,8 @@ mod tests {
     #[test]
     fn limit_is_per_client_and_minute_and_ignores_retransmissions() {
         let (recent, now) = (RecentEvents::default(), Instant::now());
-        let register = |client: &str, session, at| recent.register(&client.into(), &start_of(session), at);
+        let register =
+            |client: &str, session, at| recent.register(&client.into(), &session_start_event(session), at);
         register("vpn", 0, now).unwrap().set(()).unwrap();
         for session in 1..EVENTS_MAX {
             assert!(!register("vpn", session, now + WINDOW / 2).unwrap().initialized());

@@ -14,14 +14,17 @@ const SECRETS_MAX: usize = 16;
 pub(crate) struct Sender<'a> {
     pub(crate) client: &'a RadiusClientEntry,
     pub(crate) secret: Zeroizing<Vec<u8>>,
-    /// False if the packet has the client's secret but not its NAS-Identifier. Such a packet must not log a user in.
+    /// False if the packet was authenticated with the client's secret but its NAS-Identifier does not match the
+    /// client's. Such a packet must not log a user in.
     pub(crate) matches_nas: bool,
 }
 
-/// Selects the sender among the clients at the packet's address, which are ordered most specific first.
+/// Identifies which RADIUS client sent the packet. The candidates are the clients configured for the packet's source
+/// address, most specific first.
 ///
-/// Health checks and accounting often lack the NAS-Identifier, so they may also use the secret of a client with another
-/// one. So may logins over TLS, which need an Access-Reject: a dropped request would block its packet identifier.
+/// Health checks and accounting requests often lack the NAS-Identifier, so they may also use the secret of a client
+/// whose NAS-Identifier does not match. The same applies to logins over TLS, which must be answered with an
+/// Access-Reject because a dropped request would leave its packet identifier in use.
 pub(crate) fn authenticate<'a>(
     candidates: &[&'a RadiusClientEntry],
     packet: &Packet<'_>,
@@ -59,8 +62,8 @@ fn verify(
 
 /// Returns true if the packet may omit the Message-Authenticator. Over UDP, only plain logins may do so.
 ///
-/// The RFCs require signing EAP and Status-Server, and Proxy-State lets an attacker inject chosen bytes into a reply
-/// (CVE-2024-3596).
+/// The RFCs require EAP and Status-Server packets to be signed. Packets with Proxy-State must be signed too, because
+/// that attribute lets an attacker inject chosen bytes into a reply (CVE-2024-3596).
 fn may_be_unsigned(client: &RadiusClientEntry, packet: &Packet<'_>) -> bool {
     let is_plain =
         packet.code == ACCESS_REQUEST && packet.get(PROXY_STATE).or(packet.get(EAP_MESSAGE)).is_none();

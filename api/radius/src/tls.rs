@@ -9,9 +9,9 @@ use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::ParsedCertificate;
 use socket2::{SockRef, TcpKeepalive};
 use tessera_api_http::metrics::drop_reason::DropReason;
-use tessera_api_http::server::{ACCEPT_BACKOFF, canonical};
-use tessera_core::algo::radius::{HEADER, PACKET_MAX};
-use tessera_core::radius_client::{RadiusClientEntry, clients_at};
+use tessera_api_http::server::{ACCEPT_BACKOFF, canonical_address};
+use tessera_core::algo::radius::{HEADER_LEN, PACKET_MAX};
+use tessera_core::radius_client::{RadiusClientEntry, clients_for_address};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};
@@ -27,7 +27,8 @@ const CONNECTIONS_MAX: usize = 1024;
 const IN_FLIGHT_MAX: usize = 256;
 /// Applies to the handshake, to reading the rest of a packet, and to writing a reply.
 const IO_TIMEOUT: Duration = Duration::from_secs(10);
-/// Clients keep connections open indefinitely. TCP keepalive probes start after this time to detect dead ones.
+/// Idle time before TCP keepalive probes start. Clients keep connections open indefinitely, so the probes are needed to
+/// detect dead connections.
 const KEEPALIVE: Duration = Duration::from_secs(60);
 
 /// Accepts and serves TLS connections forever.
@@ -38,8 +39,8 @@ pub(crate) async fn serve(server: &Arc<Server>, (listener, acceptor): (TcpListen
             sleep(ACCEPT_BACKOFF).await;
             continue;
         };
-        let (server, acceptor, peer) = (server.clone(), acceptor.clone(), canonical(peer));
-        if clients_at(&server.shared.node.configuration().radius_clients, peer.ip(), |client| {
+        let (server, acceptor, peer) = (server.clone(), acceptor.clone(), canonical_address(peer));
+        if clients_for_address(&server.shared.node.configuration().radius_clients, peer.ip(), |client| {
             client.certificate().is_some()
         })
         .is_empty()
@@ -100,7 +101,8 @@ async fn serve_connection(
             }
         }
         drop(replies);
-        // The writer finishes after the last in-flight request.
+        // Wait forever, so that the connection stays open until the write loop has sent the reply to the last in-flight
+        // request.
         std::future::pending::<()>().await;
     };
     let write_loop = async {
@@ -121,7 +123,7 @@ async fn read_packet(stream: &mut (impl AsyncRead + Unpin)) -> Option<Zeroizing<
     let head @ [_, _, high, low] = stream.read_u32().await.ok()?.to_be_bytes();
     let length = usize::from(u16::from_be_bytes([high, low]));
     let mut packet = Zeroizing::new(head.to_vec());
-    if (HEADER..=PACKET_MAX).contains(&length) {
+    if (HEADER_LEN..=PACKET_MAX).contains(&length) {
         packet.resize(length, 0);
         timeout(IO_TIMEOUT, stream.read_exact(packet.get_mut(head.len()..)?)).await.ok()?.ok()?;
     }

@@ -1,7 +1,7 @@
 //! RADIUS over UDP.
 //!
 //! A client accepts a reply only from the address that it sent the request to. With multiple or floating addresses the
-//! kernel might pick another, so each reply sets its source address.
+//! kernel might pick a different source address, so each reply sets it explicitly.
 
 use std::io::{self, IoSlice, IoSliceMut};
 use std::net::SocketAddr;
@@ -12,7 +12,7 @@ use nix::libc::{in_pktinfo, in6_pktinfo};
 use nix::sys::socket::{
     ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage, recvmsg, sendmsg, setsockopt, sockopt,
 };
-use tessera_api_http::server::{ACCEPT_BACKOFF, canonical};
+use tessera_api_http::server::{ACCEPT_BACKOFF, canonical_address};
 use tessera_core::algo::radius::PACKET_MAX;
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
@@ -51,7 +51,7 @@ impl Socket {
             None => address.as_sockaddr_in6().map(|v6| SocketAddr::from(*v6)),
         });
         let mut route = Route { peer: peer.ok_or(io::ErrorKind::InvalidData)?, v4: None, v6: None };
-        // Clear the interface index, because the return route may differ.
+        // Clear the interface index, because the reply may be routed through a different interface than the request.
         match received.cmsgs()?.next() {
             Some(ControlMessageOwned::Ipv4PacketInfo(to)) => {
                 route.v4 = Some(in_pktinfo { ipi_ifindex: 0, ..to });
@@ -94,7 +94,7 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>, port: Port)
         };
         let bytes = packet.get(..length).unwrap_or_default();
         let Ok(request) =
-            server.admit(bytes, canonical(route.peer), port, |client| client.certificate().is_none())
+            server.admit(bytes, canonical_address(route.peer), port, |client| client.certificate().is_none())
         else {
             continue;
         };

@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_core::decide::admins::session::signing_key;
 use tessera_core::secret::hmac_sha256;
 
-use super::store::{MetricType, family, sample, write_scalar};
+use super::store::{MetricType, write_family_header, write_sample, write_scalar};
 
 /// Writes the metrics. Resolver names are hashed unless `show_names` is set.
 pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
@@ -13,7 +13,7 @@ pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
     let help = "External servers that this node is temporarily skipping after a failure.";
     write_scalar(text, "connector_blocked_servers", MetricType::Gauge, help, status.blocked_servers);
     let name = "passwd_file_hash";
-    family(
+    write_family_header(
         text,
         name,
         MetricType::Gauge,
@@ -21,9 +21,9 @@ pub(crate) fn write(text: &mut String, call: &Call, show_names: bool) {
     );
     // All nodes use the same key, so that their hashes can be compared.
     let Ok(Some(key)) = signing_key(&*node.store().view(), &node.keyring()) else { return };
-    for (resolver, hash) in status.files {
+    for (resolver, hash) in status.passwd_file_fingerprints {
         let [a, b, c, d, ..] = hmac_sha256(&key, &[b"resolver", resolver.as_bytes()]);
         let label = if show_names { resolver } else { format!("{:08x}", u32::from_be_bytes([a, b, c, d])) };
-        sample(text, name, &[("resolver", &label)], hash);
+        write_sample(text, name, &[("resolver", &label)], hash);
     }
 }

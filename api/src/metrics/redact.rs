@@ -13,14 +13,14 @@ use std::hash::BuildHasher as _;
 const OMITTED_METRICS: [&str; 3] =
     ["tessera_connector_question_seconds", "tessera_key_uses_total", "tessera_raft_records"];
 /// The counter for external queries. Only its failure counts are exposed.
-const QUESTIONS: &str = "tessera_connector_questions_total";
+const CONNECTOR_QUESTIONS_METRIC: &str = "tessera_connector_questions_total";
 /// The login counter, which is summed over token types.
-const LOGINS: &str = "tessera_otp_results_total";
+const LOGINS_METRIC: &str = "tessera_otp_results_total";
 /// The request counter. Refused and committed requests are merged, because a client cannot tell them apart either.
-const REQUESTS: &str = "tessera_node_requests_total";
+const REQUESTS_METRIC: &str = "tessera_node_requests_total";
 const MILLION: u128 = 1_000_000;
-/// The rounding step for byte counts: a few hundred logins' worth.
-const BYTE_STEP: u128 = 65_536;
+/// Byte counts are rounded to a multiple of this value, which corresponds to a few hundred logins.
+const BYTE_ROUNDING_STEP: u128 = 65_536;
 
 /// Rounds values at unpredictable thresholds.
 #[derive(Debug, Default)]
@@ -29,7 +29,8 @@ pub(crate) struct RandomRounding(RandomState);
 impl RandomRounding {
     /// Rounds to a multiple of `step`. Each step has its own random threshold.
     ///
-    /// With fixed thresholds, an attacker could push a counter to just below one and see whether a login crosses it.
+    /// With fixed thresholds, an attacker could push a counter to just below a threshold and see whether a login
+    /// crosses it.
     fn round(&self, name: &str, value: u128, step: u128) -> u128 {
         let number = value.checked_div(step).unwrap_or_default();
         let (floor, random) = (number.saturating_mul(step), self.0.hash_one((name, number)));
@@ -39,7 +40,7 @@ impl RandomRounding {
 }
 
 /// Parses a decimal number as millionths.
-fn millionths(text: &str) -> Option<u128> {
+fn parse_as_millionths(text: &str) -> Option<u128> {
     let (integer_part, fraction) = text.split_once('.').unwrap_or((text, ""));
     let fraction: String = fraction.chars().chain("000000".chars()).take(6).collect();
     Some(integer_part.parse::<u128>().ok()?.saturating_mul(MILLION).saturating_add(fraction.parse().ok()?))
@@ -65,12 +66,12 @@ pub(crate) fn redact(text: &str, rounding: &RandomRounding) -> String {
         }
         write_sums(&mut out, &mut sums);
         // Writing to a String cannot fail.
-        let _ = match rounding_step(name).zip(millionths(value)) {
+        let _ = match rounding_step(name).zip(parse_as_millionths(value)) {
             Some((step, value)) => {
                 let rounded = rounding.round(series, value, step.saturating_mul(MILLION));
                 writeln!(out, "{series} {}", rounded.checked_div(MILLION).unwrap_or_default())
             }
-            None if name == QUESTIONS && label(series, "result") == "answered" => Ok(()),
+            None if name == CONNECTOR_QUESTIONS_METRIC && label(series, "result") == "answered" => Ok(()),
             None => writeln!(out, "{line}"),
         };
     }
@@ -83,9 +84,9 @@ fn aggregate_series(name: &str, series: &str) -> Option<String> {
     let result = label(series, "result");
     match (name, result) {
         (_, "") => None,
-        (LOGINS, _) => Some(format!("{LOGINS}{{result=\"{result}\",type=\"any\"}}")),
-        (REQUESTS, "refused") => Some(format!("{REQUESTS}{{result=\"committed\"}}")),
-        (REQUESTS, _) => Some(series.to_owned()),
+        (LOGINS_METRIC, _) => Some(format!("{LOGINS_METRIC}{{result=\"{result}\",type=\"any\"}}")),
+        (REQUESTS_METRIC, "refused") => Some(format!("{REQUESTS_METRIC}{{result=\"committed\"}}")),
+        (REQUESTS_METRIC, _) => Some(series.to_owned()),
         _ => None,
     }
 }
@@ -102,10 +103,10 @@ fn in_family(name: &str, family: &str) -> bool {
     name.strip_prefix(family).is_some_and(|rest| matches!(rest, "" | "_bucket" | "_sum" | "_count"))
 }
 
-/// Returns the rounding step for metrics that would reveal a login's size or exact duration.
+/// Returns the rounding step for metrics that would reveal the byte count or exact duration of an individual login.
 fn rounding_step(name: &str) -> Option<u128> {
     if name.ends_with("_bytes_total") || name.ends_with("_bytes") {
-        Some(BYTE_STEP)
+        Some(BYTE_ROUNDING_STEP)
     } else {
         name.ends_with("_seconds_sum").then_some(1)
     }
@@ -121,7 +122,7 @@ fn label<'a>(series: &'a str, name: &str) -> &'a str {
 mod tests {
     use super::*;
 
-    const TEXT: &str = "# HELP tessera_otp_results_total Answers.\n# TYPE tessera_otp_results_total counter\n\
+    const SAMPLE_METRICS: &str = "# HELP tessera_otp_results_total Answers.\n# TYPE tessera_otp_results_total counter\n\
         tessera_otp_results_total{result=\"rejected\",type=\"none\"} 3\n\
         tessera_otp_results_total{result=\"rejected\",type=\"totp\"} 4\n\
         # TYPE tessera_node_requests_total counter\n\
@@ -139,7 +140,7 @@ mod tests {
     #[test]
     fn login_dependent_metrics_are_summed_or_omitted() {
         assert_eq!(
-            redact(TEXT, &RandomRounding::default()),
+            redact(SAMPLE_METRICS, &RandomRounding::default()),
             "# HELP tessera_otp_results_total Answers.\n# TYPE tessera_otp_results_total counter\n\
              tessera_otp_results_total{result=\"rejected\",type=\"any\"} 7\n\
              # TYPE tessera_node_requests_total counter\n\
@@ -173,9 +174,9 @@ mod tests {
         for (text, value) in
             [("1", Some(1_000_000)), ("0.25", Some(250_000)), ("12.3456789", Some(12_345_678))]
         {
-            assert_eq!(millionths(text), value);
+            assert_eq!(parse_as_millionths(text), value);
         }
-        assert_eq!(millionths("NaN"), None);
+        assert_eq!(parse_as_millionths("NaN"), None);
     }
 
     #[test]

@@ -40,7 +40,7 @@ impl Unit {
     }
 }
 
-type Line = (&'static str, MetricType, &'static str, u64);
+type MetricLine = (&'static str, MetricType, &'static str, u64);
 
 pub(crate) fn write(text: &mut String, call: &Call) {
     let node = &call.shared.node;
@@ -77,23 +77,23 @@ pub(crate) fn write(text: &mut String, call: &Call) {
         ),
         ("raft_sync_seconds", "Log write and fsync latency.", Unit::Micros, &distributions.sync_micros),
     ] {
-        histogram(text, name, help, unit, values);
+        write_histogram(text, name, help, unit, values);
     }
     write_forwarding_metrics(text, &metrics);
     write_follower_lag(text, &status, |id| store.lag(id));
     write_key_usage(text, call);
     write_last_backup(text, LastVerified::of(&*store.view()));
-    family(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
-    sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
+    write_family_header(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
+    write_sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
 
-fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
+fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<MetricLine> {
     use MetricType::{Counter, Gauge, Micros};
     let lag = status.last_log_index.saturating_sub(status.applied_index);
     vec![
         ("raft_term", Gauge, "The current term.", status.term),
         ("raft_leader", Gauge, "1 on the leader.", u64::from(status.leader == Some(status.node_id))),
-        ("raft_quorum", Gauge, "1 while this node can reach a quorum.", u64::from(status.quorum)),
+        ("raft_quorum", Gauge, "1 while this node can reach a quorum.", u64::from(status.has_quorum)),
         ("raft_lag_entries", Gauge, "Log entries not yet applied on this node.", lag),
         ("raft_applied_index", Gauge, "Index of the last entry applied.", metrics.applied_index),
         ("raft_batches_total", Counter, "Log entries proposed as leader.", metrics.batches),
@@ -105,13 +105,13 @@ fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
             "raft_unknown_total",
             Counter,
             "Commands proposed as leader whose outcome is unknown.",
-            metrics.unknown,
+            metrics.unknown_outcomes,
         ),
         (
             "raft_batch_last_seconds",
             Micros,
             "Proposal-to-result latency of the last log entry.",
-            metrics.batch_last_micros,
+            metrics.last_batch_micros,
         ),
         (
             "raft_batch_max_seconds",
@@ -137,10 +137,10 @@ fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
     ]
 }
 
-fn log_metrics(metrics: &StoreMetrics) -> Vec<Line> {
+fn log_metrics(metrics: &StoreMetrics) -> Vec<MetricLine> {
     use MetricType::{Counter, Gauge, Micros};
     vec![
-        ("raft_sync_last_seconds", Micros, "Duration of the last log sync.", metrics.sync_last_micros),
+        ("raft_sync_last_seconds", Micros, "Duration of the last log sync.", metrics.last_sync_micros),
         ("raft_sync_max_seconds", Micros, "Longest log sync since the last scrape.", metrics.sync_max_micros),
         ("raft_syncs_total", Counter, "Log syncs.", metrics.syncs),
         ("raft_log_written_bytes_total", Counter, "Bytes written to the log.", metrics.log_bytes_written),
@@ -169,7 +169,7 @@ fn log_metrics(metrics: &StoreMetrics) -> Vec<Line> {
     ]
 }
 
-fn history_metrics(metrics: &StoreMetrics) -> Vec<Line> {
+fn history_metrics(metrics: &StoreMetrics) -> Vec<MetricLine> {
     use MetricType::{Counter, Gauge};
     vec![
         ("raft_history_rows", Gauge, "Highest audit log row number.", metrics.history_rows),
@@ -195,7 +195,7 @@ fn history_metrics(metrics: &StoreMetrics) -> Vec<Line> {
     ]
 }
 
-fn consistency_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line> {
+fn consistency_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<MetricLine> {
     use MetricType::{Counter, Gauge, Micros};
     vec![
         (
@@ -234,26 +234,31 @@ fn consistency_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Line
 
 fn write_forwarding_metrics(text: &mut String, metrics: &StoreMetrics) {
     let name = "raft_forwarded_total";
-    family(text, name, MetricType::Counter, "Commands forwarded to the leader, by result.");
+    write_family_header(text, name, MetricType::Counter, "Commands forwarded to the leader, by result.");
     for (result, value) in [
         ("answered", metrics.forwarded),
         ("refused", metrics.forward_refused),
-        ("unknown", metrics.forward_unknown),
+        ("unknown", metrics.forward_outcome_unknown),
     ] {
-        sample(text, name, &[("result", &result)], value);
+        write_sample(text, name, &[("result", &result)], value);
     }
 }
 
 /// Writes follower lag, which only the leader knows.
 fn write_follower_lag(text: &mut String, status: &LocalStatus, lag: impl Fn(u64) -> Option<u64>) {
     let name = "raft_follower_lag_entries";
-    family(text, name, MetricType::Gauge, "Log entries not yet replicated to each member, on the leader.");
+    write_family_header(
+        text,
+        name,
+        MetricType::Gauge,
+        "Log entries not yet replicated to each member, on the leader.",
+    );
     if status.leader != Some(status.node_id) {
         return;
     }
     for id in status.members.keys().filter(|id| **id != status.node_id) {
         if let Some(lag) = lag(*id) {
-            sample(text, name, &[("node", id)], lag);
+            write_sample(text, name, &[("node", id)], lag);
         }
     }
 }
@@ -261,39 +266,49 @@ fn write_follower_lag(text: &mut String, status: &LocalStatus, lag: impl Fn(u64)
 /// Writes usage metrics per cluster key, so that operators can confirm that an old key is unused after a rotation.
 fn write_key_usage(text: &mut String, call: &Call) {
     let name = "key_uses_total";
-    family(text, name, MetricType::Counter, "Encryptions and decryptions on this node, by cluster key.");
+    write_family_header(
+        text,
+        name,
+        MetricType::Counter,
+        "Encryptions and decryptions on this node, by cluster key.",
+    );
     for usage in call.shared.node.keyring().usage_counts() {
-        for (operation, value) in [("seal", usage.sealed), ("open", usage.opened)] {
-            sample(text, name, &[("key", &usage.key.0), ("operation", &operation)], value);
+        for (operation, value) in [("seal", usage.sealed), ("open", usage.unsealed)] {
+            write_sample(text, name, &[("key", &usage.key.0), ("operation", &operation)], value);
         }
     }
 }
 
 fn write_last_backup(text: &mut String, last: LastVerified) {
     let name = "backup_verified_timestamp_seconds";
-    family(
+    write_family_header(
         text,
         name,
         MetricType::Gauge,
         "Unix time of the cluster's last verified backup; 0 if there is none.",
     );
     match last {
-        LastVerified::At(at) => sample(text, name, &[], at.seconds()),
-        LastVerified::Never => sample(text, name, &[], 0),
+        LastVerified::At(at) => write_sample(text, name, &[], at.seconds()),
+        LastVerified::Never => write_sample(text, name, &[], 0),
         LastVerified::Unknown => {}
     }
 }
 
-pub(crate) fn family(text: &mut String, name: &str, kind: MetricType, help: &str) {
+pub(crate) fn write_family_header(text: &mut String, name: &str, kind: MetricType, help: &str) {
     write_header(text, name, kind.label(), help);
 }
 
-// Writing to a String cannot fail, here and below.
+// Write errors are ignored here and below, because writing to a `String` cannot fail.
 fn write_header(text: &mut String, name: &str, kind: &str, help: &str) {
     let _ = writeln!(text, "# HELP tessera_{name} {help}\n# TYPE tessera_{name} {kind}");
 }
 
-pub(crate) fn sample(text: &mut String, name: &str, labels: &[(&str, &dyn Display)], value: impl Display) {
+pub(crate) fn write_sample(
+    text: &mut String,
+    name: &str,
+    labels: &[(&str, &dyn Display)],
+    value: impl Display,
+) {
     let labels: Vec<String> = labels.iter().map(|(label, value)| format!("{label}=\"{value}\"")).collect();
     let _ = if labels.is_empty() {
         writeln!(text, "tessera_{name} {value}")
@@ -303,22 +318,22 @@ pub(crate) fn sample(text: &mut String, name: &str, labels: &[(&str, &dyn Displa
 }
 
 pub(crate) fn write_scalar(text: &mut String, name: &str, kind: MetricType, help: &str, value: u64) {
-    family(text, name, kind, help);
+    write_family_header(text, name, kind, help);
     match kind {
-        MetricType::Micros => sample(text, name, &[], seconds(value)),
-        MetricType::Counter | MetricType::Gauge => sample(text, name, &[], value),
+        MetricType::Micros => write_sample(text, name, &[], seconds(value)),
+        MetricType::Counter | MetricType::Gauge => write_sample(text, name, &[], value),
     }
 }
 
-fn histogram(text: &mut String, name: &str, help: &str, unit: Unit, values: &Distribution) {
+fn write_histogram(text: &mut String, name: &str, help: &str, unit: Unit, values: &Distribution) {
     write_header(text, name, "histogram", help);
     let bucket = format!("{name}_bucket");
     for (limit, count) in &values.buckets {
-        sample(text, &bucket, &[("le", &unit.format(*limit))], count);
+        write_sample(text, &bucket, &[("le", &unit.format(*limit))], count);
     }
-    sample(text, &bucket, &[("le", &"+Inf")], values.count);
-    sample(text, &format!("{name}_sum"), &[], unit.format(values.sum));
-    sample(text, &format!("{name}_count"), &[], values.count);
+    write_sample(text, &bucket, &[("le", &"+Inf")], values.count);
+    write_sample(text, &format!("{name}_sum"), &[], unit.format(values.sum));
+    write_sample(text, &format!("{name}_count"), &[], values.count);
 }
 
 fn seconds(micros: u64) -> String {
@@ -345,7 +360,7 @@ mod tests {
     fn distributions_are_cumulative_and_end_with_infinity() {
         let values = Distribution { buckets: vec![(500, 1), (2_000_000, 3)], count: 4, sum: 9_000_000 };
         let mut text = String::new();
-        histogram(&mut text, "x_seconds", "Help.", Unit::Micros, &values);
+        write_histogram(&mut text, "x_seconds", "Help.", Unit::Micros, &values);
         assert_eq!(
             text,
             "# HELP tessera_x_seconds Help.\n# TYPE tessera_x_seconds histogram\n\

@@ -158,7 +158,7 @@ async fn locked_out_user_can_be_found_and_unlocked() {
     );
     let unlocked = form(&server, &admin, "/manage/users/myrealm/alice", "action=unlock").await;
     assert_eq!(redirect_target(&unlocked), "/manage/users/myrealm/alice?did=unlock&about=alice");
-    // RFC 4226, appendix D.
+    // The OTP is a test vector from RFC 4226, appendix D.
     assert_eq!(server.post("/validate/check", "user=alice&pass=1234755224").await.value(), true);
     let audit_log = admin.get("/audit/search?action=admin/reset&outform=json").await.text();
     assert!(audit_log.contains("admin/reset"), "the audit log records the action, not the page");
@@ -191,7 +191,7 @@ async fn administrators_need_an_otp_if_a_policy_requires_it() {
     assert!(second("755224").await.text().contains("Incorrect code"), "the OTP was already used");
     let signed_in = second("287082").await;
     assert_eq!(redirect_target(&signed_in), "/manage/tokens");
-    // The first-step token must not work as a session.
+    // The token issued after the first login step (the password) must not work as a session token.
     let request = Request::get("/manage/tokens").header(COOKIE, format!("access_token_cookie={proof}"));
     assert!(
         redirect_target(&server.send(request.body("".into()).unwrap()).await).starts_with("/manage/login")

@@ -1,4 +1,4 @@
-//! `/api/v2`.
+//! Tests for `/api/v2`.
 
 pub(crate) mod realms;
 pub(crate) mod resolvers;

@@ -13,16 +13,16 @@ use crate::test_cluster::TestCluster;
 #[tokio::test(flavor = "multi_thread")]
 async fn all_cases_on_leader_and_follower() {
     let cluster = TestCluster::start().await;
-    cluster.on_both_roles(search::rows_are_filtered_by_column).await;
-    cluster.on_both_roles(search::failed_logins_have_a_reason_code).await;
-    cluster.on_both_roles(search::early_rejections_name_the_action_and_client).await;
-    cluster.on_both_roles(search::pages_have_rows_of_cells_and_no_envelope).await;
-    cluster.on_both_roles(search::csv_has_a_header_and_a_trailing_empty_line).await;
-    cluster.on_both_roles(search::invalid_or_unauthorized_searches_fail).await;
-    cluster.on_both_roles(auditlog::records_have_all_fields).await;
-    cluster.on_both_roles(auditlog::records_are_filtered_and_sorted).await;
-    cluster.on_both_roles(export::an_export_is_chained_and_signed).await;
-    cluster.on_both_roles(rows::every_call_writes_one_row).await;
+    cluster.run_on_leader_and_follower(search::rows_are_filtered_by_column).await;
+    cluster.run_on_leader_and_follower(search::failed_logins_have_a_reason_code).await;
+    cluster.run_on_leader_and_follower(search::early_rejections_name_the_action_and_client).await;
+    cluster.run_on_leader_and_follower(search::pages_have_rows_of_cells_and_no_envelope).await;
+    cluster.run_on_leader_and_follower(search::csv_has_a_header_and_a_trailing_empty_line).await;
+    cluster.run_on_leader_and_follower(search::invalid_or_unauthorized_searches_fail).await;
+    cluster.run_on_leader_and_follower(auditlog::records_have_all_fields).await;
+    cluster.run_on_leader_and_follower(auditlog::records_are_filtered_and_sorted).await;
+    cluster.run_on_leader_and_follower(export::an_export_is_chained_and_signed).await;
+    cluster.run_on_leader_and_follower(rows::every_call_writes_one_row).await;
 }
 
 /// Sets a policy for `user`. As a side effect, all other administrators lose access to the scope.

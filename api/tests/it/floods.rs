@@ -21,7 +21,7 @@ const CLIENT: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 1);
 /// Returns settings with these limits. Loopback stays trusted so that the test's admin requests are not throttled.
 fn settings(client_refusals: u64, user_refusals: u64) -> ApiSettings {
     ApiSettings {
-        limits: Limits { client_refusals, user_refusals, ..Limits::default() },
+        limits: Limits { client_refusals, refusals_per_user: user_refusals, ..Limits::default() },
         disabled_controllers: Vec::new(),
         serves_getsession: true,
         serves_privacyidea: true,
@@ -55,13 +55,13 @@ async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &
 /// Checks that a node's commit count stays within a rate limit, allowing for the time that the test has run.
 struct CommitMeter<'a> {
     server: &'a Server,
-    before: u64,
-    began: Instant,
+    baseline: u64,
+    started_at: Instant,
 }
 
 impl<'a> CommitMeter<'a> {
     fn start(server: &'a Server) -> Self {
-        Self { server, before: Self::commits(server), began: Instant::now() }
+        Self { server, baseline: Self::commits(server), started_at: Instant::now() }
     }
 
     fn commits(server: &Server) -> u64 {
@@ -71,8 +71,8 @@ impl<'a> CommitMeter<'a> {
     #[track_caller]
     fn expect_at_most(&self, per_minute: u64, description: &str) {
         // Allow for occasional commits by background jobs.
-        let allowed = per_minute + (self.began.elapsed().as_secs() + 1) * (per_minute + 60) / 60 + 2;
-        let written = Self::commits(self.server) - self.before;
+        let allowed = per_minute + (self.started_at.elapsed().as_secs() + 1) * (per_minute + 60) / 60 + 2;
+        let written = Self::commits(self.server) - self.baseline;
         assert!(written <= allowed, "{description}: {written} transactions, {allowed} allowed");
     }
 }
@@ -80,14 +80,15 @@ impl<'a> CommitMeter<'a> {
 /// The routes are taken from the permissions table. A separate test checks that the table is complete.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_route_limits_unauthenticated_writes() {
-    let server = Server::with(settings(2, 2)).await;
+    let server = Server::start_with_settings(settings(2, 2)).await;
     set_up(&server).await;
     let lines = include_str!("rights/table.txt").lines().filter(|line| line.starts_with(['G', 'P']));
     for (number, line) in (0x0a00_0001_u32..).zip(lines) {
         let columns: Vec<&str> = line.split_whitespace().collect();
         let (method, path, sent) = (columns[0], columns[1].replace(['{', '}'], ""), columns[3]);
         let meter = CommitMeter::start(&server);
-        // Send the table's parameters, no parameters, and a fake session with invalid UTF-8.
+        // Send three variants: the parameters from the test table, no parameters, and a fake session that contains
+        // invalid UTF-8.
         let fake_session =
             ("session=x&csrf_token=x&key=x&serial=%FF", "user_selfservice=x; access_token_cookie=x");
         // These two endpoints delay each rejection by half a second.
@@ -106,7 +107,7 @@ async fn every_route_limits_unauthenticated_writes() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn flood_neither_blocks_logins_nor_hides_failures() {
-    let server = Server::with(settings(10, 60)).await;
+    let server = Server::start_with_settings(settings(10, 60)).await;
     let admin = set_up(&server).await;
     let meter = CommitMeter::start(&server);
     for _ in 0..50 {
@@ -126,7 +127,7 @@ async fn flood_neither_blocks_logins_nor_hides_failures() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn verified_logins_are_unlimited_and_waived_logins_skip_auditing() {
-    let server = Server::with(settings(2, 2)).await;
+    let server = Server::start_with_settings(settings(2, 2)).await;
     let admin = set_up(&server).await;
     admin.post("/admin/init", "type=spass&user=alice&pin=secret").await.value();
     policy(&admin, "authentication", "passOnNoToken").await;
@@ -145,7 +146,7 @@ async fn verified_logins_are_unlimited_and_waived_logins_skip_auditing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn password_only_session_is_subject_to_the_user_write_limit() {
-    let server = Server::with(settings(600, 60)).await;
+    let server = Server::start_with_settings(settings(600, 60)).await;
     let admin = set_up(&server).await;
     let cases = [
         ("mfa_login", "/userservice/usertokenlist"),
@@ -165,14 +166,14 @@ async fn password_only_session_is_subject_to_the_user_write_limit() {
         for _ in 0..500 {
             post(&server, from, path, &form, &cookie).await;
         }
-        // State changes and audit-only writes have separate allowances.
+        // State changes and audit-only writes have separate rate limits.
         meter.expect_at_most(2 * 120, path);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn portal_limits_password_only_challenges_and_sessions() {
-    let server = Server::with(settings(600, 60)).await;
+    let server = Server::start_with_settings(settings(600, 60)).await;
     let admin = set_up(&server).await;
     admin.post("/admin/init", "type=sms&serial=S1&user=alice&phone=12345").await.value();
     policy(&admin, "selfservice", "mfa_login").await;
@@ -186,7 +187,7 @@ async fn portal_limits_password_only_challenges_and_sessions() {
     for _ in 0..500 {
         post(&server, CLIENT, "/selfservice/confirm", &ask, &cookie).await;
     }
-    assert!(CommitMeter::commits(&server) - meter.before >= 100, "the requests were processed");
+    assert!(CommitMeter::commits(&server) - meter.baseline >= 100, "the requests were processed");
     meter.expect_at_most(2 * 120, "challenges");
 
     policy(&admin, "selfservice", "history").await;
@@ -209,7 +210,7 @@ async fn unknown_radius_users_are_subject_to_the_write_limit() {
         .await
         .value();
     let mut settings = settings(2, 2);
-    settings.limits.trusted.clear();
+    settings.limits.trusted_networks.clear();
     let (_, mut radius) = services(Api { node: server.node.clone(), settings }).unwrap();
     let client = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
     client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
@@ -244,20 +245,20 @@ async fn assert_guesses_are_limited(server: &Server, allowed: u64, guess: [&str;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn unverified_requests_earn_no_refund() {
-    let server = Server::with(settings(0, 3)).await;
+async fn unverified_requests_do_not_restore_rate_limit_budget() {
+    let server = Server::start_with_settings(settings(0, 3)).await;
     let guess = ["/manage/login", "username=admin&password=wrong"];
     assert_guesses_are_limited(&server, 3, guess, ["/manage/login", "username=admin"]).await;
 
-    let server = Server::with(settings(3, 0)).await;
+    let server = Server::start_with_settings(settings(3, 0)).await;
     policy(&set_up(&server).await, "authentication", "passOnNoToken").await;
     let guess = ["/validate/check", "user=alice&pass=#"];
     assert_guesses_are_limited(&server, 3, guess, ["/validate/check", "user=bob&pass=1"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn login_refunds_only_its_own_users_failures() {
-    let server = Server::with(settings(3, 3)).await;
+async fn login_refunds_only_failures_of_the_same_user() {
+    let server = Server::start_with_settings(settings(3, 3)).await;
     set_up(&server).await.post("/admin/init", "type=spass&user=bob&pin=secret").await.value();
     let own_login = ["/validate/check", "user=bob&pass=secret"];
     for _ in 0..10 {
@@ -276,7 +277,7 @@ async fn login_refunds_only_its_own_users_failures() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn challenges_do_not_throttle_a_login_server() {
-    let server = Server::with(settings(3, 60)).await;
+    let server = Server::start_with_settings(settings(3, 60)).await;
     let admin = set_up(&server).await;
     admin.enroll("H2", "user=bob&pin=secret").await;
     policy(&admin, "authentication", "challenge_response=hmac").await;

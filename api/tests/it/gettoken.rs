@@ -18,7 +18,7 @@ async fn prepare(server: &Server, admin: &Admin<'_>) {
     }
 }
 
-async fn allow(admin: &Admin<'_>) {
+async fn allow_gettoken(admin: &Admin<'_>) {
     let policy = "name=lists&scope=gettoken&action=max_count_hotp%3D2,max_count_totp%3D2&realm=myrealm&user=*&client=*";
     assert!(admin.post("/system/setPolicy", policy).await.value().is_object());
 }
@@ -29,7 +29,7 @@ async fn gettoken_must_be_enabled_on_the_node_and_in_the_config() {
     let admin = server.admin().await;
     assert_eq!(admin.get("/gettoken/getotp?serial=H1").await.status, StatusCode::NOT_FOUND);
     let all_enabled = ApiSettings { disabled_controllers: Vec::new(), ..ApiSettings::default() };
-    let server = Server::with(all_enabled).await;
+    let server = Server::start_with_settings(all_enabled).await;
     let admin = server.admin().await;
     prepare(&server, &admin).await;
     assert_eq!(server.get("/gettoken/getotp?serial=H1").await.status, StatusCode::UNAUTHORIZED);
@@ -42,7 +42,7 @@ async fn gettoken_must_be_enabled_on_the_node_and_in_the_config() {
     );
     let (code, _, id) = admin.get("/gettoken/getotp?serial=H1").await.error();
     assert_eq!((code, id), (-311, 1), "no policy");
-    allow(&admin).await;
+    allow_gettoken(&admin).await;
 
     let answer = admin.get("/gettoken/getotp?serial=H1").await;
     assert_eq!(answer.headers["cache-control"], "no-store");

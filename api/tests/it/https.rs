@@ -8,7 +8,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::server::{OTPS, Server};
-use crate::tools::require;
+use crate::tools::require_program;
 
 /// Runs a program with empty stdin.
 async fn run(program: &'static str, arguments: Vec<String>) -> Output {
@@ -20,8 +20,8 @@ async fn run(program: &'static str, arguments: Vec<String>) -> Output {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs curl and openssl"]
 async fn tls_port_accepts_only_tls() {
-    require("curl", &["--version"]);
-    require("openssl", &["version"]);
+    require_program("curl", &["--version"]);
+    require_program("openssl", &["version"]);
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;
@@ -68,7 +68,7 @@ const CLUSTER: &str = "0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10";
 /// Returns a new CA, and a certificate it issued for one host.
 fn issue_certificate(host: &str) -> (IssuedCertificate, IssuedCertificate) {
     let ca = tls::new_ca(CLUSTER).unwrap();
-    let certificate = tls::new_node(&ca, CLUSTER, 1, &[host.to_owned()]).unwrap();
+    let certificate = tls::issue_node_certificate(&ca, CLUSTER, 1, &[host.to_owned()]).unwrap();
     (ca, certificate)
 }
 
@@ -78,8 +78,8 @@ fn as_pem(issued: &IssuedCertificate) -> Pem<'_> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs curl"]
-async fn sni_selects_the_certificate_and_renewal_applies() {
-    require("curl", &["--version"]);
+async fn sni_selects_the_certificate_and_renewed_certificates_take_effect() {
+    require_program("curl", &["--version"]);
     let server = Server::start().await;
     let (internal, public, renewed) = (
         issue_certificate("otp-0.nodes"),

@@ -10,13 +10,13 @@ use tessera_api::{ApiSettings, Limits};
 use crate::server::Server;
 
 fn with_limits(client_refusals: u64, user_refusals: u64) -> ApiSettings {
-    let limits = Limits { client_refusals, user_refusals, trusted: Vec::new() };
+    let limits = Limits { client_refusals, refusals_per_user: user_refusals, trusted_networks: Vec::new() };
     ApiSettings { limits, ..ApiSettings::default() }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn repeated_guesses_are_throttled() {
-    let server = Server::with(with_limits(0, 3)).await;
+    let server = Server::start_with_settings(with_limits(0, 3)).await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     for _ in 0..3 {
@@ -33,10 +33,11 @@ async fn repeated_guesses_are_throttled() {
     assert!(metrics.contains("tessera_api_turned_away_total{limit=\"user\"} 1"), "{metrics}");
 }
 
-/// Wildcards can match one token in many ways, so the limit must apply to the resolved token.
+/// Many different wildcard patterns can match the same token, so the rate limit must apply to the matched token rather
+/// than to the pattern.
 #[tokio::test(flavor = "multi_thread")]
 async fn wildcard_serials_do_not_bypass_the_limit() {
-    let server = Server::with(with_limits(0, 3)).await;
+    let server = Server::start_with_settings(with_limits(0, 3)).await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     for serial in ["H1", "H*", "*1"] {
@@ -53,10 +54,11 @@ async fn wildcard_serials_do_not_bypass_the_limit() {
     assert_eq!(server.post("/validate/check", "user=bob&pass=1").await.value(), false);
 }
 
-/// An attacker guesses alice's token by serial while she logs in by name through another server.
+/// An attacker guesses OTPs for alice's token, addressing it by serial, while she logs in by name through another
+/// server.
 #[tokio::test(flavor = "multi_thread")]
 async fn throttled_login_keeps_its_otp_and_does_not_block_its_server() {
-    let server = Server::with(with_limits(5, 3)).await;
+    let server = Server::start_with_settings(with_limits(5, 3)).await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     let check = async |from: u8, path: &str| {
@@ -76,11 +78,12 @@ async fn throttled_login_keeps_its_otp_and_does_not_block_its_server() {
     assert_eq!(check(2, "/validate/check?user=bob&pass=1").await.value(), false);
 }
 
-/// A portal may pass its user's address, but that does not make the portal itself trusted.
+/// A portal may forward its user's IP address, but forwarding a trusted address does not make the portal itself
+/// trusted.
 #[tokio::test(flavor = "multi_thread")]
 async fn passing_a_trusted_address_does_not_bypass_limits() {
-    let limits = Limits { user_refusals: 3, ..Limits::default() };
-    let server = Server::with(ApiSettings { limits, ..ApiSettings::default() }).await;
+    let limits = Limits { refusals_per_user: 3, ..Limits::default() };
+    let server = Server::start_with_settings(ApiSettings { limits, ..ApiSettings::default() }).await;
     let portal = Ipv4Addr::new(192, 0, 2, 7);
     let form = format!("mayOverwriteClient={portal}");
     server.admin().await.post("/system/setConfig", &form).await.value();
@@ -96,7 +99,7 @@ async fn passing_a_trusted_address_does_not_bypass_limits() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn guessing_the_old_password_is_rate_limited() {
-    let server = Server::with(with_limits(0, 3)).await;
+    let server = Server::start_with_settings(with_limits(0, 3)).await;
     let admin = server.admin().await;
     let change = async |old: &str| {
         admin.post("/tools/setPassword", &format!("old_password={old}&new_password=long+enough")).await
@@ -118,7 +121,7 @@ async fn localhost_is_not_throttled_by_default() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_reply_has_security_headers() {
-    let server = Server::with(ApiSettings { https: true, ..ApiSettings::default() }).await;
+    let server = Server::start_with_settings(ApiSettings { https: true, ..ApiSettings::default() }).await;
     for path in ["/validate/ok", "/nothing", "/admin/login", "/admin/show", "/validate/simplecheck"] {
         let answer = server.get(path).await;
         for (name, value) in [

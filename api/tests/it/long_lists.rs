@@ -8,12 +8,12 @@ use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 
 use crate::server::{Admin, Server};
 
-const TOKENS: usize = 2500;
+const TOKEN_COUNT: usize = 2500;
 const USERS: usize = 2200;
 
 /// Returns the text between two markers.
 #[track_caller]
-fn between<'a>(text: &'a str, before: &str, after: &str) -> &'a str {
+fn text_between<'a>(text: &'a str, before: &str, after: &str) -> &'a str {
     let start = text.find(before).unwrap_or_else(|| panic!("no {before}")) + before.len();
     let end = text.rfind(after).unwrap_or_else(|| panic!("no {after}"));
     &text[start..end]
@@ -101,11 +101,11 @@ async fn populate(admin: &Admin<'_>) -> tempfile::TempDir {
     let form = "realm=many&resolvers=useridresolver.PasswdIdResolver.IdResolver.many";
     assert_eq!(admin.post("/system/setRealm", form).await.value(), true);
     let mut tokens = String::new();
-    for number in 0..TOKENS {
+    for number in 0..TOKEN_COUNT {
         write!(tokens, "T{number:04},{number:040x}%0A").unwrap();
     }
     let form = format!("type=oathcsv&file={tokens}");
-    assert_eq!(admin.post("/admin/loadtokens", &form).await.json()["detail"]["imported"], TOKENS);
+    assert_eq!(admin.post("/admin/loadtokens", &form).await.json()["detail"]["imported"], TOKEN_COUNT);
     let assign = async |number: usize| {
         let form = format!("serial=T{number:04}&user=user{}&realm=many", number * 2);
         assert_eq!(admin.post("/admin/assign", &form).await.value(), true);
@@ -115,7 +115,7 @@ async fn populate(admin: &Admin<'_>) -> tempfile::TempDir {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn long_list_matches_its_pages() {
+async fn full_list_matches_paginated_results() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let _dir = populate(&admin).await;
@@ -123,19 +123,20 @@ async fn long_list_matches_its_pages() {
         let answer = admin.get(full_list).await;
         assert_eq!(answer.status, StatusCode::OK, "{full_list}");
         assert!(!answer.headers.contains_key(CONTENT_LENGTH), "{full_list} was not streamed");
-        let all = between(&answer.text(), before, after).to_owned();
+        let all = text_between(&answer.text(), before, after).to_owned();
         let mut pages = Vec::new();
         for number in first..first + 3 {
             let page = admin.get(&format!("{page}{number}")).await;
             assert_eq!(page.headers[CONTENT_TYPE], answer.headers[CONTENT_TYPE]);
-            pages.push(between(&page.text(), before, after).to_owned());
+            pages.push(text_between(&page.text(), before, after).to_owned());
         }
         let pages = pages.join(comma);
         let first_diff = all.bytes().zip(pages.bytes()).position(|(one, other)| one != other);
         assert!(all == pages, "{full_list}: {} and {} bytes, {first_diff:?}", all.len(), pages.len());
     }
     let full_list = admin.get("/admin/show").await.value();
-    let expected_paging = serde_json::json!({"pages": 1, "pagesize": TOKENS, "tokens": TOKENS, "page": 1});
+    let expected_paging =
+        serde_json::json!({"pages": 1, "pagesize": TOKEN_COUNT, "tokens": TOKEN_COUNT, "page": 1});
     assert_eq!(full_list["resultset"], expected_paging);
     let owned = full_list["data"].as_array().unwrap().iter().filter(|row| row["User.username"] != "");
     assert_eq!(owned.count(), USERS / 2);

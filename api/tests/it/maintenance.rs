@@ -1,4 +1,4 @@
-//! `/maintenance`.
+//! Tests for the `/maintenance` endpoints.
 
 use http::StatusCode;
 use serde_json::json;
@@ -7,13 +7,13 @@ use crate::server::Server;
 use crate::test_cluster::TestCluster;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn all_cases_on_leader_and_follower() {
+async fn maintenance_endpoints_work_on_leader_and_follower() {
     let cluster = TestCluster::start().await;
-    cluster.on_both_roles(store_is_available).await;
-    cluster.on_both_roles(log_levels_are_stored).await;
+    cluster.run_on_leader_and_follower(assert_store_is_available).await;
+    cluster.run_on_leader_and_follower(log_levels_are_stored).await;
 }
 
-async fn store_is_available(server: &Server) {
+async fn assert_store_is_available(server: &Server) {
     assert_eq!(server.get("/maintenance/check_status").await.status, StatusCode::UNAUTHORIZED);
     let answer = server.admin().await.get("/maintenance/check_status").await;
     let (value, json) = (answer.value(), answer.json());

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::server::Server;
 
-pub(crate) async fn context(server: &Server) {
+pub(crate) async fn check_context_endpoint(server: &Server) {
     let admin = server.admin_with_realm().await;
     let reply = admin.get("/manage/context").await;
     assert_eq!(reply.value(), true);

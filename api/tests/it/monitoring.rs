@@ -9,10 +9,10 @@ use crate::test_cluster::TestCluster;
 #[tokio::test(flavor = "multi_thread")]
 async fn all_cases_on_leader_and_follower() {
     let cluster = TestCluster::start().await;
-    cluster.on_both_roles(tokens_are_counted_by_state_and_realm).await;
-    cluster.on_both_roles(users_are_counted_by_resolver).await;
-    cluster.on_both_roles(config_entries_are_counted).await;
-    cluster.on_both_roles(permissions_limit_the_results).await;
+    cluster.run_on_leader_and_follower(tokens_are_counted_by_state_and_realm).await;
+    cluster.run_on_leader_and_follower(users_are_counted_by_resolver).await;
+    cluster.run_on_leader_and_follower(config_entries_are_counted).await;
+    cluster.run_on_leader_and_follower(permissions_limit_the_results).await;
 }
 
 /// Creates three tokens in myrealm (one disabled, one unassigned) and one without a realm.
@@ -39,7 +39,7 @@ async fn tokens_are_counted_by_state_and_realm(server: &Server) {
     assert_eq!(all["Realms"]["/:no realm:/"], json!({"total": 1, "total users": 0}));
     let without = admin.get("/monitoring/tokens").await.value();
     assert_eq!((&without["Summary"]["total"], without["Realms"].get("/:no realm:/")), (&json!(3), None));
-    // Check LinOTP's field order in the raw text, because parsing loses it.
+    // Check LinOTP's field order in the raw text, because parsing the JSON loses the order.
     let text =
         admin.get("/monitoring/tokens?realms=myrealm&status=active,assigned%26unassigned").await.text();
     let summary: String = text.split_whitespace().collect();

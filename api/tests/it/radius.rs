@@ -15,7 +15,7 @@ use crate::server::{OTPS, Server, TEST_TIMEOUT};
 const SECRET: &str = "sixteen-letters!";
 
 fn rate_limited_settings() -> ApiSettings {
-    let limits = Limits { client_refusals: 3, user_refusals: 3, trusted: Vec::new() };
+    let limits = Limits { client_refusals: 3, refusals_per_user: 3, trusted_networks: Vec::new() };
     ApiSettings { limits, serves_privacyidea: true, serves_getsession: true, ..ApiSettings::default() }
 }
 
@@ -54,7 +54,7 @@ async fn radius_guessing_throttles_the_user_not_the_client() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn login_endpoints_share_a_limit_and_polls_earn_no_refund() {
-    let server = Server::with(rate_limited_settings()).await;
+    let server = Server::start_with_settings(rate_limited_settings()).await;
     let admin = server.admin_with_realm().await;
     admin
         .post("/system/setPolicy", "name=p&scope=enrollment&realm=*&user=*&action=fido2_rp_id=example.org")
@@ -77,7 +77,7 @@ async fn compatibility_apis_are_opt_in_and_respect_disabled_controllers() {
     let without_admin =
         ApiSettings { disabled_controllers: vec!["admin".to_owned()], ..rate_limited_settings() };
     for (settings, checks) in [(ApiSettings::default(), false), (without_admin, true)] {
-        let server = Server::with(settings).await;
+        let server = Server::start_with_settings(settings).await;
         for path in [
             "/admin/getsession",
             "/privacyidea/auth",

@@ -1,4 +1,4 @@
-//! CHAP and MS-CHAPv2 with `radclient`, which computes CHAP responses and decrypts MPPE keys on its own.
+//! Tests CHAP and MS-CHAPv2 with `radclient`, which computes CHAP responses and decrypts MPPE keys on its own.
 
 use std::net::{SocketAddr, UdpSocket};
 use std::process::Stdio;
@@ -14,7 +14,8 @@ use crate::server::{Server, TEST_TIMEOUT};
 const SECRET: &str = "sixteen-letters!";
 /// The seed of RFC 4226.
 const SEED: &str = "3132333435363738393031323334353637383930";
-/// The response for alice and "Grüße755224", computed with `openssl` like the expected proof and keys.
+/// The MS-CHAPv2 response for the user alice and the password "Grüße755224". The response, the expected proof and the
+/// expected keys were all computed with `openssl`.
 const MS_CHAP: &str = "MS-CHAP-Challenge = 0x5b5d7c7d7b3f2f3e3c2c602132262628, MS-CHAP2-Response = \
     0x070021402324255e262a28295f2b3a337c7e0000000000000000cea81fd84d84ef0a15cba5cf971605d21e07ab6d2033f5cb";
 

@@ -12,7 +12,7 @@ macro_rules! failed {
     ($cluster:ident: $($case:path),+ $(,)?) => {{
         let mut failed = Vec::new();
         $(
-            if AssertUnwindSafe($cluster.on_both_roles($case)).catch_unwind().await.is_err() {
+            if AssertUnwindSafe($cluster.run_on_leader_and_follower($case)).catch_unwind().await.is_err() {
                 $cluster.restore().await;
                 failed.push(stringify!($case));
             }
@@ -22,7 +22,7 @@ macro_rules! failed {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn all_cases_on_leader_and_follower() {
+async fn reference_cases_pass_on_leader_and_follower() {
     let cluster = TestCluster::start().await;
     let failed = failed! { cluster:
         admin::find::tokens_are_found_by_otp,
@@ -41,9 +41,9 @@ async fn all_cases_on_leader_and_follower() {
         admin::loadtokens::upload_imports_tokens_and_replies_in_xml,
         admin::loadtokens::bad_row_aborts_only_a_strict_import,
         admin::loadtokens::dry_run_streams_batches_without_importing,
-        admin::loadtokens::plain_field_gets_a_json_reply,
+        admin::loadtokens::plain_form_field_upload_gets_a_json_reply,
         admin::loadtokens::refusals_are_json_or_xml,
-        admin::loadtokens::a_large_file_needs_a_session,
+        admin::loadtokens::uploading_a_large_file_requires_a_session,
         admin::set::property_names_are_case_insensitive,
         admin::set::errors_have_linotp_codes,
         admin::show::tokens_are_listed_in_pages,
@@ -61,7 +61,7 @@ async fn all_cases_on_leader_and_follower() {
         admin::check_status::checkstatus,
         admin::why::explains_why_a_user_cannot_log_in,
         system::configuration_is_set_read_and_deleted,
-        system::errors_setting_restricts_httperror,
+        system::errors_setting_restricts_the_httperror_parameter,
         system::realms_are_listed_with_their_resolvers,
         system::realms_are_changed_and_deleted,
         system::resolvers_are_shown_and_deleted,
@@ -74,7 +74,7 @@ async fn all_cases_on_leader_and_follower() {
         system::policy::detail_on_fail_reports_challenge_created,
         system::policy::policies_are_explained,
         system::policy::a_draft_is_explained_and_not_stored,
-        system::support::support,
+        system::support::check_support_endpoints,
         system::support::security_module,
         api_v2::tokens::list,
         api_v2::tokens::get_by_serial,
@@ -84,7 +84,7 @@ async fn all_cases_on_leader_and_follower() {
         api_v2::resolvers::list,
         api_v2::resolvers::users,
         api_v2::resolvers::user,
-        manage::context,
+        manage::check_context_endpoint,
         manage::tokenview_flexi,
         manage::userview_flexi,
     };

@@ -1,4 +1,4 @@
-//! `/reporting`.
+//! Tests for the `/reporting` endpoints.
 
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use serde_json::{Value, json};
@@ -10,10 +10,10 @@ use crate::test_cluster::TestCluster;
 #[tokio::test(flavor = "multi_thread")]
 async fn all_cases_on_leader_and_follower() {
     let cluster = TestCluster::start().await;
-    cluster.on_both_roles(counts_are_reported_when_they_change).await;
-    cluster.on_both_roles(period_falls_back_to_the_previous_count).await;
-    cluster.on_both_roles(reports_are_deleted).await;
-    cluster.on_both_roles(rights_and_parameters_are_checked).await;
+    cluster.run_on_leader_and_follower(counts_are_reported_when_they_change).await;
+    cluster.run_on_leader_and_follower(period_falls_back_to_the_previous_count).await;
+    cluster.run_on_leader_and_follower(reports_are_deleted).await;
+    cluster.run_on_leader_and_follower(rights_and_parameters_are_checked).await;
 }
 
 /// Deletes reports left by earlier cases, then enrolls two tokens and removes one.

@@ -36,8 +36,9 @@ fn pages() -> impl Iterator<Item = &'static str> {
     lines.filter(|path| path.starts_with('/'))
 }
 
-/// Administrators and their policies: scope, action and realm. Every scope has a policy, so administrators without one
-/// are refused. The first administrator needs no `cluster` policy, because full `system` access implies it.
+/// Administrators and their policies: scope, action and realm. Every scope has a policy, so administrators who have no
+/// policy in a scope are denied access to that scope. The first administrator needs no `cluster` policy, because full
+/// `system` access implies it.
 const ADMINISTRATORS: &[(&str, &[[&str; 3]])] = &[
     (
         ADMIN,
@@ -80,7 +81,7 @@ enum CallerKind {
     /// An administrator with a session.
     Session,
     /// An API key for one scope.
-    ApiKey { scope: &'static str, reads: bool },
+    ApiKey { scope: &'static str, can_read: bool },
 }
 
 struct Caller {
@@ -113,7 +114,7 @@ enum Outcome {
     OutOfScope,
     /// A permission is missing.
     Forbidden,
-    /// Anything else, including a parameter error.
+    /// Any other response. Even a parameter error counts as allowed.
     Allowed,
 }
 
@@ -131,7 +132,7 @@ impl Line {
         Self { is_post: method == "POST", path, key, params: if sent == "-" { "" } else { sent }, allowed }
     }
 
-    /// Returns the expected outcome for this caller, and whether they may see data from `theirs`.
+    /// Returns the expected outcome for this caller, and whether they may see data from the realm named `theirs`.
     fn expected(&self, caller: &Caller) -> (Outcome, bool) {
         let is_listed = |name: &str| self.allowed.contains(name);
         let user = |name: &str| match name {
@@ -148,7 +149,7 @@ impl Line {
             CallerKind::WithoutCsrf => user(ADMIN),
             CallerKind::Session => user(&caller.name),
             CallerKind::ApiKey { .. } if is_page(self.path) => (Outcome::Unauthenticated, false),
-            CallerKind::ApiKey { scope, reads }
+            CallerKind::ApiKey { scope, can_read: reads }
                 if !self.key.split(',').any(|key| key == scope) || (reads && self.is_post) =>
             {
                 (Outcome::OutOfScope, false)
@@ -190,7 +191,7 @@ impl Line {
     async fn check(&self, server: &Server, caller: &Caller) -> Option<String> {
         let mut answer = server.send(self.request(caller)).await;
         let began = std::time::Instant::now();
-        // The node may be busy, as with simultaneous imports.
+        // Retry while the node is busy, for example because of simultaneous imports.
         while answer.status == StatusCode::SERVICE_UNAVAILABLE && began.elapsed() < TEST_TIMEOUT {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;
             answer = server.send(self.request(caller)).await;
@@ -223,7 +224,7 @@ impl Line {
 
 fn classify(answer: &TestResponse, is_post: bool) -> Outcome {
     let text = answer.text();
-    // A failed login is also a 401, but the call itself was allowed.
+    // A failed login also returns 401, but in that case the caller was allowed to use the endpoint.
     if answer.status == StatusCode::UNAUTHORIZED
         && (text.contains("Not authenticated") || text.contains("No valid session"))
     {
@@ -286,7 +287,7 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
             let form = format!("name=key_{scope}_{reads}&scope={scope}{suffix}");
             let created = admin.post("/admins/keys/create", &form).await.value();
             let key = format!("Bearer {}", created["key"].as_str().unwrap());
-            let kind = CallerKind::ApiKey { scope, reads };
+            let kind = CallerKind::ApiKey { scope, can_read: reads };
             callers.push(caller(&format!("key for {scope}{suffix}"), kind, vec![(AUTHORIZATION, key)]));
         }
     }
@@ -340,7 +341,7 @@ fn token_records(server: &Server) -> Vec<Option<Record>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn access_matches_the_table() {
+async fn access_rights_match_the_expected_table() {
     let server = Server::with_all_endpoints().await;
     let admin = server.admin().await;
     realms(&server, &admin).await;
@@ -388,7 +389,8 @@ async fn table_lists_exactly_the_served_routes() {
     let missing: Vec<&String> =
         openapi_paths.keys().filter(|path| !table_routes.contains_key(path.as_str())).collect();
     assert!(missing.is_empty(), "missing from table.txt: {missing:?}");
-    // Signing out would end the session that later lines need, and the table already ends with a logout.
+    // Signing out would end the session that later rows of the test table need, and the table already ends with a
+    // logout.
     let unlisted: Vec<&str> =
         pages().filter(|path| *path != "/manage/logout" && !table_routes.contains_key(path)).collect();
     assert!(unlisted.is_empty(), "pages missing from table.txt: {unlisted:?}");

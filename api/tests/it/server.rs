@@ -91,7 +91,7 @@ impl ClusterSecrets {
         let path = |name: &str| dir.path().join(name);
         self.key.create(&path("cluster.key")).unwrap();
         self.ca.create(&path("ca.crt"), &path("ca.key")).unwrap();
-        let node = tls::new_node(&self.ca, CLUSTER, id, &["localhost".to_owned()]).unwrap();
+        let node = tls::issue_node_certificate(&self.ca, CLUSTER, id, &["localhost".to_owned()]).unwrap();
         node.create(&path("node.crt"), &path("node.key")).unwrap();
         std::fs::write(path("passwd"), PASSWD).unwrap();
         dir
@@ -136,12 +136,12 @@ const PASSWD: &str = "alice:x:1001:1001:Alice Adams,Room 1,+49-1,+49-2,alice@exa
 impl Server {
     /// Starts a node and waits until it is ready.
     pub(crate) async fn start() -> Self {
-        Self::with(ApiSettings::default()).await
+        Self::start_with_settings(ApiSettings::default()).await
     }
 
     /// Starts a node with all optional endpoints enabled.
     pub(crate) async fn with_all_endpoints() -> Self {
-        Self::with(ApiSettings {
+        Self::start_with_settings(ApiSettings {
             disabled_controllers: Vec::new(),
             serves_getsession: true,
             serves_privacyidea: true,
@@ -150,7 +150,7 @@ impl Server {
         .await
     }
 
-    pub(crate) async fn with(settings: ApiSettings) -> Self {
+    pub(crate) async fn start_with_settings(settings: ApiSettings) -> Self {
         let dir = ClusterSecrets::new().node_dir(1);
         let config = NodeConfig::parse(&ClusterSecrets::config(1, 0, 1), dir.path(), []);
         let config = config.unwrap_or_else(|problems| panic!("{problems:?}"));
@@ -198,7 +198,7 @@ impl Server {
         self.login(ADMIN, &PASSWORD.replace(' ', "+")).await
     }
 
-    /// Logs in as the first administrator and creates [`Self::realm`].
+    /// Logs in as the first administrator and creates the test realm with [`Self::realm`].
     pub(crate) async fn admin_with_realm(&self) -> Admin<'_> {
         let admin = self.admin().await;
         self.realm(&admin).await;

@@ -72,13 +72,13 @@ fn sources(package: &Value) -> BTreeMap<PathBuf, String> {
 }
 
 /// Consumes a path from the start of `code` and adds it to `paths`. Braces expand to several paths.
-fn expand(code: &mut &str, mut path: Vec<String>, paths: &mut Vec<Vec<String>>) {
+fn expand_use_tree(code: &mut &str, mut path: Vec<String>, paths: &mut Vec<Vec<String>>) {
     loop {
         *code = code.trim_start();
         if code.starts_with('{') {
             while let Some(rest) = code.strip_prefix(['{', ',']) {
                 *code = rest;
-                expand(code, path.clone(), paths);
+                expand_use_tree(code, path.clone(), paths);
                 *code = code.trim_start_matches(|next| !matches!(next, ',' | '}'));
             }
             *code = code.strip_prefix('}').unwrap_or(code);
@@ -101,14 +101,14 @@ fn expand(code: &mut &str, mut path: Vec<String>, paths: &mut Vec<Vec<String>>) 
 
 /// Returns the absolute form of all paths in a module's code that start with `crate` or `super`. Tests and comments are
 /// left out.
-fn paths(module: &[String], text: &str) -> Vec<Vec<String>> {
+fn referenced_paths(module: &[String], text: &str) -> Vec<Vec<String>> {
     let code = text.split("\n#[cfg(test)]\nmod tests").next().unwrap();
     let code: String = code.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
     let mut paths = Vec::new();
     for (start, _) in code.match_indices("crate::").chain(code.match_indices("super::")) {
         let (before, mut rest) = code.split_at(start);
         if !before.ends_with("::") {
-            expand(&mut rest, module.to_vec(), &mut paths);
+            expand_use_tree(&mut rest, module.to_vec(), &mut paths);
         }
     }
     paths
@@ -137,14 +137,17 @@ fn imports(name: &str, package: &Value) -> Imports {
     let mut imports = Imports::new();
     for (module, text) in &modules {
         let own_unit = unit(module);
-        let used = paths(module, text).into_iter().map(|path| unit(&path)).filter(|other| *other != own_unit);
+        let used = referenced_paths(module, text)
+            .into_iter()
+            .map(|path| unit(&path))
+            .filter(|other| *other != own_unit);
         imports.entry(own_unit.clone()).or_default().extend(used);
     }
     imports
 }
 
-/// Keeps only the modules that are in a cycle or between two cycles.
-fn cycles(mut imports: Imports) -> Imports {
+/// Keeps only the modules that are part of an import cycle or lie on a path from one cycle to another.
+fn find_import_cycles(mut imports: Imports) -> Imports {
     loop {
         let before = imports.clone();
         imports.retain(|module, used| {
@@ -164,20 +167,20 @@ fn no_crate_has_an_import_cycle() {
     let core = imports("tessera-core", &packages["tessera-core"]);
     assert!(core.len() > 40 && core["decide::login"].contains("token"), "{core:?}");
     let mut found: BTreeMap<_, _> =
-        packages.iter().map(|(name, package)| (name, cycles(imports(name, package)))).collect();
+        packages.iter().map(|(name, package)| (name, find_import_cycles(imports(name, package)))).collect();
     found.retain(|_, cycles| !cycles.is_empty());
     assert!(found.is_empty(), "import cycles: {found:#?}");
 }
 
 #[test]
-fn cycles_are_found_through_braces_and_super() {
+fn import_cycles_are_found_through_grouped_and_super_imports() {
     let code = "use crate::{b::{self, X as Y}, c,};\n// crate::d\nfn f() { super::super::e::g(); }";
     let found: Vec<String> =
-        paths(&["a".into(), "inner".into()], code).iter().map(|path| path.join("/")).collect();
+        referenced_paths(&["a".into(), "inner".into()], code).iter().map(|path| path.join("/")).collect();
     assert_eq!(found, ["b", "b/X", "c", "e/g"]);
 
     let graph = [("top", "a"), ("a", "b"), ("b", "a"), ("leaf", "unknown")];
-    let left = cycles(graph.map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into());
+    let left = find_import_cycles(graph.map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into());
     assert_eq!(left.keys().collect::<Vec<_>>(), ["a", "b"]);
 }
 
@@ -200,9 +203,9 @@ fn api_does_not_depend_on_consensus_or_storage() {
     }
 }
 
-/// Sibling crates compile in parallel. Shared code belongs in `tessera-api-ops`.
+/// The two crates compile in parallel only if neither depends on the other. Shared code belongs in `tessera-api-ops`.
 #[test]
-fn calls_and_web_do_not_depend_on_each_other() {
+fn calls_and_web_crates_do_not_depend_on_each_other() {
     assert!(!dependency_tree("tessera-api-calls", "99").contains("tessera-api-web"));
     assert!(!dependency_tree("tessera-api-web", "99").contains("tessera-api-calls"));
 }

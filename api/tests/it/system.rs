@@ -1,4 +1,4 @@
-//! `/system`.
+//! Tests for the `/system` endpoints.
 
 pub(crate) mod policy;
 mod provider;
@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::server::Server;
 
-const PWRES: &str = "useridresolver.PasswdIdResolver.IdResolver.pwres";
+const PASSWD_RESOLVER_SPEC: &str = "useridresolver.PasswdIdResolver.IdResolver.pwres";
 
 pub(crate) async fn configuration_is_set_read_and_deleted(server: &Server) {
     let admin = server.admin().await;
@@ -36,7 +36,7 @@ pub(crate) async fn configuration_is_set_read_and_deleted(server: &Server) {
     assert_eq!(admin.post("/system/setDefault", "x=1").await.error().0, 77);
 }
 
-pub(crate) async fn errors_setting_restricts_httperror(server: &Server) {
+pub(crate) async fn errors_setting_restricts_the_httperror_parameter(server: &Server) {
     let admin = server.admin().await;
     assert_eq!(admin.post("/system/delConfig", "httperror=404").await.status, 404);
     admin.post("/system/setConfig", "key=errors&value=233,567").await.value();
@@ -51,7 +51,7 @@ pub(crate) async fn realms_are_listed_with_their_resolvers(server: &Server) {
     assert_eq!(
         realms["myrealm"],
         json!({"realmname": "myrealm", "entry": "linotp.useridresolver.group.myrealm",
-            "useridresolver": [PWRES], "default": "true", "admin": false})
+            "useridresolver": [PASSWD_RESOLVER_SPEC], "default": "true", "admin": false})
     );
     assert_eq!(realms["linotp_admins"]["admin"], true);
     assert!(realms["linotp_admins"].get("default").is_none());
@@ -79,7 +79,7 @@ pub(crate) async fn realms_are_changed_and_deleted(server: &Server) {
 pub(crate) async fn resolvers_are_shown_and_deleted(server: &Server) {
     let admin = server.admin_with_realm().await;
     let resolvers = admin.get("/system/getResolvers").await.value();
-    assert_eq!(resolvers["pwres"]["spec"], PWRES);
+    assert_eq!(resolvers["pwres"]["spec"], PASSWD_RESOLVER_SPEC);
     assert_eq!(
         (&resolvers["pwres"]["admin"], &resolvers["pwres"]["immutable"]),
         (&json!(false), &json!(false))

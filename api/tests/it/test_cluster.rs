@@ -28,7 +28,7 @@ use crate::server::{ClusterSecrets, Server, TEST_TIMEOUT};
 pub(crate) struct TestCluster {
     pub(crate) servers: Vec<Server>,
     /// The records right after bootstrap.
-    initial: BTreeMap<Key, Record>,
+    initial_records: BTreeMap<Key, Record>,
 }
 
 impl TestCluster {
@@ -46,7 +46,7 @@ impl TestCluster {
             server.wait_until_ready().await;
         }
         let first = records(&servers[0]).await;
-        Self { servers, initial: first }
+        Self { servers, initial_records: first }
     }
 
     pub(crate) async fn leader(&self) -> &Server {
@@ -71,7 +71,7 @@ impl TestCluster {
 
     /// Runs a case on the leader and again on a follower.
     #[expect(clippy::print_stderr, reason = "shows which node a failed test ran on")]
-    pub(crate) async fn on_both_roles(&self, case: impl AsyncFn(&Server)) {
+    pub(crate) async fn run_on_leader_and_follower(&self, case: impl AsyncFn(&Server)) {
         for (role, server) in [("leader", self.leader().await), ("follower", self.follower().await)] {
             eprintln!("{} on the {role}", std::any::type_name_of_val(&case));
             case(server).await;
@@ -83,8 +83,9 @@ impl TestCluster {
     pub(crate) async fn restore(&self) {
         let server = self.leader().await;
         let now = records(server).await;
-        let new = now.keys().filter(|key| !self.initial.contains_key(key)).map(|key| (key.clone(), None));
-        let changed = self.initial.iter().filter(|(key, record)| now.get(key) != Some(record));
+        let new =
+            now.keys().filter(|key| !self.initial_records.contains_key(key)).map(|key| (key.clone(), None));
+        let changed = self.initial_records.iter().filter(|(key, record)| now.get(key) != Some(record));
         let changed = changed.map(|(key, record)| (key.clone(), Some(record.clone())));
         let writes = new.chain(changed).collect();
         let store = server.node.store();

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 /// Fails the test unless the program runs and succeeds with these arguments.
 #[track_caller]
-pub(crate) fn require(program: impl Into<OsString>, arguments: &[&str]) {
+pub(crate) fn require_program(program: impl Into<OsString>, arguments: &[&str]) {
     let mut command = Command::new(program.into());
     let output = command.args(arguments).stdin(Stdio::null()).output();
     assert!(

@@ -1,4 +1,4 @@
-//! Methods, paths, bodies and connections.
+//! Tests the handling of HTTP methods, paths, bodies and connections.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -44,7 +44,7 @@ async fn other_methods_and_paths_get_an_html_page() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn bodies_are_checked() {
+async fn request_bodies_are_validated() {
     let server = Server::start().await;
     let post = |kind: &'static str, body: Vec<u8>| {
         let request = Request::post("/validate/check").header(CONTENT_TYPE, kind);
@@ -163,7 +163,8 @@ async fn draining_server_replies_and_closes_connections() {
     assert!(TcpStream::connect(address).await.is_err());
 }
 
-/// Clients send the whole request before they read the reply; closing the connection earlier would lose it.
+/// Clients send the whole request before they read the reply. If the server closed the connection early, the client
+/// would never see the reply.
 #[tokio::test(flavor = "multi_thread")]
 async fn oversized_body_still_gets_a_413() {
     let server = Server::start().await;

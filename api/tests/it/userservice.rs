@@ -35,17 +35,17 @@ async fn signing_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn changing_tokens() {
+async fn users_can_change_their_tokens() {
     let cluster = TestCluster::start().await;
     run_case(&cluster, change::each_change_needs_permission_and_ownership).await;
     run_case(&cluster, change::a_change_needs_a_second_factor_unless_a_policy_waives_it).await;
-    run_case(&cluster, change::pin_rule_without_classes_allows_no_pin).await;
+    run_case(&cluster, change::pin_rule_without_character_classes_rejects_every_pin).await;
     run_case(&cluster, change::users_can_claim_unassigned_tokens).await;
     run_case(&cluster, change::tokens_are_listed_verified_and_audited).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn enrolling() {
+async fn self_service_enrollment() {
     let cluster = TestCluster::start().await;
     run_case(&cluster, enroll::reply_depends_on_the_token_type).await;
     run_case(&cluster, enroll::pin_and_limit_errors_have_linotp_codes).await;

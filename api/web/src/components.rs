@@ -11,7 +11,7 @@ pub(crate) mod status;
 pub(crate) mod timestamp;
 pub(crate) mod token;
 
-pub(crate) use self::form::{Form, button, field, hidden};
+pub(crate) use self::form::{Form, button, field, hidden_input};
 pub(crate) use self::icon::Icon;
 pub(crate) use self::note::{Note, Tone};
 pub(crate) use self::timestamp::Timestamp;

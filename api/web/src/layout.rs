@@ -6,7 +6,7 @@ use tessera_api_http::say;
 
 use crate::assets::{SCRIPTS, STYLES};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Tone, hidden};
+use crate::components::{Form, Icon, Tone, hidden_input};
 
 /// A section in the admin UI's navigation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,13 +98,13 @@ impl Section {
 pub(crate) struct Health {
     pub(crate) nodes: usize,
     /// How many failures the cluster tolerates; `None` without a quorum.
-    pub(crate) tolerates: Option<usize>,
+    pub(crate) failure_tolerance: Option<usize>,
     pub(crate) has_warnings: bool,
 }
 
 impl Health {
     fn render(self, language: Language) -> Markup {
-        let Self { nodes, tolerates, has_warnings } = self;
+        let Self { nodes, failure_tolerance: tolerates, has_warnings } = self;
         let text = match (nodes, tolerates) {
             (1, Some(_)) => language.say("1 node", "1 Knoten").to_owned(),
             (_, Some(0)) => {
@@ -149,7 +149,7 @@ pub(crate) struct AdminLayout<'a> {
     pub(crate) csrf: &'a str,
     /// `None` if the administrator may not view the cluster.
     pub(crate) health: Option<Health>,
-    /// Always 0 if the administrator may not view the findings.
+    /// The number of serious findings. Always 0 if the administrator may not view the findings.
     pub(crate) serious_findings: usize,
     pub(crate) notice: Option<Notice<'a>>,
 }
@@ -296,7 +296,7 @@ impl AdminLayout<'_> {
                 (findings_link(language, self.serious_findings))
                 @if let Some(health) = self.health { a href="/manage/cluster" { (health.render(language)) } }
                 form method="post" action="/manage/logout" {
-                    (hidden("csrf_token", self.csrf))
+                    (hidden_input("csrf_token", self.csrf))
                     span.soft { (self.administrator) " · " }
                     button.plain { (language.say("sign out", "abmelden")) }
                 }

@@ -34,7 +34,7 @@ pub(crate) fn localize(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestam
 /// Converts `at` using the node's clock and time zone.
 pub(crate) fn format_timestamp(call: &Call, at: UnixMillis) -> Timestamp {
     let node = &call.shared.node;
-    localize(&node.configuration().zone, node.store().now(), at)
+    localize(&node.configuration().time_zone, node.store().now(), at)
 }
 
 /// Parses a `datetime-local` value (`2026-12-31T23:59`) as UTC and returns Unix seconds.
@@ -73,7 +73,7 @@ mod tests {
 
     #[test]
     fn parses_datetime_inputs() {
-        // `date -u -d 2026-11-21T20:30 +%s`
+        // The expected value was computed with `date -u -d 2026-11-21T20:30 +%s`.
         assert_eq!(utc_seconds("2026-11-21T20:30"), Some(1_795_293_000));
         for text in ["", "2026-11-21", "2026-13-01T00:00", "soon", "2026-11-21T25:00"] {
             assert_eq!(utc_seconds(text), None, "{text}");

@@ -1,6 +1,8 @@
 //! Route table for the web UI.
 
-use tessera_api_http::endpoint::{Access, IN_HANDLER, Methods, SESSION, needs, needs_local};
+use tessera_api_http::endpoint::{
+    ADMIN_CHECKED_IN_HANDLER, Access, Methods, SESSION, needs_local, requires_action,
+};
 use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
@@ -9,7 +11,7 @@ use crate::{admin, assets, selfservice};
 
 /// Registers the admin UI and self-service portal routes.
 pub fn routes(table: RouteTable) -> RouteTable {
-    selfservice(admin(table))
+    add_selfservice_routes(admin(table))
 }
 
 fn admin(table: RouteTable) -> RouteTable {
@@ -21,47 +23,112 @@ fn admin(table: RouteTable) -> RouteTable {
         .add_page("/static/tessera.js", Get, Open, assets::handler::scripts)
         .add_page("/manage/login", Any, Open, admin::login::handler::login)
         .add_page("/manage/logout", Post, SESSION, admin::login::handler::logout)
-        .add_page("/manage/language", Post, Open, admin::login::handler::language)
+        .add_page("/manage/language", Post, Open, admin::login::handler::set_language)
         .add_page("/manage/", Get, SESSION, admin::context::start)
-        .add_page("/manage/tokens", Any, IN_HANDLER, admin::tokens::handler::list)
-        .add_page("/manage/tokens/new", Any, IN_HANDLER, admin::enroll::handler::enroll)
-        .add_page("/manage/tokens/{serial}", Any, IN_HANDLER, admin::tokens::handler::detail_page)
-        .add_page("/manage/users", Get, IN_HANDLER, admin::users::handler::list)
-        .add_page("/manage/users/{realm}/{login}", Any, IN_HANDLER, admin::users::handler::detail_page)
-        .add_page("/manage/audit", Get, needs(&access::VIEW), admin::audit::handler::list)
-        .add_upload_page("/manage/tokens/import", Any, IN_HANDLER, admin::token_import::handler::page)
-        .add_page("/manage/stores", Any, IN_HANDLER, admin::resolvers::handler::list)
-        .add_page("/manage/stores/new", Any, IN_HANDLER, admin::resolvers::edit::handler::new)
-        .add_page("/manage/stores/{name}", Any, IN_HANDLER, admin::resolvers::edit::handler::detail_page)
-        .add_page("/manage/realms/{name}", Any, IN_HANDLER, admin::realms::handler::detail_page)
-        .add_page("/manage/messages", Get, needs(&access::READ), admin::providers::handler::list)
-        .add_page("/manage/messages/{type}/new", Any, IN_HANDLER, admin::providers::handler::create)
-        .add_page("/manage/messages/{type}/{name}", Any, IN_HANDLER, admin::providers::handler::detail_page)
-        .add_page("/manage/reports", Any, IN_HANDLER, admin::reports::handler::page)
-        .add_page("/manage/settings", Any, IN_HANDLER, admin::settings::handler::settings)
-        .add_page("/manage/administrators", Any, IN_HANDLER, admin::administrators::handler::administrators)
-        .add_page("/manage/keys", Any, IN_HANDLER, admin::api_keys::handler::keys)
-        .add_page("/manage/subscription", Any, IN_HANDLER, admin::subscription::handler::subscription)
-        .add_page("/manage/radius", Any, IN_HANDLER, admin::radius_clients::handler::page)
-        .add_page("/manage/doctor", Get, needs(&access::READ), admin::doctor::handler::page)
+        .add_page("/manage/tokens", Any, ADMIN_CHECKED_IN_HANDLER, admin::tokens::handler::list)
+        .add_page("/manage/tokens/new", Any, ADMIN_CHECKED_IN_HANDLER, admin::enroll::handler::enroll)
+        .add_page(
+            "/manage/tokens/{serial}",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::tokens::handler::detail_page,
+        )
+        .add_page("/manage/users", Get, ADMIN_CHECKED_IN_HANDLER, admin::users::handler::list)
+        .add_page(
+            "/manage/users/{realm}/{login}",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::users::handler::detail_page,
+        )
+        .add_page("/manage/audit", Get, requires_action(&access::VIEW), admin::audit::handler::list)
+        .add_upload_page(
+            "/manage/tokens/import",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::token_import::handler::page,
+        )
+        .add_page("/manage/stores", Any, ADMIN_CHECKED_IN_HANDLER, admin::resolvers::handler::list)
+        .add_page("/manage/stores/new", Any, ADMIN_CHECKED_IN_HANDLER, admin::resolvers::edit::handler::new)
+        .add_page(
+            "/manage/stores/{name}",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::resolvers::edit::handler::detail_page,
+        )
+        .add_page("/manage/realms/{name}", Any, ADMIN_CHECKED_IN_HANDLER, admin::realms::handler::detail_page)
+        .add_page("/manage/messages", Get, requires_action(&access::READ), admin::providers::handler::list)
+        .add_page(
+            "/manage/messages/{type}/new",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::providers::handler::create,
+        )
+        .add_page(
+            "/manage/messages/{type}/{name}",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::providers::handler::detail_page,
+        )
+        .add_page("/manage/reports", Any, ADMIN_CHECKED_IN_HANDLER, admin::reports::handler::page)
+        .add_page("/manage/settings", Any, ADMIN_CHECKED_IN_HANDLER, admin::settings::handler::settings)
+        .add_page(
+            "/manage/administrators",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::administrators::handler::administrators,
+        )
+        .add_page("/manage/keys", Any, ADMIN_CHECKED_IN_HANDLER, admin::api_keys::handler::keys)
+        .add_page(
+            "/manage/subscription",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::subscription::handler::subscription,
+        )
+        .add_page("/manage/radius", Any, ADMIN_CHECKED_IN_HANDLER, admin::radius_clients::handler::page)
+        .add_page("/manage/doctor", Get, requires_action(&access::READ), admin::doctor::handler::page)
         .add_page("/manage/cluster", Get, needs_local(&cluster::READ), admin::cluster::handler::page)
         .add_page("/manage/cluster/add", Get, needs_local(&cluster::MEMBERS), add_node::handler::page)
-        .add_page("/manage/cluster/token", Post, needs(&cluster::MEMBERS), add_node::handler::invite)
-        .add_page("/manage/cluster/remove", Post, needs(&cluster::MEMBERS), actions::remove)
-        .add_page("/manage/cluster/transfer", Post, needs(&cluster::MEMBERS), actions::transfer)
-        .add_page("/manage/cluster/snapshot", Post, needs(&cluster::MAINTENANCE), actions::snapshot)
-        .add_page("/manage/cluster/compare", Post, needs(&cluster::MAINTENANCE), actions::compare)
-        .add_page("/manage/cluster/backup", Post, needs(&cluster::BACKUP), backup::download)
-        .add_page("/manage/cluster/keys", Get, needs(&cluster::KEYS), keys::handler::page)
-        .add_page("/manage/cluster/keys/rotate", Post, needs(&cluster::KEYS), keys::handler::rotate)
-        .add_page("/manage/policies", Get, needs(&access::READ), admin::policies::handler::list)
-        .add_page("/manage/policies/new", Any, IN_HANDLER, admin::policies::handler::new)
-        .add_page("/manage/policies/import", Any, IN_HANDLER, admin::policies::import::handler::import)
-        .add_page("/manage/policies/{name}", Any, IN_HANDLER, admin::policies::handler::detail_page)
+        .add_page(
+            "/manage/cluster/token",
+            Post,
+            requires_action(&cluster::MEMBERS),
+            add_node::handler::invite,
+        )
+        .add_page("/manage/cluster/remove", Post, requires_action(&cluster::MEMBERS), actions::remove)
+        .add_page(
+            "/manage/cluster/transfer",
+            Post,
+            requires_action(&cluster::MEMBERS),
+            actions::transfer_leadership,
+        )
+        .add_page("/manage/cluster/snapshot", Post, requires_action(&cluster::MAINTENANCE), actions::snapshot)
+        .add_page(
+            "/manage/cluster/compare",
+            Post,
+            requires_action(&cluster::MAINTENANCE),
+            actions::compare_node_data,
+        )
+        .add_page("/manage/cluster/backup", Post, requires_action(&cluster::BACKUP), backup::download)
+        .add_page("/manage/cluster/keys", Get, requires_action(&cluster::KEYS), keys::handler::page)
+        .add_page("/manage/cluster/keys/rotate", Post, requires_action(&cluster::KEYS), keys::handler::rotate)
+        .add_page("/manage/policies", Get, requires_action(&access::READ), admin::policies::handler::list)
+        .add_page("/manage/policies/new", Any, ADMIN_CHECKED_IN_HANDLER, admin::policies::handler::new)
+        .add_page(
+            "/manage/policies/import",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::policies::import::handler::import,
+        )
+        .add_page(
+            "/manage/policies/{name}",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::policies::handler::detail_page,
+        )
 }
 
 /// Adds the portal (or LinOTP's self-service app, if configured) and the test login pages.
-fn selfservice(mut table: RouteTable) -> RouteTable {
+fn add_selfservice_routes(mut table: RouteTable) -> RouteTable {
     use Access::{Open, User};
     use Methods::{Any, Get, Post};
 
@@ -74,9 +141,9 @@ fn selfservice(mut table: RouteTable) -> RouteTable {
     // Enrollment links need these routes even when LinOTP's app replaces the portal.
     let table = table
         .add_page("/selfservice/link", Any, Open, selfservice::enrollment_link::link)
-        .add_page("/selfservice/ready", Get, Open, selfservice::enrollment_link::ready)
+        .add_page("/selfservice/ready", Get, Open, selfservice::enrollment_link::ready_page)
         .add_page("/selfservice/help", Get, Open, selfservice::login::handler::help)
-        .add_page("/selfservice/language", Post, Open, admin::login::handler::language)
+        .add_page("/selfservice/language", Post, Open, admin::login::handler::set_language)
         .add_page("/selfservice/logout", Post, User, selfservice::login::handler::logout)
         .add_page("/selfservice/try/{serial}", Any, User, selfservice::verify_token::verify)
         .add_page("/selfservice/waiting", Get, User, selfservice::confirm_identity::poll);
@@ -98,7 +165,7 @@ fn selfservice(mut table: RouteTable) -> RouteTable {
         .add_page("/selfservice/new", Get, User, selfservice::enroll::handler::type_picker)
         .add_page("/selfservice/new/{type}", Any, User, selfservice::enroll::handler::enroll_type)
         .add_page("/selfservice/tokens/{serial}", Any, User, selfservice::token::handler::detail_page)
-        .add_page("/selfservice/lost", Get, User, selfservice::troubleshooting::handler::lost)
+        .add_page("/selfservice/lost", Get, User, selfservice::troubleshooting::handler::handle_lost_token)
         .add_page("/selfservice/moved", Get, User, selfservice::troubleshooting::handler::new_phone)
         .add_page("/selfservice/refused", Any, User, selfservice::troubleshooting::handler::resync)
         .add_page("/selfservice/pin", Any, User, selfservice::troubleshooting::handler::pin)

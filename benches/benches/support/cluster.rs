@@ -19,7 +19,7 @@ pub(crate) async fn start(dir: &Path, settings: &str) -> Vec<Node> {
     let mut nodes = Vec::new();
     for id in 1..=NODES {
         let names = ["127.0.0.1".to_owned()];
-        let node = tls::new_node(&ca, CLUSTER, u64::try_from(id).unwrap(), &names).unwrap();
+        let node = tls::issue_node_certificate(&ca, CLUSTER, u64::try_from(id).unwrap(), &names).unwrap();
         node.create(&dir.join(format!("node{id}.crt")), &dir.join(format!("node{id}.key"))).unwrap();
         nodes.push(Node::start(config(dir, id, &ports, settings)).await.unwrap());
     }

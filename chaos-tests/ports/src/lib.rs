@@ -6,7 +6,8 @@ use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 const FIRST_PORT: u16 = 10_000;
 const PORT_COUNT: u16 = 4000;
 
-/// Reserves `count` consecutive TCP and UDP ports on all local addresses until the process exits. Returns the first.
+/// Reserves `count` consecutive TCP and UDP ports on all local addresses until the process exits. Returns the first
+/// port.
 ///
 /// Tests lock a port by binding a UDP socket at a fixed offset from it, which leaves the port itself free.
 #[expect(clippy::panic, reason = "only tests and benchmarks call this")]

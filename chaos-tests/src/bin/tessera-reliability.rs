@@ -34,8 +34,8 @@ fn run() -> Result<ScenarioReport> {
         _ => bail!(USAGE),
     };
     match mode.as_str() {
-        "failover" => block_on(measure::failover(times.unwrap_or(50))),
-        "handover" => block_on(measure::handover(times.unwrap_or(50))),
+        "failover" => block_on(measure::measure_failover(times.unwrap_or(50))),
+        "handover" => block_on(measure::measure_handover(times.unwrap_or(50))),
         "rolling-restart" => block_on(measure::rolling_restart(times.unwrap_or(5))),
         "messages" => {
             let rounds = u64::try_from(times.unwrap_or(20)).context(USAGE)?;

@@ -132,9 +132,9 @@ impl Cluster {
     }
 
     /// Undoes `fill_disk`.
-    pub fn free_disk(&mut self, id: u64) -> Result<()> {
+    pub fn free_disk_space(&mut self, id: u64) -> Result<()> {
         if let Some(disk) = &self.node(id)?.disk {
-            disk.free();
+            disk.release_space();
         }
         self.clear_fault(id, "disk-full")
     }
@@ -191,9 +191,9 @@ impl Cluster {
         {
             command.env_remove(name);
         }
-        command.env("TESSERA_TEST_FAULTS", &node_layout.faults);
+        command.env("TESSERA_TEST_FAULTS", &node_layout.faults_path);
         command.env("TESSERA_CLUSTER_CHECKPOINT_SECONDS", CHECKPOINT_SECONDS);
-        if !self.options.default_commit_timeout {
+        if !self.options.use_default_commit_timeout {
             command.env("TESSERA_CLUSTER_COMMIT_TIMEOUT_MS", COMMIT_TIMEOUT_MS);
         }
         if self.options.wan_timing {
@@ -221,7 +221,7 @@ impl Cluster {
                 }
                 wait::pause(Duration::from_millis(25)).await;
             }
-            self.history.mark_up(*id);
+            self.history.mark_node_up(*id);
         }
         Ok(())
     }

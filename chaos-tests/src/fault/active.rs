@@ -9,9 +9,9 @@ use crate::operator::{self, JoinMethod};
 
 #[derive(Debug, Default)]
 pub struct ActiveFaults {
-    switches: BTreeSet<(u64, String)>,
+    fault_switches: BTreeSet<(u64, String)>,
     full_disks: BTreeSet<u64>,
-    joining: Option<u64>,
+    joining_node: Option<u64>,
 }
 
 impl ActiveFaults {
@@ -28,9 +28,9 @@ impl ActiveFaults {
     }
 
     /// Enables a fault switch until the next `heal`.
-    pub(super) fn set_switch(&mut self, cluster: &mut Cluster, id: u64, line: &str) -> Result<()> {
+    pub(super) fn set_fault_switch(&mut self, cluster: &mut Cluster, id: u64, line: &str) -> Result<()> {
         let name = line.split(' ').next().unwrap_or_default().to_owned();
-        self.switches.insert((id, name));
+        self.fault_switches.insert((id, name));
         cluster.set_fault(id, line)
     }
 
@@ -46,18 +46,18 @@ impl ActiveFaults {
         let token = operator::join_token(cluster, &cluster.ids(), &["token"]).await?;
         let method = JoinMethod::Configuration { peer: &peer, token: &token.token };
         operator::provision(cluster, token.node, &method).await?;
-        self.joining = Some(token.node);
+        self.joining_node = Some(token.node);
         cluster.launch(token.node)
     }
 
     /// Heals all faults, waits until all nodes are ready, and removes any node that joined in the meantime.
     pub async fn heal(self, cluster: &mut Cluster) -> Result<()> {
         cluster.network().heal();
-        for (id, name) in self.switches {
+        for (id, name) in self.fault_switches {
             cluster.clear_fault(id, &name)?;
         }
         for id in self.full_disks {
-            cluster.free_disk(id)?;
+            cluster.free_disk_space(id)?;
             // A node that survived a full disk may have lost non-critical writes, so restart it as an operator would.
             if cluster.running().contains(&id) {
                 cluster.kill(&[id]).await?;
@@ -74,7 +74,7 @@ impl ActiveFaults {
         }
         cluster.record_quorum();
         cluster.wait_ready(&cluster.ids()).await?;
-        let Some(new_node) = self.joining else { return Ok(()) };
+        let Some(new_node) = self.joining_node else { return Ok(()) };
         let others: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != new_node).collect();
         cluster.history().mark_down(new_node);
         // Retry, since an election can outlast the commit timeout on a busy machine. Removal is idempotent.

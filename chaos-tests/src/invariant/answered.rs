@@ -33,7 +33,7 @@ pub fn violations(record: &Record) -> Vec<String> {
 
 fn is_explained_by_outage(outage: &Outage, attempt: &Attempt) -> bool {
     attempt.node.is_none_or(|node| node == outage.node)
-        && outage.from <= attempt.ended
+        && outage.from <= attempt.ended_at
         && outage.until.is_none_or(|until| attempt.started <= until.saturating_add(RECONNECT_GRACE))
 }
 

@@ -1,4 +1,4 @@
-//! After healing, all nodes have byte-identical state.
+//! Once the injected faults have been removed, all nodes have byte-identical state.
 //!
 //! In `/cluster/status`, each node reports a digest of its replicated state at its latest checkpoint. Digests at the
 //! same checkpoint must match. [`super::liveness`] compares only token lists; this check also covers sessions,

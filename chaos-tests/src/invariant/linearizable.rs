@@ -26,7 +26,7 @@ pub struct Report {
     pub violations: Vec<String>,
     /// Number of tokens whose history is linearizable.
     pub linearizable: usize,
-    /// Tokens for which the search gave up.
+    /// Number of tokens for which the linearizability search gave up without a result.
     pub undecided: usize,
 }
 
@@ -107,17 +107,21 @@ pub fn check(record: &Record) -> Report {
 
 fn login(attempt: &Attempt) -> Option<Call<Operation>> {
     let (accepted, answered) = match attempt.outcome {
-        Outcome::Accepted => (Some(true), Some(attempt.ended)),
-        Outcome::Rejected => (Some(false), Some(attempt.ended)),
+        Outcome::Accepted => (Some(true), Some(attempt.ended_at)),
+        Outcome::Rejected => (Some(false), Some(attempt.ended_at)),
         Outcome::Unavailable | Outcome::Unanswered(_) | Outcome::Unexpected(_) => (None, None),
         Outcome::NotSent => return None,
     };
     let operation = Operation::Login { sent: attempt.sent, accepted };
-    Some(Call { operation, sent: attempt.started, answered })
+    Some(Call { operation, sent_at: attempt.started, answered_at: answered })
 }
 
 fn read_call(read: &TokenRead) -> Call<Operation> {
-    Call { operation: Operation::Read(read.counters), sent: read.started, answered: Some(read.ended) }
+    Call {
+        operation: Operation::Read(read.counters),
+        sent_at: read.started_at,
+        answered_at: Some(read.ended_at),
+    }
 }
 
 fn describe(serial: &str, calls: &[Call<Operation>], texts: &[String], failed_index: usize) -> String {
@@ -127,7 +131,7 @@ fn describe(serial: &str, calls: &[Call<Operation>], texts: &[String], failed_in
         .enumerate()
         .map(|(at, (call, text))| (call, text, at == failed_index))
         .collect();
-    order.sort_by_key(|(call, ..)| call.sent);
+    order.sort_by_key(|(call, ..)| call.sent_at);
     let at = order.iter().position(|(.., is_stuck)| *is_stuck).unwrap_or_default();
     let mut text = format!("{serial}: not linearizable at the response marked with >");
     let context = order.iter().skip(at.saturating_sub(CONTEXT_CALLS)).take(2 * CONTEXT_CALLS);
@@ -150,8 +154,8 @@ mod tests {
     fn token_read(from: u64, to: u64, next_counter: i64, fail_count: i64) -> TokenRead {
         TokenRead {
             serial: "T".into(),
-            started: Duration::from_millis(from),
-            ended: Duration::from_millis(to),
+            started_at: Duration::from_millis(from),
+            ended_at: Duration::from_millis(to),
             counters: TokenCounters { next_counter, fail_count },
         }
     }
@@ -212,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_outcome_explains_one_acceptance_but_not_two() {
+    fn unknown_outcome_accounts_for_at_most_one_accepted_otp() {
         let unknown = attempt(0, 9, 1, Valid(2), Unavailable);
         assert_violation_count(
             &[unknown.clone(), attempt(10, 19, 2, Valid(2), Rejected)],
@@ -224,7 +228,8 @@ mod tests {
             &[token_read(20, 29, 3, 0)],
             0,
         );
-        // If the indeterminate attempt took effect second, it was rejected without counting as a failure.
+        // If the indeterminate attempt was applied after the other attempt, it was rejected without counting as a
+        // failure.
         assert_violation_count(
             &[unknown.clone(), attempt(10, 19, 2, Valid(2), Accepted)],
             &[token_read(20, 29, 3, 1)],

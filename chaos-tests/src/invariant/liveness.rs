@@ -1,4 +1,4 @@
-//! After the faults have ended, the cluster heals.
+//! Checks that the cluster recovers once the injected faults have ended.
 //!
 //! On every node, a new login must succeed within a deadline, and all nodes must list the same tokens and counters.
 //! Listing uses a read barrier, so the results must be identical once the load has stopped.

@@ -1,7 +1,8 @@
 //! OTP counters never decrease, and fail counters decrease only after a successful login.
 //!
 //! If one read of a token finished before another started, the second must not show a lower counter (RFC 4226 section
-//! 7.2), whichever nodes served them. The fail counter may drop only if a login may have succeeded in between.
+//! 7.2), regardless of which nodes served the reads. The fail counter may drop only if a login may have succeeded in
+//! between.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +20,13 @@ pub fn violations(record: &Record) -> Vec<String> {
     }
     let mut found = Vec::new();
     for (serial, mut reads) in readings {
-        reads.sort_by_key(|reading| reading.ended);
+        reads.sort_by_key(|reading| reading.ended_at);
         let successes = attempts.get(serial).map(Vec::as_slice).unwrap_or_default();
         for (position, later) in reads.iter().enumerate() {
             let mut before = reads.iter().take(position);
-            let higher_read = before
-                .rfind(|earlier| earlier.ended < later.started && has_decreased(earlier, later, successes));
+            let higher_read = before.rfind(|earlier| {
+                earlier.ended_at < later.started_at && has_decreased(earlier, later, successes)
+            });
             found.extend(
                 higher_read.map(|earlier| format!("counter decreased from {earlier:?} to {later:?}")),
             );
@@ -36,7 +38,8 @@ pub fn violations(record: &Record) -> Vec<String> {
 fn has_decreased(earlier: &TokenRead, later: &TokenRead, successes: &[&Attempt]) -> bool {
     // An attempt of unknown outcome may take effect long after the client gave up.
     let may_have_reset = |attempt: &&Attempt| {
-        attempt.started <= later.ended && (attempt.outcome.is_unknown() || attempt.ended >= earlier.started)
+        attempt.started <= later.ended_at
+            && (attempt.outcome.is_unknown() || attempt.ended_at >= earlier.started_at)
     };
     later.counters.next_counter < earlier.counters.next_counter
         || (later.counters.fail_count < earlier.counters.fail_count && !successes.iter().any(may_have_reset))
@@ -56,8 +59,8 @@ mod tests {
     fn assert_violation_count(attempts: &[Attempt], samples: &[(u64, u64, i64, i64)], violations: usize) {
         let reading = |(from, to, next_counter, fail_count): &(u64, u64, i64, i64)| TokenRead {
             serial: "T".into(),
-            started: Duration::from_millis(*from),
-            ended: Duration::from_millis(*to),
+            started_at: Duration::from_millis(*from),
+            ended_at: Duration::from_millis(*to),
             counters: TokenCounters { next_counter: *next_counter, fail_count: *fail_count },
         };
         let record = Record { reads: samples.iter().map(reading).collect(), ..record(attempts) };

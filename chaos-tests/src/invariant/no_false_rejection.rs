@@ -1,4 +1,4 @@
-//! A valid OTP is never rejected, unless it or a later one may already have been accepted.
+//! A valid OTP is never rejected, unless that OTP or a later OTP may already have been accepted.
 //!
 //! A rejection is justified by an accepted or indeterminate attempt that started before the rejection was returned. A
 //! server that does not know the outcome must return 503, because clients treat `false` as a user error. OTPs beyond
@@ -26,12 +26,12 @@ fn token_violations(attempts: &[&Attempt]) -> Vec<String> {
     for (attempt, counter) in refused.filter_map(|attempt| Some((*attempt, attempt.counter()?))) {
         let is_justified = attempts.iter().any(|other| {
             other.may_have_been_accepted()
-                && other.started <= attempt.ended
+                && other.started <= attempt.ended_at
                 && other.counter().is_some_and(|used| used >= counter)
         });
         let used = attempts
             .iter()
-            .filter(|other| other.outcome == Outcome::Accepted && other.ended <= attempt.started)
+            .filter(|other| other.outcome == Outcome::Accepted && other.ended_at <= attempt.started)
             .filter_map(|other| other.counter())
             .max();
         let next = used.map_or(0, |used| used.saturating_add(1));

@@ -31,8 +31,8 @@ fn token_violations(accepted: &[(u64, &Attempt)]) -> Vec<String> {
             if other_attempt.counter().is_none() {
                 continue;
             }
-            let is_out_of_order = (other_counter < counter && attempt.ended < other_attempt.started)
-                || (counter < other_counter && other_attempt.ended < attempt.started);
+            let is_out_of_order = (other_counter < counter && attempt.ended_at < other_attempt.started)
+                || (counter < other_counter && other_attempt.ended_at < attempt.started);
             if counter == other_counter {
                 found.push(format!("accepted twice: {attempt}; and {other_attempt}"));
             } else if is_out_of_order {

@@ -50,8 +50,11 @@ fn otp_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCou
 fn fail_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
     // A success resets the fail counter. Rejections after the last possible success must be counted, and those before
     // the last definite success must not.
-    let last_possible_success =
-        attempts.iter().filter(|attempt| attempt.may_have_been_accepted()).map(|attempt| attempt.ended).max();
+    let last_possible_success = attempts
+        .iter()
+        .filter(|attempt| attempt.may_have_been_accepted())
+        .map(|attempt| attempt.ended_at)
+        .max();
     let lower_bound = attempts
         .iter()
         .filter(|attempt| attempt.outcome == Outcome::Rejected)
@@ -70,7 +73,7 @@ fn fail_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCo
     let upper_bound = attempts
         .iter()
         .filter(|attempt| attempt.outcome == Outcome::Rejected || attempt.outcome.is_unknown())
-        .filter(|attempt| last_success.is_none_or(|success| success <= attempt.ended))
+        .filter(|attempt| last_success.is_none_or(|success| success <= attempt.ended_at))
         .count();
     let in_range =
         usize::try_from(counters.fail_count).is_ok_and(|count| (lower_bound..=upper_bound).contains(&count));
@@ -116,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn an_otp_of_unknown_outcome_may_or_may_not_have_moved_the_counter() {
+    fn otp_with_unknown_outcome_may_have_advanced_the_counter() {
         let unknown = [attempt(0, 9, 1, Valid(3), Accepted), attempt(10, 19, 1, Valid(4), Unavailable)];
         check(&unknown, 4, 0, 0);
         check(&unknown, 5, 0, 0);

@@ -1,8 +1,8 @@
 //! The cluster recovers once a quorum is connected.
 //!
 //! If a quorum has been up and connected for [`TIMEOUT`], a login sent in that period must have been accepted or
-//! rejected. Clients send continuously during faults, so a gap means that the cluster is unavailable. Each run reports
-//! the actual recovery times ([`recovery_times`]).
+//! rejected. Clients send continuously during faults, so a period without any definite result means that the cluster is
+//! unavailable. Each run reports the actual recovery times ([`recovery_times`]).
 
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ fn quorum_periods(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)
         .attempts
         .iter()
         .filter(|attempt| attempt.outcome.is_definite())
-        .map(|attempt| (attempt.started, attempt.ended))
+        .map(|attempt| (attempt.started, attempt.ended_at))
         .collect();
     answers.sort_unstable();
     let Some(((first, _), (last, _))) = answers.first().zip(answers.last()) else { return Vec::new() };
@@ -68,7 +68,7 @@ mod tests {
     use crate::history::SentOtp::Valid;
     use crate::invariant::histories::{attempt, record};
 
-    const SECOND: u64 = 1000;
+    const SECOND_MS: u64 = 1000;
 
     /// Checks a history in which quorum is lost at 10 s and regained at 20 s.
     #[track_caller]
@@ -84,13 +84,13 @@ mod tests {
     }
 
     #[test]
-    fn allows_prompt_recovery() {
+    fn accepts_fast_recovery() {
         let answered = [
-            attempt(SECOND, 1100, 1, Valid(0), Accepted),
-            attempt(12 * SECOND, 17 * SECOND, 1, Valid(1), Unavailable),
-            attempt(19 * SECOND, 21 * SECOND, 2, Valid(1), Rejected),
-            attempt(21 * SECOND, 22 * SECOND, 2, Valid(2), Accepted),
-            attempt(60 * SECOND, 61 * SECOND, 2, Valid(3), Accepted),
+            attempt(SECOND_MS, 1100, 1, Valid(0), Accepted),
+            attempt(12 * SECOND_MS, 17 * SECOND_MS, 1, Valid(1), Unavailable),
+            attempt(19 * SECOND_MS, 21 * SECOND_MS, 2, Valid(1), Rejected),
+            attempt(21 * SECOND_MS, 22 * SECOND_MS, 2, Valid(2), Accepted),
+            attempt(60 * SECOND_MS, 61 * SECOND_MS, 2, Valid(3), Accepted),
         ];
         assert_recovery_results(&answered, 0, &[2000]);
     }
@@ -98,10 +98,10 @@ mod tests {
     #[test]
     fn detects_slow_recovery() {
         let unanswered = [
-            attempt(SECOND, 1100, 1, Valid(0), Accepted),
-            attempt(20 * SECOND, 25 * SECOND, 1, Valid(1), Unavailable),
-            attempt(27 * SECOND, 150 * SECOND, 2, Valid(2), Accepted),
-            attempt(200 * SECOND, 201 * SECOND, 2, Valid(3), Accepted),
+            attempt(SECOND_MS, 1100, 1, Valid(0), Accepted),
+            attempt(20 * SECOND_MS, 25 * SECOND_MS, 1, Valid(1), Unavailable),
+            attempt(27 * SECOND_MS, 150 * SECOND_MS, 2, Valid(2), Accepted),
+            attempt(200 * SECOND_MS, 201 * SECOND_MS, 2, Valid(3), Accepted),
         ];
         assert_recovery_results(&unanswered, 1, &[130_000]);
         assert_recovery_results(

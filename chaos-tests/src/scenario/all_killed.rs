@@ -32,8 +32,8 @@ pub async fn run() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     for round in 1..=ROUNDS {
-        let users = Token::batch(&format!("USER{round}-"), 96, TokenKind::Hotp, rng);
-        let guess_targets = Token::batch(&format!("GUESSED{round}-"), 12, TokenKind::Hotp, rng);
+        let users = Token::generate_batch(&format!("USER{round}-"), 96, TokenKind::Hotp, rng);
+        let guess_targets = Token::generate_batch(&format!("GUESSED{round}-"), 12, TokenKind::Hotp, rng);
         load::enroll_all(&node_clients, &users).await?;
         load::enroll_all(&node_clients, &guess_targets).await?;
         let mut clients = Load::default();

@@ -33,11 +33,11 @@ pub async fn run() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let cluster_client = cluster.cluster_client().await?;
-    let tokens = Token::batch("CLOCK", 320, TokenKind::Totp, rng);
+    let tokens = Token::generate_batch("CLOCK", 320, TokenKind::Totp, rng);
     load::enroll_all(&node_clients, &tokens).await?;
     let mut users = TotpTokenPool { tokens: tokens.into_iter() };
 
-    // The next leader's clock is skewed, or was until a moment ago.
+    // Fail over to a new leader whose clock is either still skewed or has only just been corrected.
     let leader = cluster.leader(&cluster_client).await?;
     let successor = cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
     step_clock(cluster, successor, DAY)?;
@@ -58,7 +58,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     // This must run right after the restart: a node never moves cluster time backwards in its first minute of uptime.
     for node in cluster.ids() {
         for step in [90 * SECOND, 5 * HOUR, DAY, -DAY] {
-            scenario::progress(cluster, &format!("the clock of node {node} steps by {step} ms"));
+            scenario::report_progress(cluster, &format!("the clock of node {node} steps by {step} ms"));
             step_clock(cluster, node, step)?;
             users.log_in(&node_clients, "right after the step").await?;
             wait::pause(SETTLE_TIME).await;
@@ -95,7 +95,7 @@ pub async fn cold_start() -> Result<ScenarioReport> {
     const STEPS_PER_DAY: u64 = 2880;
     scenario::run("cold_start", 3, async |cluster, rng, _| {
         let node_clients = cluster.node_clients().await?;
-        let tokens = Token::batch("COLD", node_clients.len(), TokenKind::Totp, rng);
+        let tokens = Token::generate_batch("COLD", node_clients.len(), TokenKind::Totp, rng);
         load::enroll_all(&node_clients, &tokens).await?;
         cluster.kill(&[1, 2, 3]).await?;
         for (node, step) in [(1, DAY - HOUR), (2, DAY), (3, DAY)] {

@@ -23,8 +23,8 @@ pub async fn run() -> Result<ScenarioReport> {
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    let hotp = Token::batch("HOTP", 1_000, TokenKind::Hotp, rng);
-    let totp = Token::batch("TOTP", 50, TokenKind::Totp, rng);
+    let hotp = Token::generate_batch("HOTP", 1_000, TokenKind::Hotp, rng);
+    let totp = Token::generate_batch("TOTP", 50, TokenKind::Totp, rng);
     let started = cluster.history().now();
     load::enroll_all(&node_clients, &hotp).await?;
     load::enroll_all(&node_clients, &totp).await?;
@@ -70,11 +70,14 @@ async fn check_accepted_once(
     counter: impl Fn(&Token) -> u64,
 ) -> Result<()> {
     let counter = &counter;
-    let outcomes: Vec<(&Token, Vec<Outcome>)> = stream::iter(tokens)
-        .map(|token| async move { (token, load::login_on_all(node_clients, token, counter(token)).await) })
-        .buffer_unordered(CONCURRENCY)
-        .collect()
-        .await;
+    let outcomes: Vec<(&Token, Vec<Outcome>)> =
+        stream::iter(tokens)
+            .map(|token| async move {
+                (token, load::login_on_all_nodes(node_clients, token, counter(token)).await)
+            })
+            .buffer_unordered(CONCURRENCY)
+            .collect()
+            .await;
     for (token, outcomes) in &outcomes {
         let accepted = outcomes.iter().filter(|outcome| **outcome == Outcome::Accepted).count();
         ensure!(

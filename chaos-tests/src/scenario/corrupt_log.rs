@@ -72,7 +72,7 @@ async fn scenario(
 
     fs::remove_dir_all(cluster.data_dir(follower)?)?;
     let survivors: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != follower).collect();
-    let new = operator::replace(cluster, &survivors, follower).await?;
+    let new = operator::replace_node(cluster, &survivors, follower).await?;
     summary.add("came back as node", new);
     let node_clients = cluster.node_clients().await?;
     let listing = invariant::liveness::check(&node_clients, "replaced", rng).await?;

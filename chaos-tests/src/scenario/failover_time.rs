@@ -1,6 +1,6 @@
 //! Measures login downtime when the leader is killed, with 64 connections that can fail over to any node.
 //!
-//! The target is 2 s. It is reported but not asserted, because it depends on machine load.
+//! The target is 2 s. The measured downtime is reported but not asserted, because it depends on machine load.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const CONNECTIONS: usize = 64;
 const TOKENS_PER_CLIENT: usize = 4;
 const KILLS: usize = 3;
 
-/// Kills three leaders in turn.
+/// Kills the current leader three times in a row.
 pub async fn run() -> Result<ScenarioReport> {
     scenario::run("failover_time", 3, scenario).await
 }

@@ -15,9 +15,9 @@ use crate::wait;
 
 const CONNECTIONS: usize = 32;
 const TOKENS_PER_CLIENT: usize = 4;
-const KILLS: usize = 4;
+const KILL_COUNT: usize = 4;
 
-/// Kills one leader after another.
+/// Runs the scenario, which repeatedly kills the current leader.
 pub async fn run() -> Result<ScenarioReport> {
     scenario::run("idempotent_retries", 3, scenario).await
 }
@@ -30,7 +30,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for chunk in tokens.chunks(TOKENS_PER_CLIENT) {
         clients.spawn_retrying_logins(chunk.to_vec(), std::slice::from_ref(&cluster_client));
     }
-    for _ in 0..KILLS {
+    for _ in 0..KILL_COUNT {
         wait::pause(Duration::from_millis(rng.between(700, 1_500))).await;
         let leader = cluster.leader(&cluster_client).await?;
         cluster.kill(&[leader]).await?;

@@ -27,64 +27,70 @@ const WARMUP_REQUESTS: usize = 200;
 /// timeout, because elections wait for the log to be flushed.
 const EARLY_ACK_FAULT: &str = "report-before-flush-ms 200";
 
-/// Maximum number of attempts. About half of the kills lose no data, because the new leader had flushed all entries.
+/// Maximum number of attempts. In about half of the attempts, no data is lost, because the new leader had flushed all
+/// entries.
 const KILLS_MAX: usize = 20;
 
 /// Number of times that the leader's responses are dropped.
 const ROUNDS: usize = 6;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Injected {
+pub enum DefectInjected {
     /// Control run without the defect.
     No,
     Yes,
 }
 
 struct ViolationCounts {
-    no_replay: usize,
-    no_false_rejection: usize,
+    replay_violations: usize,
+    false_rejections: usize,
     monotonic_counters: usize,
-    nothing_lost: usize,
-    linearizable: usize,
+    durability_violations: usize,
+    linearizability: usize,
 }
 
 impl ViolationCounts {
     fn of(record: &Record, listing: &Listing, summary: &mut ScenarioReport) -> Self {
         let counts = Self {
-            no_replay: no_replay::violations(record).len(),
-            no_false_rejection: no_false_rejection::violations(record).len(),
+            replay_violations: no_replay::violations(record).len(),
+            false_rejections: no_false_rejection::violations(record).len(),
             monotonic_counters: monotonic_counters::violations(record).len(),
-            nothing_lost: nothing_lost::violations(record, listing).len(),
-            linearizable: linearizable::check(record).violations.len(),
+            durability_violations: nothing_lost::violations(record, listing).len(),
+            linearizability: linearizable::check(record).violations.len(),
         };
         summary.set_outcomes(record);
-        summary.add("violations of no_replay", counts.no_replay);
-        summary.add("violations of no_false_rejection", counts.no_false_rejection);
+        summary.add("violations of no_replay", counts.replay_violations);
+        summary.add("violations of no_false_rejection", counts.false_rejections);
         summary.add("violations of monotonic_counters", counts.monotonic_counters);
-        summary.add("violations of nothing_lost", counts.nothing_lost);
-        summary.add("violations of linearizable", counts.linearizable);
+        summary.add("violations of nothing_lost", counts.durability_violations);
+        summary.add("violations of linearizable", counts.linearizability);
         counts
     }
 
     fn total(&self) -> usize {
         let Self {
-            no_replay,
-            no_false_rejection: false_rejections,
+            replay_violations: no_replay,
+            false_rejections,
             monotonic_counters: decreases,
-            nothing_lost,
-            linearizable: non_linearizable,
+            durability_violations: nothing_lost,
+            linearizability: non_linearizable,
         } = self;
         no_replay + false_rejections + decreases + nothing_lost + non_linearizable
     }
 }
 
-/// Checks that each of `detectors` found the injected defect, or that there are no violations if none was injected.
-fn check_detection(injected: Injected, counts: &ViolationCounts, detectors: &[(&str, usize)]) -> Result<()> {
+/// Checks that each of `detectors` found the injected defect, or that there are no violations if no defect was
+/// injected.
+fn check_detection(
+    injected: DefectInjected,
+    counts: &ViolationCounts,
+    detectors: &[(&str, usize)],
+) -> Result<()> {
     match injected {
-        Injected::No => {
+        DefectInjected::No => {
             ensure!(counts.total() == 0, "found violations although no defect was injected");
         }
-        Injected::Yes => {
+        DefectInjected::Yes => {
             for (name, count) in detectors {
                 ensure!(*count > 0, "{name} did not detect the injected defect");
             }
@@ -93,23 +99,24 @@ fn check_detection(injected: Injected, counts: &ViolationCounts, detectors: &[(&
     Ok(())
 }
 
-fn options(injected: Injected, defect: &str) -> Options {
-    let faults = if injected == Injected::Yes { vec![defect.to_owned()] } else { Vec::new() };
+fn options(injected: DefectInjected, defect: &str) -> Options {
+    let faults = if injected == DefectInjected::Yes { vec![defect.to_owned()] } else { Vec::new() };
     Options { faults, ..Options::default() }
 }
 
-/// Makes nodes apply transactions despite stale reads, and exposes this by sending each OTP to all nodes at once.
-pub async fn skipped_revision_check(injected: Injected) -> Result<ScenarioReport> {
+/// Injects a bug that makes nodes apply transactions despite stale reads, then triggers the bug by sending each OTP to
+/// all nodes at once.
+pub async fn skipped_revision_check(injected: DefectInjected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
-        // Enable the defect only after bootstrap, or one of two concurrent node admissions would be lost.
-        for id in cluster.ids().into_iter().filter(|_| injected == Injected::Yes) {
+        // Enable the defect only after bootstrap. Otherwise one of two concurrent node admissions would be lost.
+        for id in cluster.ids().into_iter().filter(|_| injected == DefectInjected::Yes) {
             cluster.set_fault(id, "skip-revision-check")?;
         }
         let node_clients = cluster.node_clients().await?;
         let tokens = load::enroll_hotp(&node_clients, "TWICE", 60, rng).await?;
         for counter in 0..3 {
             for token in &tokens {
-                load::login_on_all(&node_clients, token, counter).await;
+                load::login_on_all_nodes(&node_clients, token, counter).await;
             }
         }
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
@@ -117,7 +124,7 @@ pub async fn skipped_revision_check(injected: Injected) -> Result<ScenarioReport
         check_detection(
             injected,
             &counts,
-            &[("no_replay", counts.no_replay), ("linearizable", counts.linearizable)],
+            &[("no_replay", counts.replay_violations), ("linearizable", counts.linearizability)],
         )
     };
     scenario::run("skipped_revision_check", 3, body).await
@@ -127,17 +134,17 @@ pub async fn skipped_revision_check(injected: Injected) -> Result<ScenarioReport
 ///
 /// Only a majority is restarted. The third node may have applied entries that the others lost; Raft cannot recover from
 /// that, and the node would stop. With two nodes, the elected one has every entry that the other has.
-pub async fn reported_before_flush(injected: Injected) -> Result<ScenarioReport> {
+pub async fn reported_before_flush(injected: DefectInjected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let mut node_clients = cluster.node_clients().await?;
         let (mut lost, mut kills) = (0, 0);
-        while lost == 0 && kills < KILLS_MAX && (kills == 0 || injected == Injected::Yes) {
+        while lost == 0 && kills < KILLS_MAX && (kills == 0 || injected == DefectInjected::Yes) {
             kills += 1;
             lost = kill_all_under_load(cluster, &mut node_clients, &format!("{kills}"), rng).await?;
         }
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
         let mut counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
-        counts.nothing_lost = counts.nothing_lost.saturating_add(lost);
+        counts.durability_violations = counts.durability_violations.saturating_add(lost);
         summary.add("kills of all nodes", kills);
         summary.add("acknowledged changes lost with the last kill", lost);
         check_detection(injected, &counts, &[("nothing_lost", lost)])
@@ -174,9 +181,9 @@ async fn kill_all_under_load(
     Ok(nothing_lost::violations(&before, &listing).len())
 }
 
-/// Makes nodes discard the reply table, and exposes this by dropping the leader's responses so that a follower proposes
-/// its transactions again.
-pub async fn dropped_reply_table(injected: Injected) -> Result<ScenarioReport> {
+/// Injects a defect that makes nodes discard the reply table. To trigger the defect, the scenario drops the leader's
+/// responses, so that a follower proposes its transactions again.
+pub async fn dropped_reply_table(injected: DefectInjected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let node_clients = cluster.node_clients().await?;
         let leader = cluster.wait_for_leader().await?;
@@ -205,7 +212,7 @@ pub async fn dropped_reply_table(injected: Injected) -> Result<ScenarioReport> {
         let listing = liveness::check(&node_clients, "again", rng).await?;
         let counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
         let detectors =
-            [("no_false_rejection", counts.no_false_rejection), ("linearizable", counts.linearizable)];
+            [("no_false_rejection", counts.false_rejections), ("linearizable", counts.linearizability)];
         check_detection(injected, &counts, &detectors)
     };
     scenario::run_with("dropped_reply_table", 3, &options(injected, "drop-replies"), body).await

@@ -18,7 +18,7 @@ use crate::wait;
 const KILLS: usize = 6;
 
 /// Number of times to freeze the leader.
-const FREEZES: usize = 4;
+const FREEZE_COUNT: usize = 4;
 
 /// Number of logins that must be accepted before each fault.
 const LOGINS_PER_ROUND: usize = 30;
@@ -39,7 +39,7 @@ pub async fn run() -> Result<ScenarioReport> {
 }
 
 pub async fn run_with_frozen_leaders() -> Result<ScenarioReport> {
-    run_with("leader_frozen", Fault::Frozen, FREEZES).await
+    run_with("leader_frozen", Fault::Frozen, FREEZE_COUNT).await
 }
 
 async fn run_with(name: &str, fault: Fault, rounds: usize) -> Result<ScenarioReport> {

@@ -2,7 +2,8 @@
 //!
 //! The majority must resume serving, the old leader must return no wrong results, and all nodes must agree afterwards.
 //!
-//! The worst case is a leader that cannot receive: its heartbeats prevent an election until its connections break.
+//! The worst case is a leader that can send but not receive: its heartbeats prevent an election until its connections
+//! break.
 
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
 const PARTITIONS: [Fault; 4] =
-    [Fault::LeaderIsolated, Fault::LeaderOutboundCut, Fault::LeaderInboundCut, Fault::Bridge];
+    [Fault::LeaderIsolated, Fault::LeaderOutboundCut, Fault::LeaderInboundCut, Fault::BridgedPartition];
 
 /// Number of logins that must be accepted during each partition.
 const LOGINS_PER_PARTITION: usize = 30;

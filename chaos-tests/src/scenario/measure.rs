@@ -25,14 +25,14 @@ const OBSERVATION_PERIOD: Duration = Duration::from_millis(2_500);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum StopMode {
-    /// SIGKILL.
+    /// The node is killed with SIGKILL.
     Killed,
     /// SIGTERM: the leader transfers leadership first.
     Graceful,
 }
 
 /// Measures downtime after killing the leader.
-pub async fn failover(times: usize) -> Result<ScenarioReport> {
+pub async fn measure_failover(times: usize) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         stop_leaders(cluster, rng, summary, StopMode::Killed, times).await
     };
@@ -40,7 +40,7 @@ pub async fn failover(times: usize) -> Result<ScenarioReport> {
 }
 
 /// Measures downtime after stopping the leader gracefully.
-pub async fn handover(times: usize) -> Result<ScenarioReport> {
+pub async fn measure_handover(times: usize) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         stop_leaders(cluster, rng, summary, StopMode::Graceful, times).await
     };
@@ -70,7 +70,7 @@ pub async fn rolling_restart(times: usize) -> Result<ScenarioReport> {
 
 /// Measurements use the default configuration.
 fn options() -> Options {
-    Options { default_commit_timeout: true, ..Options::default() }
+    Options { use_default_commit_timeout: true, ..Options::default() }
 }
 
 pub(super) async fn start_load(cluster: &Cluster, rng: &mut SeededRng) -> Result<(Load, Vec<TestClient>)> {
@@ -108,7 +108,10 @@ async fn stop_leaders(
         let elapsed = cluster.history().now().saturating_sub(stopped_at);
         wait::pause(OBSERVATION_PERIOD.saturating_sub(elapsed)).await;
         let gap = history.record().longest_gap(stopped_at);
-        scenario::progress(cluster, &format!("{time} of {times}: {} ms without a success", gap.as_millis()));
+        scenario::report_progress(
+            cluster,
+            &format!("{time} of {times}: {} ms without a success", gap.as_millis()),
+        );
         gaps.push(gap);
         cluster.restart(&[leader]).await?;
     }

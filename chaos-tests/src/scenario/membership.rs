@@ -1,8 +1,8 @@
 //! Uses the CLI to grow a cluster from one node to five and then shrink it to three, while clients log in.
 //!
 //! Along the way, an unsafe removal is rejected, leadership is transferred, the leader is removed and a node leaves.
-//! Finally the bootstrap node's disk is wiped. It must be rejected under its old ID, must not create a second cluster,
-//! and rejoins using the documented procedure.
+//! Finally the bootstrap node's disk is wiped. That node must be rejected under its old ID and must not create a second
+//! cluster. It then rejoins using the documented procedure.
 
 use std::fs;
 use std::process::ExitStatus;
@@ -38,14 +38,14 @@ struct ScenarioState<'a> {
 }
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
-    let tokens = Token::batch("GROW", 5 * TOKENS_PER_NODE, TokenKind::Hotp, rng);
+    let tokens = Token::generate_batch("GROW", 5 * TOKENS_PER_NODE, TokenKind::Hotp, rng);
     let node_clients = cluster.node_clients().await?;
     load::enroll_all(&node_clients, &tokens).await?;
     let observer = cluster.cluster_client().await?;
     let mut steps = ScenarioState { cluster, load: Load::default(), tokens, observer };
     steps.start_clients(1).await?;
     for id in 2..=5 {
-        steps.grow(id).await?;
+        steps.add_node(id).await?;
         steps.wait_for_logins().await?;
     }
     steps.wait_for_voters(&[1, 2, 3, 4, 5]).await?;
@@ -105,11 +105,11 @@ impl ScenarioState<'_> {
         Ok(())
     }
 
-    /// Adds a node. Even IDs join with the CLI, odd IDs through their configuration file.
-    async fn grow(&mut self, id: u64) -> Result<()> {
+    /// Adds a node. Nodes with even IDs join through the CLI; nodes with odd IDs join through their configuration file.
+    async fn add_node(&mut self, id: u64) -> Result<()> {
         let token = operator::join_token(self.cluster, &[1], &["token"]).await?;
         ensure!(token.node == id, "expected a join token for node {id}, got one for node {}", token.node);
-        let peer = self.peer(1).await?;
+        let peer = self.peer_address(1).await?;
         let uses_cli = id.is_multiple_of(2);
         let method = if uses_cli {
             JoinMethod::Command
@@ -132,14 +132,14 @@ impl ScenarioState<'_> {
     }
 
     /// Returns a member's cluster address.
-    async fn peer(&self, id: u64) -> Result<String> {
+    async fn peer_address(&self, id: u64) -> Result<String> {
         let status = self.observer.client().cluster_status().await?;
         let id = id.to_string();
         let node = status.nodes.into_iter().find(|node| node.id == id).context("there is no such member")?;
         Ok(node.raft_addr)
     }
 
-    /// Kills two of five nodes and checks that removing a third is rejected because it would lose quorum.
+    /// Kills two of five nodes and checks that removing a third is rejected because the cluster would lose quorum.
     async fn try_unsafe_removal(&mut self) -> Result<String> {
         let leader = self.cluster.leader(&self.observer).await?;
         let others: Vec<u64> = (1..=5).filter(|id| *id != leader).collect();
@@ -179,7 +179,7 @@ impl ScenarioState<'_> {
 
     /// Runs a command that removes a node and waits for the node to exit.
     async fn remove_node(&mut self, id: u64, arguments: &[&str], nodes: &[u64]) -> Result<()> {
-        // The node will stop responding to its clients.
+        // Mark the node as down, because it is about to stop responding to its clients.
         self.cluster.history().mark_down(id);
         operator::run_ok(self.cluster, nodes, arguments).await?;
         let status = self.cluster.wait_for_exit(id).await?;
@@ -214,7 +214,7 @@ impl ScenarioState<'_> {
             "the error does not explain how to rejoin:\n{text}"
         );
         ensure!(!text.contains("creating a new cluster"), "the wiped node created a second cluster:\n{text}");
-        let new = operator::replace(self.cluster, &[2, 3], 1).await?;
+        let new = operator::replace_node(self.cluster, &[2, 3], 1).await?;
         ensure!(new == 6, "expected the replacement to be node 6, got {new}");
         let last = text.lines().rev().find(|line| line.contains("replace 1")).unwrap_or_default();
         Ok(last.to_owned())

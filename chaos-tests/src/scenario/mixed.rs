@@ -29,12 +29,12 @@ const FAULT_SEQUENCE: [&[Fault]; 15] = [
     &[Fault::NodeJoins, Fault::LeaderIsolated],
     &[Fault::Delay, Fault::FollowerFrozen],
     &[Fault::ResponsesLost],
-    &[Fault::LowBandwidth, Fault::OneWay],
+    &[Fault::LowBandwidth, Fault::OneWayPartition],
     &[Fault::DiskFull],
     &[Fault::DiskHangs],
     &[Fault::LeaderInboundCut],
     &[Fault::MinorityCutOff, Fault::LeaderKilled],
-    &[Fault::Loss, Fault::Bridge],
+    &[Fault::PacketLoss, Fault::BridgedPartition],
     &[Fault::RollingRestart],
 ];
 
@@ -55,7 +55,7 @@ pub async fn run() -> Result<ScenarioReport> {
     let options = Options {
         faults: vec![KEEP_ENTRIES.to_owned()],
         small_disk: true,
-        default_commit_timeout: true,
+        use_default_commit_timeout: true,
         ..Options::default()
     };
     scenario::run_with("mixed", nodes, &options, scenario).await
@@ -69,20 +69,20 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let node_clients = cluster.node_clients().await?;
     let tokens = Tokens::new(rng);
     tokens.enroll(&node_clients).await?;
-    let clients = tokens.clients(&node_clients, rng);
+    let clients = tokens.spawn_clients(&node_clients, rng);
     let result = inject_faults(cluster, rng).await;
     // Report the progress so far even if a node failed to recover.
     add_statistics(summary, &cluster.history().record());
     result?;
     clients.stop().await?;
 
-    scenario::progress(cluster, "the faults are over");
+    scenario::report_progress(cluster, "the faults are over");
     load::replay_otps(&node_clients, &tokens.all(), &cluster.history().record(), REPLAYED_OTPS, rng).await;
     let listing = invariant::liveness::check(&node_clients, "mixed", rng).await?;
     let compared = invariant::equal_digests::check(&node_clients, cluster.ids().len()).await?;
     let compared = if compared == 0 { "not reported".to_owned() } else { compared.to_string() };
     summary.add("nodes with equal digests", compared);
-    scenario::progress(cluster, "the nodes agree");
+    scenario::report_progress(cluster, "the nodes agree");
     let record = cluster.history().record();
     // Free the CPU for the checks below.
     cluster.kill(&cluster.running()).await?;
@@ -122,10 +122,10 @@ struct Tokens {
 impl Tokens {
     fn new(rng: &mut SeededRng) -> Self {
         Self {
-            shared_tokens: Token::batch("CONTESTED", 160, TokenKind::Hotp, rng),
-            regular: Token::batch("OWNED", 64, TokenKind::Hotp, rng),
-            guess_targets: Token::batch("GUESSED", 12, TokenKind::Hotp, rng),
-            totp: Token::batch("TIMED", 60, TokenKind::Totp, rng),
+            shared_tokens: Token::generate_batch("CONTESTED", 160, TokenKind::Hotp, rng),
+            regular: Token::generate_batch("OWNED", 64, TokenKind::Hotp, rng),
+            guess_targets: Token::generate_batch("GUESSED", 12, TokenKind::Hotp, rng),
+            totp: Token::generate_batch("TIMED", 60, TokenKind::Totp, rng),
         }
     }
 
@@ -140,7 +140,7 @@ impl Tokens {
         Ok(())
     }
 
-    fn clients(&self, node_clients: &[TestClient], rng: &mut SeededRng) -> Load {
+    fn spawn_clients(&self, node_clients: &[TestClient], rng: &mut SeededRng) -> Load {
         let mut clients = Load::default();
         for chunk in self.shared_tokens.chunks(20) {
             clients.spawn_simultaneous_logins(chunk.to_vec(), node_clients);
@@ -184,18 +184,19 @@ impl ShuffledFaults {
 async fn inject_faults(cluster: &mut Cluster, rng: &mut SeededRng) -> Result<()> {
     cluster.wait_for_logins(LOGINS_PER_ROUND).await?;
     if let Some(seconds) = environment::optional_number("TESSERA_CHAOS_SECONDS") {
-        return random_rounds(cluster, rng, Duration::from_secs(seconds)).await;
+        return run_random_rounds(cluster, rng, Duration::from_secs(seconds)).await;
     }
     for faults in FAULT_SEQUENCE {
         let fault_duration = Duration::from_millis(rng.between(1_500, 2_500));
-        round(cluster, rng, faults, fault_duration).await?;
+        run_round(cluster, rng, faults, fault_duration).await?;
     }
     Ok(())
 }
 
-async fn random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration: Duration) -> Result<()> {
+async fn run_random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration: Duration) -> Result<()> {
     let started = cluster.history().now();
-    let (mut hard, mut soft) = (ShuffledFaults::of(&Fault::HARD), ShuffledFaults::of(&Fault::SOFT));
+    let (mut hard, mut soft) =
+        (ShuffledFaults::of(&Fault::OUTAGE_FAULTS), ShuffledFaults::of(&Fault::DEGRADATION_FAULTS));
     while cluster.history().now().saturating_sub(started) < duration {
         wait::pause(Duration::from_millis(rng.between(500, 1_200))).await;
         let Some(first) = hard.next(rng) else { continue };
@@ -204,17 +205,17 @@ async fn random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration: Dur
             1 | 2 => soft.next(rng),
             // A rolling restart waits for each node to be ready, which another hard fault may prevent.
             _ if first == Fault::RollingRestart => None,
-            _ => rng.pick(&Fault::HARD).copied().filter(|second| *second != Fault::RollingRestart),
+            _ => rng.pick(&Fault::OUTAGE_FAULTS).copied().filter(|second| *second != Fault::RollingRestart),
         };
         let faults: Vec<Fault> = second.into_iter().chain([first]).collect();
         let fault_duration = Duration::from_millis(rng.between(500, 3_500));
-        round(cluster, rng, &faults, fault_duration).await?;
+        run_round(cluster, rng, &faults, fault_duration).await?;
     }
     Ok(())
 }
 
 /// Injects faults, heals them after `fault_duration`, and waits until the cluster accepts logins again.
-async fn round(
+async fn run_round(
     cluster: &mut Cluster,
     rng: &mut SeededRng,
     faults: &[Fault],
@@ -222,18 +223,19 @@ async fn round(
 ) -> Result<()> {
     let mut active_faults = ActiveFaults::default();
     for fault in faults {
-        scenario::progress(cluster, fault.name());
+        scenario::report_progress(cluster, fault.name());
         fault.inject(cluster, rng, &mut active_faults).await?;
     }
     wait::pause(fault_duration).await;
     active_faults.heal(cluster).await?;
-    scenario::progress(cluster, "healed");
+    scenario::report_progress(cluster, "healed");
     cluster.wait_for_logins(LOGINS_PER_ROUND).await
 }
 
 fn add_statistics(summary: &mut ScenarioReport, record: &Record) {
-    let total: usize = record.faults.values().sum();
-    let kinds: Vec<String> = record.faults.iter().map(|(name, count)| format!("{count} {name}")).collect();
+    let total: usize = record.fault_counts.values().sum();
+    let kinds: Vec<String> =
+        record.fault_counts.iter().map(|(name, count)| format!("{count} {name}")).collect();
     summary.set("faults injected", format!("{total}: {}", kinds.join(", ")));
     let logins = record.attempts.len() - record.count(&Outcome::NotSent);
     summary.set("requests sent", logins + record.enrollments.len() + record.reads.len());
@@ -263,7 +265,7 @@ mod tests {
 
     #[test]
     fn the_fixed_sequence_has_every_kind_of_fault() {
-        for fault in Fault::HARD.iter().chain(&Fault::SOFT) {
+        for fault in Fault::OUTAGE_FAULTS.iter().chain(&Fault::DEGRADATION_FAULTS) {
             assert!(FAULT_SEQUENCE.iter().any(|round| round.contains(fault)), "{fault:?}");
         }
     }

@@ -15,8 +15,8 @@ use crate::push_app;
 use crate::scenario::{self, ScenarioReport};
 
 /// Number of times to kill the leader.
-const KILLS: usize = 4;
-const PHONES: usize = 8;
+const KILL_COUNT: usize = 4;
+const PHONE_COUNT: usize = 8;
 /// Number of logins that must be accepted before each kill.
 const LOGINS_PER_ROUND: usize = 5;
 
@@ -27,16 +27,16 @@ pub async fn run() -> Result<ScenarioReport> {
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
     let observer = cluster.cluster_client().await?;
-    let phones = push_app::enroll_phones(&observer, PHONES).await?;
+    let phones = push_app::enroll_phones(&observer, PHONE_COUNT).await?;
     let mut clients = Load::default();
     for phone in phones {
         clients.spawn_push_logins(phone, &node_clients);
     }
-    disrupt_leaders(cluster, rng, Fault::Killed, KILLS, LOGINS_PER_ROUND).await?;
+    disrupt_leaders(cluster, rng, Fault::Killed, KILL_COUNT, LOGINS_PER_ROUND).await?;
     clients.stop().await?;
 
     let record = cluster.history().record();
-    summary.add("leaders killed", KILLS);
+    summary.add("leaders killed", KILL_COUNT);
     summary.set_outcomes(&record);
     // Replay every transaction after all restarts.
     let mut sent: Vec<(&str, SentOtp)> =

@@ -20,7 +20,7 @@ use crate::test_client::TestClient;
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub async fn run() -> Result<ScenarioReport> {
-    let options = Options { default_commit_timeout: true, ..Options::default() };
+    let options = Options { use_default_commit_timeout: true, ..Options::default() };
     scenario::run_with("quorum_loss", 3, &options, scenario).await
 }
 

@@ -15,10 +15,11 @@ use crate::{load, operator, wait};
 const HUNG_DISK_FAULT: &str = "disk-hangs";
 
 fn options() -> Options {
-    Options { default_commit_timeout: true, ..Options::default() }
+    Options { use_default_commit_timeout: true, ..Options::default() }
 }
 
-/// Hangs the leader's disk, then a follower's. The node must report not ready while the others keep serving.
+/// Makes the leader's disk hang, then a follower's disk. The affected node must report that it is not ready, while the
+/// other nodes keep serving requests.
 pub async fn hung_disk() -> Result<ScenarioReport> {
     scenario::run_with("hung_disk", 3, &options(), async |cluster, rng, summary| {
         let (node_clients, mut tokens) = enroll(cluster, rng).await?;
@@ -81,7 +82,7 @@ async fn wait_for_status_warning(
 }
 
 /// Partitions the leader and one follower from the rest of a five-node cluster.
-pub async fn minority() -> Result<ScenarioReport> {
+pub async fn minority_scenario() -> Result<ScenarioReport> {
     scenario::run_with("minority", 5, &options(), async |cluster, rng, summary| {
         let (node_clients, mut tokens) = enroll(cluster, rng).await?;
         let leader = cluster.wait_for_leader().await?;

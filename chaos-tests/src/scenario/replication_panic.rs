@@ -12,7 +12,7 @@ use crate::load::{self, Load};
 use crate::scenario::{self, ScenarioReport};
 
 /// The fault switches that cause a panic (`raft/src/fault_injection.rs`).
-const PANICS: [&str; 4] = ["panic-in-batch", "panic-in-append", "panic-in-write", "panic-in-apply"];
+const PANIC_POINTS: [&str; 4] = ["panic-in-batch", "panic-in-append", "panic-in-write", "panic-in-apply"];
 
 /// Runs one round under load for each panic location.
 pub async fn run() -> Result<ScenarioReport> {
@@ -21,7 +21,7 @@ pub async fn run() -> Result<ScenarioReport> {
 
 async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport) -> Result<()> {
     let node_clients = cluster.node_clients().await?;
-    for (round, panic) in PANICS.into_iter().enumerate() {
+    for (round, panic) in PANIC_POINTS.into_iter().enumerate() {
         let users = load::enroll_hotp(&node_clients, &format!("PANIC-{round}-"), 4, rng).await?;
         let leader = cluster.wait_for_leader().await?;
         let mut clients = Load::default();

@@ -1,7 +1,7 @@
 //! Tests the harness on a real defect: a data directory is replaced by an older copy of itself.
 //!
 //! A node cannot detect that its only data directory was rolled back, so it loses acknowledged enrollments and accepts
-//! used OTPs. The invariants must detect this, or passing them in other scenarios would prove nothing.
+//! used OTPs. The invariant checks must detect this; otherwise, their success in other scenarios would prove nothing.
 
 use std::fs;
 use std::path::Path;
@@ -48,7 +48,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let replays = no_replay::violations(&cluster.history().record());
     summary.add("losses found", lost.len());
     summary.add("replays found", replays.len());
-    // Five enrollments and five counters are lost, and five OTPs are replayed.
+    // Five enrollments and five counter updates are lost, and five OTPs are replayed.
     ensure!(lost.len() == 10, "not every loss was found: {lost:?}");
     ensure!(replays.len() == 5, "not every replay was found: {replays:?}");
     Ok(())

@@ -25,7 +25,7 @@ pub async fn run() -> Result<ScenarioReport> {
 }
 
 /// Restarts all nodes with a version that supports the next format level.
-pub async fn run_upgrading() -> Result<ScenarioReport> {
+pub async fn run_rolling_upgrade() -> Result<ScenarioReport> {
     let upgrade = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let observer = cluster.cluster_client().await?;
         let level = async || anyhow::Ok(observer.client().cluster_status().await?.format_level);
@@ -83,7 +83,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     }
     let record = cluster.history().record();
     summary.set_outcomes(&record);
-    invariant::all_accepted(&record)?;
+    invariant::ensure_all_accepted(&record)?;
     invariant::check_all(cluster.history(), &node_clients, rng).await
 }
 

@@ -1,6 +1,7 @@
 //! Kills the leader while the other nodes' disks are too slow to persist a vote within the usual timeout.
 //!
-//! At least one node must stay ready until the election outlasts the commit timeout. Then all must report not ready.
+//! At least one node must stay ready until the election has taken longer than the commit timeout. After that, all nodes
+//! must report that they are not ready.
 
 use std::time::{Duration, Instant};
 
@@ -15,23 +16,23 @@ use crate::{http, load, wait};
 
 /// Delays each disk sync by twice the usual vote timeout.
 const SLOW_DISK: &str = "sync-delay-ms 600";
-/// An election needs several sequential writes, so this delay makes it exceed the commit timeout.
+/// An election needs several sequential writes, so this delay makes the election take longer than the commit timeout.
 const VERY_SLOW_DISK: &str = "sync-delay-ms 2000";
 /// How long readiness is monitored. It exceeds the time that a partitioned node takes to report not ready.
 const OBSERVATION_PERIOD: Duration = Duration::from_millis(1_500);
 
 /// How long the election lasts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Election {
+pub enum ElectionLength {
     /// The election finishes before logins time out. The disks stay slow throughout.
     WithinCommitTimeout,
     /// Logins time out before the election finishes.
     BeyondCommitTimeout,
 }
 
-pub async fn run(election: Election) -> Result<ScenarioReport> {
-    let default_commit_timeout = election == Election::BeyondCommitTimeout;
-    let options = Options { default_commit_timeout, ..Options::default() };
+pub async fn run(election: ElectionLength) -> Result<ScenarioReport> {
+    let default_commit_timeout = election == ElectionLength::BeyondCommitTimeout;
+    let options = Options { use_default_commit_timeout: default_commit_timeout, ..Options::default() };
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         scenario(election, cluster, rng, summary).await
     };
@@ -39,7 +40,7 @@ pub async fn run(election: Election) -> Result<ScenarioReport> {
 }
 
 async fn scenario(
-    election: Election,
+    election: ElectionLength,
     cluster: &mut Cluster,
     rng: &mut SeededRng,
     summary: &mut ScenarioReport,
@@ -54,7 +55,7 @@ async fn scenario(
     for id in &others {
         cluster.set_fault(
             *id,
-            if election == Election::WithinCommitTimeout { SLOW_DISK } else { VERY_SLOW_DISK },
+            if election == ElectionLength::WithinCommitTimeout { SLOW_DISK } else { VERY_SLOW_DISK },
         )?;
     }
     let started = Instant::now();
@@ -62,8 +63,8 @@ async fn scenario(
 
     wait::pause(OBSERVATION_PERIOD).await;
     match election {
-        Election::WithinCommitTimeout => check_stays_ready(&urls).await?,
-        Election::BeyondCommitTimeout => {
+        ElectionLength::WithinCommitTimeout => check_stays_ready(&urls).await?,
+        ElectionLength::BeyondCommitTimeout => {
             wait::until("no node to be ready", || async {
                 (count_ready(&urls).await.ok()? == 0).then_some(())
             })

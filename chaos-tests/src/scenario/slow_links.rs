@@ -34,7 +34,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     cluster.kill(&[follower]).await?;
     let mut tokens = load::enroll_hotp(&others, "THIN", BACKLOG_TOKENS, rng).await?;
 
-    cluster.network().change_all(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
+    cluster.network().update_all_links(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
     let started = Instant::now();
     cluster.restart(&[follower]).await?;
     summary.add("ready over 4 Mbit/s after", format!("{} ms", started.elapsed().as_millis()));
@@ -45,7 +45,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     cluster.network().heal();
     let mut tokens = tokens.into_iter();
     for delay in DELAYS_MS {
-        cluster.network().change_all(|link| link.delay = Duration::from_millis(delay));
+        cluster.network().update_all_links(|link| link.delay = Duration::from_millis(delay));
         for client in &node_clients {
             ready_serves::wait_until_serving(cluster, client, &mut tokens).await?;
         }

@@ -23,11 +23,11 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         faults: vec!["keep-entries 5".to_owned()],
         initial_program: Some(old_program.to_owned()),
         wan_timing: true,
-        default_commit_timeout: true,
+        use_default_commit_timeout: true,
         ..Options::default()
     };
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, report: &mut ScenarioReport| {
-        let new_program = environment::program()?;
+        let new_program = environment::binary_under_test()?;
         let (clients, node_clients) = measure::start_load(cluster, rng).await?;
         let observer = cluster.cluster_client().await?;
         let status = || async { observer.client().cluster_status().await.ok() };
@@ -55,7 +55,7 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         report.add("format level", format!("{}, then {}", old_level.unwrap_or(1), new_level.unwrap_or(1)));
         cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         clients.stop().await?;
-        invariant::all_accepted(&cluster.history().record())?;
+        invariant::ensure_all_accepted(&cluster.history().record())?;
         report.add("nodes with equal digests", invariant::equal_digests::check(&node_clients, 3).await?);
         measure::finish(cluster, &node_clients, rng, report).await
     };
@@ -65,7 +65,8 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
 /// Keeps `follower` down until `leader` has purged the entries that the follower is missing.
 async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64) -> Result<()> {
     let leader_id = leader.to_string();
-    // Retry, because openraft keeps entries that are being replicated, so the follower may not need a snapshot.
+    // Several attempts may be needed: openraft does not purge log entries that are being replicated, so the follower
+    // may catch up without a snapshot.
     for _ in 0..SNAPSHOT_ATTEMPTS {
         if cluster.wait_for_leader().await? != leader {
             operator::run_ok(cluster, &[leader], &["cluster", "transfer-leadership", &leader_id]).await?;

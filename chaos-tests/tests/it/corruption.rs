@@ -1,4 +1,4 @@
-//! Data directory corruption.
+//! Tests how nodes handle a corrupt data directory.
 
 use tessera_chaos_tests::scenario::corrupt_log::{self, LogPart};
 use tessera_chaos_tests::scenario::rolled_back;

@@ -1,6 +1,6 @@
 //! Node crashes and shutdowns.
 
-use tessera_chaos_tests::scenario::slow_election::Election;
+use tessera_chaos_tests::scenario::slow_election::ElectionLength;
 use tessera_chaos_tests::scenario::{
     all_killed, failover_time, idempotent_retries, killed_while_writing, quorum_loss, replication_panic,
     rolling_restart, slow_election, sms_delivery, unwritten_entry,
@@ -19,9 +19,9 @@ scenarios! {
     #[ignore = "chaos: kills or stops real nodes"]
     without_a_majority_the_answer_is_503_and_never_false: quorum_loss::run();
     #[ignore = "chaos: kills or stops real nodes"]
-    nodes_stay_ready_during_a_short_election: slow_election::run(Election::WithinCommitTimeout);
+    nodes_stay_ready_during_a_short_election: slow_election::run(ElectionLength::WithinCommitTimeout);
     #[ignore = "chaos: kills or stops real nodes"]
-    nodes_are_not_ready_during_a_long_election: slow_election::run(Election::BeyondCommitTimeout);
+    nodes_are_not_ready_during_a_long_election: slow_election::run(ElectionLength::BeyondCommitTimeout);
     #[ignore = "chaos: kills or stops real nodes"]
     idempotent_retries_succeed_across_leader_kills: idempotent_retries::run();
     #[ignore = "chaos: kills or stops real nodes"]
@@ -29,5 +29,5 @@ scenarios! {
     #[ignore = "chaos: kills or stops real nodes"]
     rolling_restart_causes_no_failed_logins: rolling_restart::run();
     #[ignore = "chaos: kills or stops real nodes"]
-    rolling_upgrade_causes_no_failed_logins: rolling_restart::run_upgrading();
+    rolling_upgrade_causes_no_failed_logins: rolling_restart::run_rolling_upgrade();
 }

@@ -1,18 +1,18 @@
 //! Checks that the harness detects injected defects.
 
-use tessera_chaos_tests::scenario::injected_defects::{self, Injected};
+use tessera_chaos_tests::scenario::injected_defects::{self, DefectInjected};
 
 scenarios! {
     #[ignore = "chaos: tests the harness on real nodes"]
-    detects_skipped_revision_check: injected_defects::skipped_revision_check(Injected::Yes);
+    detects_skipped_revision_check: injected_defects::skipped_revision_check(DefectInjected::Yes);
     #[ignore = "chaos: tests the harness on real nodes"]
-    no_violations_with_the_revision_check: injected_defects::skipped_revision_check(Injected::No);
+    no_violations_with_the_revision_check: injected_defects::skipped_revision_check(DefectInjected::No);
     #[ignore = "chaos: tests the harness on real nodes"]
-    detects_acknowledgement_before_flush: injected_defects::reported_before_flush(Injected::Yes);
+    detects_acknowledgement_before_flush: injected_defects::reported_before_flush(DefectInjected::Yes);
     #[ignore = "chaos: tests the harness on real nodes"]
-    no_violations_when_acknowledging_after_flush: injected_defects::reported_before_flush(Injected::No);
+    no_violations_when_acknowledging_after_flush: injected_defects::reported_before_flush(DefectInjected::No);
     #[ignore = "chaos: tests the harness on real nodes"]
-    detects_dropped_reply_table: injected_defects::dropped_reply_table(Injected::Yes);
+    detects_dropped_reply_table: injected_defects::dropped_reply_table(DefectInjected::Yes);
     #[ignore = "chaos: tests the harness on real nodes"]
-    no_violations_with_the_reply_table: injected_defects::dropped_reply_table(Injected::No);
+    no_violations_with_the_reply_table: injected_defects::dropped_reply_table(DefectInjected::No);
 }

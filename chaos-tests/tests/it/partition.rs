@@ -9,9 +9,9 @@ scenarios! {
     /// Prints the measurements quoted in `docs/reliability.md`.
     #[ignore = "chaos: partitions with the default timing"]
     a_majority_serves_again_with_the_default_timing:
-        leader_partition::run(&Options { default_commit_timeout: true, ..Options::default() });
+        leader_partition::run(&Options { use_default_commit_timeout: true, ..Options::default() });
     #[ignore = "chaos: partitions five nodes"]
-    nodes_in_a_minority_become_unready: readiness::minority();
+    nodes_in_a_minority_become_unready: readiness::minority_scenario();
     #[ignore = "chaos: throttles and delays real nodes"]
     replication_works_over_slow_links: slow_links::run();
 }

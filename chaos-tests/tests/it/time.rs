@@ -1,4 +1,4 @@
-//! Clock skew.
+//! Tests the cluster's behavior under clock skew.
 
 use tessera_chaos_tests::scenario::clock_skew;
 

@@ -133,7 +133,7 @@ impl PasswordArgs {
         if self.new_password != "-" {
             return Ok(Secret::new(self.new_password.as_str()));
         }
-        prompt::new_secret(&format!("New password for {}", self.login))
+        prompt::prompt_for_new_secret(&format!("New password for {}", self.login))
     }
 }
 
@@ -192,7 +192,7 @@ mod tests {
         for invalid in ["", "d", "-1d", "1w", "99999999999999999999d", "999999999999999999d", "1\u{e9}"] {
             assert!(parse_duration(invalid).is_err(), "{invalid}");
         }
-        // date -u -d @1795293016 +'%Y-%m-%d %H:%M'
+        // The expected value comes from: date -u -d @1795293016 +'%Y-%m-%d %H:%M'
         assert_eq!(format_date(1_795_293_016), "2026-11-21 20:30");
     }
 }

@@ -90,7 +90,7 @@ impl Audit {
             Self::Search(search) => search.run(&admin.client, connection.format()).await?,
             Self::Export(export) => export.run(&admin.client, connection.format()).await?,
             Self::Key => match admin.client.audit_key().await? {
-                Some(key) => output::raw(key.as_bytes()),
+                Some(key) => output::print_raw(key.as_bytes()),
                 None => anyhow::bail!("the cluster has no signing key yet"),
             },
             Self::Verify(_) => return verify_nodes(admin, connection.format()).await,
@@ -128,15 +128,15 @@ async fn verify_nodes(admin: AdminClient, format: Format) -> anyhow::Result<()> 
     Ok(())
 }
 
-/// Like [`verify`], but if the log is unsigned, asks the cluster to sign it and tries again. Even a healthy cluster
-/// has no signature during its first minute.
+/// Like [`verify`], but if the log is unsigned, asks the cluster to sign it and tries again. Even a healthy cluster has
+/// no audit log signature during the first minute after it is created.
 async fn sign_and_verify(client: &Client, node: String, url: String) -> NodeResult {
     let outcome = verify(client, node, url).await;
     if !outcome.is_unsigned() {
         return outcome;
     }
     if let Err(error) = client.sign_history(&outcome.url).await {
-        let cause = crate::exit::explain(&error.into());
+        let cause = crate::exit::explain_error(&error.into());
         output::note(&format!("node {} failed to sign the audit log: {cause}", outcome.node));
         return outcome;
     }
@@ -161,7 +161,7 @@ async fn verify(client: &Client, node: String, url: String) -> NodeResult {
                 }
             }
             Err(error) => {
-                outcome.problem = Some(crate::exit::explain(&error.into()));
+                outcome.problem = Some(crate::exit::explain_error(&error.into()));
                 return outcome;
             }
         }

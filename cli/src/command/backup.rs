@@ -185,7 +185,7 @@ async fn run_job(options: Connection) -> anyhow::Result<()> {
 
 impl Create {
     async fn run(self, connection: Connection) -> anyhow::Result<()> {
-        let secret = self.secret.read(prompt::new_secret)?;
+        let secret = self.secret.read(prompt::prompt_for_new_secret)?;
         let directory = self.file.is_dir().then_some(&self.file);
         if self.keep.is_some() && directory.is_none() {
             return Err(UsageError("--keep requires an existing directory".to_owned()).into());
@@ -213,7 +213,8 @@ impl Create {
         }
         let content = writer.finish(&secret)?;
         show(connection.format(), &file, &content, content.included_keys.is_some())?;
-        // Not an error: the file is good, and older servers do not have this call.
+        // A failed confirmation does not fail the command: the backup file is valid, and older servers do not have this
+        // endpoint.
         if let Err(error) = admin.client.confirm_backup().await {
             output::note(&format!("warning: failed to report the verified backup to the cluster: {error}"));
         }
@@ -245,7 +246,7 @@ impl Restore {
     fn run(self, format: Format) -> anyhow::Result<()> {
         let secret = self.secret.read(prompt::secret_from_stdin)?;
         let config = NodeConfig::load(&self.config, std::env::vars())?;
-        let options = RestoreOptions { now: now(), advance: self.advance_counters };
+        let options = RestoreOptions { now: now(), otps_to_skip: self.advance_counters };
         restrict_umask();
         let report = backup::restore(&self.file, &secret, &config, options)?;
         let (header, restored) = (&report.header, report.restored);
@@ -257,11 +258,11 @@ impl Restore {
                 "members": config.members.iter().map(|member| member.id).collect::<Vec<_>>(),
                 "from_cluster": header.cluster,
                 "revision": header.revision,
-                "taken_at": rfc3339(header.taken_at),
+                "taken_at": format_rfc3339(header.taken_at),
                 "records": header.records,
                 "left_out": restored.dropped,
-                "advanced": restored.advanced,
-                "unusable": restored.unusable,
+                "advanced": restored.counters_advanced,
+                "unusable": restored.unusable_tokens,
                 "ended_keys": restored.invalidated_keys,
                 "wrote_key_file": report.wrote_key_file,
             }));
@@ -272,7 +273,7 @@ impl Restore {
             config.node.id,
             config.cluster.id,
             header.records.saturating_sub(restored.dropped),
-            display_time(&rfc3339(header.taken_at)),
+            display_time(&format_rfc3339(header.taken_at)),
             header.revision
         ));
         if report.wrote_key_file {
@@ -282,7 +283,7 @@ impl Restore {
             Some(count) => output::line(&format!(
                 "{} tokens advanced by {count} (time-based tokens to the current time); {} unusable \
                  tokens skipped",
-                restored.advanced, restored.unusable
+                restored.counters_advanced, restored.unusable_tokens
             )),
             None => output::note(
                 "OTPs used after the backup was taken can be used again; see --advance-counters.",
@@ -308,6 +309,6 @@ fn display_time(instant: &str) -> String {
 }
 
 /// Formats a time as RFC 3339 in UTC.
-fn rfc3339(at: UnixMillis) -> String {
+fn format_rfc3339(at: UnixMillis) -> String {
     at.format("%FT%TZ")
 }

@@ -95,7 +95,8 @@ impl NodeCertificate {
         let ca_path = self.ca_cert.or(ca).ok_or_else(|| UsageError("--ca FILE is missing".to_owned()))?;
         let ca = read_ca(&ca_path, &self.ca_key)?;
         let cluster = self.cluster_id.to_string();
-        tls::new_node(&ca, &cluster, self.node_id, &self.host)?.create(&self.out, &self.key_out)?;
+        tls::issue_node_certificate(&ca, &cluster, self.node_id, &self.host)?
+            .create(&self.out, &self.key_out)?;
         output::line(&format!(
             "certificate of {}: {}",
             tls::node_name(&cluster, self.node_id),

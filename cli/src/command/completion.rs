@@ -45,7 +45,7 @@ impl Completion {
         let Some(shell) = self.shell else { return Ok(()) };
         let mut script = Vec::new();
         clap_complete::generate(shell, &mut cli, "tessera", &mut script);
-        output::raw(add_name_completion(shell, &String::from_utf8_lossy(&script)).as_bytes());
+        output::print_raw(add_name_completion(shell, &String::from_utf8_lossy(&script)).as_bytes());
         Ok(())
     }
 

@@ -50,14 +50,14 @@ impl Config {
             Self::Get(Get { key: Some(key) }) => {
                 let Some(value) = client.config_entry(&key).await? else { anyhow::bail!("{key} is not set") };
                 // Keys and certificates span multiple lines.
-                output::results(format, value.split('\n'), &json!({ key: value }))?;
+                output::print_results(format, value.split('\n'), &json!({ key: value }))?;
             }
             Self::Get(Get { key: None }) => {
                 let entries = client.config().await?;
                 match format {
                     Format::Json => output::json(&entries)?,
                     Format::Text => {
-                        // Certificates and ciphertexts are long.
+                        // Use the table layout for long text, because values can be certificates or ciphertexts.
                         output::table_with_long_text(
                             &["KEY", "VALUE"],
                             entries.into_iter().map(|(key, value)| vec![key, value]),

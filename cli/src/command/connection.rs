@@ -55,10 +55,11 @@ pub(super) fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> any
     runtime.block_on(command)
 }
 
-/// An authenticated client. Tracks its saved session so that the file can be updated when the server renews it.
+/// An authenticated client. Tracks its saved session so that the session file can be updated when the server renews the
+/// session.
 pub(super) struct AdminClient {
     pub(super) client: Client,
-    saved: Option<Session>,
+    saved_session: Option<Session>,
 }
 
 impl Connection {
@@ -151,7 +152,7 @@ impl Connection {
         Ok(Self::sessions()?.for_urls(&self.url).cloned())
     }
 
-    /// Builds the error for a missing session, listing the servers that have one.
+    /// Builds the error for a missing session, listing the servers for which a session is saved.
     pub(super) fn not_logged_in(&self) -> NotLoggedIn {
         let sessions = Self::sessions().unwrap_or_default();
         match (self.url.first(), sessions.server_urls().as_slice()) {
@@ -196,16 +197,16 @@ impl Connection {
     /// Authenticates with the API key, with the login and password, or with the saved session.
     pub(super) async fn connect(&self) -> anyhow::Result<AdminClient> {
         if self.api_key.is_some() {
-            return Ok(AdminClient { client: self.anonymous()?, saved: None });
+            return Ok(AdminClient { client: self.anonymous()?, saved_session: None });
         }
         match (&self.user, self.password()?) {
             (Some(user), Some(password)) => {
                 let client = self.anonymous()?;
                 client.login(user, password.expose()).await?;
-                Ok(AdminClient { client, saved: None })
+                Ok(AdminClient { client, saved_session: None })
             }
             (None, Some(_)) => Err(UsageError("--password requires --user".to_owned()).into()),
-            (user, None) => self.resume(user.as_deref()),
+            (user, None) => self.resume_saved_session(user.as_deref()),
         }
     }
 
@@ -222,19 +223,19 @@ impl Connection {
         })
     }
 
-    fn resume(&self, user: Option<&str>) -> anyhow::Result<AdminClient> {
+    fn resume_saved_session(&self, user: Option<&str>) -> anyhow::Result<AdminClient> {
         let saved = self.saved_session()?;
         let builder = self.builder(&self.urls()?, self.explicit_ca_or(|| saved.as_ref()?.ca.clone())?)?;
         let saved = saved.filter(|saved| user.is_none_or(|user| user == saved.session.user));
         let session = saved.ok_or_else(|| self.not_logged_in())?.session;
-        Ok(AdminClient { client: builder.session(session.clone()).build()?, saved: Some(session) })
+        Ok(AdminClient { client: builder.session(session.clone()).build()?, saved_session: Some(session) })
     }
 }
 
 impl AdminClient {
     /// Saves a renewed session, so that a session in use does not expire.
     pub(super) fn finish(self) -> anyhow::Result<()> {
-        match (session_file::path(), self.saved, self.client.session()) {
+        match (session_file::path(), self.saved_session, self.client.session()) {
             (Some(path), Some(before), Some(after)) if !after.is_same(&before) => {
                 session_file::renew(&path, &before, after)
             }

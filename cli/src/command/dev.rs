@@ -24,7 +24,7 @@ use crate::output;
 /// How long the cluster may take to become ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between readiness checks.
-const READY_POLL: Duration = Duration::from_millis(40);
+const READY_POLL_INTERVAL: Duration = Duration::from_millis(40);
 /// Timeout for the final readiness check when a signal arrives during startup.
 const FINAL_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -124,7 +124,8 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     for (id, url) in (1..).zip(directory.urls()) {
         output::line(&format!("  node {id}: {url}"));
     }
-    let radius: Vec<String> = directory.ids().filter_map(|id| directory.node(id).radius).collect();
+    let radius: Vec<String> =
+        directory.node_ids().filter_map(|id| directory.node(id).radius_address).collect();
     if !radius.is_empty() {
         output::line(&format!("  RADIUS: {}", radius.join(", ")));
     }
@@ -133,7 +134,7 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     let user = if demo.is_some() { " (alice, password: demo)" } else { "" };
     output::line(&format!(
         "Users sign in at {}/selfservice/{user}",
-        directory.node(*directory.ids().start()).url
+        directory.node(*directory.node_ids().start()).url
     ));
     if let Some(demo) = demo {
         output::line("Log in as alice (PIN 1234 plus an OTP), replay the OTP, and show her token:");
@@ -173,6 +174,6 @@ async fn wait_until_ready(
                 directory.path().display()
             );
         }
-        sleep(READY_POLL).await;
+        sleep(READY_POLL_INTERVAL).await;
     }
 }

@@ -21,8 +21,8 @@ const OFFLINE_JSON_COMMANDS: [&str; 2] = ["backup verify", "backup restore"];
 const CONNECTION_FOOTER: &str = "See `tessera --help` for global options such as --url, --user and --json.";
 const JSON_FOOTER: &str = "Use --json for machine-readable output.";
 
-/// Lists the connection options only in the top-level help. Every command accepts them, but they would crowd
-/// out its own options.
+/// Lists the connection options only in the top-level help. Every command accepts them, but they would crowd out the
+/// command's own options.
 pub(super) fn hide_global_options(root: Command) -> Command {
     let shared: Vec<clap::Arg> =
         root.get_arguments().filter(|option| option.is_global_set()).cloned().collect();

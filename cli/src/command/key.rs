@@ -17,7 +17,7 @@ use crate::output::{self, Format};
 
 /// Interval between status requests.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long to wait for an unreachable cluster. Re-encryption continues without this command.
+/// How long to wait for an unreachable cluster. Re-encryption continues even if this command exits.
 const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long to wait for the nodes to reload a modified key file.
 const KEY_LOAD_TIMEOUT: Duration = Duration::from_secs(5);
@@ -35,7 +35,7 @@ pub(crate) enum Key {
     /// Remove a key from a key file once `tessera key status` shows that it is not needed.
     #[command(after_help = "Example:\n  tessera key remove cluster.key 1")]
     Remove(Remove),
-    /// List the IDs and check values in a key file, without revealing the keys.
+    /// List the key IDs and key check values in a key file, without revealing the keys.
     Show(KeyFile),
     /// Show which nodes hold each key, and how many secrets it encrypts.
     Status(Status),
@@ -101,8 +101,9 @@ impl Key {
             }
             Self::Show(KeyFile { file }) => {
                 let ring = ClusterKeys::load(&file)?.keyring();
-                let rows =
-                    ring.check_values().map(|(id, check)| vec![id.0.to_string(), HEXLOWER.encode(&check)]);
+                let rows = ring
+                    .key_check_values()
+                    .map(|(id, check)| vec![id.0.to_string(), HEXLOWER.encode(&check)]);
                 output::table(&["KEY", "CHECK VALUE"], rows);
                 Ok(())
             }

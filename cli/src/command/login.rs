@@ -143,7 +143,7 @@ impl Logout {
         let connection = Connection { url: saved.urls.clone(), api_key: None, ..connection };
         let client = connection.with_session(&saved.urls, Some(saved.session))?;
         let outcome = client.logout().await;
-        session_file::forget(&path, &saved.urls)?;
+        session_file::forget_session(&path, &saved.urls)?;
         match outcome {
             // An expired session counts as logged out.
             Ok(()) | Err(ClientError::NotAuthenticated { .. }) => {}

@@ -4,7 +4,7 @@ use clap::{Args, Subcommand};
 use serde_json::Value;
 use tessera_client::{Client, Method};
 
-use crate::output::{self, Format, plain};
+use crate::output::{self, Format, to_plain_text};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Monitor {
@@ -64,19 +64,22 @@ impl Monitor {
 fn print(value: &Value) {
     let Some(realms) = value.get("Realms").and_then(Value::as_object) else {
         let all = value.as_object().into_iter().flatten();
-        return output::table(&["NAME", "VALUE"], all.map(|(name, value)| vec![name.clone(), plain(value)]));
+        return output::table(
+            &["NAME", "VALUE"],
+            all.map(|(name, value)| vec![name.clone(), to_plain_text(value)]),
+        );
     };
     let mut rows = Vec::new();
     for (realm, numbers) in realms {
         for (name, number) in numbers.as_object().into_iter().flatten() {
-            rows.push(vec![realm.clone(), name.clone(), plain(number)]);
+            rows.push(vec![realm.clone(), name.clone(), to_plain_text(number)]);
         }
     }
     for (name, number) in value.get("Summary").and_then(Value::as_object).into_iter().flatten() {
-        rows.push(vec!["(all realms)".to_owned(), name.clone(), plain(number)]);
+        rows.push(vec!["(all realms)".to_owned(), name.clone(), to_plain_text(number)]);
     }
     if let Some(total) = value.get("total") {
-        rows.push(vec!["(all realms)".to_owned(), "total".to_owned(), plain(total)]);
+        rows.push(vec!["(all realms)".to_owned(), "total".to_owned(), to_plain_text(total)]);
     }
     output::table(&["REALM", "NAME", "COUNT"], rows);
 }

@@ -233,12 +233,12 @@ impl Set {
         let name = &policy.name;
         output::result(format, &format!("policy {name} set"), &json!({ "name": name }))?;
         warning.iter().flat_map(|text| text.lines()).for_each(output::note);
-        warn_about_apps(name, &policy.scope, &policy.action);
+        warn_about_authenticator_apps(name, &policy.scope, &policy.action);
         Ok(())
     }
 }
 
-fn warn_about_apps(name: &str, scope: &str, actions: &str) {
+fn warn_about_authenticator_apps(name: &str, scope: &str, actions: &str) {
     if let Some(warning) = app_support::warning(scope, actions) {
         output::note(&format!("warning: policy {name} sets {warning}"));
     }
@@ -294,7 +294,7 @@ impl Export {
         if let Some(file) = self.file {
             std::fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))?;
         } else {
-            output::raw(text.as_bytes());
+            output::print_raw(text.as_bytes());
         }
         Ok(())
     }
@@ -305,9 +305,9 @@ impl Import {
         let content =
             std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
         let text = decode_text(content, self.encoding.as_deref().unwrap_or_default())?;
-        // The server reports syntax errors.
+        // Syntax errors are ignored here, because the server reports them.
         for (name, policy) in import_export::import(&text).unwrap_or_default() {
-            warn_about_apps(&name, &policy.scope, &policy.action);
+            warn_about_authenticator_apps(&name, &policy.scope, &policy.action);
         }
         if self.dry_run {
             let PoliciesPreview { created, changed, unchanged, .. } = client.preview_policies(&text).await?;
@@ -320,7 +320,7 @@ impl Import {
                 .filter(|(_, names)| !names.is_empty())
                 .map(|(description, names)| format_group(description, names));
             let value = json!({ "created": created, "changed": changed, "unchanged": unchanged });
-            return output::results(format, lines, &value);
+            return output::print_results(format, lines, &value);
         }
         let count = client.import_policies("policy.cfg", text.as_bytes()).await?;
         output::result(format, &format!("{count} policies imported"), &json!({ "imported": count }))

@@ -50,7 +50,7 @@ pub(super) fn prompt_field(field: &Field, flag: &str, suggestion: &str) -> anyho
 }
 
 /// The answer that leaves an optional field empty.
-pub(super) const NONE: &str = "-";
+pub(super) const EMPTY_FIELD_ANSWER: &str = "-";
 
 /// Reads a secret field from `--secret-file` or a hidden prompt. `suffix` follows the label in the prompt.
 pub(super) fn secret_field(field: &Field, file: Option<&str>, suffix: &str) -> anyhow::Result<Secret> {
@@ -95,7 +95,7 @@ pub(super) fn secret_from_stdin(description: &str) -> anyhow::Result<Secret> {
 }
 
 /// Like [`secret_from_stdin`], but asks twice on a terminal to catch typos in a new secret.
-pub(super) fn new_secret(description: &str) -> anyhow::Result<Secret> {
+pub(super) fn prompt_for_new_secret(description: &str) -> anyhow::Result<Secret> {
     if !stdin().is_terminal() {
         return secret_from_stdin(description);
     }

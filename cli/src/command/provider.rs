@@ -207,7 +207,7 @@ fn show(format: Format, found: &(ProviderType, ProviderEntry)) -> anyhow::Result
                 .as_object()
                 .into_iter()
                 .flatten()
-                .map(|(name, value)| row(name, &output::plain(value)));
+                .map(|(name, value)| row(name, &output::to_plain_text(value)));
             output::table(&["SETTING", "VALUE"], head.into_iter().chain(settings));
             Ok(())
         }

@@ -17,7 +17,7 @@ pub(crate) enum Radius {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClientCommand {
-    /// Add a RADIUS client and print its generated secret once.
+    /// Add a RADIUS client and print its generated secret, which is shown only once.
     #[command(after_help = "Examples:\n  tessera radius client add vpn --address 192.0.2.10 --realm office\n  \
         tessera radius client add wlan --address 10.1.0.0/16 \\\n    --certificate wlan.example.com",
         mut_arg("address", |address| address.required(true)))]
@@ -38,7 +38,7 @@ pub(crate) enum ClientCommand {
         /// Answer the challenge with this State attribute
         #[arg(long)]
         state: Option<String>,
-        /// NAS-Identifier that policies see [default: the client's]
+        /// NAS-Identifier to match policies against [default: the RADIUS client's identifier]
         #[arg(long, value_name = "ID")]
         nas_identifier: Option<String>,
     },
@@ -138,7 +138,8 @@ impl ClientOptions {
     }
 }
 
-/// Reads a shared secret. Stray whitespace is removed, because the only symptom would be a gateway that gets no replies.
+/// Reads a shared secret. Stray whitespace is removed because it is hard to diagnose: the RADIUS client would simply
+/// get no replies.
 fn read_shared_secret(path: &str) -> anyhow::Result<Secret> {
     let input = if path == "-" {
         prompt::secret_from_stdin("Shared secret")?

@@ -37,7 +37,7 @@ pub(crate) enum Realm {
 pub(crate) struct Set {
     /// Realm name
     name: String,
-    /// Resolver name or full specification; repeat in search order
+    /// Resolver name or full specification; repeat the option for each resolver, in search order
     #[arg(long, required = true, value_name = "RESOLVER")]
     resolver: Vec<String>,
 }
@@ -130,8 +130,8 @@ struct TokenCount {
     all: bool,
 }
 
-/// Counts a realm's visible tokens. Each token is checked, because the server ignores the realm filter if the
-/// administrator may not see that realm.
+/// Counts a realm's visible tokens. The realms of each returned token are checked here, because the server ignores the
+/// realm filter if the administrator may not see that realm.
 async fn count_tokens(client: &Client, name: &str) -> Result<TokenCount, ClientError> {
     const SAMPLE_SIZE: u64 = 100;
     let is_in_realm = |token: &TokenRow| token.realms.iter().any(|realm| has_name(realm, name));

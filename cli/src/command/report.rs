@@ -6,7 +6,7 @@ use tessera_client::Method;
 
 use super::connection::Connection;
 use super::prompt::Confirmation;
-use super::timestamp::{Timestamp, format_for_output, format_minutes};
+use super::timestamp::{Timestamp, format_for_output, format_to_the_minute};
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -33,8 +33,8 @@ pub(crate) struct Filters {
     /// Filter by realm; may be repeated [default: all realms]
     #[arg(long = "realm", value_name = "REALM")]
     realms: Vec<String>,
-    /// Filter by status: total, total users, active, inactive, assigned, unassigned, two of the last four
-    /// joined by `&`, or `*` for all; may be repeated
+    /// Filter by status: total, total users, active, inactive, assigned, unassigned, or `*` for all. Two of active,
+    /// inactive, assigned and unassigned can be combined with `&`. May be repeated
     #[arg(long = "status", value_name = "STATUS")]
     statuses: Vec<String>,
 }
@@ -44,7 +44,7 @@ pub(crate) struct List {
     #[command(flatten)]
     filters: Filters,
     /// Show only reports since this day
-    #[arg(long, value_name = "DAY", value_parser = day)]
+    #[arg(long, value_name = "DAY", value_parser = parse_day)]
     since: Option<String>,
 }
 
@@ -53,10 +53,10 @@ pub(crate) struct Period {
     #[command(flatten)]
     filters: Filters,
     /// First day of the period
-    #[arg(long, value_name = "DAY", value_parser = day)]
+    #[arg(long, value_name = "DAY", value_parser = parse_day)]
     from: Option<String>,
     /// End of the period (exclusive)
-    #[arg(long, value_name = "DAY", value_parser = day)]
+    #[arg(long, value_name = "DAY", value_parser = parse_day)]
     to: Option<String>,
 }
 
@@ -65,7 +65,7 @@ pub(crate) struct Delete {
     #[command(flatten)]
     filters: Filters,
     /// Delete reports older than this day
-    #[arg(long, value_name = "DAY", value_parser = day, required_unless_present = "all")]
+    #[arg(long, value_name = "DAY", value_parser = parse_day, required_unless_present = "all")]
     before: Option<String>,
     /// Delete reports of any age
     #[arg(long, conflicts_with = "before")]
@@ -74,8 +74,8 @@ pub(crate) struct Delete {
     confirmation: Confirmation,
 }
 
-/// Converts a date to the server's format. Any time is rounded down to midnight, to avoid deleting newer reports.
-fn day(text: &str) -> Result<String, String> {
+/// Converts a date to the server's format. A time of day is rounded down to midnight, to avoid deleting newer reports.
+fn parse_day(text: &str) -> Result<String, String> {
     Timestamp::parse(text).map(|timestamp| timestamp.day().to_owned()).map_err(|problem| problem.to_string())
 }
 
@@ -83,7 +83,7 @@ fn day(text: &str) -> Result<String, String> {
 type ReportRequest = (Method, &'static str, Filters, Vec<(&'static str, Option<String>)>);
 
 impl Report {
-    fn call(self) -> ReportRequest {
+    fn into_request(self) -> ReportRequest {
         match self {
             Self::List(List { filters, since }) => (Method::Get, "show", filters, vec![("date", since)]),
             Self::Maximum(filters) => (Method::Get, "maximum", filters, Vec::new()),
@@ -103,7 +103,7 @@ impl Report {
         if let Self::Delete(delete) = &self {
             delete.confirmation.confirm("Delete these reports?")?;
         }
-        let (method, path, filters, mut params) = self.call();
+        let (method, path, filters, mut params) = self.into_request();
         let list = |list: Vec<String>| Some(list.join(",")).filter(|text| !text.is_empty());
         params.extend([("realms", list(filters.realms)), ("status", list(filters.statuses))]);
         let params: Vec<(&str, &str)> =
@@ -122,14 +122,14 @@ impl Report {
 fn print(path: &str, value: &Value) {
     let text = |value: &Value, name: &str| {
         let member = value.get(name).cloned().unwrap_or_default();
-        output::plain(&member)
+        output::to_plain_text(&member)
     };
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     match path {
         "show" => {
             let names = ["timestamp", "event", "realm", "parameter", "count"];
             let cell = |row: &Value, name| match name {
-                "timestamp" => format_for_output(&text(row, name), format_minutes),
+                "timestamp" => format_for_output(&text(row, name), format_to_the_minute),
                 _ => text(row, name),
             };
             let rows = list(value).into_iter().map(|row| names.map(|name| cell(&row, name)).to_vec());

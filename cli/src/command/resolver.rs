@@ -174,7 +174,7 @@ async fn show(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
         })),
         Format::Text => {
             let parameters = resolver.parameters.iter().map(|(key, value)| {
-                let value = output::plain(value);
+                let value = output::to_plain_text(value);
                 vec![key.clone(), value]
             });
             let head = [

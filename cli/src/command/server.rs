@@ -29,7 +29,8 @@ use crate::{exit, output};
 const OPEN_FILES_MIN: u64 = 256;
 /// On shutdown, in-flight requests get the commit timeout plus this margin to finish.
 ///
-/// Slow requests such as large imports may need up to [`REQUEST_TIMEOUT_FACTOR`] commit timeouts, and are aborted.
+/// Slow requests such as large imports may take up to [`REQUEST_TIMEOUT_FACTOR`] times the commit timeout. They are
+/// aborted if they do not finish in time.
 const SHUTDOWN_MARGIN: Duration = Duration::from_secs(5);
 /// The minimum shutdown grace period for in-flight requests.
 const SHUTDOWN_GRACE_MIN: Duration = Duration::from_secs(10);
@@ -121,7 +122,7 @@ fn check(path: &std::path::Path, config: &NodeConfig) -> anyhow::Result<()> {
     for address in config.radius.describe_listeners() {
         output::line(&format!("RADIUS: {address}"));
     }
-    output::line(&format!("cluster: {} ({})", config.cluster.advertise, config.cluster.listen));
+    output::line(&format!("cluster: {} ({})", config.cluster.advertised_address, config.cluster.listen));
     Ok(())
 }
 
@@ -135,7 +136,7 @@ async fn check_ready(config: NodeConfig) -> anyhow::Result<()> {
                 output::line(&health.message);
                 return Ok(());
             }
-            problem = health.error.map_or(health.message, |error| exit::explain(&error.into()));
+            problem = health.error.map_or(health.message, |error| exit::explain_error(&error.into()));
         }
     }
     anyhow::bail!("{problem}")
@@ -202,7 +203,7 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     let certificates = ListenerCertificates::load(&config)?;
     let https = certificates.as_ref().and_then(ListenerCertificates::for_https);
     let settings = settings(&config)?;
-    let (listen, drain) = (config.http.listen, config.http.drain);
+    let (listen, drain) = (config.http.listen, config.http.drain_duration);
     let shutdown_grace = shutdown_grace(config.cluster.commit_timeout);
     let proxies = if config.http.proxy_protocol { settings.trusted_proxies.clone() } else { Vec::new() };
     let listen_error = || format!("cannot listen on {listen}");
@@ -234,14 +235,14 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
     };
     let reason = tokio::select! {
         reason = signals.wait(stop_with_parent, &node) => reason,
-        // Exit, or the node would keep running with a closed port and never be restarted.
+        // Exit the process. Otherwise the node would keep running with a closed port and never be restarted.
         Some(Err(panic)) = listeners.join_next() => StopReason::Failed(anyhow::Error::new(panic).context(LISTENER_FAILED)),
         never = drain_on_leave => never,
     };
     tracing::info!(reason = %reason.name(), "node is stopping");
     node.announce_shutdown();
     if let StopReason::Terminated = reason {
-        // The node keeps serving during the leadership transfer, so clients do not notice it.
+        // The node keeps serving during the leadership transfer, so clients do not notice the transfer.
         node.transfer_leadership().await;
         phase.send_replace(ServerState::Draining);
         signals.sleep_unless_signalled(drain).await;
@@ -276,8 +277,8 @@ fn settings(config: &NodeConfig) -> anyhow::Result<ApiSettings> {
         config.http.metrics_clients.iter().map(|text| text.parse()).collect();
     let limits = Limits {
         client_refusals: config.limits.client_refusals,
-        user_refusals: config.limits.user_refusals,
-        trusted: trusted.context("limits.trusted_clients")?,
+        refusals_per_user: config.limits.user_refusals,
+        trusted_networks: trusted.context("limits.trusted_clients")?,
     };
     let session = &config.session;
     Ok(ApiSettings {
@@ -348,7 +349,7 @@ impl Signals {
             _ = self.terminate.recv() => StopReason::Terminated,
             _ = self.interrupt.recv() => StopReason::Immediate("SIGINT"),
             () = parent_exit => StopReason::Immediate("parent process exited"),
-            fatal = node.failure() => match fatal {
+            fatal = node.wait_for_fatal_error() => match fatal {
                 Fatal::Removed => StopReason::Immediate("removed from the cluster"),
                 other @ (Fatal::WrongKeys
                 | Fatal::MissingKeys

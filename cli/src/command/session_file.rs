@@ -13,9 +13,9 @@ use tessera_node::file::{self, FileError};
 /// A separate lock file, because the session file gets replaced and cannot be locked itself.
 const LOCK_FILE: &str = "session.lock";
 /// Only the owner may open the lock file. Otherwise another user could hold the lock and block every command.
-const LOCK_MODE: u32 = 0o600;
+const LOCK_FILE_MODE: u32 = 0o600;
 /// Size limit for the session file. It may embed a system CA bundle of a few hundred kilobytes.
-const BYTES_MAX: u64 = 4 * 1024 * 1024;
+const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
 /// The saved session for one cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -25,7 +25,7 @@ pub(super) struct SavedSession {
     /// Node URLs reported by the cluster. The session is also valid for these URLs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) nodes: Vec<String>,
-    /// The CA certificates used at login, stored as PEM because their file may be deleted.
+    /// The CA certificates used at login, stored inline as PEM because the original file may be deleted later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) ca: Option<String>,
     /// The session cookies.
@@ -142,7 +142,7 @@ fn resolve_path(state: Option<PathBuf>, home: Option<PathBuf>) -> Option<PathBuf
 
 /// Loads the saved sessions. A missing or corrupt file counts as empty.
 pub(super) fn load(path: &Path) -> anyhow::Result<Sessions> {
-    match file::read_secret(path, BYTES_MAX) {
+    match file::read_secret(path, FILE_BYTES_MAX) {
         Ok(content) => Ok(serde_json::from_slice(&content).unwrap_or_default()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Sessions::default()),
         Err(error) => Err(error).context("cannot read the session file"),
@@ -159,25 +159,25 @@ pub(super) fn add(path: &Path, new: SavedSession) -> anyhow::Result<()> {
 
 /// Saves a session that the server has renewed.
 pub(super) fn renew(path: &Path, before: &Session, after: Session) -> anyhow::Result<()> {
-    change(path, |sessions| sessions.renew(before, after)).map(drop)
+    update_session_file(path, |sessions| sessions.renew(before, after)).map(drop)
 }
 
 /// Makes the saved session that matches `urls` the default. Returns `false` if there is none.
 pub(super) fn set_default(path: &Path, urls: &[String]) -> anyhow::Result<bool> {
-    change(path, |sessions| sessions.set_default(urls))
+    update_session_file(path, |sessions| sessions.set_default(urls))
 }
 
 /// Deletes the session that was created by a login at `urls`.
-pub(super) fn forget(path: &Path, urls: &[String]) -> anyhow::Result<()> {
+pub(super) fn forget_session(path: &Path, urls: &[String]) -> anyhow::Result<()> {
     let remove = |sessions: &mut Sessions| {
         sessions.remove(urls);
         true
     };
-    change(path, remove).map(drop)
+    update_session_file(path, remove).map(drop)
 }
 
-/// Applies `change` under the lock and writes the file if it returns true. Returns the result of `change`.
-fn change(path: &Path, change: impl FnOnce(&mut Sessions) -> bool) -> anyhow::Result<bool> {
+/// Applies `change` under the lock and writes the file if `change` returns true. Returns the result of `change`.
+fn update_session_file(path: &Path, change: impl FnOnce(&mut Sessions) -> bool) -> anyhow::Result<bool> {
     let _lock = lock(path)?;
     let mut sessions = load(path)?;
     let has_changed = change(&mut sessions);
@@ -205,10 +205,10 @@ fn lock(path: &Path) -> anyhow::Result<Option<File>> {
             .write(true)
             .create(true)
             .truncate(false)
-            .mode(LOCK_MODE)
+            .mode(LOCK_FILE_MODE)
             .open(directory.join(LOCK_FILE))?;
-        // A lock file that was copied with its directory may have a different mode.
-        lock.set_permissions(Permissions::from_mode(LOCK_MODE))?;
+        // Reset the permissions, because they may have changed if the lock file was copied along with its directory.
+        lock.set_permissions(Permissions::from_mode(LOCK_FILE_MODE))?;
         lock.lock()?;
         Ok(lock)
     };
@@ -232,7 +232,7 @@ mod tests {
         list.split(' ').filter(|url| !url.is_empty()).map(str::to_owned).collect()
     }
 
-    fn saved(list: &str, token: &str) -> SavedSession {
+    fn saved_session(list: &str, token: &str) -> SavedSession {
         let session = format!(r#"{{"user":"admin","url":"","access_token":"{token}","csrf_token":"c"}}"#);
         SavedSession {
             urls: urls(list),
@@ -263,14 +263,14 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("a/b/session.json");
         assert_eq!(token(&path, ""), None);
-        add(&path, saved("http://a", "t")).unwrap();
+        add(&path, saved_session("http://a", "t")).unwrap();
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
         assert_eq!(token(&path, "").as_deref(), Some("t"));
         std::fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
         assert!(load(&path).is_err(), "a session others can read must not be used");
         std::fs::set_permissions(&path, Permissions::from_mode(0o600)).unwrap();
-        forget(&path, &urls("http://a")).unwrap();
-        forget(&path, &urls("http://a")).unwrap();
+        forget_session(&path, &urls("http://a")).unwrap();
+        forget_session(&path, &urls("http://a")).unwrap();
         assert!(!path.exists());
     }
 
@@ -278,8 +278,9 @@ mod tests {
     fn sessions_are_saved_per_cluster() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("session.json");
-        add(&path, saved("https://live1 https://live2", "live")).unwrap();
-        add(&path, SavedSession { nodes: urls("https://test3"), ..saved("https://test1", "test") }).unwrap();
+        add(&path, saved_session("https://live1 https://live2", "live")).unwrap();
+        add(&path, SavedSession { nodes: urls("https://test3"), ..saved_session("https://test1", "test") })
+            .unwrap();
         for (at, expected) in [
             ("", Some("test")),
             ("https://live2/", Some("live")),
@@ -289,10 +290,12 @@ mod tests {
             assert_eq!(token(&path, at).as_deref(), expected, "{at}");
         }
         // The node URLs that a cluster reports are untrusted.
-        let rogue_session =
-            SavedSession { nodes: urls("https://live1 https://new"), ..saved("https://evil", "evil") };
+        let rogue_session = SavedSession {
+            nodes: urls("https://live1 https://new"),
+            ..saved_session("https://evil", "evil")
+        };
         let sessions =
-            Sessions { current: Some(rogue_session), others: vec![saved("https://live1", "live")] };
+            Sessions { current: Some(rogue_session), others: vec![saved_session("https://live1", "live")] };
         assert_eq!(sessions.for_urls(&urls("https://live1")).unwrap().urls, urls("https://live1"));
         assert!(
             sessions.for_urls(&urls("https://new")).is_some()
@@ -304,9 +307,9 @@ mod tests {
         );
         assert_eq!((token(&path, "").as_deref(), load(&path).unwrap().all().count()), (Some("live"), 2));
         assert!(set_default(&path, &urls("https://test3")).unwrap(), "a node's URL must match");
-        forget(&path, &urls("https://test1")).unwrap();
+        forget_session(&path, &urls("https://test1")).unwrap();
         assert_eq!(token(&path, ""), None, "the next command would reach another cluster");
-        add(&path, saved("https://live2", "again")).unwrap();
+        add(&path, saved_session("https://live2", "again")).unwrap();
         assert_eq!(load(&path).unwrap().all().count(), 1);
     }
 
@@ -314,35 +317,35 @@ mod tests {
     fn a_renewal_replaces_only_the_renewed_session() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("session.json");
-        let session = |token: &str| saved("", token).session;
-        add(&path, saved("https://a", "first")).unwrap();
+        let session = |token: &str| saved_session("", token).session;
+        add(&path, saved_session("https://a", "first")).unwrap();
         renew(&path, &session("first"), session("second")).unwrap();
         assert_eq!(token(&path, "").as_deref(), Some("second"));
         renew(&path, &session("first"), session("late")).unwrap();
         assert_eq!(token(&path, "").as_deref(), Some("second"), "renewed by another command");
-        forget(&path, &urls("https://a")).unwrap();
+        forget_session(&path, &urls("https://a")).unwrap();
         renew(&path, &session("second"), session("late")).unwrap();
         assert_eq!(token(&path, ""), None, "logged out by another command");
-        add(&path, saved("https://a", "again")).unwrap();
+        add(&path, saved_session("https://a", "again")).unwrap();
         renew(&path, &session("second"), session("late")).unwrap();
         assert_eq!(token(&path, "").as_deref(), Some("again"), "logged in again");
     }
 
     #[test]
-    fn a_login_replaces_a_file_that_cannot_be_used() {
+    fn login_replaces_an_unusable_session_file() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("session.json");
         let is_replaced = || {
-            add(&path, saved("http://a", "new")).unwrap();
+            add(&path, saved_session("http://a", "new")).unwrap();
             let mode = std::fs::metadata(&path).unwrap().permissions().mode() & 0o777;
             (mode, load(&path).unwrap().all().count()) == (0o600, 1)
         };
-        add(&path, saved("http://b", "seen by others")).unwrap();
+        add(&path, saved_session("http://b", "seen by others")).unwrap();
         std::fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
         assert!(is_replaced());
         std::fs::write(&path, "{\"urls\":").unwrap();
         assert!(is_replaced());
-        File::options().write(true).open(&path).unwrap().set_len(BYTES_MAX + 1).unwrap();
+        File::options().write(true).open(&path).unwrap().set_len(FILE_BYTES_MAX + 1).unwrap();
         assert!(is_replaced());
     }
 
@@ -353,12 +356,12 @@ mod tests {
         let lock = directory.path().join(LOCK_FILE);
         std::fs::write(&lock, "").unwrap();
         std::fs::set_permissions(&lock, Permissions::from_mode(0o644)).unwrap();
-        add(&path, saved("http://a", "t")).unwrap();
+        add(&path, saved_session("http://a", "t")).unwrap();
         assert_eq!(std::fs::metadata(&lock).unwrap().permissions().mode() & 0o777, 0o600);
         // A lock on the directory does not block the session file.
         let other = File::open(directory.path()).unwrap();
         other.lock().unwrap();
-        add(&path, saved("http://a", "t")).unwrap();
+        add(&path, saved_session("http://a", "t")).unwrap();
     }
 
     #[test]
@@ -368,7 +371,7 @@ mod tests {
         std::thread::scope(|scope| {
             for cluster in 0..16 {
                 let path = &path;
-                scope.spawn(move || add(path, saved(&format!("http://{cluster}"), "t")).unwrap());
+                scope.spawn(move || add(path, saved_session(&format!("http://{cluster}"), "t")).unwrap());
             }
         });
         assert_eq!(load(&path).unwrap().all().count(), 16);
@@ -379,7 +382,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("session.json");
         let text = r#"{"urls":["http://a"],"session":{"user":"admin","url":"http://a","access_token":"t","csrf_token":"c"}}"#;
-        file::create_secret(&path, text.as_bytes()).unwrap();
+        file::create_secret_file(&path, text.as_bytes()).unwrap();
         assert_eq!(token(&path, "").as_deref(), Some("t"));
         assert_eq!(token(&path, "http://a").as_deref(), Some("t"));
     }

@@ -2,7 +2,8 @@
 
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 
-/// Accepts any value, while help and shell completion list the values known to this version.
+/// A value parser that accepts any value, but lists the values known to this version in the help text and in shell
+/// completions.
 #[derive(Clone, Debug)]
 pub(super) struct SuggestedValues(pub(super) fn() -> Vec<&'static str>);
 

@@ -44,7 +44,7 @@ impl Timestamp {
             "yesterday" => return day(now.seconds().checked_sub(DAY)?),
             _ => {}
         }
-        let (start, time) = date(text)?;
+        let (start, time) = parse_date(text)?;
         let Some(time) = time else { return Self::new(start, "%F", "") };
         let (time, fraction) = time.split_once('.').map_or((time, None), |(time, rest)| (time, Some(rest)));
         let mut parts = time.split(':').map(number);
@@ -72,7 +72,7 @@ impl Timestamp {
         self.iso.get(..10).unwrap_or(&self.iso)
     }
 
-    /// Returns the start as a Unix timestamp.
+    /// Returns the start of the specified time period as a Unix timestamp.
     pub(super) const fn seconds(&self) -> u64 {
         self.start.seconds()
     }
@@ -99,7 +99,7 @@ fn number(text: &str) -> Option<u64> {
 }
 
 /// Parses the leading date and returns it with the remaining text.
-fn date(text: &str) -> Option<(DateTime, Option<&str>)> {
+fn parse_date(text: &str) -> Option<(DateTime, Option<&str>)> {
     let midnight = |year, month, day| DateTime { year, month, day, hour: 0, minute: 0, second: 0 };
     if let Some((_, text)) = text.split_once(", ") {
         let mut parts = text.splitn(4, ' ');
@@ -124,11 +124,11 @@ fn date(text: &str) -> Option<(DateTime, Option<&str>)> {
 }
 
 /// Reformats a server timestamp as `2026-11-21 20:33`. Other text is returned unchanged.
-pub(super) fn format_minutes(text: &str) -> String {
+pub(super) fn format_to_the_minute(text: &str) -> String {
     format_truncated(text, "2026-11-21 20:33".len())
 }
 
-/// Like [`format_minutes`], but includes seconds.
+/// Like [`format_to_the_minute`], but includes seconds.
 pub(super) fn format_seconds(text: &str) -> String {
     format_truncated(text, "2026-11-21 20:33:12".len())
 }
@@ -197,7 +197,7 @@ mod tests {
 
     #[test]
     fn an_end_date_without_a_time_defaults_to_23_59() {
-        // date -u -d '2026-12-01 23:59' +%s
+        // The expected value was computed with `date -u -d '2026-12-01 23:59' +%s`.
         for text in ["2026-12-01", "2026-12-01 23:59"] {
             assert_eq!(Timestamp::read(text, NOW).unwrap().last_minute(), 1_796_169_540, "{text}");
         }
@@ -206,15 +206,15 @@ mod tests {
     #[test]
     fn tables_use_one_timestamp_format() {
         for text in ["Sat, 21 Nov 2026 20:33:12 GMT", "21/11/26 20:33", "2026-11-21T20:33:12.620+00:00"] {
-            assert_eq!(format_minutes(text), "2026-11-21 20:33");
+            assert_eq!(format_to_the_minute(text), "2026-11-21 20:33");
         }
         assert_eq!(format_seconds("2026-11-21T20:33:12.620+00:00"), "2026-11-21 20:33:12");
         assert_eq!(format_seconds("21/11/26 20:33"), "2026-11-21 20:33");
         assert_eq!(
             (
-                format_minutes("").as_str(),
-                format_minutes("2026-11-21").as_str(),
-                format_minutes("x").as_str()
+                format_to_the_minute("").as_str(),
+                format_to_the_minute("2026-11-21").as_str(),
+                format_to_the_minute("x").as_str()
             ),
             ("", "2026-11-21", "x")
         );

@@ -221,13 +221,13 @@ impl Token {
                 let (password, end) = (lost.password, lost.end_date);
                 let until = format!(
                     "valid until {} UTC",
-                    timestamp::format_for_output(&end, timestamp::format_minutes)
+                    timestamp::format_for_output(&end, timestamp::format_to_the_minute)
                 );
                 let value = json!({ "serial": lost.serial, "password": password, "end_date": end });
-                output::results(format, [lost.serial.as_str(), &password, &until], &value)
+                output::print_results(format, [lost.serial.as_str(), &password, &until], &value)
             }
-            Self::SetDevicePin(set) => set.device_pin(client, format).await,
-            Self::SetPin(set) => set.otp_pin(client, format).await,
+            Self::SetDevicePin(set) => set.set_device_pin(client, format).await,
+            Self::SetPin(set) => set.run_set_otp_pin(client, format).await,
             Self::Set(set) => set.run(client, format).await,
             Self::Limit(limit) => limit.run(client, format).await,
             Self::SetRealms(set) => set.run(client, format).await,

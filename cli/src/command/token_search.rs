@@ -42,9 +42,9 @@ pub(super) struct FoundTokens {
 
 /// Finds the tokens matching `query` that contain `text` in their serial, type, description or owner's login.
 ///
-/// The server's filter ignores logins but matches user IDs and resolver specifications, which users do not
-/// expect, so it serves only as a prefilter. Searching logins makes the server query the resolvers for all
-/// owners, which may fail.
+/// The server's filter is used only as a prefilter, because it does not behave as users expect: it ignores logins, but
+/// matches user IDs and resolver specifications. Searching logins makes the server query the resolvers for all owners,
+/// which may fail.
 pub(super) async fn search(
     client: &Client,
     query: &ShowRequest,

@@ -18,7 +18,7 @@ use super::token_search;
 use super::{realm, resolver};
 use crate::output::{self, Format};
 
-/// Timeout for checking whether a user exists. The check only adds a hint to an empty list.
+/// Timeout for checking whether a user exists. The check is only used to print a hint when a list is empty.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Maximum number of removed users to list by name.
@@ -75,7 +75,7 @@ pub(crate) struct Import {
     #[arg(long, value_name = "CHARACTER")]
     delimiter: Option<String>,
     /// CSV: map a field to a zero-based column, such as `userid=3`; may be repeated
-    #[arg(long, value_name = "FIELD=COLUMN", value_parser = column)]
+    #[arg(long, value_name = "FIELD=COLUMN", value_parser = parse_column)]
     column: Vec<(String, usize)>,
 }
 
@@ -88,7 +88,7 @@ enum FileFormat {
     Passwd,
 }
 
-fn column(text: &str) -> Result<(String, usize), String> {
+fn parse_column(text: &str) -> Result<(String, usize), String> {
     let (field, column) = text.split_once('=').ok_or("expected FIELD=COLUMN")?;
     Ok((field.to_owned(), column.parse().map_err(|_| format!("'{column}' is not a column number"))?))
 }
@@ -239,12 +239,12 @@ async fn with_elapsed_time<T>(description: &str, request: impl Future<Output = T
         match tokio::time::timeout(Duration::from_secs(1), &mut request).await {
             Ok(result) => {
                 if output::stderr_is_terminal() && started.elapsed() >= Duration::from_secs(1) {
-                    output::progress("");
+                    output::print_progress("");
                 }
                 return result;
             }
             Err(_) if output::stderr_is_terminal() => {
-                output::progress(&format!("{description}: {} s", started.elapsed().as_secs()));
+                output::print_progress(&format!("{description}: {} s", started.elapsed().as_secs()));
             }
             Err(_) => {}
         }
@@ -268,7 +268,8 @@ async fn can_view_all_tokens(client: &Client) -> bool {
     rights.is_some_and(|rights| rights.iter().any(|right| right == "admin/show"))
 }
 
-/// Prints a hint on a terminal if no user has this login. Skips patterns and logins that include a realm.
+/// Prints a hint to the terminal if no user has this username. Skips the check for patterns and for usernames that
+/// include a realm.
 pub(super) async fn warn_if_unknown(client: &Client, login: &str, realm: Option<String>) {
     let login = login.trim();
     if !output::stderr_is_terminal() || login.is_empty() || login.contains(['*', '@', '\\', '/', '\'', '"']) {

@@ -59,10 +59,12 @@ impl Table {
     /// Returns the wrapped lines of each row.
     fn wrap_rows(&self, max_width: usize) -> Vec<Vec<String>> {
         let column_widths = self.column_widths();
-        // Narrow the gaps before splitting words.
+        // If the table is too wide, reduce the gap between columns before resorting to splitting words.
         let gap = if min_width(&column_widths, GAP) <= max_width { GAP } else { 1 };
-        let widths =
-            distribute(&column_widths, max_width.saturating_sub(gap * column_widths.len().saturating_sub(1)));
+        let widths = distribute_width(
+            &column_widths,
+            max_width.saturating_sub(gap * column_widths.len().saturating_sub(1)),
+        );
         self.rows.iter().map(|row| row_lines(row, &widths, gap)).collect()
     }
 
@@ -119,7 +121,7 @@ fn min_width(column_widths: &[ColumnWidth], gap: usize) -> usize {
 
 /// Distributes the available width. The widest columns shrink first, and words are split only as a last
 /// resort.
-fn distribute(column_widths: &[ColumnWidth], max_width: usize) -> Vec<usize> {
+fn distribute_width(column_widths: &[ColumnWidth], max_width: usize) -> Vec<usize> {
     let mut widths: Vec<usize> = column_widths.iter().map(|column_width| column_width.natural).collect();
     while widths.iter().sum::<usize>() > max_width {
         let widest = |can_shrink: fn(usize, &ColumnWidth) -> bool| {
@@ -217,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn gaps_shrink_before_words_are_split() {
+    fn column_gaps_shrink_before_words_are_split() {
         let cluster = || table(&[&["ID", "ROLE", "REACHABLE"], &["1", "follower", "yes"]]);
         assert_eq!(cluster().fit_to_width(23), ["ID  ROLE      REACHABLE", "1   follower  yes"]);
         assert_eq!(cluster().fit_to_width(21), ["ID ROLE     REACHABLE", "1  follower yes"]);

@@ -23,7 +23,7 @@ fn verification_fails_unless_rows_are_signed_with_the_key() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "site", 3);
     // The log is still unsigned here, because the leader does not sign it automatically until a minute has passed.
-    let report = env.json(&["audit", "verify"]);
+    let report = env.run_for_json(&["audit", "verify"]);
     assert!(
         report["nodes"].as_array().unwrap().iter().all(|node| node["signed"].as_u64() > Some(0)),
         "{report}"
@@ -76,9 +76,9 @@ fn the_audit_log_is_searched_exported_and_verified_offline() {
     for serial in ["A1", "A2", "A3"] {
         env.run_ok(&["token", "init", "--type", "hmac", "--serial", serial, "--genkey"]);
     }
-    env.run_failing(&["token", "disable", "NOPE"]);
+    env.run_expecting_failure(&["token", "disable", "NOPE"]);
 
-    let found = env.json(&["audit", "search", "--serial", "A*", "--action", "admin/init", "-n", "2"]);
+    let found = env.run_for_json(&["audit", "search", "--serial", "A*", "--action", "admin/init", "-n", "2"]);
     let serials: Vec<_> =
         found["pageRecords"].as_array().unwrap().iter().map(|row| row["serial"].clone()).collect();
     assert_eq!((serials, &found["totalRecords"]), (vec!["A3".into(), "A2".into()], &3.into()));
@@ -109,16 +109,16 @@ fn the_audit_log_is_searched_exported_and_verified_offline() {
     std::fs::write(env.path("changed.jsonl"), audit_log.replace("\"A2\"", "\"A9\"")).unwrap();
     let (code, text) = check(&env, "changed.jsonl");
     assert!(code == Some(1) && text.contains("was changed"), "{text}");
-    env.run_failing(&["audit", "export", &env.path("trail.jsonl")]);
+    env.run_expecting_failure(&["audit", "export", &env.path("trail.jsonl")]);
     assert_eq!(
         std::fs::read_to_string(env.path("trail.jsonl")).unwrap(),
         audit_log,
         "a file is never overwritten"
     );
 
-    let numbers = env.json(&["monitor", "tokens", "--realm", "*"]);
+    let numbers = env.run_for_json(&["monitor", "tokens", "--realm", "*"]);
     assert_eq!(numbers["Summary"]["total"], 3);
-    let reports = env.json(&["report", "maximum"]);
+    let reports = env.run_for_json(&["report", "maximum"]);
     assert_eq!(reports["/:no realm:/"]["total"], 3);
     assert_eq!(env.run_ok(&["report", "delete", "--all"]), "3 reports deleted\n");
     env.run_ok(&["audit", "verify"]);

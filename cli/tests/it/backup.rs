@@ -21,7 +21,7 @@ fn timed<T>(description: &str, work: impl FnOnce() -> T) -> T {
 }
 
 /// How many of a token's OTPs were used before the backup.
-const fn used_otps(number: usize) -> usize {
+const fn used_otp_count(number: usize) -> usize {
     number % 4
 }
 
@@ -45,7 +45,7 @@ fn a_live_backup_restores_into_a_new_cluster() {
     runtime.block_on(async {
         enroll(&client, tokens).await;
         for_each_token(&client, tokens, |client, number| async move {
-            for counter in 0..used_otps(number) {
+            for counter in 0..used_otp_count(number) {
                 assert!(try_login(&client, number, counter).await, "{} at {counter}", serial(number));
             }
         })
@@ -56,11 +56,11 @@ fn a_live_backup_restores_into_a_new_cluster() {
     timed("create", || source.run_ok(&["backup", "create", &file, "--backup-key", &key]));
     println!("{tokens} tokens: {} bytes", fs::metadata(&file).unwrap().len());
     let old_session = client.session().unwrap();
-    runtime.block_on(async { assert!(try_login(&client, 0, used_otps(0)).await, "after the backup") });
+    runtime.block_on(async { assert!(try_login(&client, 0, used_otp_count(0)).await, "after the backup") });
 
     let cluster_key = source.path("cluster.key");
     let verify = ["backup", "verify", &file, "--backup-key", &key, "--cluster-key", &cluster_key];
-    let content = timed("verify", || source.json(&verify));
+    let content = timed("verify", || source.run_for_json(&verify));
     assert_eq!(content["counts"]["tokens"], tokens);
     assert_eq!((&content["keys"][0]["id"], &content["keys"][0]["opened"]), (&1.into(), &true.into()));
     assert_eq!(content["keys"][0]["pins"], tokens);
@@ -74,15 +74,15 @@ fn a_live_backup_restores_into_a_new_cluster() {
         base_args.iter().chain(extra_args).map(|text| (*text).to_owned()).collect()
     };
     let same_cluster_args = restore(&source.path("node-1/node.toml"), &[]);
-    let message = source.run_failing(&as_arguments(&same_cluster_args));
+    let message = source.run_expecting_failure(&as_arguments(&same_cluster_args));
     assert!(message.contains("the cluster that the backup was taken from"), "{message}");
 
     let mut target = empty_cluster(temp.path(), "target", 3, &source);
     let arguments = restore(&target.path("node-1/node.toml"), &[]);
-    let report = timed("restore", || target.json(&as_arguments(&arguments)));
+    let report = timed("restore", || target.run_for_json(&as_arguments(&arguments)));
     assert_eq!(report["from_cluster"], content["cluster"]);
     assert_ne!(report["cluster"], content["cluster"]);
-    let message = target.run_failing(&as_arguments(&arguments));
+    let message = target.run_expecting_failure(&as_arguments(&arguments));
     assert!(message.contains("is not empty"), "{message}");
     timed("start of three nodes", || target.resume());
     runtime.block_on(async {
@@ -91,7 +91,7 @@ fn a_live_backup_restores_into_a_new_cluster() {
         assert!(stale.key_status().await.is_err(), "old sessions must be rejected");
         let client = target.client().await;
         for_each_token(&client, tokens, |client, number| async move {
-            let next = used_otps(number);
+            let next = used_otp_count(number);
             if next > 0 {
                 assert!(!try_login(&client, number, next - 1).await, "{} before the backup", serial(number));
             }
@@ -118,13 +118,13 @@ fn restore_with_advanced_counters(
 ) {
     let mut advanced = empty_cluster(temp, "careful", 1, source);
     let arguments = restore(&advanced.path("node-1/node.toml"), &["--advance-counters", "2"]);
-    let report = advanced.json(&as_arguments(&arguments));
+    let report = advanced.run_for_json(&as_arguments(&arguments));
     assert_eq!(report["advanced"], tokens());
     advanced.resume();
     runtime.block_on(async {
         let client = advanced.client().await;
         for number in 0..4 {
-            let next = used_otps(number);
+            let next = used_otp_count(number);
             assert!(!try_login(&client, number, next).await, "{} may have been used", serial(number));
             assert!(try_login(&client, number, next + 2).await, "{}", serial(number));
         }
@@ -145,10 +145,10 @@ fn corrupt_files_and_wrong_secrets_are_rejected_with_a_reason() {
     }
     let create = ["backup", "create", &file, "--passphrase-file", &passphrase];
     env.run_ok(&create);
-    let message = env.run_failing(&create);
+    let message = env.run_expecting_failure(&create);
     assert!(message.contains("exists"), "an existing file must never be overwritten: {message}");
     env.run_ok(&["backup", "verify", &file, "--passphrase-file", &passphrase]);
-    let message = env.run_failing(&["backup", "verify", &file, "--passphrase-file", &wrong]);
+    let message = env.run_expecting_failure(&["backup", "verify", &file, "--passphrase-file", &wrong]);
     assert!(message.contains("wrong passphrase"), "{message}");
 
     let bytes = fs::read(&file).unwrap();
@@ -162,14 +162,19 @@ fn corrupt_files_and_wrong_secrets_are_rejected_with_a_reason() {
         (b"something else".to_vec(), "not a Tessera backup"),
     ] {
         fs::write(&corrupt_backup, content).unwrap();
-        let message =
-            env.run_failing(&["backup", "verify", &corrupt_backup, "--passphrase-file", &passphrase]);
+        let message = env.run_expecting_failure(&[
+            "backup",
+            "verify",
+            &corrupt_backup,
+            "--passphrase-file",
+            &passphrase,
+        ]);
         assert!(message.contains(text), "{message}");
     }
 
     write_private(&wrong, b"short\n");
     let other = env.path("other.backup");
-    let message = env.run_failing(&["backup", "create", &other, "--passphrase-file", &wrong]);
+    let message = env.run_expecting_failure(&["backup", "create", &other, "--passphrase-file", &wrong]);
     assert!(message.contains("at least 12 characters"), "{message}");
     assert!(!Path::new(&other).exists() && !Path::new(&format!("{other}.part")).exists());
 
@@ -178,7 +183,7 @@ fn corrupt_files_and_wrong_secrets_are_rejected_with_a_reason() {
     let create =
         ["backup", "create", &other, "--backup-key", &backup_key, "--include-cluster-key", &cluster_key];
     env.run_ok(&create);
-    let content = env.json(&["backup", "verify", &other, "--backup-key", &backup_key]);
+    let content = env.run_for_json(&["backup", "verify", &other, "--backup-key", &backup_key]);
     assert_eq!((&content["included_keys"][0], &content["keys"][0]["opened"]), (&1.into(), &true.into()));
     env.stop();
     restore_with_included_key(temp.path(), &env, &other, &backup_key);
@@ -192,12 +197,12 @@ fn restore_with_included_key(temp: &Path, source: &DevCluster, file: &str, backu
     let restore = ["backup", "restore", file, "--backup-key", backup_key, "--config", &config];
     fs::remove_file(&key_file).unwrap();
     target.run_ok(&["key", "new", &key_file]);
-    let message = target.run_failing(&restore);
+    let message = target.run_expecting_failure(&restore);
     assert!(message.contains("does not match the backup"), "{message}");
     fs::remove_file(&key_file).unwrap();
-    assert_eq!(target.json(&restore)["wrote_key_file"], true);
+    assert_eq!(target.run_for_json(&restore)["wrote_key_file"], true);
     target.resume();
-    let status = target.json(&["key", "status"]);
+    let status = target.run_for_json(&["key", "status"]);
     assert_eq!((&status["current"], &status["keys"][0]["pins"]), (&1.into(), &5.into()));
     target.stop();
 }
@@ -237,7 +242,8 @@ fn retention_deletes_only_older_good_backups_of_the_same_cluster() {
     untouched.extend([create(&theirs, dated(1994), &key), create(&ours, dated(1995), &other_key)]);
 
     let back_up = |keep: &str| {
-        let summary = ours.json(&["backup", "create", &directory, "--backup-key", &key, "--keep", keep]);
+        let summary =
+            ours.run_for_json(&["backup", "create", &directory, "--backup-key", &key, "--keep", keep]);
         summary["file"].as_str().unwrap().to_owned()
     };
     let first = back_up("2");

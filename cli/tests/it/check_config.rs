@@ -1,4 +1,4 @@
-//! `tessera server --check-config`.
+//! Tests for `tessera server --check-config`.
 
 use std::path::Path;
 use std::process::Output;

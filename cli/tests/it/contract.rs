@@ -7,11 +7,11 @@ use std::process::Command;
 
 use crate::dev::{Dev, PASSWORD, json};
 use crate::support::stdout;
-use crate::tools::require;
+use crate::tools::require_program;
 
 const SEED: &str = "1";
 /// Number of requests to generate per operation.
-const EXAMPLES: &str = "5";
+const EXAMPLE_COUNT: &str = "5";
 /// No reply may be a 5xx, or have an undocumented status, type or shape.
 const CHECKS: &str =
     "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance";
@@ -34,7 +34,7 @@ const SCOPES: [&str; 10] = [
 #[test]
 #[ignore = "servers: needs schemathesis"]
 fn replies_match_the_openapi_schema() {
-    require("schemathesis", &["--version"]);
+    require_program("schemathesis", &["--version"]);
     let directory = tempfile::tempdir().unwrap();
     let (dev, http) = Dev::serve(&directory.path().join("dev"), &[], &[]);
     let url = format!("http://127.0.0.1:{http}");
@@ -46,7 +46,7 @@ fn replies_match_the_openapi_schema() {
     let seed = std::env::var("TESSERA_CONTRACT_SEED").unwrap_or_else(|_| SEED.to_owned());
     let seconds = std::env::var("TESSERA_CONTRACT_SECONDS").ok();
     // Skip the `coverage` phase, which sends an unbounded number of requests and takes minutes.
-    let default_args = vec!["--phases", "fuzzing", "--max-examples", EXAMPLES];
+    let default_args = vec!["--phases", "fuzzing", "--max-examples", EXAMPLE_COUNT];
     let limit_args = seconds.as_deref().map_or(default_args, |seconds| vec!["--max-time", seconds]);
     let output = Command::new("schemathesis")
         .current_dir(directory.path())

@@ -12,11 +12,11 @@ use serde_json::Value;
 use tessera_test_ports::free_ports;
 
 use crate::dev_cluster::wait_until;
-use crate::support::{TIMEOUT, WAIT_TIMEOUT, stderr, stdout, tessera};
-use crate::tools::require;
+use crate::support::{TIMEOUT_ARG, WAIT_TIMEOUT, stderr, stdout, tessera};
+use crate::tools::require_program;
 
 pub(crate) const PASSWORD: &str = "geheim geheim";
-/// Long timeouts for busy machines: these tests are not about elections or slow commits.
+/// Long timeouts for busy machines: these tests do not cover elections or slow commits.
 const LONG_TIMEOUTS: &str = "[cluster]\ntiming = \"wan\"\ncommit_timeout_ms = 60000\n";
 
 pub(crate) fn command(directory: &Path, args: &[&str]) -> Command {
@@ -27,7 +27,7 @@ pub(crate) fn command(directory: &Path, args: &[&str]) -> Command {
 ///
 /// `tessera dev` has no option for these settings, but it keeps existing files. To make it write its files and then
 /// exit, this function puts a directory where the first node's log file should be.
-pub(crate) fn prepare(directory: &Path, args: &[&str]) {
+pub(crate) fn generate_node_files(directory: &Path, args: &[&str]) {
     let log = directory.join("node-1/node.log");
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&log).unwrap();
     let output = command(directory, args).output().unwrap();
@@ -58,14 +58,14 @@ impl Dev {
         let (http, cluster) = (port.to_string(), (port + 1).to_string());
         let options = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
         let mut dev = Self::start_with(directory, &[args, &options].concat(), environment);
-        dev.ready();
+        dev.wait_until_ready();
         (dev, port)
     }
 
     /// Starts the cluster with extra environment variables. A new cluster gets long timeouts.
     pub(crate) fn start_with(directory: &Path, args: &[&str], environment: &[(&str, &str)]) -> Self {
         if !directory.join("dev.json").exists() {
-            prepare(directory, args);
+            generate_node_files(directory, args);
         }
         let mut command = command(directory, args);
         command.envs(environment.iter().copied());
@@ -80,7 +80,7 @@ impl Dev {
     }
 
     /// Waits for the startup banner and returns its lines.
-    pub(crate) fn ready(&mut self) -> Vec<String> {
+    pub(crate) fn wait_until_ready(&mut self) -> Vec<String> {
         let mut banner = Vec::new();
         for line in self.lines.by_ref() {
             let line = line.unwrap();
@@ -135,7 +135,7 @@ pub(crate) fn json(arguments: &[&str], home: &Path) -> Value {
 }
 
 pub(crate) fn run(arguments: &[&str], home: &Path) -> Output {
-    tessera(arguments).arg(TIMEOUT).env("XDG_STATE_HOME", home).output().unwrap()
+    tessera(arguments).arg(TIMEOUT_ARG).env("XDG_STATE_HOME", home).output().unwrap()
 }
 
 fn curl_lines(banner: &[String]) -> Vec<&str> {
@@ -145,13 +145,13 @@ fn curl_lines(banner: &[String]) -> Vec<&str> {
 #[test]
 #[ignore = "servers: needs curl"]
 fn the_printed_curl_commands_work() {
-    require("curl", &["--version"]);
+    require_program("curl", &["--version"]);
     let temp = tempfile::tempdir().unwrap();
     let mut dev = Dev::start(
         temp.path(),
         &["--http-port", &free_ports(1).to_string(), "--cluster-port", &free_ports(1).to_string()],
     );
-    let banner = dev.ready();
+    let banner = dev.wait_until_ready();
     let curl = curl_lines(&banner);
     assert_eq!(run_in_shell(curl[0])["result"]["value"], true, "the first login");
     assert_eq!(run_in_shell(curl[1])["result"]["value"], false, "the replay");
@@ -167,9 +167,9 @@ fn a_single_node_cluster_serves_stops_and_restarts() {
     let (http, cluster) = (free_ports(1).to_string(), free_ports(1).to_string());
     let url = format!("http://127.0.0.1:{http}");
     let options = ["--http-port", &http, "--cluster-port", &cluster, "--admin-password", PASSWORD];
-    // Start it as a user would: in a new directory, with the default timeouts.
+    // Start `tessera dev` as a user would: in a new directory, with the default timeouts.
     let mut dev = Dev::spawn(command(&directory, &options));
-    let banner = dev.ready();
+    let banner = dev.wait_until_ready();
     assert!(banner.iter().any(|line| line.contains(&url)), "{banner:#?}");
     assert!(banner.iter().any(|line| line.contains(PASSWORD)), "{banner:#?}");
 
@@ -186,7 +186,7 @@ fn a_single_node_cluster_serves_stops_and_restarts() {
     dev.stop();
     assert!(!is_alive(pid), "the node must exit with its parent");
     let mut dev = Dev::start(&directory, &["--no-demo"]);
-    dev.ready();
+    dev.wait_until_ready();
     let rows =
         json(&["token", "list", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], &home);
     let serials: Vec<&str> =

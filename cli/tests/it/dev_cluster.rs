@@ -51,7 +51,7 @@ impl DevCluster {
     pub(crate) fn resume(&mut self) {
         let options: Vec<&str> = self.options.iter().map(String::as_str).collect();
         let mut dev = Dev::start(&self.directory, &options);
-        dev.ready();
+        dev.wait_until_ready();
         self.dev = Some(dev);
     }
 
@@ -61,7 +61,7 @@ impl DevCluster {
 
     /// The cluster's latest term, which changes with every election.
     pub(crate) fn term(&self) -> u64 {
-        let status = self.json(&["cluster", "status"]);
+        let status = self.run_for_json(&["cluster", "status"]);
         let nodes = status["nodes"].as_array().unwrap();
         nodes.iter().filter_map(|node| node["term"].as_u64()).max().unwrap()
     }
@@ -86,13 +86,13 @@ impl DevCluster {
 
     /// Like [`Self::run_ok`] with `--json`.
     #[track_caller]
-    pub(crate) fn json(&self, arguments: &[&str]) -> serde_json::Value {
+    pub(crate) fn run_for_json(&self, arguments: &[&str]) -> serde_json::Value {
         serde_json::from_str(&self.run_ok(&[arguments, &["--json"]].concat())).unwrap()
     }
 
     /// Runs a command, expects it to fail and returns the error message.
     #[track_caller]
-    pub(crate) fn run_failing(&self, arguments: &[&str]) -> String {
+    pub(crate) fn run_expecting_failure(&self, arguments: &[&str]) -> String {
         let output = self.output(arguments);
         assert_eq!(output.status.code(), Some(1), "{arguments:?}: {}", stderr(&output));
         stderr(&output)

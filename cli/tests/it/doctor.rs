@@ -5,7 +5,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::dev_cluster::{DevCluster, PASSWORD, wait_until};
-use crate::support::{TIMEOUT, stderr, stdout, tessera};
+use crate::support::{TIMEOUT_ARG, stderr, stdout, tessera};
 
 /// An operator's shell with a saved session, which stays valid after a policy requires a second factor.
 struct Shell<'a>(&'a DevCluster);
@@ -14,7 +14,7 @@ impl Shell<'_> {
     fn command(&self, line: &str) -> std::process::Output {
         let program = tessera(&[]).get_program().to_owned();
         let mut shell = Command::new("/bin/sh");
-        shell.args(["-c", &format!("tessera() {{ \"$0\" \"$@\" {TIMEOUT}; }}; {line}")]).arg(program);
+        shell.args(["-c", &format!("tessera() {{ \"$0\" \"$@\" {TIMEOUT_ARG}; }}; {line}")]).arg(program);
         shell.env_clear().env("HOME", self.0.path("operator")).env("TESSERA_URL", self.0.urls.join(","));
         shell.current_dir(&self.0.directory).output().unwrap()
     }

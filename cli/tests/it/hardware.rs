@@ -14,15 +14,15 @@ use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
 
 use crate::dev::{Dev, PASSWORD};
-use crate::support::{TIMEOUT, stderr, stdout, tessera};
-use crate::tools::require;
+use crate::support::{TIMEOUT_ARG, stderr, stdout, tessera};
+use crate::tools::require_program;
 
 /// A YubiKey's AES key, and an OTP that it generates with the prefix `ecebeeejedecebeg`.
 const AES_KEY: &str = "9163508031b20d2fbb1868954e041729";
 const AES_OTP: &str = "ecebeeejedecebegfcniufvgvjturjgvinhebbbertjnihit";
 
 struct Fixture {
-    temp: tempfile::TempDir,
+    temp_dir: tempfile::TempDir,
     url: String,
     dev: Dev,
 }
@@ -32,15 +32,15 @@ impl Fixture {
         let temp = tempfile::tempdir().unwrap();
         let environment = [("TESSERA_HTTP_DISABLED_CONTROLLERS", "")];
         let (dev, http) = Dev::serve(&temp.path().join("cluster"), &["--no-demo"], &environment);
-        Self { temp, url: format!("http://127.0.0.1:{http}"), dev }
+        Self { temp_dir: temp, url: format!("http://127.0.0.1:{http}"), dev }
     }
 
     /// Runs a command as the administrator, with the given standard input.
     fn run(&self, line: &str, input: &str) -> Output {
         let mut arguments: Vec<&str> = line.split(' ').collect();
-        arguments.extend(["--url", &self.url, "--user", "admin", "--password", PASSWORD, TIMEOUT]);
+        arguments.extend(["--url", &self.url, "--user", "admin", "--password", PASSWORD, TIMEOUT_ARG]);
         let mut child = tessera(&arguments)
-            .env("XDG_STATE_HOME", self.temp.path())
+            .env("XDG_STATE_HOME", self.temp_dir.path())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -76,14 +76,14 @@ impl Fixture {
 
     /// Writes an executable shell script that stands in for a vendor tool.
     fn script(&self, name: &str, body: &str) -> PathBuf {
-        let path = self.temp.path().join(name);
+        let path = self.temp_dir.path().join(name);
         std::fs::write(&path, format!("#!/bin/sh\ncd \"$(dirname \"$0\")\"\n{body}")).unwrap();
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
         path
     }
 
     fn read_recording(&self, name: &str) -> String {
-        std::fs::read_to_string(self.temp.path().join(name)).unwrap()
+        std::fs::read_to_string(self.temp_dir.path().join(name)).unwrap()
     }
 }
 
@@ -100,7 +100,7 @@ fn bulk_changes_otp_lists_and_device_programming_work() {
 #[test]
 #[ignore = "servers: needs oathtool"]
 fn programmed_keys_work_with_oathtool() {
-    require("oathtool", &["--version"]);
+    require_program("oathtool", &["--version"]);
     let fixture = Fixture::open();
     program_yubikeys(&fixture, oathtool);
     program_etokens(&fixture, oathtool);
@@ -110,7 +110,7 @@ fn programmed_keys_work_with_oathtool() {
 #[test]
 #[ignore = "servers: needs ykman"]
 fn ykman_understands_the_command_lines() {
-    require("ykman", &["--version"]);
+    require_program("ykman", &["--version"]);
     let fixture = Fixture::open();
     for line in program_yubikeys(&fixture, first_otp) {
         assert_ykman_accepts(&line);
@@ -119,7 +119,7 @@ fn ykman_understands_the_command_lines() {
 }
 
 fn change_by_filter(fixture: &Fixture) {
-    let file = fixture.temp.path().join("tokens.csv");
+    let file = fixture.temp_dir.path().join("tokens.csv");
     let rows: String = (0..40).map(|number| format!("M{number:02},{number:040x},hotp\n")).collect();
     std::fs::write(&file, rows + "T1,00112233445566778899,totp\nX1,00112233445566778899\n").unwrap();
     let (code, text) =
@@ -157,7 +157,7 @@ fn change_by_filter(fixture: &Fixture) {
 /// The expected OTPs come from RFC 4226 appendix D.
 fn list_next_otps(fixture: &Fixture) {
     let seed = "3132333435363738393031323334353637383930";
-    let users = fixture.temp.path().join("users");
+    let users = fixture.temp_dir.path().join("users");
     std::fs::write(&users, "alice:x:1:1::/:/bin/sh\n").unwrap();
     fixture.run_ok(&format!("resolver add-passwd some {}", users.display()), "");
     fixture.run_ok("realm set lists --resolver some", "");

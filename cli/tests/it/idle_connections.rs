@@ -1,4 +1,4 @@
-//! Clients that connect and send nothing.
+//! Tests how the server handles clients that connect but send nothing.
 
 use std::net::TcpStream;
 use std::process::Command;
@@ -31,7 +31,7 @@ fn idle_connections_neither_crash_a_node_nor_block_clients() {
     let options =
         ["--no-demo", "--admin-password", PASSWORD, "--http-port", &http, "--cluster-port", &cluster];
     let mut dev = Dev::spawn(with_file_limit(&command(&directory, &options)));
-    dev.ready();
+    dev.wait_until_ready();
 
     let idle: Vec<TcpStream> =
         (0..1000).filter_map(|_| TcpStream::connect(("127.0.0.1", first)).ok()).collect();

@@ -13,12 +13,12 @@ const BASE32_SEED: &str = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
 
 struct ImportFixture<'a> {
     operator: Operator<'a>,
-    temp: &'a Path,
+    temp_dir: &'a Path,
 }
 
 impl ImportFixture<'_> {
     fn write(&self, name: &str, content: impl AsRef<[u8]>) -> PathBuf {
-        let path = self.temp.join(name);
+        let path = self.temp_dir.join(name);
         std::fs::write(&path, content).unwrap();
         path
     }
@@ -36,7 +36,8 @@ fn imports_can_be_previewed() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "cluster", 1);
     let home = temp.path().join("person");
-    let files = ImportFixture { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
+    let files =
+        ImportFixture { operator: Operator { home: &home, url: &env.urls[0] }, temp_dir: temp.path() };
     files.operator.log_in();
     user_import_previews_removals(&files);
     token_import_assigns_owners(&files);
@@ -49,7 +50,8 @@ fn an_import_that_removes_users_asks_for_confirmation() {
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "cluster", 1);
     let home = temp.path().join("person");
-    let files = ImportFixture { operator: Operator { home: &home, url: &env.urls[0] }, temp: temp.path() };
+    let files =
+        ImportFixture { operator: Operator { home: &home, url: &env.urls[0] }, temp_dir: temp.path() };
     files.operator.log_in();
     let staff = ["--resolver", "staff"];
     let all = files.write("all.csv", "username,userid\nanna,0001\nbob,0002\n");

@@ -56,7 +56,7 @@ impl Load {
 }
 
 /// Gives node 3 its own key file.
-fn separate_key_file(env: &mut DevCluster) {
+fn give_node_3_its_own_key_file(env: &mut DevCluster) {
     env.stop();
     fs::copy(env.path("cluster.key"), env.path("node-3/own.key")).unwrap();
     let config = env.path("node-3/node.toml");
@@ -81,7 +81,7 @@ fn a_rotation_continues_if_the_leader_dies_after_the_switch() {
         status.nodes.iter().filter(|node| node.keys.contains(&2)).count() == count
     };
     wait_until("all nodes have read the new key", || new_key_loaded_on(3));
-    let leader = env.json(&["cluster", "status"])["nodes"]
+    let leader = env.run_for_json(&["cluster", "status"])["nodes"]
         .as_array()
         .unwrap()
         .iter()
@@ -106,34 +106,34 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let temp = tempfile::tempdir().unwrap();
     let mut env = DevCluster::start(temp.path(), "cluster", 3);
-    separate_key_file(&mut env);
+    give_node_3_its_own_key_file(&mut env);
     let client = runtime.block_on(env.client());
     runtime.block_on(enroll(&client, TOKENS));
 
-    let message = env.run_failing(&["key", "rotate"]);
+    let message = env.run_expecting_failure(&["key", "rotate"]);
     assert!(message.contains("add a new key"), "{message}");
     let (shared, own) = (env.path("cluster.key"), env.path("node-3/own.key"));
     env.run_ok(&["key", "add", &shared]);
     let nodes_with_key = |env: &DevCluster, key: u64| {
-        let status = env.json(&["key", "status"]);
+        let status = env.run_for_json(&["key", "status"]);
         let nodes = status["nodes"].as_array().unwrap().clone();
         let has_key = |node: &serde_json::Value| node["keys"].as_array().unwrap().contains(&key.into());
         nodes.iter().filter(|node| has_key(node)).count()
     };
     wait_until("two nodes have read the new key", || nodes_with_key(&env, 2) == 2);
-    let message = env.run_failing(&["key", "rotate", "--to", "2"]);
+    let message = env.run_expecting_failure(&["key", "rotate", "--to", "2"]);
     assert!(
         message.contains("missing on node 3") || message.contains("this node does not have key 2"),
         "{message}"
     );
-    assert_eq!(env.json(&["key", "status"])["current"], 1, "nothing may have changed");
+    assert_eq!(env.run_for_json(&["key", "status"])["current"], 1, "nothing may have changed");
     fs::copy(&shared, &own).unwrap();
 
     let _guard = runtime.enter();
     let (term, unanswered) = (env.term(), UNANSWERED_LOGINS.load(Ordering::Relaxed));
     let load = Load::start(&client);
     wait_until("users log in", || load.logins() >= 60);
-    let rotation = env.json(&["key", "rotate", "--to", "2"]);
+    let rotation = env.run_for_json(&["key", "rotate", "--to", "2"]);
     let logins_so_far = load.logins();
     assert_eq!((&rotation["current"], &rotation["removable"]), (&2.into(), &serde_json::json!([1])));
     wait_until("logins continue", || load.logins() >= logins_so_far + 60);
@@ -141,7 +141,7 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     let unanswered = UNANSWERED_LOGINS.load(Ordering::Relaxed) - unanswered;
     assert!(unanswered == 0 || env.term() != term, "{unanswered} logins without an answer, and no election");
 
-    let status = env.json(&["key", "status"]);
+    let status = env.run_for_json(&["key", "status"]);
     let old = status["keys"].as_array().unwrap().iter().find(|key| key["id"] == 1).unwrap().clone();
     assert_eq!((&old["sealed"], &old["needed"]), (&0.into(), &false.into()));
     assert_eq!((&old["pins"], &old["pin_key_stored"]), (&TOKENS.into(), &true.into()));
@@ -159,7 +159,8 @@ fn the_cluster_key_is_replaced_while_users_log_in() {
     env.resume();
     let client = runtime.block_on(env.client());
     check(&client, 1);
-    let message = env.run_failing(&["token", "check", "--serial", &serial(0), &format!("1235{}", otp(2))]);
+    let message =
+        env.run_expecting_failure(&["token", "check", "--serial", &serial(0), &format!("1235{}", otp(2))]);
     assert!(message.contains("rejected"), "a wrong PIN: {message}");
     env.stop();
 }

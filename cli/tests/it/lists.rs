@@ -9,14 +9,14 @@ use crate::dev::{Dev, PASSWORD, cluster_file, json};
 use crate::support::WAIT_TIMEOUT;
 
 /// Memory growth allowed while serving ten token lists. With 100,000 tokens, the responses total about 1 GB.
-const GROWTH_KIB_MAX: u64 = 150 * 1024;
+const MEMORY_GROWTH_KIB_MAX: u64 = 150 * 1024;
 
 /// A response's status line and headers, and its body length (`None` if truncated).
 struct Reply {
     head: String,
     length: Option<usize>,
     /// The last 200 bytes of the body.
-    end: String,
+    body_tail: String,
 }
 
 /// Sends a request and keeps only the headers and the end of the body. Truncation is detected from the content
@@ -47,11 +47,11 @@ fn send_request(port: u16, target: &str, key: &str) -> Reply {
     }
     let end = String::from_utf8_lossy(&end).into_owned();
     let is_complete = !head.contains("transfer-encoding: chunked") || end.ends_with("\r\n0\r\n\r\n");
-    Reply { head, length: is_complete.then_some(length), end }
+    Reply { head, length: is_complete.then_some(length), body_tail: end }
 }
 
 /// Returns a process's peak memory usage since startup or the last reset.
-fn peak_kib(pid: u64) -> u64 {
+fn peak_memory_kib(pid: u64) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
     line.trim().trim_end_matches(" kB").parse().unwrap()
@@ -85,7 +85,7 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     let pid = cluster_file(&directory)["nodes"][0]["pid"].as_u64().unwrap();
     // Resets the peak to the current memory use (proc(5)).
     std::fs::write(format!("/proc/{pid}/clear_refs"), "5").unwrap();
-    let before = peak_kib(pid);
+    let before = peak_memory_kib(pid);
     let lists_done = AtomicBool::new(false);
     let (replies, logins) = std::thread::scope(|scope| {
         let lists: Vec<_> =
@@ -95,7 +95,7 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
             while count == 0 || !lists_done.load(Ordering::Relaxed) {
                 let reply = send_request(http, "GET /validate/check_s?serial=PW&pass=geheim", "");
                 assert!(reply.head.starts_with("HTTP/1.1 200"), "{}", reply.head);
-                assert!(reply.end.contains("\"value\": true"), "{}", reply.end);
+                assert!(reply.body_tail.contains("\"value\": true"), "{}", reply.body_tail);
                 count += 1;
             }
             count
@@ -104,9 +104,9 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
         lists_done.store(true, Ordering::Relaxed);
         (replies, logins.join().unwrap())
     });
-    let growth = peak_kib(pid).saturating_sub(before);
+    let growth = peak_memory_kib(pid).saturating_sub(before);
     let mut complete_count = 0;
-    for Reply { head, length, end } in &replies {
+    for Reply { head, length, body_tail: end } in &replies {
         if head.starts_with("HTTP/1.1 503") {
             assert!(head.contains("retry-after: "), "{head}");
             continue;
@@ -119,6 +119,6 @@ pub(crate) fn list_ten_times_during_logins(token_count: usize) {
     }
     println!("{complete_count} complete lists, {logins} logins, {growth} KiB more than {before} KiB");
     assert!(complete_count > 0);
-    assert!(growth < GROWTH_KIB_MAX, "{growth} KiB more than {before} KiB");
+    assert!(growth < MEMORY_GROWTH_KIB_MAX, "{growth} KiB more than {before} KiB");
     dev.stop();
 }

@@ -28,9 +28,9 @@ fn unresponsive_server() -> String {
     url
 }
 
-/// Starts a node with the given log format and returns two lines: one from the request's own task, and one from
-/// the task that calls an unresponsive server.
-fn lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
+/// Starts a node with the given log format and returns two log lines: one from the request's own task, and one from the
+/// task that calls an unresponsive server.
+fn capture_log_lines(config: &str, http: &str, format: &str, log: &Path) -> [String; 2] {
     let mut server = tessera(&["server", "--config", config]);
     server.env("TESSERA_LOG_FORMAT", format).env("TESSERA_LOG_LEVEL", "warn,tessera_api=debug");
     server.stderr(File::create(log).unwrap());
@@ -74,11 +74,11 @@ fn log_lines_include_the_request_id_in_both_formats() {
     let config = cluster_file["nodes"][0]["config"].as_str().unwrap();
 
     let [answered, unresponsive] =
-        lines(config, &http, "json", &log).map(|line| line.parse::<Value>().unwrap());
+        capture_log_lines(config, &http, "json", &log).map(|line| line.parse::<Value>().unwrap());
     let span = json!({"endpoint": "/validate/check", "request.id": REQUEST_ID, "name": "request"});
     assert_eq!((&answered["span"], &unresponsive["span"], &answered["status"]), (&span, &span, &json!(200)));
     let span = format!(r#"request{{request.id={REQUEST_ID} endpoint="/validate/check"}}: "#);
-    for (line, level) in lines(config, &http, "text", &log).iter().zip(["DEBUG", "WARN"]) {
+    for (line, level) in capture_log_lines(config, &http, "text", &log).iter().zip(["DEBUG", "WARN"]) {
         assert!(line.contains(&format!("{level} {span}tessera_")), "{line}");
     }
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::dev::run;
 use crate::dev_cluster::PASSWORD;
-use crate::support::{TIMEOUT, stderr, stdout, tessera};
+use crate::support::{TIMEOUT_ARG, stderr, stdout, tessera};
 
 /// Runs a command on a pseudo-terminal and answers each prompt (`^C` sends Ctrl-C). Prints the terminal's
 /// output, and `NO ECHO` if echo was left disabled.
@@ -51,7 +51,7 @@ impl Operator<'_> {
             .args(["-c", PTY_SCRIPT, answers])
             .arg(program.get_program())
             .args(program.get_args())
-            .arg(TIMEOUT);
+            .arg(TIMEOUT_ARG);
         if !self.url.is_empty() {
             python.env("TESSERA_URL", self.url);
         }

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use crate::policies::{Fixture, OTPS, SEED};
 use crate::support::WAIT_TIMEOUT;
 
-/// Login attempts per user who depends on an external service.
+/// Number of login attempts made by each user whose login depends on an external service.
 const ATTEMPTS: usize = 3;
 /// The users of the file-backed realm `office`. All but the first two depend on an external server.
 const USERS: [&str; 7] = ["ada", "ben", "cara", "dora", "emil", "finn", "gina"];
@@ -152,7 +152,7 @@ async fn logins_do_not_wait_for_unrelated_servers() {
     });
     let connection = timeout(WAIT_TIMEOUT, mail_server.accept()).await.unwrap().unwrap();
 
-    // The other users try several times.
+    // Each of the other users makes several login attempts.
     let (mut others, refused) = (JoinSet::new(), Arc::new(Semaphore::new(0)));
     let yubikey = format!("1234vvincredible{}", "cbdefghijklnrtuv".repeat(2));
     for (user, realm, pass) in [

@@ -46,7 +46,7 @@ fn start_with_realms(temp: &Path) -> DevCluster {
     env
 }
 
-/// Starts a proxy to a node that fails any token search by partial owner login.
+/// Starts a proxy in front of a node. The proxy fails every token search that filters by part of the owner's login.
 fn start_failing_proxy(node: &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -63,13 +63,13 @@ fn start_failing_proxy(node: &str) -> String {
 }
 
 fn forward(mut client: TcpStream, mut server: TcpStream) {
-    const NO_ANSWER: &[u8] =
+    const UNAVAILABLE_RESPONSE: &[u8] =
         b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
     let mut request = vec![0; 65_536];
     while let Ok(length @ 1..) = client.read(&mut request) {
         let text = String::from_utf8_lossy(&request[..length]);
         if text.starts_with("GET /admin/show?") && text.contains("user=*") {
-            client.write_all(NO_ANSWER).unwrap();
+            client.write_all(UNAVAILABLE_RESPONSE).unwrap();
             break;
         }
         server.write_all(&request[..length]).unwrap();

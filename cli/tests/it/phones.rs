@@ -3,14 +3,14 @@
 use std::process::Command;
 
 use crate::dev_cluster::{DevCluster, PASSWORD};
-use crate::tools::{python, require};
+use crate::tools::{python, require_program};
 
 const PHONE_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/phones.py");
 
 #[test]
 #[ignore = "servers: needs Python with PyNaCl and cryptography"]
 fn phones_can_pair_and_answer_challenges_on_any_node() {
-    require(python(), &["-c", "import nacl, cryptography"]);
+    require_program(python(), &["-c", "import nacl, cryptography"]);
     let temp = tempfile::tempdir().unwrap();
     let mut env = DevCluster::start(temp.path(), "phones", 3);
     let output = Command::new(python()).arg(PHONE_SCRIPT).arg(PASSWORD).args(&env.urls).output().unwrap();

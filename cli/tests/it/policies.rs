@@ -7,13 +7,13 @@ use tokio::task::spawn_blocking;
 
 use crate::dev_cluster::{DevCluster, PASSWORD};
 use crate::support::{ClosedPort, WAIT_TIMEOUT};
-use crate::upstream::remote_tokens;
+use crate::upstream::check_remote_tokens;
 
 /// The seed from RFC 4226 appendix D with its first OTPs, and a second seed with its first OTPs.
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
 pub(crate) const OTPS: [&str; 6] = ["755224", "287082", "359152", "969429", "338314", "254676"];
 pub(crate) const SECOND_SEED: &str = "AD8EABE235FC57C815B26CEF3709075580B44738";
-pub(crate) const SECOND_OTPS: [&str; 4] = ["870581", "793334", "088491", "013126"];
+pub(crate) const SECOND_TOKEN_OTPS: [&str; 4] = ["870581", "793334", "088491", "013126"];
 
 /// Each user's password is `pw-<login>`, hashed with `openssl passwd -6`.
 pub(crate) const USERS: &str = "\
@@ -134,18 +134,18 @@ fn pin(otp: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_policy_set_on_one_node_applies_on_the_others() {
     let mut env = Fixture::start(3).await;
-    otppin(&mut env).await;
+    check_otppin_policy(&mut env).await;
     challenge_response(&mut env).await;
     passthru_and_pass_on_no_token(&mut env).await;
-    authorization(&mut env).await;
-    callbacks(&mut env).await;
+    check_authorization_policies(&mut env).await;
+    check_callback_urls(&mut env).await;
     usage_limit_exceeded(&mut env).await;
-    enrollment(&mut env).await;
-    admin_permissions(&mut env).await;
+    check_enrollment_policies(&mut env).await;
+    check_admin_permissions(&mut env).await;
     env.cluster.stop();
 }
 
-async fn otppin(env: &mut Fixture) {
+async fn check_otppin_policy(env: &mut Fixture) {
     env.check("hans", OTPS[0], false).await;
     env.policy("authentication", "otppin=2").await;
     env.check("hans", OTPS[0], true).await;
@@ -177,7 +177,7 @@ async fn challenge_response(env: &mut Fixture) {
     // Answer the challenge on a second node, then try to reuse it on the third.
     env.policy_node += 1;
     env.check_with("hans", "000000", &[("transactionid", &id)], false).await;
-    answer_by_state(env, &id).await;
+    answer_challenge_with_state_param(env, &id).await;
     env.policy_node += 1;
     env.check_with("hans", OTPS[1], &[("transactionid", &id)], false).await;
     env.check("hans", &pin(OTPS[1]), true).await;
@@ -188,7 +188,7 @@ async fn challenge_response(env: &mut Fixture) {
 }
 
 /// `state` is an alias for `transactionid`.
-async fn answer_by_state(env: &Fixture, id: &str) {
+async fn answer_challenge_with_state_param(env: &Fixture, id: &str) {
     env.check_with("hans", OTPS[0], &[("state", id)], true).await;
 }
 
@@ -205,7 +205,7 @@ async fn passthru_and_pass_on_no_token(env: &mut Fixture) {
     env.delete_policy("P").await;
 }
 
-async fn authorization(env: &mut Fixture) {
+async fn check_authorization_policies(env: &mut Fixture) {
     env.reenroll("H1", SEED, "hans").await;
     let conditions = [("user", "hans"), ("client", "192.168.17.15")];
     env.policy_for("P", "authorization", "authorize", &conditions).await;
@@ -223,7 +223,7 @@ async fn authorization(env: &mut Fixture) {
 }
 
 /// Checks that challenges include the callback URL from the policy.
-async fn callbacks(env: &mut Fixture) {
+async fn check_callback_urls(env: &mut Fixture) {
     let init = [("type", "ocra2"), ("serial", "O1"), ("otpkey", SEED), ("pin", "1234"), ("user", "hans")];
     env.post(0, "/admin/init", &init).await.unwrap();
     env.policy("authentication", "qrtanurl=https://s.example/validate/check_t").await;
@@ -271,7 +271,7 @@ async fn a_token_is_disabled_only_once_across_a_leader_change() {
     env.cluster.stop();
 }
 
-async fn enrollment(env: &mut Fixture) {
+async fn check_enrollment_policies(env: &mut Fixture) {
     env.reenroll("H1", SEED, "hans").await;
     env.policy("enrollment", "maxtoken=1, tokenlabel=<u>@<r>, tokenissuer=Example").await;
     let init = [("serial", "H2"), ("otpkey", SEED), ("user", "hans")];
@@ -288,11 +288,11 @@ async fn enrollment(env: &mut Fixture) {
 
     env.policy("enrollment", "autoassignment").await;
     env.reenroll("S1", SECOND_SEED, "").await;
-    env.check("eva", &format!("wrong{}", SECOND_OTPS[0]), false).await;
-    env.check("eva", &format!("pw-eva{}", SECOND_OTPS[0]), true).await;
+    env.check("eva", &format!("wrong{}", SECOND_TOKEN_OTPS[0]), false).await;
+    env.check("eva", &format!("pw-eva{}", SECOND_TOKEN_OTPS[0]), true).await;
     env.policy_node += 1;
-    env.check("eva", &format!("pw-eva{}", SECOND_OTPS[0]), false).await;
-    env.check("eva", &format!("pw-eva{}", SECOND_OTPS[1]), true).await;
+    env.check("eva", &format!("pw-eva{}", SECOND_TOKEN_OTPS[0]), false).await;
+    env.check("eva", &format!("pw-eva{}", SECOND_TOKEN_OTPS[1]), true).await;
 
     env.policy("enrollment", "lostTokenPWLen=15, lostTokenPWContents=n, lostTokenValid=2h").await;
     let lost = env.post(0, "/admin/losttoken", &[("serial", "S1")]).await.unwrap();
@@ -303,7 +303,7 @@ async fn enrollment(env: &mut Fixture) {
 }
 
 /// Permissions set on one node apply on the others immediately.
-async fn admin_permissions(env: &mut Fixture) {
+async fn check_admin_permissions(env: &mut Fixture) {
     env.policy_for("A", "admin", "show, enable", &[("user", "admin"), ("realm", "r1")]).await;
     for node in 0..env.clients.len() {
         let refused = env.post(node, "/admin/disable", &[("serial", "H1")]).await.unwrap_err();
@@ -326,8 +326,8 @@ async fn upstream_servers_check_forwarded_logins_and_remote_tokens() {
     let url = second.cluster.urls[0].clone();
     env.policy("authentication", &format!("forward_server={url}/validate/check")).await;
     env.check("hans", &pin(OTPS[0]), false).await;
-    env.check("hans", &pin(SECOND_OTPS[0]), true).await;
-    env.check("hans", &pin(SECOND_OTPS[0]), false).await;
+    env.check("hans", &pin(SECOND_TOKEN_OTPS[0]), true).await;
+    env.check("hans", &pin(SECOND_TOKEN_OTPS[0]), false).await;
     assert_eq!(env.fail_count("H1").await, 0, "the local token is not touched");
 
     let mut second = second;
@@ -339,13 +339,13 @@ async fn upstream_servers_check_forwarded_logins_and_remote_tokens() {
     );
     let id = reply["detail"]["transactionid"].as_str().unwrap().to_owned();
     env.policy_node += 1;
-    env.check_with("hans", SECOND_OTPS[1], &[("transactionid", &id)], true).await;
+    env.check_with("hans", SECOND_TOKEN_OTPS[1], &[("transactionid", &id)], true).await;
 
     let action = format!("forward_server={url}/validate/check, forward_on_no_token");
     env.policy("authentication", &action).await;
     env.check("hans", &pin(OTPS[0]), true).await;
     second.reenroll("E1", SECOND_SEED, "eva").await;
-    env.check("eva", &pin(SECOND_OTPS[0]), true).await;
+    env.check("eva", &pin(SECOND_TOKEN_OTPS[0]), true).await;
 
     // Logins fail while the server is down, unless another server is listed.
     let closed_port = ClosedPort::new();
@@ -353,8 +353,8 @@ async fn upstream_servers_check_forwarded_logins_and_remote_tokens() {
     env.policy("authentication", &format!("forward_server={dead_url}")).await;
     env.check("hans", &pin(OTPS[1]), false).await;
     env.policy("authentication", &format!("forward_server={dead_url} {url}/validate/check")).await;
-    env.check("hans", &pin(SECOND_OTPS[2]), true).await;
-    remote_tokens(&mut env, &mut second).await;
+    env.check("hans", &pin(SECOND_TOKEN_OTPS[2]), true).await;
+    check_remote_tokens(&mut env, &mut second).await;
     env.cluster.stop();
     second.cluster.stop();
 }

@@ -9,7 +9,8 @@ use crate::mail_server::MailServer;
 use crate::policies::{Fixture, OTPS, SEED};
 use crate::support::ClosedPort;
 
-/// The server takes three mails at a time, and holds the first three until it has deferred five attempts.
+/// The mail server accepts only three messages at a time. It keeps the first three in progress until it has temporarily
+/// rejected five other delivery attempts.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs aiosmtpd"]
 async fn eight_concurrent_logins_on_three_nodes_all_get_a_code() {
@@ -63,7 +64,7 @@ fn presets_oauth_and_certificates_are_configured_with_flags() {
     std::fs::write(&pem, "-----BEGIN PRIVATE KEY-----").unwrap();
     let save = |name: &str, flags: &str| {
         cluster.run_ok(&add(name, flags));
-        cluster.json(&["provider", "show", name])["config"].take()
+        cluster.run_for_json(&["provider", "show", name])["config"].take()
     };
     let (url, account) = (closed.url(), format!("--account 123 --secret-file {secret}"));
     let twilio = json!({"API_URL": url, "ACCOUNT_SID": "123", "AUTH_TOKEN": "********", "FROM": "555"});
@@ -79,8 +80,14 @@ fn presets_oauth_and_certificates_are_configured_with_flags() {
         "CLIENT_CERTIFICATE_FILE": "********",
     });
     assert_eq!(save("mail", &format!("--client-certificate {pem}")), expected);
-    assert!(cluster.run_failing(&add("mail", &format!("--oauth-url {url}/other"))).contains("entered again"));
-    assert!(cluster.run_failing(&add("mail", "--set SMTP_PROT=25")).contains("did you mean SMTP_PORT?"));
+    assert!(
+        cluster
+            .run_expecting_failure(&add("mail", &format!("--oauth-url {url}/other")))
+            .contains("entered again")
+    );
+    assert!(
+        cluster.run_expecting_failure(&add("mail", "--set SMTP_PROT=25")).contains("did you mean SMTP_PORT?")
+    );
     assert_eq!(save("mail", "--set timeout=3")["timeout"], 3);
     assert_eq!(save("mail", "--unset=timeout"), expected);
 }

@@ -46,7 +46,7 @@ fn a_removed_node_discards_its_identity_even_if_the_cluster_is_down() {
     let output = run_as_admin(&closed_port, &provision);
     assert!(stdout(&output).contains("node 3 keeps its place"), "{}", stderr(&output));
 
-    // The marker file that the server writes when it is removed.
+    // Create the marker file that a node writes when it is removed from the cluster.
     std::fs::write(directory.path().join("data/removed"), "").unwrap();
     let rerun = run_as_admin(&closed_port, &provision);
     assert!(stderr(&rerun).contains("node 3 was removed from the cluster"), "{}", stderr(&rerun));
@@ -89,7 +89,7 @@ fn shrink_succeeds_before_the_first_installation() {
     let shrink = ["cluster", "shrink", "--keep", "otp1:7580", "--wait", "0", "--until-now", &config, "--ca"];
     let first = run_as_admin(&closed_port, &[shrink.as_slice(), &[&ca]].concat());
     assert!(first.status.success() && stdout(&first).contains("no nodes removed"), "{}", stderr(&first));
-    // Neither a mistyped directory nor a single missing file counts as a first installation.
+    // A mistyped directory name or a single missing file must not be mistaken for a fresh installation.
     let bad_path_output =
         run_as_admin(&closed_port, &[shrink.as_slice(), &[&path("nowhere/ca.pem")]].concat());
     assert!(!bad_path_output.status.success(), "{}", stdout(&bad_path_output));

@@ -18,10 +18,11 @@ fn aliases_are_added_used_and_removed() {
     assert_eq!(added.trim(), "aliases of realm office: corp, corp.example");
     assert!(env.run_ok(&["realm", "list"]).contains("corp, corp.example"));
     assert!(
-        env.run_failing(&["realm", "set", "corp", "--resolver", "files"]).contains("alias of realm office")
+        env.run_expecting_failure(&["realm", "set", "corp", "--resolver", "files"])
+            .contains("alias of realm office")
     );
     assert!(
-        env.run_failing(&["config", "set", "useridresolver.alias.x", "office"])
+        env.run_expecting_failure(&["config", "set", "useridresolver.alias.x", "office"])
             .contains("changeRealmAliases")
     );
 
@@ -43,8 +44,8 @@ fn aliases_are_added_used_and_removed() {
     assert!(env.run_ok(&["user", "list", "--realm", "corp"]).contains("hans"));
 
     assert_eq!(
-        env.json(&["realm", "alias", "office", "--remove", "Corp"])["aliases"],
+        env.run_for_json(&["realm", "alias", "office", "--remove", "Corp"])["aliases"],
         json!(["corp.example"])
     );
-    env.run_failing(&["token", "check", "--owner", r"CORP\hans", OTPS[1]]);
+    env.run_expecting_failure(&["token", "check", "--owner", r"CORP\hans", OTPS[1]]);
 }

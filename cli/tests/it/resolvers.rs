@@ -6,9 +6,9 @@ use crate::dev::{json, run};
 use crate::dev_cluster::DevCluster;
 use crate::operator::Operator;
 use crate::support::{ClosedPort, stderr, stdout};
-use crate::tools::require;
+use crate::tools::require_program;
 
-const DATABASE: &str = r#"
+const CREATE_DATABASE_SCRIPT: &str = r#"
 import sqlite3, sys
 database = sqlite3.connect(sys.argv[1])
 database.execute("CREATE TABLE people (id INTEGER PRIMARY KEY, username TEXT, email TEXT)")
@@ -19,7 +19,7 @@ database.commit()
 #[test]
 #[ignore = "servers: needs python3"]
 fn sql_and_ldap_resolvers_can_be_added_interactively() {
-    require("python3", &["-c", "import sqlite3"]);
+    require_program("python3", &["-c", "import sqlite3"]);
     let temp = tempfile::tempdir().unwrap();
     let env = DevCluster::start(temp.path(), "cluster", 1);
     let home = &temp.path().join("person");
@@ -31,7 +31,7 @@ fn sql_and_ldap_resolvers_can_be_added_interactively() {
         output
     };
     let file = temp.path().join("people.db").display().to_string();
-    let created = Command::new("python3").args(["-c", DATABASE, &file]).output().unwrap();
+    let created = Command::new("python3").args(["-c", CREATE_DATABASE_SCRIPT, &file]).output().unwrap();
     assert!(created.status.success(), "{}", stderr(&created));
     let output = add_resolver(&format!("sql|people|sqlite|{file}|people"), &[]);
     assert!(output.contains("resolver people works: 1 user, but the table people has no column"), "{output}");

@@ -11,9 +11,9 @@ use serde_json::Value;
 use tempfile::TempDir;
 use tessera_test_ports::free_ports;
 
-use crate::dev::{Dev, PASSWORD, is_ready, prepare};
+use crate::dev::{Dev, PASSWORD, generate_node_files, is_ready};
 use crate::dev_cluster::wait_until;
-use crate::support::{TIMEOUT, stderr, tessera};
+use crate::support::{TIMEOUT_ARG, stderr, tessera};
 
 /// Stands in for a DNS record that never changes. Tessera treats it as a host name, and the C library resolves it to
 /// [`RESOLVED_IP`] without a DNS query.
@@ -37,7 +37,7 @@ impl Nodes {
         let options =
             format!("--nodes={count} --http-port={first_port} --cluster-port={}", nodes.cluster_port(1));
         let options: Vec<&str> = options.split(' ').chain(["--admin-password", PASSWORD]).collect();
-        prepare(nodes.directory.path(), &options);
+        generate_node_files(nodes.directory.path(), &options);
         nodes.declare_voters(count);
         for id in 1..=count {
             let config = nodes.path(id, "node.toml");
@@ -95,7 +95,7 @@ impl Nodes {
     /// Builds a command that talks to node 1.
     fn command(&self, arguments: &[&str]) -> Command {
         let url = format!("--url=http://127.0.0.1:{}", self.http_port(1));
-        tessera(&[arguments, &[&url, "--user=admin", "--password", PASSWORD, "--json", TIMEOUT]].concat())
+        tessera(&[arguments, &[&url, "--user=admin", "--password", PASSWORD, "--json", TIMEOUT_ARG]].concat())
     }
 
     /// Returns the cluster status, or `null` if the cluster is unavailable.

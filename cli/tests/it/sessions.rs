@@ -54,11 +54,11 @@ fn prompts_for_secrets_and_confirmations() {
     let (code, output) =
         operator.run_on_terminal(&["login", "--url", &env.urls[0]], &format!("admin|{PASSWORD}"));
     assert_eq!(code, Some(0), "{output}");
-    confirms_node_removal(&Operator { home: &home, url: &env.urls[1] });
+    node_removal_asks_for_confirmation(&Operator { home: &home, url: &env.urls[1] });
     prompts_for_secrets(&Operator { home: &home, url: &env.urls[0] });
 }
 
-fn confirms_node_removal(operator: &Operator<'_>) {
+fn node_removal_asks_for_confirmation(operator: &Operator<'_>) {
     let status: Value = serde_json::from_str(&operator.run_ok(&["cluster", "status", "--json"])).unwrap();
     let keep = status["nodes"][0]["raft_addr"].as_str().unwrap();
     for (arguments, question) in [
@@ -80,7 +80,7 @@ fn prompts_for_secrets(operator: &Operator<'_>) {
     assert!(output.contains("do not match") && !output.contains(" secret"), "{output}");
     let login = ["token", "list", "--user", "eve", "--password"];
     operator.run_ok(&[&login[..], &["second secret"]].concat());
-    // Unlike a new secret, an existing one does not have to be typed twice.
+    // An existing secret is entered only once, whereas a new secret must be typed twice.
     let (code, output) = operator.run_on_terminal(&[&login[..], &["-"]].concat(), "second secret");
     assert_eq!(code, Some(0), "{output}");
     for answers in ["^C", "first secret|^C"] {

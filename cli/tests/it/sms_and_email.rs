@@ -15,10 +15,10 @@ use tokio::time::timeout;
 use crate::dev_cluster::DevCluster;
 use crate::policies::{Fixture, OTPS, SEED};
 use crate::support::{ClosedPort, WAIT_TIMEOUT};
-use crate::tools::require;
+use crate::tools::require_program;
 
 impl Fixture {
-    /// Replaces hans's token H1 with an SMS token that has the same seed, and configures the given provider.
+    /// Replaces token `H1` of user `hans` with an SMS token that has the same seed, and configures the given provider.
     async fn with_sms(&self, class: &str, config: &serde_json::Value) {
         let config = config.to_string();
         let provider =
@@ -59,8 +59,8 @@ async fn sms_policies_apply_across_nodes() {
     env.policy_node += 1;
     env.check_with("hans", OTPS[1], &[("transactionid", &first)], false).await;
 
-    // An unknown provider sends nothing, an unreachable one is skipped, and one used by a policy cannot be
-    // deleted.
+    // Nothing is sent if the provider is unknown. An unreachable provider is skipped. A provider that a policy uses
+    // cannot be deleted.
     let closed_port = ClosedPort::new();
     let config = json!({ "URL": closed_port.url() }).to_string();
     let dead = [
@@ -108,11 +108,12 @@ async fn sms_policies_apply_across_nodes() {
     env.cluster.stop();
 }
 
-/// Sends an email to a real mail server, using the provider, address, subject and text from a policy set elsewhere.
+/// Sends an email to a real mail server, using the provider, address, subject and text from a policy that was set on
+/// another node.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs aiosmtpd"]
 async fn email_policies_apply_across_nodes() {
-    require("aiosmtpd", &["--version"]);
+    require_program("aiosmtpd", &["--version"]);
     let mut env = Fixture::start(3).await;
     let port = free_ports(1);
     let mut server = Command::new("aiosmtpd")
@@ -157,25 +158,27 @@ fn add_providers_via_cli(cluster: &DevCluster, port: u16) {
         [&["provider", "add", name][..], &flags].concat().into_iter().map(str::to_owned).collect::<Vec<_>>()
     };
     let (dead, mail) = (add("dead", &closed_port.address), add("mail", &server));
-    let problem = cluster.run_failing(&dead.iter().map(String::as_str).collect::<Vec<_>>());
+    let problem = cluster.run_expecting_failure(&dead.iter().map(String::as_str).collect::<Vec<_>>());
     assert!(problem.contains("test failed for provider dead") && problem.contains("refused"), "{problem}");
     let messages = cluster.run_ok(&mail.iter().map(String::as_str).collect::<Vec<_>>());
     assert_eq!(messages, "provider mail set\nprovider mail is reachable\n");
 
     // Omitted settings are left unchanged.
     cluster.run_ok(&["provider", "add", "mail", "--seconds", "59", "--set", "EMAIL_SUBJECT=Code"]);
-    let output = cluster.json(&["provider", "show", "mail"]);
+    let output = cluster.run_for_json(&["provider", "show", "mail"]);
     let config = json!({"SMTP_SERVER": server, "EMAIL_FROM": "otp@example.org", "EMAIL_SUBJECT": "Code"});
     assert_eq!((&output["config"], &output["timeout"]), (&config, &json!("59")));
 
-    assert!(cluster.run_failing(&["provider", "remove", "dead"]).contains("is the default;"));
+    assert!(cluster.run_expecting_failure(&["provider", "remove", "dead"]).contains("is the default;"));
     cluster.run_ok(&["provider", "set-default", "mail"]);
-    let providers = cluster.json(&["provider", "list"]);
+    let providers = cluster.run_for_json(&["provider", "list"]);
     let default: Vec<_> =
         providers.as_array().unwrap().iter().map(|one| (&one["name"], &one["default"])).collect();
     assert_eq!(default, [(&json!("dead"), &json!(false)), (&json!("mail"), &json!(true))]);
     cluster.run_ok(&["provider", "set-default", "dead"]);
-    assert!(cluster.run_failing(&["provider", "test", "nosuch"]).contains("provider nosuch not found"));
+    assert!(
+        cluster.run_expecting_failure(&["provider", "test", "nosuch"]).contains("provider nosuch not found")
+    );
 }
 
 #[test]
@@ -197,7 +200,7 @@ fn provider_flags_map_to_the_keys_of_each_class() {
         cluster.run_ok(&[add, flags].concat());
         // The flags do not have to be repeated for an update.
         cluster.run_ok(&add);
-        let output = cluster.json(&["provider", "show", &name]);
+        let output = cluster.run_for_json(&["provider", "show", &name]);
         assert_eq!(output["config"].pointer(key), Some(&json!(expected)), "{output}");
     }
 }

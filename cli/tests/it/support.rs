@@ -4,10 +4,10 @@ use std::net::{TcpListener, TcpStream};
 use std::process::{Command, Output};
 use std::time::Duration;
 
-/// How long a test waits for a condition or a reply. It only guards against hanging.
+/// How long a test waits for a condition or a reply. The limit exists only to keep tests from hanging.
 pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 /// The request timeout for commands, equal to [`WAIT_TIMEOUT`].
-pub(crate) const TIMEOUT: &str = "--timeout=120";
+pub(crate) const TIMEOUT_ARG: &str = "--timeout=120";
 
 /// Builds a `tessera` command, isolated from the developer's environment.
 pub(crate) fn tessera(arguments: &[&str]) -> Command {

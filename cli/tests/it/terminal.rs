@@ -59,7 +59,8 @@ fn saves_the_ca_with_the_session(operator: &Operator<'_>, temp: &Path) {
     assert!(stderr(&output.unwrap()).contains("cannot read /none.pem"));
 }
 
-/// Creates alice in the default realm `office`, and another alice with three tokens in `shop`.
+/// Creates user `alice` in the default realm `office`, and a different user named `alice` with three tokens in realm
+/// `shop`.
 fn populate(operator: &Operator<'_>, temp: &Path) {
     let file = temp.join("users.csv");
     std::fs::write(&file, "alice,1,Smith,Alice,a@example.com,,,x\nbob,2,Jones,Bob,b@example.com,,,x\n")
@@ -197,7 +198,7 @@ fn reenrolls_a_serial(operator: &Operator<'_>) {
     let init =
         |arguments: &[&str]| operator.run_script(&[&["token", "init", "--type"], arguments].concat()).0;
     assert_eq!(init(&["totp", "--serial", "PHONE"]), Some(2), "a new seed requires --genkey");
-    // The second step of a rollout: the server checks the code.
+    // In the second step of an OCRA2 rollout, the server checks the activation code.
     let app = ["ocra2", "--serial", "APP"];
     assert_eq!(init(&[&app[..], &["--genkey", "--shared-secret"]].concat()), Some(0));
     assert_eq!(init(&[&app[..], &["--param", "activationcode=wrong"]].concat()), Some(1));

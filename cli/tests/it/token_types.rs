@@ -17,10 +17,10 @@ use crate::mock_yubico;
 use crate::support::WAIT_TIMEOUT;
 
 /// RFC 4226 appendix D.
-const HOTP: [&str; 10] =
+const HOTP_CODES: [&str; 10] =
     ["755224", "287082", "359152", "969429", "338314", "254676", "287922", "162583", "399871", "520489"];
 /// RFC 6287 appendix C.1, suite OCRA-1:HOTP-SHA1-6:QN08.
-const OCRA: [(&str, &str); 10] = [
+const OCRA_TEST_VECTORS: [(&str, &str); 10] = [
     ("00000000", "237653"),
     ("11111111", "243178"),
     ("22222222", "653583"),
@@ -33,7 +33,7 @@ const OCRA: [(&str, &str); 10] = [
     ("99999999", "294470"),
 ];
 /// A YubiKey's OTPs, in the order they were generated.
-const YUBIKEY: [&str; 8] = [
+const YUBIKEY_OTPS: [&str; 8] = [
     "fcniufvgvjturjgvinhebbbertjnihit",
     "tbkfkdhnfjbjnkcbtbcckklhvgkljifu",
     "ktvkekfgufndgbfvctgfrrkinergbtdj",
@@ -66,7 +66,7 @@ struct Device {
     init: InitRequest,
     /// Generates the OTP for the next login.
     next: Box<dyn FnMut() -> Response>,
-    wrong: &'static str,
+    wrong_otp: &'static str,
     /// True for password tokens, which have no replay protection.
     allows_replay: bool,
     /// The OTP and transaction ID used for the last login.
@@ -78,13 +78,13 @@ fn seconds() -> u64 {
 }
 
 /// Returns a generator that yields `values` in order.
-fn from_list(values: impl IntoIterator<Item = Response>) -> Box<dyn FnMut() -> Response> {
+fn responses_from_list(values: impl IntoIterator<Item = Response>) -> Box<dyn FnMut() -> Response> {
     let mut values = values.into_iter().collect::<Vec<_>>().into_iter();
     Box::new(move || values.next().unwrap())
 }
 
 /// Returns a generator that yields the code for the current time step, never repeating a step.
-fn time_based(step: u64, code: impl Fn(u64) -> String + 'static) -> Box<dyn FnMut() -> Response> {
+fn time_based_responder(step: u64, code: impl Fn(u64) -> String + 'static) -> Box<dyn FnMut() -> Response> {
     let mut next = 0;
     Box::new(move || {
         let now = (seconds() / step).max(next);
@@ -93,7 +93,7 @@ fn time_based(step: u64, code: impl Fn(u64) -> String + 'static) -> Box<dyn FnMu
     })
 }
 
-fn init(token_type: &str, serial: &str, seed: Option<&str>, extra: &[(&str, &str)]) -> InitRequest {
+fn init_request(token_type: &str, serial: &str, seed: Option<&str>, extra: &[(&str, &str)]) -> InitRequest {
     InitRequest {
         token_type: token_type.to_owned(),
         serial: Some(serial.to_owned()),
@@ -110,7 +110,7 @@ fn device(
     next: Box<dyn FnMut() -> Response>,
     wrong: &'static str,
 ) -> Device {
-    Device { serial, init, next, wrong, allows_replay: false, last_login: None }
+    Device { serial, init, next, wrong_otp: wrong, allows_replay: false, last_login: None }
 }
 
 fn devices() -> Vec<Device> {
@@ -120,63 +120,64 @@ fn devices() -> Vec<Device> {
         let today = DateTime::of(UnixMillis::from_seconds(seconds()));
         Response::from(dpw::code(b"12341234123412341234123412341234", today, 6).unwrap().as_str())
     };
-    let hotp = || from_list(HOTP.map(Response::from));
-    let yubikey = YUBIKEY.map(|otp| Response::from(format!("ecebeeejedecebeg{otp}").as_str()));
-    let ocra = OCRA.map(|(question, value)| Response { question: Some(question), ..Response::from(value) });
+    let hotp = || responses_from_list(HOTP_CODES.map(Response::from));
+    let yubikey = YUBIKEY_OTPS.map(|otp| Response::from(format!("ecebeeejedecebeg{otp}").as_str()));
+    let ocra = OCRA_TEST_VECTORS
+        .map(|(question, value)| Response { question: Some(question), ..Response::from(value) });
     let allow_replay = |device: Device| Device { allows_replay: true, ..device };
     vec![
-        device("E-HMAC", init("hmac", "E-HMAC", Some(SEED), &[]), hotp(), "000000"),
+        device("E-HMAC", init_request("hmac", "E-HMAC", Some(SEED), &[]), hotp(), "000000"),
         device(
             "E-TOTP",
-            init("totp", "E-TOTP", Some(SEED), &[]),
-            time_based(30, move |step| totp.code(step).as_str().to_owned()),
+            init_request("totp", "E-TOTP", Some(SEED), &[]),
+            time_based_responder(30, move |step| totp.code(step).as_str().to_owned()),
             "000000",
         ),
         device(
             "E-MOTP",
-            init("motp", "E-MOTP", Some("0123456789abcdef"), &[("otppin", "6666")]),
-            time_based(10, move |slot| motp.code(slot)),
+            init_request("motp", "E-MOTP", Some("0123456789abcdef"), &[("otppin", "6666")]),
+            time_based_responder(10, move |slot| motp.code(slot)),
             "zzzzzz",
         ),
         allow_replay(device(
             "E-PW",
-            init("pw", "E-PW", Some("geheim"), &[]),
+            init_request("pw", "E-PW", Some("geheim"), &[]),
             Box::new(|| Response::from("geheim")),
             "falsch",
         )),
         allow_replay(device(
             "E-SPASS",
-            init("spass", "E-SPASS", None, &[]),
+            init_request("spass", "E-SPASS", None, &[]),
             Box::new(|| Response::from("")),
             "x",
         )),
         allow_replay(device(
             "E-DPW",
-            init("dpw", "E-DPW", Some("12341234123412341234123412341234"), &[]),
+            init_request("dpw", "E-DPW", Some("12341234123412341234123412341234"), &[]),
             Box::new(day),
             "zzzzzz",
         )),
         device(
             "E-YUBI",
-            init("yubikey", "E-YUBI", Some("9163508031b20d2fbb1868954e041729"), &[("otplen", "48")]),
-            from_list(yubikey),
+            init_request("yubikey", "E-YUBI", Some("9163508031b20d2fbb1868954e041729"), &[("otplen", "48")]),
+            responses_from_list(yubikey),
             "ecebeeejedecebegfcniufvgvjturjgvinhebbvvvvvvvvvv",
         ),
         device(
             "E-YUBICO",
-            init("yubico", "E-YUBICO", None, &[("yubico.tokenid", mock_yubico::PUBLIC_ID)]),
-            from_list((0..16).map(|number| Response::from(mock_yubico::otp(number).as_str()))),
+            init_request("yubico", "E-YUBICO", None, &[("yubico.tokenid", mock_yubico::PUBLIC_ID)]),
+            responses_from_list((0..16).map(|number| Response::from(mock_yubico::otp(number).as_str()))),
             "vvincrediblecccccccccccccccccccccccccccccccc",
         ),
         device(
             "E-OCRA",
-            init("ocra2", "E-OCRA", Some(SEED), &[("ocrasuite", "OCRA-1:HOTP-SHA1-6:QN08")]),
-            from_list(ocra),
+            init_request("ocra2", "E-OCRA", Some(SEED), &[("ocrasuite", "OCRA-1:HOTP-SHA1-6:QN08")]),
+            responses_from_list(ocra),
             "000000",
         ),
         device(
             "E-FORWARD",
-            init("forward", "E-FORWARD", None, &[("forward.serial", "E-TARGET")]),
+            init_request("forward", "E-FORWARD", None, &[("forward.serial", "E-TARGET")]),
             hotp(),
             "000000",
         ),
@@ -189,7 +190,7 @@ impl Device {
         client.check_s(&request).await.unwrap_or_else(|error| panic!("{}: {error}", self.serial))
     }
 
-    /// Logs in with this OTP, requesting the challenge first if there is one.
+    /// Logs in with this OTP. If the token needs a challenge, requests the challenge first.
     async fn login(&mut self, client: &Client, response: Response) -> bool {
         let Some(question) = response.question else {
             let accepted = self.check(client, &response.value).await.is_accepted();
@@ -203,7 +204,7 @@ impl Device {
         accepted
     }
 
-    async fn login_next(&mut self, client: &Client) -> bool {
+    async fn login_with_next_otp(&mut self, client: &Client) -> bool {
         let response = (self.next)();
         self.login(client, response).await
     }
@@ -212,7 +213,7 @@ impl Device {
     async fn replay(&mut self, client: &Client) -> bool {
         if self.allows_replay {
             // Regenerate the password, because a daily password changes at midnight.
-            return self.login_next(client).await;
+            return self.login_with_next_otp(client).await;
         }
         match self.last_login.as_ref().unwrap() {
             (response, None) => self.check(client, &response.value).await.is_accepted(),
@@ -223,7 +224,7 @@ impl Device {
     async fn fail(&mut self, client: &Client) {
         let question = self.last_login.as_ref().and_then(|(response, _)| response.question);
         let used = self.last_login.take();
-        let wrong = Response { question, ..Response::from(self.wrong) };
+        let wrong = Response { question, ..Response::from(self.wrong_otp) };
         assert!(!self.login(client, wrong).await, "{}: a wrong value", self.serial);
         self.last_login = used;
     }
@@ -241,25 +242,25 @@ async fn connect(url: &str) -> Client {
 }
 
 /// Enrolls the token on one node, then uses, replays, locks and resets it on the others.
-async fn exercise(device: &mut Device, nodes: &[Client; 3]) {
+async fn exercise_device(device: &mut Device, nodes: &[Client; 3]) {
     let [first, second, third] = nodes;
     let serial = device.serial;
     first.init_token(&device.init).await.unwrap_or_else(|error| panic!("{serial}: {error}"));
-    assert!(device.login_next(second).await, "{serial}: the first login");
+    assert!(device.login_with_next_otp(second).await, "{serial}: the first login");
     let replay_ok = device.replay(third).await;
     assert_eq!(replay_ok, device.allows_replay, "{serial}: a replay on another node");
     for failure in 0..=FAILURES_MAX {
         device.fail(&nodes[failure % nodes.len()]).await;
     }
     let before = device.last_login.take();
-    assert!(!device.login_next(second).await, "{serial}: locked");
+    assert!(!device.login_with_next_otp(second).await, "{serial}: locked");
     device.last_login = before;
     let reset = first.reset_tokens(&TokenSelector::serial(serial)).await.unwrap();
     assert_eq!(reset, 1, "{serial}");
     if serial == "E-FORWARD" {
         first.reset_tokens(&TokenSelector::serial("E-TARGET")).await.unwrap();
     }
-    assert!(device.login_next(third).await, "{serial}: after the reset");
+    assert!(device.login_with_next_otp(third).await, "{serial}: after the reset");
 }
 
 /// Waits for a leader other than `old_leader` and returns its ID.
@@ -285,7 +286,7 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
     let (urls, home) = (&cluster.urls, temp.path().join("home"));
     let nodes = [connect(&urls[0]).await, connect(&urls[1]).await, connect(&urls[2]).await];
     nodes[0]
-        .init_token(&InitRequest { pin: None, ..init("hmac", "E-TARGET", Some(SEED), &[]) })
+        .init_token(&InitRequest { pin: None, ..init_request("hmac", "E-TARGET", Some(SEED), &[]) })
         .await
         .unwrap();
     for (key, value) in [
@@ -297,7 +298,7 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
     }
     let mut devices = devices();
     for device in &mut devices {
-        exercise(device, &nodes).await;
+        exercise_device(device, &nodes).await;
     }
 
     let old_leader = leader(&urls[0], &home, None);
@@ -308,7 +309,11 @@ async fn every_token_type_works_across_nodes_and_leader_changes() {
     for device in &mut devices {
         let replay_ok = device.replay(&nodes[survivors[0]]).await;
         assert_eq!(replay_ok, device.allows_replay, "{}: replay after failover", device.serial);
-        assert!(device.login_next(&nodes[survivors[1]]).await, "{}: login after failover", device.serial);
+        assert!(
+            device.login_with_next_otp(&nodes[survivors[1]]).await,
+            "{}: login after failover",
+            device.serial
+        );
         let replay_ok = device.replay(&nodes[survivors[0]]).await;
         assert_eq!(replay_ok, device.allows_replay, "{}: replay of the new login", device.serial);
     }

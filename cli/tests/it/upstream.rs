@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 use tessera_client::AuditQuery;
 use tokio::task::spawn_blocking;
 
-use crate::freeradius::{FreeRadius, OTP, PASSWORD, SECRET, program};
-use crate::policies::{Fixture, SECOND_OTPS, SECOND_SEED};
+use crate::freeradius::{FreeRadius, OTP, PASSWORD, SECRET, find_freeradius_binary};
+use crate::policies::{Fixture, SECOND_SEED, SECOND_TOKEN_OTPS};
 use crate::support::ClosedPort;
 
 /// The PIN that the local cluster checks; the second cluster uses a different one.
@@ -44,7 +44,7 @@ impl Fixture {
     }
 }
 
-pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
+pub(crate) async fn check_remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     let url = second.cluster.urls[0].clone();
     env.delete_policy("P").await;
     env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
@@ -52,23 +52,23 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
     second.post(0, "/admin/init", &bare).await.unwrap();
     env.enroll_upstream_token("remote", &[("remote.server", &url), ("remote.serial", "T1")]).await;
     let with_pin = |otp: &str| format!("{PIN}{otp}");
-    env.check("hans", &with_pin(SECOND_OTPS[0]), true).await;
+    env.check("hans", &with_pin(SECOND_TOKEN_OTPS[0]), true).await;
     env.policy_node += 1;
-    env.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
+    env.check("hans", &with_pin(SECOND_TOKEN_OTPS[0]), false).await;
     env.check("hans", &with_pin("000000"), false).await;
     // Only the upstream server can distinguish a replayed OTP from a wrong one.
     assert_eq!((env.fail_count("U1").await, second.fail_count("T1").await), (json!(2), json!(1)));
-    env.check("hans", &format!("wrong{}", SECOND_OTPS[1]), false).await;
+    env.check("hans", &format!("wrong{}", SECOND_TOKEN_OTPS[1]), false).await;
     assert_eq!(second.fail_count("T1").await, 1, "a wrong PIN must not reach upstream");
-    env.check("hans", &with_pin(SECOND_OTPS[1]), true).await;
+    env.check("hans", &with_pin(SECOND_TOKEN_OTPS[1]), true).await;
 
     // The upstream cluster now also checks the PIN. Its PIN is 1234.
     second.reenroll("H1", SECOND_SEED, "hans").await;
     let remote_user = [("remote.user", "hans"), ("remote.realm", "r1"), ("remote.local_checkpin", "0")];
     env.enroll_upstream_token("remote", &[&[("remote.server", url.as_str())][..], &remote_user].concat())
         .await;
-    env.check("hans", &with_pin(SECOND_OTPS[0]), false).await;
-    let pass = format!("1234{}", SECOND_OTPS[0]);
+    env.check("hans", &with_pin(SECOND_TOKEN_OTPS[0]), false).await;
+    let pass = format!("1234{}", SECOND_TOKEN_OTPS[0]);
     let reply = env.validate(&[("user", "hans"), ("pass", &pass), ("auth_info", "true")]).await;
     let lengths: Value = json!([["pin_length", 4], ["otp_length", 6]]);
     assert_eq!(
@@ -77,19 +77,19 @@ pub(crate) async fn remote_tokens(env: &mut Fixture, second: &mut Fixture) {
         "{reply}"
     );
     second.policy("authentication", "challenge_response=*").await;
-    let message = env.answer_challenge("1234", SECOND_OTPS[1]).await;
+    let message = env.answer_challenge("1234", SECOND_TOKEN_OTPS[1]).await;
     assert_eq!(message, "Please enter your otp value: ");
 
     let closed_port = ClosedPort::new();
     let dead_url = closed_port.url();
     env.enroll_upstream_token("remote", &[("remote.server", &dead_url), ("remote.serial", "T1")]).await;
-    env.assert_upstream_down(&with_pin(SECOND_OTPS[2])).await;
+    env.assert_upstream_down(&with_pin(SECOND_TOKEN_OTPS[2])).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs freeradius"]
 async fn radius_tokens_are_checked_by_freeradius() {
-    let radius = spawn_blocking(|| FreeRadius::start(program().unwrap())).await.unwrap();
+    let radius = spawn_blocking(|| FreeRadius::start(find_freeradius_binary().unwrap())).await.unwrap();
     let mut env = Fixture::start(3).await;
     env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
     let server = format!("127.0.0.1:{}", radius.port);

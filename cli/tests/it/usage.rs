@@ -57,7 +57,7 @@ fn completion_and_help_are_printed() {
 }
 
 #[test]
-fn shells_complete_token_types() {
+fn shell_completion_offers_token_types() {
     let script = stdout(&tessera(&["completion", "fish"]).output().unwrap());
     let mut options = script.split("complete -c tessera ");
     let types = options.find(|option| option.contains("from init\" -l type ")).unwrap_or_default();

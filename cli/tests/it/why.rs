@@ -4,7 +4,7 @@ use crate::dev_cluster::DevCluster;
 use crate::policies::{OTPS, SEED, USERS};
 
 #[test]
-fn why_explains_a_lockout_and_its_fix() {
+fn why_command_explains_a_lockout_and_its_fix() {
     let temp = tempfile::tempdir().unwrap();
     let users = temp.path().join("users");
     std::fs::write(&users, USERS).unwrap();
@@ -20,20 +20,22 @@ fn why_explains_a_lockout_and_its_fix() {
     assert_eq!(why().lines().next(), Some("nothing prevents hans in realm office from logging in"));
 
     env.run_ok(&["token", "set", "H1", "--fail-limit", "1"]);
-    env.run_failing(&["token", "check", "--owner", "hans", "4321000000"]);
+    env.run_expecting_failure(&["token", "check", "--owner", "hans", "4321000000"]);
     let output = why();
     assert!(
         output.contains("the token is locked") && output.contains("rejected: wrong otp pin -1"),
         "{output}"
     );
-    assert_eq!(env.json(&["why", "hans"])["tokens"][0]["reason"], "locked");
-    assert_eq!(env.json(&["why", "hans"])["last_login"]["reason"], "wrong_pin");
-    let rows = env.json(&["audit", "search", "--failed", "--action", "validate/check"]);
+    assert_eq!(env.run_for_json(&["why", "hans"])["tokens"][0]["reason"], "locked");
+    assert_eq!(env.run_for_json(&["why", "hans"])["last_login"]["reason"], "wrong_pin");
+    let rows = env.run_for_json(&["audit", "search", "--failed", "--action", "validate/check"]);
     assert_eq!(rows["pageRecords"][0]["reason"], "wrong_pin");
 
     env.run_ok(&["token", "reset", "H1"]);
     assert!(why().contains("can log in, but the last login was rejected"), "{}", why());
     env.run_ok(&["token", "check", "--owner", "hans", &format!("1234{}", OTPS[0])]);
     assert!(why().contains("the last login succeeded"), "{}", why());
-    assert!(env.run_failing(&["why", "hans", "--client", "vpn"]).contains("'vpn' is not an IP address"));
+    assert!(
+        env.run_expecting_failure(&["why", "hans", "--client", "vpn"]).contains("'vpn' is not an IP address")
+    );
 }

@@ -20,10 +20,11 @@ const PUSH_POLL_INTERVAL: Duration = Duration::from_secs(1);
 const PUSH_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum length of the remote host in bytes: the limit for both DNS names and RADIUS's Calling-Station-Id.
 const REMOTE_HOST_BYTES_MAX: usize = 253;
-/// File descriptors that must be free for the event loop, and again for each node's DNS lookup and connection.
+/// Number of file descriptors that must be free for the event loop. The same number is needed for each node's DNS
+/// lookup and connection.
 const SPARE_DESCRIPTORS: usize = 4;
 
-/// The cluster, as seen by a single login. It holds no descriptor or thread between calls.
+/// The cluster, as seen by a single login. It holds no file descriptor or thread between calls.
 pub(crate) struct Cluster<'a> {
     options: &'a Options,
     user: &'a str,
@@ -134,12 +135,12 @@ impl<'a> Cluster<'a> {
         })
     }
 
-    /// Classifies a check that produced no result. It is an outage only if no node is ready, because a user
-    /// can force a timeout by ignoring a push request that the server is waiting for.
+    /// Classifies a check that produced no result. The failure counts as an outage only if no node is ready, because a
+    /// user can force a timeout by ignoring a push request that the server is waiting for.
     async fn classify_failure(&self, events: &EventLoop, last_error: String) -> Failure {
         let probes = self.nodes.iter().map(|node| async move {
             match node.get(events, "/readyz").await {
-                // A node that this process failed to probe may well be ready.
+                // If the probe failed because of a local error in this process, the node itself may still be ready.
                 Ok(Response { status: 200, .. }) | Err(NodeError { kind: NodeErrorKind::Local, .. }) => {
                     Ok(())
                 }

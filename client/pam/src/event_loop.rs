@@ -21,8 +21,8 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 const TOKEN: Token = Token(0);
 const EVENTS_MAX: usize = 16;
 
-/// Polls the whole future after every event, so its sockets and timers do not store wakers. Do not put them in a
-/// combinator that polls only the futures that were woken, such as `FuturesUnordered`.
+/// An event loop that polls the top-level future after every event, so its sockets and timers do not store wakers. Do
+/// not use these sockets and timers inside a combinator that polls only woken futures, such as `FuturesUnordered`.
 pub(crate) struct EventLoop {
     registry: Registry,
     next_deadline: Cell<Option<Instant>>,
@@ -162,7 +162,7 @@ mod tests {
 
     use super::*;
 
-    /// An attempt that is `None` never finishes.
+    /// A `None` entry in `attempts` simulates an attempt that never finishes.
     fn first_success(delay: Duration, attempts: &[Option<Result<u8, u8>>]) -> Result<u8, Vec<u8>> {
         let attempts = attempts.iter().map(|&attempt| async move {
             match attempt {

@@ -44,7 +44,8 @@ impl PamHooks for Module {
         };
         let line =
             CString::new(format!("user {user:?}: {text}").replace(char::is_control, " ")).unwrap_or_default();
-        // The C library keeps its syslog socket open.
+        // Reserve any closed standard descriptors first. The C library keeps its syslog socket open, so the socket must
+        // not take one of their numbers.
         let _stdio = host::reserve_closed_stdio();
         // SAFETY: libpam passed us this handle, and the format consumes one string, which outlives the call.
         unsafe { pam_syslog(handle, priority, c"%s".as_ptr(), line.as_ptr()) };

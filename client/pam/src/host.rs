@@ -1,4 +1,4 @@
-//! Keeps the module's I/O from affecting the host, the process that has loaded it.
+//! Keeps the PAM module's I/O from affecting the host process that loaded the module.
 
 use std::ffi::c_int;
 use std::fs::File;
@@ -10,7 +10,7 @@ use std::{io, iter, ptr, thread};
 use crate::Failure;
 
 const STACK_BYTES: usize = 2 * 1024 * 1024;
-/// The value in glibc and musl.
+/// This constant has the same value in glibc and musl.
 const PTHREAD_CANCEL_DISABLE: c_int = 1;
 
 unsafe extern "C" {
@@ -22,14 +22,15 @@ unsafe extern "C" {
 /// The host's signal handlers never run on the thread, a SIGPIPE that it raises is discarded, and the caller's
 /// stack size does not matter.
 ///
-/// A lack of threads or of `descriptors` free file descriptors is a rejection: the caller of a program such as
-/// `su` can lower its resource limits, and must not be able to fake an outage that way.
+/// If no thread can be spawned, or fewer than `descriptors` file descriptors are free, the login is rejected rather
+/// than reported as an outage. The caller of a program such as `su` can lower its resource limits, and must not be able
+/// to fake an outage that way.
 pub(crate) fn run_isolated<T: Send>(
     descriptors: usize,
     work: impl FnOnce() -> Result<T, Failure> + Send,
 ) -> Result<T, Failure> {
     let _stdio = reserve_closed_stdio();
-    iter::repeat_with(placeholder)
+    iter::repeat_with(open_placeholder_fd)
         .take(descriptors)
         .collect::<io::Result<Vec<_>>>()
         .map_err(|error| Failure::Rejected(format!("failed to allocate file descriptors: {error}")))?;
@@ -46,13 +47,16 @@ pub(crate) fn thread_builder() -> thread::Builder {
     thread::Builder::new().name("pam_tessera".to_owned()).stack_size(STACK_BYTES)
 }
 
-/// Occupies descriptors 0 to 2 where the host has closed them, so that its output cannot end up in a socket.
+/// Reserves any of file descriptors 0 to 2 that the host process has closed. Otherwise a socket could reuse one of them
+/// and receive the host's output.
 pub(crate) fn reserve_closed_stdio() -> Vec<File> {
-    iter::from_fn(|| placeholder().ok()).take_while(|file| file.as_raw_fd() <= libc::STDERR_FILENO).collect()
+    iter::from_fn(|| open_placeholder_fd().ok())
+        .take_while(|file| file.as_raw_fd() <= libc::STDERR_FILENO)
+        .collect()
 }
 
-/// Opens a descriptor on which reads and writes fail, as they do on a closed one.
-fn placeholder() -> io::Result<File> {
+/// Opens a placeholder file descriptor on which reads and writes fail, just as they would on a closed descriptor.
+fn open_placeholder_fd() -> io::Result<File> {
     File::options().read(true).custom_flags(libc::O_PATH).open("/")
 }
 
@@ -69,7 +73,8 @@ fn with_signals_blocked<T>(action: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Postpones `pthread_cancel` until it is dropped. Cancelling a thread inside Rust code aborts the process.
+/// Defers thread cancellation (`pthread_cancel`) until this guard is dropped. Cancelling a thread inside Rust code
+/// aborts the process.
 pub(crate) struct CancellationGuard {
     previous: c_int,
 }

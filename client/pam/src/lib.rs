@@ -18,7 +18,8 @@ use std::error::Error;
 /// The reason a login failed. The messages go to syslog.
 #[derive(Debug, PartialEq, Eq)]
 enum Failure {
-    /// Any failure that the user could cause. An emergency access rule must never mistake it for an outage.
+    /// Any failure that the user could cause. A PAM rule that grants emergency access during an outage must never be
+    /// triggered by such a failure.
     Rejected(String),
     /// No node can process logins.
     Unavailable(String),

@@ -8,7 +8,8 @@ use crate::input::{Input, decode, reject_dummy};
 use crate::options::Options;
 use crate::prompt::Prompt;
 
-/// Maximum number of consecutive challenges. Some applications answer every prompt with the same password.
+/// Maximum number of consecutive challenges. The limit prevents an endless loop with applications that answer every
+/// prompt with the same password.
 const CHALLENGES_MAX: usize = 3;
 
 /// The PAM application that the user is logging in to.
@@ -40,7 +41,7 @@ struct Login<'a, A> {
 #[derive(PartialEq, Eq)]
 enum Outcome {
     Accepted,
-    Wrong,
+    WrongCredentials,
 }
 
 impl<A: Application> Login<'_, A> {
@@ -67,15 +68,17 @@ impl<A: Application> Login<'_, A> {
     }
 
     fn try_first_pass(&mut self, password: &Input) -> Result<Outcome, Failure> {
-        // Prompt after sshd's dummy as after any wrong password, or the prompts would reveal which accounts exist.
+        // Treat the dummy password that sshd passes for invalid users like any wrong password, and prompt as usual.
+        // Otherwise the prompts would reveal which accounts exist.
         if reject_dummy(password).is_ok() && self.check_first_pass(password)? == Outcome::Accepted {
             return Ok(Outcome::Accepted);
         }
         let input = self.ask_for_password()?;
         reject_dummy(&input)?;
-        // Some applications answer every prompt with the same password. Do not count it twice.
+        // Some applications answer every prompt with the same password. The repeated password must not count as a
+        // second attempt.
         if input == *password && self.options.otp_lengths.contains(&0) {
-            return Ok(Outcome::Wrong);
+            return Ok(Outcome::WrongCredentials);
         }
         self.check(&input)
     }
@@ -101,16 +104,17 @@ impl<A: Application> Login<'_, A> {
                 return Ok(Outcome::Accepted);
             }
         }
-        Ok(Outcome::Wrong)
+        Ok(Outcome::WrongCredentials)
     }
 
     fn check(&self, input: &[u8]) -> Result<Outcome, Failure> {
         reject_dummy(input)?;
         let pin = decode(input)?;
-        // An empty input is sent even if it is not allowed to log in, because it may trigger a challenge.
+        // Empty input is sent to the server even if logging in with empty input is not allowed, because it may trigger
+        // a challenge.
         let mut verdict = self.cluster.check(&pin, None)?;
         if !matches!(verdict, Verdict::Accepted { .. } | Verdict::Challenge(_)) {
-            return Ok(Outcome::Wrong);
+            return Ok(Outcome::WrongCredentials);
         }
         let mut has_credential = !pin.is_empty();
         for _ in 0..CHALLENGES_MAX {

@@ -44,14 +44,15 @@ pub(crate) struct NodeError {
     pub(crate) message: String,
 }
 
-/// If nodes fail in different ways, the greatest kind decides what happens next.
+/// The kind of error returned for a node. If nodes fail in different ways, the kind that sorts highest determines what
+/// happens next.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum NodeErrorKind {
-    /// Nothing was sent.
+    /// The node could not be reached, so no request was sent.
     Unreachable,
     /// The request may have been processed, and a retry may succeed.
     Transient,
-    /// The cause is in this process, and says nothing about the cluster.
+    /// The error originated in this process, so it does not indicate a problem with the cluster.
     Local,
 }
 
@@ -141,7 +142,7 @@ fn connect_error_kind(error: &io::Error) -> NodeErrorKind {
     }
 }
 
-/// A DNS lookup cannot be cancelled, so it gets a thread of its own, which inherits the blocked signals.
+/// A DNS lookup cannot be cancelled, so it gets a thread of its own, which inherits the calling thread's signal mask.
 async fn resolve(name: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     if let Ok(address) = name.parse::<IpAddr>() {
         return Ok(vec![SocketAddr::new(address, port)]);

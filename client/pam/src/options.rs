@@ -27,7 +27,8 @@ pub(crate) struct Options {
     pub(crate) forward_pass: bool,
     /// The application has passed the flag `PAM_DISALLOW_NULL_AUTHTOK`.
     pub(crate) disallow_empty: bool,
-    /// Possible lengths of the OTP at the end of the first password; 0 means the whole password.
+    /// Possible lengths of the OTP at the end of the first password that the user enters. A length of 0 means that the
+    /// whole password is the OTP.
     pub(crate) otp_lengths: Vec<usize>,
     pub(crate) hide_otp_input: bool,
     pub(crate) timeout: Duration,
@@ -35,8 +36,8 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    /// Rejects unknown options: ignoring a misspelt `realm` or `CA_file` would use the wrong realm or trust
-    /// the wrong server.
+    /// Parses the module options. Unknown options are rejected, because ignoring a misspelled `realm` or `CA_file`
+    /// would make the module use the wrong realm or trust the wrong server.
     pub(crate) fn parse(arguments: impl Iterator<Item = impl AsRef<str>>) -> Result<Self, Failure> {
         let mut options = Self { prompt: "Your OTP: ".to_owned(), timeout: TIMEOUT, ..Self::default() };
         for argument in arguments {
@@ -85,7 +86,8 @@ impl Options {
                 self.timeout = Duration::from_secs(seconds.ok_or("expected 1 to 120 seconds")?.into());
             }
             "debug" => self.debug = flag()?,
-            // Common in PAM stacks. Ignoring them never lets anyone in, whereas an error triggers emergency rules.
+            // Ignore these options, which are common in PAM stacks. Ignoring them never grants access, whereas
+            // returning an error would trigger the stack's emergency fallback rules.
             "audit" | "authtok_type" | "expose_account" | "likeauth" | "no_warn" | "nodelay" | "nullok"
             | "nullok_secure" | "quiet" | "use_authtok" | "use_mapped_pass" => {}
             _ => return Err("unknown option; see pam_tessera(8)"),

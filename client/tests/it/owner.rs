@@ -32,7 +32,7 @@ async fn a_literal_login_is_looked_up_in_the_given_realm() {
         ("alice", "*", "user=alice&realm=*&viewrealm=*"),
         ("al*", "shop", "user=al*&viewrealm=shop"),
         ("/:no user:/", "shop", "user=%2F%3Ano+user%3A%2F&viewrealm=shop"),
-        // The server interprets these as "no owner" or "any owner".
+        // The server interprets these values as "no owner" or "any owner".
         ("''", "shop", "user=%27%27&viewrealm=shop"),
         (" \"\" ", "shop", "user=+%22%22+&viewrealm=shop"),
         ("", "shop", "user=&viewrealm=shop"),

@@ -4,9 +4,9 @@ use tessera_client::{CheckRequest, ClientError, Session, TokenSelector};
 
 use crate::server::{MockResponse, RecordedRequest, Server, builder, error, ok, status, value, with_client};
 
-const EXPIRED_ATTRIBUTES: &str = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/";
+const EXPIRED_COOKIE_ATTRIBUTES: &str = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/";
 
-fn cookies(body: &str, generation: u32) -> MockResponse {
+fn response_with_cookies(body: &str, generation: u32) -> MockResponse {
     MockResponse::Reply {
         status: 200,
         headers: vec![
@@ -27,18 +27,18 @@ const LOGIN_FAILED_BODY: &str = r#"{"jsonrpc": "2.0802", "result": {"status": tr
 fn server(request: &RecordedRequest) -> MockResponse {
     match request.path() {
         "/admin/login" if request.body == "username=admin&password=geheim+%26+mehr" => {
-            cookies(LOGIN_OK_BODY, 1)
+            response_with_cookies(LOGIN_OK_BODY, 1)
         }
         "/admin/login" => status(401, LOGIN_FAILED_BODY),
-        "/admin/show" => cookies(
+        "/admin/show" => response_with_cookies(
             r#"{"result": {"status": true, "value": {"data": [], "resultset": {"pages": 1, "page": 1}}}, "id": 1}"#,
             2,
         ),
         "/admin/logout" => MockResponse::Reply {
             status: 200,
             headers: vec![
-                ("Set-Cookie", format!("access_token_cookie=; {EXPIRED_ATTRIBUTES}")),
-                ("Set-Cookie", format!("csrf_access_token=; {EXPIRED_ATTRIBUTES}")),
+                ("Set-Cookie", format!("access_token_cookie=; {EXPIRED_COOKIE_ATTRIBUTES}")),
+                ("Set-Cookie", format!("csrf_access_token=; {EXPIRED_COOKIE_ATTRIBUTES}")),
             ],
             body: LOGIN_OK_BODY.to_owned(),
         },
@@ -91,7 +91,7 @@ async fn a_session_can_be_resumed_by_another_client_on_another_node() {
 }
 
 #[tokio::test]
-async fn the_session_is_not_sent_to_validate() {
+async fn session_is_not_sent_to_validate_endpoints() {
     let (server, client) = with_client(|request| match request.path() {
         "/validate/check" => ok(LOGIN_OK_BODY),
         _ => server(request),

@@ -75,7 +75,7 @@ async fn an_unprocessed_check_is_reported_as_failed() {
 }
 
 #[tokio::test]
-async fn check_t_has_the_verdict_inside_an_object() {
+async fn check_t_nests_the_result_in_an_object() {
     for (inner, expected) in [("true", true), ("false", false)] {
         let body = format!(
             r#"{{"result": {{"status": true, "value": {{"value": {inner}, "failcount": 2}}}}, "id": 1,

@@ -106,7 +106,7 @@ impl Challenge {
 }
 
 /// Builds the `Authorization` value for the strongest supported challenge in the `WWW-Authenticate` headers, if any.
-pub(super) fn authorization(
+pub(super) fn authorization_header(
     headers: &[&str],
     login: Credentials<'_>,
     target: Target<'_>,
@@ -183,7 +183,7 @@ mod tests {
             )
         };
         let client_nonce = "f2/wE4q74E6zIJEtWaHKaf5wv/H5QzzpXusqGemxURZJ";
-        let answer = |headers: &[&str]| authorization(headers, LOGIN, TARGET, client_nonce).unwrap();
+        let answer = |headers: &[&str]| authorization_header(headers, LOGIN, TARGET, client_nonce).unwrap();
         let (md5, sha256) = (challenge("MD5"), challenge("SHA-256"));
         let md5_response = answer(&[&md5]);
         assert!(md5_response.contains("response=\"8ca523f5e9506fed4657c9700eebdbec\""), "{md5_response}");
@@ -205,7 +205,7 @@ mod tests {
         let header = "Digest realm=\"testrealm@host.com\", nonce=\"dcd98b7102dd2f0e8b11d0f600bfb0c093\", \
                       opaque=\"5ccc069c403ebaf9f0171e9517f40e41\"";
         let login = Credentials { user: "Mufasa", password: "CircleOfLife" };
-        let answer = authorization(&[header], login, TARGET, "x").unwrap();
+        let answer = authorization_header(&[header], login, TARGET, "x").unwrap();
         assert!(answer.contains("response=\"1949323746fe6a43ef61f9606e7febea\""), "{answer}");
         assert!(!answer.contains("nc=") && !answer.contains("cnonce"), "{answer}");
     }
@@ -221,14 +221,14 @@ mod tests {
             "Digest realm=\"x\", nonce=\"y\", qop=\"auth-int\"",
             "Digest realm=\"x, nonce=\"y",
         ] {
-            assert_eq!(authorization(&[header], LOGIN, TARGET, "x"), None, "{header}");
+            assert_eq!(authorization_header(&[header], LOGIN, TARGET, "x"), None, "{header}");
         }
     }
 
     #[test]
     fn quoted_strings_may_contain_separators() {
         let header = r#"Digest realm="a \"b\", c", nonce="n=1,2""#;
-        let answer = authorization(&[header], LOGIN, TARGET, "x").unwrap();
+        let answer = authorization_header(&[header], LOGIN, TARGET, "x").unwrap();
         assert!(answer.contains(r#"realm="a \"b\", c", nonce="n=1,2""#), "{answer}");
     }
 }

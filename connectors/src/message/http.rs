@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
 use serde_json::{Map, Value, json};
-use tessera_core::message::template::CallText;
+use tessera_core::message::template::VoiceCallText;
 use tessera_core::policy::condition::pattern::UnanchoredRegex;
 use tessera_core::secret::SecretText;
 
@@ -144,7 +144,7 @@ const TWILIO_FIELDS: [&str; 3] = ["accountSid", "authToken", "callerNumber"];
 pub(super) async fn place_voice_call(
     settings: &Settings,
     to: &str,
-    text: &CallText,
+    text: &VoiceCallText,
     otp: &SecretText,
 ) -> Result<String, ProviderError> {
     let (url, access) = target(settings, "server_url")?;
@@ -194,7 +194,7 @@ pub(super) async fn push(
         match send(&client, request.body(body.to_string()), access).await.and_then(Reply::into_body) {
             Err(problem @ (ProviderError::Unavailable(_) | ProviderError::Temporary { .. })) => {
                 // A retry goes to every URL again, so keep the failure that asks for the longest pause.
-                last = std::cmp::max_by_key(last, problem, requested_pause);
+                last = std::cmp::max_by_key(last, problem, requested_retry_delay);
             }
             result => return result,
         }
@@ -203,12 +203,13 @@ pub(super) async fn push(
 }
 
 /// Returns the minimum pause before a retry, or `None` if the error is not temporary.
-fn requested_pause(error: &ProviderError) -> Option<Duration> {
+fn requested_retry_delay(error: &ProviderError) -> Option<Duration> {
     let ProviderError::Temporary { retry_after, .. } = error else { return None };
     Some(retry_after.unwrap_or_default())
 }
 
-/// Checks the status of a probe. A working server may reject an empty request with most 4xx codes, or with 501.
+/// Checks the HTTP status returned for a connection test. Most 4xx codes and 501 count as success, because a working
+/// server may use them to reject the empty test request.
 fn check_probe_status(status: u16) -> Result<(), ProviderError> {
     match status {
         401 => Err(refused("the server rejected the credentials")),

@@ -50,7 +50,7 @@ pub(super) async fn client(settings: &Settings) -> Result<Client, ProviderError>
     builder.redirect(redirect_policy(is_get(settings))).build().map_err(|error| refused(error.without_url()))
 }
 
-/// Prepares a client that follows no redirects.
+/// Prepares an HTTP client that does not follow redirects.
 pub(super) async fn client_builder(
     settings: &Settings,
     identity: Option<SecretText>,
@@ -115,7 +115,7 @@ pub(super) fn parse_target(
     let mut url = Url::parse(text).map_err(|_| refused(format!("{key} is not a valid URL")))?;
     let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
     let url_credentials = url.password().map(|password| (decode(url.username()), decode(password)));
-    // Neither can fail for a URL with a host.
+    // Neither setter can fail for a URL that has a host.
     let _ = (url.set_username(""), url.set_password(None));
     let login = match (settings.text("USERNAME"), settings.value("PASSWORD")) {
         (None, None) => url_credentials,
@@ -153,7 +153,7 @@ async fn authenticate(
     let mut bare = Request::new(request.method().clone(), request.url().clone());
     bare.url_mut().set_query(None);
     let response = execute(client, bare).await?;
-    check_temporary(response.status().as_u16(), retry_after(response.headers()))?;
+    check_for_temporary_failure(response.status().as_u16(), retry_after(response.headers()))?;
     if response.status() != StatusCode::UNAUTHORIZED {
         // The server does not require authentication.
         return Ok(request);
@@ -166,7 +166,7 @@ async fn authenticate(
     let login = digest_auth::Credentials { user: &user, password: &password };
     let headers = response.headers().get_all(WWW_AUTHENTICATE).iter();
     let headers: Vec<&str> = headers.filter_map(|value| value.to_str().ok()).collect();
-    let answer = digest_auth::authorization(&headers, login, target, &HEXLOWER.encode(&random));
+    let answer = digest_auth::authorization_header(&headers, login, target, &HEXLOWER.encode(&random));
     let answer = answer
         .ok_or_else(|| refused("the server does not offer digest authentication with MD5 or SHA-256"))?;
     let mut answer = HeaderValue::try_from(answer)
@@ -199,7 +199,7 @@ impl Reply {
         if (200..300).contains(&status) {
             return Ok(body);
         }
-        check_temporary(status, retry_after)?;
+        check_for_temporary_failure(status, retry_after)?;
         let detail = explain(&serde_json::from_str(&body).unwrap_or_default());
         let detail = detail.map(|detail| format!(" ({detail})")).unwrap_or_default();
         Err(ProviderError::ErrorReply {
@@ -246,7 +246,7 @@ pub(super) async fn send(
 }
 
 /// Fails if the status indicates a temporary failure.
-fn check_temporary(status: u16, retry_after: Option<Duration>) -> Result<(), ProviderError> {
+fn check_for_temporary_failure(status: u16, retry_after: Option<Duration>) -> Result<(), ProviderError> {
     if matches!(status, 408 | 429 | 500..=599) {
         return Err(ProviderError::Temporary {
             problem: format!("the server returned status {status}"),
@@ -263,7 +263,7 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
         return Some(Duration::from_secs(seconds));
     }
     let date = |name| httpdate::parse_http_date(text(name)?).ok();
-    // Prefer the server's clock, which may differ from ours.
+    // Compute the delay from the server's `Date` header if possible, because the server's clock may differ from ours.
     date(RETRY_AFTER)?.duration_since(date(DATE).unwrap_or_else(SystemTime::now)).ok()
 }
 

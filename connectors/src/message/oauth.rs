@@ -20,17 +20,18 @@ use super::{ProviderError, refused};
 
 /// A token is replaced this long before it expires, or after half its lifetime if that is later.
 const EXPIRY_MARGIN: Duration = Duration::from_secs(60);
-/// The assumed lifetime if the server states none.
+/// The access token lifetime to assume if the server does not specify one.
 const DEFAULT_LIFETIME: Duration = Duration::from_secs(300);
 const LIFETIME_MAX: Duration = Duration::from_secs(24 * 3600);
 /// Maximum number of credentials whose tokens are cached.
 const ENTRIES_MAX: usize = 100;
 
-/// This node's access tokens, by a hash of the settings that they were requested with.
+/// This node's access tokens, keyed by a hash of the settings that they were requested with.
 #[derive(Default)]
 pub(super) struct TokenCache(Mutex<BTreeMap<[u8; 32], Entry>>);
 
-/// A token and the time to replace it. Locked while a token is requested, so that concurrent mails share one request.
+/// An access token and the time at which it must be refreshed. The entry stays locked while a new token is requested,
+/// so that concurrent emails share one token request.
 type Entry = Arc<tokio::sync::Mutex<Option<(SecretText, Instant)>>>;
 
 pub(super) struct AccessToken {
@@ -51,7 +52,7 @@ impl TokenCache {
         if let Some((secret, _)) = entry.as_ref().filter(|(_, renew_at)| now < *renew_at) {
             return Ok(AccessToken { secret: secret.clone(), was_cached: true });
         }
-        let (secret, lifetime) = request_token(settings).await.map_err(with_context)?;
+        let (secret, lifetime) = request_token(settings).await.map_err(into_token_endpoint_error)?;
         *entry = Some((secret.clone(), now + lifetime.saturating_sub(EXPIRY_MARGIN).max(lifetime / 2)));
         Ok(AccessToken { secret, was_cached: false })
     }
@@ -108,7 +109,8 @@ async fn request_token(settings: &Settings) -> Result<(SecretText, Duration), Pr
     Ok((token.into(), seconds.map_or(DEFAULT_LIFETIME, Duration::from_secs).min(LIFETIME_MAX)))
 }
 
-/// Returns the OAuth error code and Microsoft's more specific one. The description could quote the request.
+/// Returns the OAuth error code and Microsoft's more specific error code. The error description is omitted, because it
+/// could quote the request.
 fn error_codes(settings: &Settings, error: &Value) -> Option<String> {
     let code = settings.redact(error.get("error")?.as_str()?);
     Some(match error.pointer("/error_codes/0").and_then(Value::as_u64) {
@@ -117,8 +119,8 @@ fn error_codes(settings: &Settings, error: &Value) -> Option<String> {
     })
 }
 
-/// Attributes an error to the token endpoint, and drops the endpoint's reply.
-fn with_context(error: ProviderError) -> ProviderError {
+/// Marks an error as coming from the OAuth token endpoint, and removes the endpoint's reply from the error.
+fn into_token_endpoint_error(error: ProviderError) -> ProviderError {
     let describe = |problem: String| format!("failed to get an OAuth token: {problem}");
     match error {
         ProviderError::Unavailable(problem) => ProviderError::Unavailable(describe(problem)),

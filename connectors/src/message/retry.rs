@@ -1,4 +1,4 @@
-//! Retries temporary failures within the time that a provider has for one message.
+//! Retries temporary failures until the provider's time limit for the message runs out.
 
 use std::time::Duration;
 
@@ -8,9 +8,10 @@ use super::ProviderError;
 use super::settings::Settings;
 
 const FIRST_DELAY: Duration = Duration::from_millis(250);
-/// Short, because nodes compete for a mail server's connections, and a deferred mail was certainly not sent.
+/// The maximum delay between SMTP retries. It is short because the nodes compete for the mail server's connections.
+/// Retrying is safe, because a deferred message is known not to have been sent.
 const SMTP_DELAY_MAX: Duration = Duration::from_millis(750);
-/// Longer, because a gateway that reports an error may have sent the message anyway.
+/// Longer than `SMTP_DELAY_MAX`, because a gateway that reports an error may have sent the message anyway.
 const HTTP_DELAY_MAX: Duration = Duration::from_secs(2);
 /// A delayed attempt starts only if at least this much time is left.
 pub(super) const ATTEMPT_TIME_MIN: Duration = Duration::from_millis(500);
@@ -39,7 +40,7 @@ where
             return Err(ProviderError::Busy(problem));
         }
         tracing::debug!(%problem, ?pause, "retrying a message after a temporary failure");
-        // A retry has only part of the time, so its timeout is no reason to block the provider.
+        // A retry gets only part of the normal timeout, so the provider is not blocked when a retry times out.
         timeout_error = ProviderError::Busy(format!("{problem}; the retry timed out"));
         sleep(pause).await;
         delay = (delay * 2).min(delay_max);

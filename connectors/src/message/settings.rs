@@ -4,14 +4,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Map, Value};
-use tessera_core::fields::ignored_settings::{CERTIFICATE_KEYS, PRIVATE_KEY_KEYS};
+use tessera_core::fields::ignored_settings::{CERTIFICATE_KEYS, PRIVATE_KEY_SETTING_NAMES};
 use tessera_core::fields::provider::supported_fields;
 use tessera_core::fields::secret_masking::redact_response;
 use tessera_core::fields::{self, Field};
 use tessera_core::message::ProviderRef;
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
-use tessera_core::sealed_fields::provider_context;
+use tessera_core::sealed_fields::provider_encryption_context;
 use tessera_core::secret::{Keyring, Purpose, SecretText};
 use tokio::time::Instant;
 
@@ -44,7 +44,7 @@ impl Settings {
         keyring: &Keyring,
         limit: Duration,
     ) -> Result<Self, ProviderError> {
-        let context = provider_context(channel, &provider.name);
+        let context = provider_encryption_context(channel, &provider.name);
         let opened =
             keyring.open(Purpose::Provider, &context, &provider.definition.config).map_err(|error| {
                 ProviderError::Refused(format!("failed to decrypt the provider settings: {error}"))
@@ -57,7 +57,7 @@ impl Settings {
         let fields = fields::provider::fields(class);
         let times = match values.get("TIMEOUT").filter(|_| supports(class, "TIMEOUT")) {
             Some(times) => times.to_string(),
-            None if class == ProviderClass::RestSms => default(fields, "TIMEOUT").to_owned(),
+            None if class == ProviderClass::RestSms => default_value_of(fields, "TIMEOUT").to_owned(),
             None => provider.definition.timeout.to_string(),
         };
         let mut times = times
@@ -93,12 +93,12 @@ impl Settings {
 
     /// Like [`Self::text`], but falls back to the field's default value.
     pub(super) fn text_or_default(&self, key: &str) -> &str {
-        self.text(key).unwrap_or_else(|| default(self.fields, key))
+        self.text(key).unwrap_or_else(|| default_value_of(self.fields, key))
     }
 
     /// Like [`Self::port`], but falls back to the field's default value.
     pub(super) fn port_or_default(&self, key: &str) -> u16 {
-        self.port(key).or_else(|| default(self.fields, key).parse().ok()).unwrap_or_default()
+        self.port(key).or_else(|| default_value_of(self.fields, key).parse().ok()).unwrap_or_default()
     }
 
     /// Like [`Self::text`], but fails if the value is missing.
@@ -163,7 +163,7 @@ fn supports(class: ProviderClass, key: &str) -> bool {
     supported_fields(class).any(|field| field.key == key)
 }
 
-fn default(fields: &'static [Field], key: &str) -> &'static str {
+fn default_value_of(fields: &'static [Field], key: &str) -> &'static str {
     fields::by_key(fields, key).map_or("", Field::default_value)
 }
 
@@ -171,7 +171,7 @@ fn default(fields: &'static [Field], key: &str) -> &'static str {
 pub(super) enum TrustSetting {
     System,
     /// Trust only these CA certificates (PEM).
-    Only(String),
+    CustomCaOnly(String),
     Any,
 }
 
@@ -179,7 +179,7 @@ impl TrustSetting {
     pub(super) fn as_trust(&self) -> Trust<'_> {
         match self {
             Self::System => Trust::System,
-            Self::Only(pem) => Trust::Only(pem),
+            Self::CustomCaOnly(pem) => Trust::CustomCaOnly(pem),
             Self::Any => Trust::Any,
         }
     }
@@ -198,7 +198,7 @@ impl Settings {
             "" => Ok(TrustSetting::System),
             text if text.eq_ignore_ascii_case("true") => Ok(TrustSetting::System),
             text if text.eq_ignore_ascii_case("false") => Ok(TrustSetting::Any),
-            text => Ok(TrustSetting::Only(load_pem("SERVER_CERTIFICATE", text).await?)),
+            text => Ok(TrustSetting::CustomCaOnly(load_pem("SERVER_CERTIFICATE", text).await?)),
         }
     }
 
@@ -207,7 +207,7 @@ impl Settings {
         let find = |key: &'static str| Some((key, self.text(key).filter(|_| supports(self.class, key))?));
         let Some((key, value)) = CERTIFICATE_KEYS.into_iter().find_map(find) else { return Ok(None) };
         let certificate = SecretText::new(load_pem(key, value).await?);
-        let Some((key, value)) = PRIVATE_KEY_KEYS.into_iter().find_map(find) else {
+        let Some((key, value)) = PRIVATE_KEY_SETTING_NAMES.into_iter().find_map(find) else {
             return Ok(Some(certificate));
         };
         let private_key = SecretText::new(load_pem(key, value).await?);
@@ -265,7 +265,7 @@ mod tests {
     fn settings(class: &str, config: &Value) -> Settings {
         let keyring = Keyring::new(KeyId(1), &[7; 32]);
         let config = config.to_string();
-        let context = provider_context(Channel::Sms, &"A".into());
+        let context = provider_encryption_context(Channel::Sms, &"A".into());
         let config = keyring.seal(Purpose::Provider, &context, config.as_bytes(), [1; 12]).unwrap();
         let definition = ProviderV1 { class: class.into(), timeout: "60".into(), config, managed: None };
         let provider = ProviderRef { name: "A".into(), definition: Arc::new(definition) };

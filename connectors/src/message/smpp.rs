@@ -13,10 +13,10 @@ use super::{ProviderError, refused};
 pub(crate) use self::session::Sessions;
 
 /// UDHI flag: the text starts with a header that identifies the segment.
-const HAS_HEADER: u8 = 0x40;
+const HAS_USER_DATA_HEADER: u8 = 0x40;
 
-/// Payload bytes per SMS; a segment header takes 6 of them (3GPP TS 23.040, section 9.2.3.24). More characters fit
-/// only in the 7-bit alphabet (TS 23.038), and not every SMSC converts ISO 8859-1 to it.
+/// Payload bytes per SMS; a segment header takes 6 of them (3GPP TS 23.040, section 9.2.3.24). Fitting more characters
+/// would require the 7-bit alphabet (TS 23.038), but not every SMSC converts ISO 8859-1 to that alphabet.
 const TEXT_MAX: usize = 140;
 const SEGMENT_BYTES_MAX: usize = 134;
 /// `data_coding` for ISO 8859-1 (SMPP 3.4, section 5.2.19).
@@ -43,7 +43,9 @@ pub(super) async fn submit(
     for (number, part) in (1..=count).zip(parts) {
         let [reference] = reference;
         let text = Zeroizing::new([&[5, 0, 3, reference, count, number], part].concat());
-        sessions.request(settings, SUBMIT_SM, &addresses.message(HAS_HEADER, coding, &text)).await?;
+        sessions
+            .request(settings, SUBMIT_SM, &addresses.message(HAS_USER_DATA_HEADER, coding, &text))
+            .await?;
     }
     Ok(())
 }
@@ -107,7 +109,7 @@ impl Addresses {
                 .map_or(Ok(1), u8::try_from)
                 .map_err(|_| refused(format!("{key} must be a number from 0 to 255")))
         };
-        // Use the SMSC's default service type.
+        // The leading zero byte selects the SMSC's default service type.
         let mut body = vec![0, kind("source_addr_ton")?, kind("source_addr_npi")?];
         put_c_string(&mut body, settings.text("source_addr").unwrap_or_default())?;
         body.extend([kind("dest_addr_ton")?, kind("dest_addr_npi")?]);

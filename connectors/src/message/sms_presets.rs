@@ -6,19 +6,19 @@ use tessera_core::secret::SecretText;
 
 use super::http_client::{HttpAuth, Reply, client, send};
 use super::settings::{Settings, as_text};
-use super::{ProviderError, refused, temporary};
+use super::{ProviderError, refused, temporary_error};
 
 /// Length of a Twilio resource ID: two letters and 32 hex digits.
 const TWILIO_SID_LEN: usize = 34;
 /// Vonage's statuses for throttling, an internal error and too many connections.
-const VONAGE_TEMPORARY: [u16; 3] = [1, 5, 10];
+const VONAGE_TEMPORARY_ERROR_CODES: [u16; 3] = [1, 5, 10];
 
 pub(super) async fn send_twilio(
     settings: &Settings,
     to: &str,
     text: &SecretText,
 ) -> Result<String, ProviderError> {
-    let (from, to) = (settings.required("FROM")?, international(to));
+    let (from, to) = (settings.required("FROM")?, to_international_format(to));
     let is_service = from.starts_with("MG") && from.len() == TWILIO_SID_LEN;
     let from_key = if is_service { "MessagingServiceSid" } else { "From" };
     let form = [("To", to.as_str()), (from_key, from), ("Body", text.expose())];
@@ -36,7 +36,8 @@ pub(super) async fn send_twilio(
     Ok(body)
 }
 
-/// Checks the credentials by listing one message. API keys may not read the account itself.
+/// Checks the credentials by listing one message. Fetching the account would not work, because API keys are not allowed
+/// to read it.
 pub(super) async fn probe_twilio(settings: &Settings) -> Result<(), ProviderError> {
     let client = client(settings).await?;
     let request = client.get(twilio_url(settings)?).query(&[("PageSize", "1")]);
@@ -61,7 +62,7 @@ pub(super) async fn send_vonage(
     to: &str,
     text: &SecretText,
 ) -> Result<String, ProviderError> {
-    let to = international(to);
+    let to = to_international_format(to);
     let form = [
         ("to", to.trim_start_matches('+')),
         ("from", settings.required("FROM")?.trim_start_matches('+')),
@@ -73,8 +74,8 @@ pub(super) async fn send_vonage(
     let body = send(&client, request, basic_auth(settings, "KEY", "SECRET")?).await?.into_body()?;
     let problem = match worst_vonage_status(&body) {
         Some(0) => return Ok(body),
-        Some(status) if VONAGE_TEMPORARY.contains(&status) => {
-            return Err(temporary(describe_vonage_status(status)));
+        Some(status) if VONAGE_TEMPORARY_ERROR_CODES.contains(&status) => {
+            return Err(temporary_error(describe_vonage_status(status)));
         }
         Some(status) => describe_vonage_status(status),
         None => "the reply contains no Vonage status".to_owned(),
@@ -95,10 +96,10 @@ fn worst_vonage_status(body: &str) -> Option<u16> {
     let parts = reply.get("messages")?.as_array()?;
     let statuses: Option<Vec<u16>> =
         parts.iter().map(|part| as_text(part.get("status")?).parse().ok()).collect();
-    statuses?.into_iter().max_by_key(|status| (*status != 0, !VONAGE_TEMPORARY.contains(status)))
+    statuses?.into_iter().max_by_key(|status| (*status != 0, !VONAGE_TEMPORARY_ERROR_CODES.contains(status)))
 }
 
-/// Vonage's own error text is not logged, because it could quote the message.
+/// Vonage's own error text is not logged, because it could contain the text of the SMS.
 fn describe_vonage_status(status: u16) -> String {
     let meaning = match status {
         1 | 10 => " (throttled)",
@@ -125,7 +126,7 @@ fn basic_auth(settings: &Settings, user_key: &str, password_key: &str) -> Result
 }
 
 /// Converts numbers such as `0049 170 111` and `+49 (0)170-111` to E.164. Never guesses a country code.
-fn international(number: &str) -> String {
+fn to_international_format(number: &str) -> String {
     let compact = |text: &str| text.replace(|c: char| !c.is_ascii_digit() && c != '+', "");
     let without_trunk_prefix = compact(&number.replace("(0)", ""));
     match without_trunk_prefix.strip_prefix('+').or_else(|| without_trunk_prefix.strip_prefix("00")) {
@@ -146,7 +147,7 @@ mod tests {
             ("(+1) 555.0100", "+15550100"),
             ("(0)170 111", "0170111"),
         ] {
-            assert_eq!(international(number), expected);
+            assert_eq!(to_international_format(number), expected);
         }
     }
 }

@@ -28,12 +28,12 @@ use super::retry::ATTEMPT_TIME_MIN;
 use super::settings::Settings;
 use super::{ProviderError, refused};
 
-/// Short, because a connection counts towards the limit until it is closed.
+/// The timeout for QUIT. It is short because a connection counts towards the connection limit until it is closed.
 const QUIT_TIMEOUT: Duration = Duration::from_millis(500);
-/// Maximum length of a command line (RFC 5321, section 4.5.3.1.4).
+/// Maximum length of an SMTP command line (RFC 5321, section 4.5.3.1.4).
 const COMMAND_BYTES_MAX: usize = 512;
 /// The reply code of a SASL challenge.
-const CHALLENGE: u16 = 334;
+const AUTH_CHALLENGE_CODE: u16 = 334;
 
 /// The state that this node's SMTP sessions share.
 #[derive(Debug, Default)]
@@ -42,7 +42,7 @@ pub(super) struct Client {
     tokens: TokenCache,
 }
 
-/// Providers that use the same account share their connection limit.
+/// An SMTP account. Providers that use the same account share one connection limit.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Account {
     host: String,
@@ -66,23 +66,28 @@ impl Client {
         envelope: &Envelope,
         source: &[u8],
     ) -> Result<String, ProviderError> {
-        self.run_limited(settings, Task::Submit(envelope, source)).await
+        self.run_within_connection_limit(settings, Task::Submit(envelope, source)).await
     }
 
     /// Tests whether the server is reachable with the configured encryption and credentials.
     pub(super) async fn probe(&self, settings: &Settings) -> Result<(), ProviderError> {
-        self.run_limited(settings, Task::Probe).await.map(drop)
+        self.run_within_connection_limit(settings, Task::Probe).await.map(drop)
     }
 
     /// Runs a session as soon as the connection limit allows it.
-    async fn run_limited(&self, settings: &Settings, task: Task<'_>) -> Result<String, ProviderError> {
+    async fn run_within_connection_limit(
+        &self,
+        settings: &Settings,
+        task: Task<'_>,
+    ) -> Result<String, ProviderError> {
         let server = Server::from_settings(settings).await?;
         let limit = self.connection_limit(settings, &server);
         let session = |permit| Box::pin(self.run_session(settings, &server, task, permit));
         if let Ok(permit) = Arc::clone(&limit).try_acquire_owned() {
             return session(permit).await;
         }
-        // Time lost in the queue says nothing about the server, so these timeouts must not block the provider.
+        // Time spent waiting in the local queue does not indicate a server problem, so these timeouts must not block
+        // the provider.
         let busy = || {
             ProviderError::Busy("timed out because all connections were in use (MAX_CONNECTIONS)".to_owned())
         };
@@ -131,7 +136,8 @@ impl Client {
         result
     }
 
-    /// Connects and logs in with an access token. A cached token may have been revoked, so it is replaced once.
+    /// Connects and logs in with an access token. A cached token may have been revoked, so a rejected token is replaced
+    /// and the login is retried once.
     async fn connect_with_oauth(
         &self,
         settings: &Settings,
@@ -166,8 +172,9 @@ async fn xoauth2(connection: &mut AsyncSmtpConnection, response: &SecretText) ->
         connection.command("AUTH XOAUTH2\r\n").await?;
         line = SecretText::new(format!("{}\r\n", response.expose()));
     }
-    // Some servers describe a failure in a challenge, and send the error code after an empty response.
-    if connection.command(line.expose()).await?.has_code(CHALLENGE) {
+    // Some servers describe an authentication failure in a SASL challenge, and send the error code only after the
+    // client has sent an empty response.
+    if connection.command(line.expose()).await?.has_code(AUTH_CHALLENGE_CODE) {
         connection.command("\r\n").await?;
     }
     Ok(())

@@ -1,10 +1,10 @@
 //! The Base64 variant used by `crypt(3)`: alphabet `./0-9A-Za-z`, no padding.
 
-/// The digits in ascending order.
+/// The characters of the encoding, in ascending order of their value.
 const ALPHABET: &[u8; 64] = b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/// Returns true if `byte` is one of the 64 digits.
-pub(super) const fn is_digit(byte: u8) -> bool {
+/// Returns true if `byte` is in the 64-character crypt alphabet.
+pub(super) const fn is_crypt64_char(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'/')
 }
 

@@ -38,7 +38,7 @@ const KEY_CHOICE_1: [u8; 56] = [
     36, 63, 55, 47, 39, 31, 23, 15, 7, 62, 54, 46, 38, 30, 22, 14, 6, 61, 53, 45, 37, 29, 21, 13, 5, 28, 20,
     12, 4,
 ];
-const KEY_CHOICE_2: [u8; 48] = [
+const PERMUTED_CHOICE_2: [u8; 48] = [
     14, 17, 11, 24, 1, 5, 3, 28, 15, 6, 21, 10, 23, 19, 12, 4, 26, 8, 16, 7, 27, 20, 13, 2, 41, 52, 31, 37,
     47, 55, 30, 40, 51, 45, 33, 48, 44, 49, 39, 56, 34, 53, 46, 42, 50, 36, 29, 32,
 ];
@@ -90,13 +90,13 @@ const S_BOXES: [[u8; 64]; 8] = [
 
 /// Returns true if `stored` looks like a DES crypt hash: 13 characters from the `crypt(3)` alphabet.
 pub(super) fn recognizes(stored: &str) -> bool {
-    stored.len() == HASH_LENGTH && stored.bytes().all(crypt64::is_digit)
+    stored.len() == HASH_LENGTH && stored.bytes().all(crypt64::is_crypt64_char)
 }
 
 /// Returns true if `stored` looks like an extended DES crypt hash.
 pub(super) fn recognizes_extended(stored: &str) -> bool {
     stored.len() == EXTENDED_LENGTH
-        && stored.strip_prefix(EXTENDED_MARKER).is_some_and(|rest| rest.bytes().all(crypt64::is_digit))
+        && stored.strip_prefix(EXTENDED_MARKER).is_some_and(|rest| rest.bytes().all(crypt64::is_crypt64_char))
 }
 
 /// Hashes `password` with the rounds and salt at the start of `stored`, a hash in the extended format.
@@ -168,7 +168,7 @@ fn key_schedule(key: u64) -> [u64; 16] {
     KEY_SHIFTS.map(|shift| {
         left = rotate_28(left, shift);
         right = rotate_28(right, shift);
-        permute((left << 28) | right, 56, &KEY_CHOICE_2)
+        permute((left << 28) | right, 56, &PERMUTED_CHOICE_2)
     })
 }
 

@@ -13,11 +13,11 @@ use super::UnusableHash;
 const SALT_MAX: usize = 64;
 
 /// Splits `{SCHEME}rest`.
-pub(super) fn split(stored: &str) -> Option<(&str, &str)> {
+pub(super) fn split_scheme(stored: &str) -> Option<(&str, &str)> {
     stored.strip_prefix('{')?.split_once('}')
 }
 
-pub(super) fn is_known(scheme: &str) -> bool {
+pub(super) fn is_known_scheme(scheme: &str) -> bool {
     ["CRYPT", "SHA", "SSHA", "MD5", "SMD5", "PKCS5S2"].iter().any(|known| scheme.eq_ignore_ascii_case(known))
 }
 

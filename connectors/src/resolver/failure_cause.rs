@@ -70,7 +70,7 @@ mod tests {
             (ErrorKind::TimedOut.into(), "no_response"),
             (ErrorKind::NotFound.into(), "file_not_found"),
             (ErrorKind::PermissionDenied.into(), "permission_denied"),
-            // An empty name fails without a DNS query.
+            // Resolving an empty host name fails without sending a DNS query.
             (("", 1).to_socket_addrs().unwrap_err(), "unknown_host"),
             (io::Error::other(rustls::Error::DecryptError), "tls_failed"),
             (certificate(CertificateError::UnknownIssuer), "unknown_certificate_authority"),

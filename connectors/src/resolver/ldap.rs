@@ -48,7 +48,8 @@ const ANY_ENTRY: &str = "(objectClass=*)";
 
 /// Attributes that record the last password change: `OpenLDAP` (ppolicy), Active Directory and `FreeIPA`.
 const PASSWORD_CHANGED_ATTRS: [&str; 3] = ["pwdChangedTime", "pwdLastSet", "krbLastPwdChange"];
-/// Attributes with an entry's modification time: microseconds in `OpenLDAP`, otherwise seconds (RFC 4512, 3.4.4).
+/// Attributes that hold an entry's modification time. The resolution is microseconds in `OpenLDAP` and seconds
+/// elsewhere (RFC 4512, 3.4.4).
 const ENTRY_MODIFIED_ATTRS: [&str; 2] = ["entryCSN", "modifyTimestamp"];
 
 /// Looks up users on demand, without keeping a copy of the directory.
@@ -58,7 +59,7 @@ pub(crate) struct LdapResolver {
     dn_cache: DnCache,
     domain_cache: DomainCache,
     /// Set once the warning about a multi-valued `UIDTYPE` attribute has been logged.
-    warned_multiple_ids: AtomicBool,
+    has_warned_about_multiple_ids: AtomicBool,
 }
 
 impl LdapResolver {
@@ -79,7 +80,7 @@ impl LdapResolver {
                     servers: Arc::new(servers),
                     dn_cache: DnCache::default(),
                     domain_cache: DomainCache::default(),
-                    warned_multiple_ids: AtomicBool::new(false),
+                    has_warned_about_multiple_ids: AtomicBool::new(false),
                 });
             }
             Ok(Err(error)) => error.to_string(),
@@ -102,13 +103,13 @@ impl LdapResolver {
         self.lookup(query, deadline, false).await
     }
 
-    async fn by_login(&self, login: &str, deadline: Instant) -> Result<Vec<Entry>, DirectoryError> {
+    async fn search_by_login(&self, login: &str, deadline: Instant) -> Result<Vec<Entry>, DirectoryError> {
         if login.is_empty() {
             return Ok(Vec::new());
         }
         let filter = self.config().filters.for_login(login);
         let FoundEntries { entries, .. } =
-            self.find(&self.query(&self.config().base, Scope::Subtree, filter), deadline).await?;
+            self.find(&self.query(&self.config().base_dn, Scope::Subtree, filter), deadline).await?;
         if entries.len() > 1 {
             tracing::warn!(
                 resolver.name = %self.config().name,
@@ -119,11 +120,11 @@ impl LdapResolver {
         Ok(entries)
     }
 
-    async fn by_uid(&self, uid: &str, deadline: Instant) -> Result<Option<Entry>, DirectoryError> {
+    async fn find_entry_by_uid(&self, uid: &str, deadline: Instant) -> Result<Option<Entry>, DirectoryError> {
         let config = self.config();
         match &config.uid {
             UidType::Dn => self.by_dn(uid, deadline).await,
-            UidType::Attribute(name) => self.find_under_base(filter::for_id(name, uid), deadline).await,
+            UidType::Attribute(name) => self.find_under_base(filter::id_filter(name, uid), deadline).await,
             UidType::ObjectGuid => {
                 let Some(bytes) = HEXLOWER_PERMISSIVE.decode(uid.as_bytes()).ok().filter(|b| b.len() == 16)
                 else {
@@ -134,7 +135,7 @@ impl LdapResolver {
                 {
                     return Ok(Some(entry));
                 }
-                self.find_under_base(filter::equals_bytes("objectGUID", &bytes), deadline).await
+                self.find_under_base(filter::binary_equality_filter("objectGUID", &bytes), deadline).await
             }
         }
     }
@@ -147,7 +148,7 @@ impl LdapResolver {
         }
         match self.find(&self.query(dn, Scope::Base, ANY_ENTRY.to_owned()), deadline).await {
             Ok(found) => Ok(found.entries.into_iter().next()),
-            Err(DirectoryError::Result { code: NO_SUCH_OBJECT | INVALID_DN, .. }) => Ok(None),
+            Err(DirectoryError::ErrorResult { code: NO_SUCH_OBJECT | INVALID_DN, .. }) => Ok(None),
             Err(error) => Err(error),
         }
     }
@@ -157,7 +158,7 @@ impl LdapResolver {
         filter: String,
         deadline: Instant,
     ) -> Result<Option<Entry>, DirectoryError> {
-        let found = self.find(&self.query(&self.config().base, Scope::Subtree, filter), deadline).await?;
+        let found = self.find(&self.query(&self.config().base_dn, Scope::Subtree, filter), deadline).await?;
         Ok(found.entries.into_iter().next())
     }
 
@@ -169,7 +170,7 @@ impl LdapResolver {
             UidType::Attribute(name) => {
                 // Keep using the first value, or existing users would lose their tokens.
                 if entry.sorted_values(name).len() > 1
-                    && !self.warned_multiple_ids.swap(true, Ordering::Relaxed)
+                    && !self.has_warned_about_multiple_ids.swap(true, Ordering::Relaxed)
                 {
                     tracing::warn!(
                         resolver.name = %config.name,
@@ -188,7 +189,8 @@ impl LdapResolver {
         let (mut attributes, mut value_lists) = (BTreeMap::new(), BTreeMap::new());
         for (field, attribute) in &config.attributes {
             let values = entry.sorted_values(attribute);
-            // Use the first value in server order, so that OTPs keep going to the same address.
+            // Use the first value in the order returned by the server, so that OTPs are always sent to the same
+            // address.
             let is_login = attribute.eq_ignore_ascii_case(&config.login_attribute);
             let value =
                 if is_login { login.clone() } else { entry.first_value(attribute).unwrap_or_default() };
@@ -251,7 +253,7 @@ impl LdapResolver {
         let dn = match &self.config().uid {
             UidType::Dn => Some(uid.as_str().to_owned()),
             UidType::ObjectGuid | UidType::Attribute(_) => {
-                self.by_uid(uid.as_str(), deadline).await?.map(|entry| entry.dn)
+                self.find_entry_by_uid(uid.as_str(), deadline).await?.map(|entry| entry.dn)
             }
         };
         Ok(dn.filter(|dn| !dn.is_empty()))
@@ -300,8 +302,8 @@ impl LdapResolver {
     /// Searches on a separate connection, so that listings do not block lookups.
     async fn search_users(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DirectoryError> {
         let config = self.config();
-        let filter = config.filters.for_list(&filter::conditions(terms, &config.attributes));
-        let query = self.query(&config.base, Scope::Subtree, filter);
+        let filter = config.filters.list_filter(&filter::conditions(terms, &config.attributes));
+        let query = self.query(&config.base_dn, Scope::Subtree, filter);
         let query = Query { timeout: config.response_timeout, attributes: config.base_attributes(), ..query };
         // The page size is a quarter of the size limit, as in LinOTP.
         let page = if config.size_limit == 0 {
@@ -324,9 +326,9 @@ impl LdapResolver {
 
     async fn run_test(&self) -> Result<ResolverTest, DirectoryError> {
         let config = self.config();
-        let query = self.query(&config.base, Scope::Subtree, config.filters.for_list(""));
+        let query = self.query(&config.base_dn, Scope::Subtree, config.filters.list_filter(""));
         let mut connection = self.servers.connect_ignoring_backoff().await?;
-        let found = search::limited(&mut connection.ldap, &query, config.size_limit).await?;
+        let found = search::search_with_limit(&mut connection.ldap, &query, config.size_limit).await?;
         let problem = if found.entries.is_empty() {
             String::new()
         } else {
@@ -387,10 +389,10 @@ impl UserIdResolver for LdapResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         self.run(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
-            let mut entries = self.by_login(login, deadline).await?;
+            let mut entries = self.search_by_login(login, deadline).await?;
             if entries.is_empty() && self.config().has_account_status {
                 // Boxed to keep the future small for all other lookups.
-                entries = Box::pin(self.by_windows_name(login, deadline)).await?;
+                entries = Box::pin(self.find_by_windows_name(login, deadline)).await?;
             }
             let mut users = Vec::new();
             for entry in entries {
@@ -403,7 +405,7 @@ impl UserIdResolver for LdapResolver {
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         self.run(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
-            let Some(entry) = self.by_uid(uid.as_str(), deadline).await? else { return Ok(None) };
+            let Some(entry) = self.find_entry_by_uid(uid.as_str(), deadline).await? else { return Ok(None) };
             Ok(Some(Arc::new(self.to_full_user(&entry, deadline).await?)))
         })
     }
@@ -412,7 +414,7 @@ impl UserIdResolver for LdapResolver {
     fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         self.run(async move {
             let deadline = Instant::now() + LOOKUP_TIMEOUT;
-            let entry = self.by_uid(uid.as_str(), deadline).await?;
+            let entry = self.find_entry_by_uid(uid.as_str(), deadline).await?;
             entry.map(|entry| self.to_user(&entry).map(Arc::new)).transpose()
         })
     }

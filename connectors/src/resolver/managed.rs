@@ -104,6 +104,6 @@ impl UserIdResolver for ManagedResolver {
     }
 
     fn test(&self) -> ResolverFuture<'_, ResolverTest> {
-        Box::pin(async move { Ok(ResolverTest::Rows(self.users.len().try_into().unwrap_or(u64::MAX))) })
+        Box::pin(async move { Ok(ResolverTest::RowCount(self.users.len().try_into().unwrap_or(u64::MAX))) })
     }
 }

@@ -73,7 +73,7 @@ impl PasswdResolver {
             is_file,
             current: ArcSwap::from_pointee(snapshot),
             timer: CheckTimer::default(),
-            opened: Instant::now(),
+            opened_at: Instant::now(),
             refresh_lock: Mutex::new(()),
         };
         Self { store: Arc::new(file_state) }
@@ -207,7 +207,7 @@ impl UserIdResolver for PasswdResolver {
                     .push(format!("duplicate logins (these cannot log in): {}", table.ambiguous_logins()));
             }
             Ok(if problems.is_empty() {
-                ResolverTest::Rows(rows)
+                ResolverTest::RowCount(rows)
             } else {
                 ResolverTest::RowsWithWarning { rows, problem: problems.join("; ") }
             })
@@ -224,7 +224,7 @@ struct FileState {
     is_file: bool,
     current: ArcSwap<Snapshot>,
     timer: CheckTimer,
-    opened: Instant,
+    opened_at: Instant,
     /// Held while checking the file, so that a large file is not read twice concurrently.
     refresh_lock: Mutex<()>,
 }
@@ -239,7 +239,7 @@ impl FileState {
 
     fn is_check_due(&self) -> bool {
         self.is_file
-            && self.timer.is_due(u64::try_from(self.opened.elapsed().as_millis()).unwrap_or(u64::MAX))
+            && self.timer.is_due(u64::try_from(self.opened_at.elapsed().as_millis()).unwrap_or(u64::MAX))
     }
 
     fn refresh(&self) {
@@ -273,22 +273,22 @@ impl FileState {
 /// Lets one caller per [`FILE_CHECK_INTERVAL`] check the file.
 #[derive(Debug)]
 struct CheckTimer {
-    next_ms: AtomicU64,
+    next_check_ms: AtomicU64,
 }
 
 impl Default for CheckTimer {
     fn default() -> Self {
-        Self { next_ms: AtomicU64::new(INTERVAL_MS) }
+        Self { next_check_ms: AtomicU64::new(INTERVAL_MS) }
     }
 }
 
 impl CheckTimer {
     /// Returns true for exactly one caller once the interval has elapsed.
     fn is_due(&self, now_ms: u64) -> bool {
-        let due_ms = self.next_ms.load(Ordering::Relaxed);
+        let due_ms = self.next_check_ms.load(Ordering::Relaxed);
         now_ms >= due_ms
             && self
-                .next_ms
+                .next_check_ms
                 .compare_exchange(
                     due_ms,
                     now_ms.saturating_add(INTERVAL_MS),

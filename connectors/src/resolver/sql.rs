@@ -47,8 +47,9 @@ impl SqlResolver {
     /// Connects to the database. A missing or invalid table is only logged, as in LinOTP: it may be created later.
     pub(crate) fn probe(&self) -> ResolverFuture<'_, ()> {
         self.run(async move {
-            let problem = match self.database.query_ignoring_backoff(|table| table.by_login("")).await {
-                Ok((table, _)) => table.missing.clone(),
+            let problem = match self.database.query_ignoring_backoff(|table| table.select_by_login("")).await
+            {
+                Ok((table, _)) => table.missing_columns.clone(),
                 Err(DatabaseError::Unusable(failure)) => failure.message,
                 Err(error @ DatabaseError::Unreachable(_)) => return Err(error),
             };
@@ -65,7 +66,7 @@ impl SqlResolver {
         if login.is_empty() {
             return Ok(Vec::new());
         }
-        let (table, rows) = self.database.look_up(|table| Some(table.by_login(login))).await?;
+        let (table, rows) = self.database.look_up(|table| Some(table.select_by_login(login))).await?;
         let mut users: Vec<Arc<UserEntry>> = Vec::new();
         for user in rows.into_iter().filter_map(|row| table.user(row)) {
             if table.matches_login(&user, login) && users.iter().all(|known| known.user_id != user.user_id) {
@@ -82,8 +83,8 @@ impl SqlResolver {
         Ok(users)
     }
 
-    async fn by_uid(&self, uid: &UserId) -> Result<Option<UserEntry>, DatabaseError> {
-        let (table, rows) = self.database.look_up(|table| Some(table.by_id(uid))).await?;
+    async fn find_by_uid(&self, uid: &UserId) -> Result<Option<UserEntry>, DatabaseError> {
+        let (table, rows) = self.database.look_up(|table| Some(table.select_by_id(uid))).await?;
         // The database may ignore differences such as case, so check that the ID matches exactly.
         Ok(rows.into_iter().filter_map(|row| table.user(row)).find(|user| user.user_id == *uid))
     }
@@ -124,7 +125,7 @@ impl SqlResolver {
             Ok(limit) if limit > 0 && !terms.is_empty() => limit.min(LIST_ROWS_MAX),
             Ok(_) | Err(_) => LIST_ROWS_MAX,
         };
-        let (table, rows) = self.database.list(|table| table.matching(terms, limit)).await?;
+        let (table, rows) = self.database.list(|table| table.select_matching(terms, limit)).await?;
         if rows.len() > limit {
             if terms.is_empty() {
                 let text = format!("the table has more than {limit} users, too many to list");
@@ -142,8 +143,8 @@ impl SqlResolver {
         let count = rows.into_iter().flatten().flatten().next().and_then(|text| text.parse().ok());
         let rows = count
             .ok_or_else(|| DatabaseError::Unusable(ResolverFailure::other("failed to count the users")))?;
-        Ok(match table.missing.as_str() {
-            "" => ResolverTest::Rows(rows),
+        Ok(match table.missing_columns.as_str() {
+            "" => ResolverTest::RowCount(rows),
             problem => ResolverTest::RowsWithWarning { rows, problem: problem.to_owned() },
         })
     }
@@ -167,7 +168,7 @@ impl UserIdResolver for SqlResolver {
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
-        self.run(async move { Ok(self.by_uid(uid).await?.map(Arc::new)) })
+        self.run(async move { Ok(self.find_by_uid(uid).await?.map(Arc::new)) })
     }
 
     fn check_password<'a>(

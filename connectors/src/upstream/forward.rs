@@ -31,7 +31,7 @@ pub(crate) enum ForwardError {
     #[error("the server did not reply in time")]
     Timeout,
     #[error("the server closed the connection or sent invalid HTTP")]
-    BrokenReply,
+    MalformedReply,
     #[error("RADIUS server")]
     Radius(#[from] RadiusError),
     #[error("{server} cannot be reached: {problem}")]
@@ -94,7 +94,8 @@ impl Servers {
         let deadline = Instant::now() + TIMEOUT;
         let share = TIMEOUT / u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
         let servers = self.health.sort_by_health(servers);
-        // Do not hedge HTTP requests: another node of the same cluster would only report that the OTP is already used.
+        // Do not send hedged (overlapping) HTTP requests. If the servers belong to one cluster, the second would just
+        // report that the OTP has already been used.
         let attempts = servers.iter().map(|(name, server)| {
             let is_http = matches!(server, RemoteServer::Http { .. });
             (
@@ -153,7 +154,7 @@ impl Servers {
         deadline: Instant,
     ) -> ForwardResult {
         let url = Url::parse(url).map_err(|_| ForwardError::Url)?;
-        // A login by token serial has no user name.
+        // Omit the `user` parameter for a login by token serial, which has no user name.
         let user = Some(("user", login.user.as_str())).filter(|(_, user)| !user.is_empty());
         let own = user.into_iter().chain([("pass", login.pass.expose())]);
         let others = login.parameters.iter().map(|(name, text)| (name.as_str(), text.as_str()));
@@ -186,20 +187,21 @@ impl Servers {
 }
 
 fn transfer_error(error: &reqwest::Error) -> ForwardError {
-    if error.is_timeout() { ForwardError::Timeout } else { ForwardError::BrokenReply }
+    if error.is_timeout() { ForwardError::Timeout } else { ForwardError::MalformedReply }
 }
 
 const fn is_response(decision: &ForwardResult) -> bool {
     !matches!(
         decision,
         Err(ForwardError::Timeout
-            | ForwardError::BrokenReply
+            | ForwardError::MalformedReply
             | ForwardError::NoResponse
             | ForwardError::Unreachable { .. })
     )
 }
 
-/// Classifies a reply. A challenge counts as an accept, since only a server that knows the login can issue one.
+/// Classifies a reply. A challenge is treated as an acceptance, because only a server that knows the user can issue a
+/// challenge.
 fn classify_reply(reply: RemoteReply) -> ServerReply<ForwardResult> {
     let is_reject = match &reply {
         RemoteReply::Accepted | RemoteReply::Challenged { .. } => false,

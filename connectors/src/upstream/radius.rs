@@ -1,7 +1,8 @@
 //! A RADIUS client for password authentication (RFC 2865, RFC 3579 section 3.2 for Message-Authenticator).
 //!
 //! An attacker who can modify packets can turn an Access-Reject without a Message-Authenticator into an Access-Accept
-//! (CVE-2024-3596). Old servers do not send one, so it is required only of servers that have sent one before.
+//! (CVE-2024-3596). Old servers do not send a Message-Authenticator, so the attribute is required only from servers
+//! that have sent it before.
 
 mod packet;
 
@@ -29,19 +30,19 @@ const ADDRESSES_MAX: usize = 8;
 /// Maximum number of entries in `SigningServers`.
 const SIGNING_SERVERS_MAX: usize = 10_000;
 
-/// State learned about RADIUS servers since this node started.
+/// Information that this node has gathered about RADIUS servers since it started.
 #[derive(Debug, Default)]
 pub(crate) struct RadiusState {
-    signers: SigningServers,
+    servers_known_to_sign: ServersKnownToSign,
     /// Tracked per address, because some addresses of a host may be unreachable.
     health: ServerHealth,
 }
 
 /// The servers that have sent a Message-Authenticator.
 #[derive(Debug, Default)]
-struct SigningServers(Mutex<HashSet<(String, u16)>>);
+struct ServersKnownToSign(Mutex<HashSet<(String, u16)>>);
 
-impl SigningServers {
+impl ServersKnownToSign {
     fn add(&self, server: &Server<'_>) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if state.len() < SIGNING_SERVERS_MAX {
@@ -103,7 +104,11 @@ async fn authenticate_at(
     let secret = server.secret.expose().as_bytes();
     let packet = Zeroizing::new(encode(identifier, &authenticator, secret, request)?);
     let pending = PendingRequest { identifier, authenticator: &authenticator, secret };
-    let policy = SignaturePolicy { server, signers: &state.signers, saw_unsigned: AtomicBool::new(false) };
+    let policy = SignaturePolicy {
+        server,
+        signers: &state.servers_known_to_sign,
+        saw_unsigned: AtomicBool::new(false),
+    };
     let is_only_address = addresses.len() == 1;
     let named = addresses.into_iter().map(|address| {
         let name: ServerKey = state.health.key(address.to_string(), Some(server.secret));
@@ -121,8 +126,9 @@ async fn authenticate_at(
     Ok(if policy.saw_unsigned.load(Ordering::Relaxed) { Outcome::Unsigned } else { Outcome::NoResponse })
 }
 
-/// Sends the request to one address, retransmitting until the deadline. A closed port fails immediately, unless there
-/// is no other address, in which case it keeps trying because the server may still be starting.
+/// Sends the request to one address, retransmitting until the deadline. If the port is closed, the exchange fails
+/// immediately, unless there is no other address to try. In that case, retransmission continues because the server may
+/// still be starting.
 async fn exchange(
     address: SocketAddr,
     packet: &[u8],
@@ -148,7 +154,7 @@ async fn exchange(
 /// Decides whether to accept replies without a Message-Authenticator.
 struct SignaturePolicy<'a> {
     server: &'a Server<'a>,
-    signers: &'a SigningServers,
+    signers: &'a ServersKnownToSign,
     saw_unsigned: AtomicBool,
 }
 

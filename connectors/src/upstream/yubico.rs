@@ -16,7 +16,8 @@ use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
 use crate::tls::{Trust, TrustError};
 use crate::upstream_health::{ServerHealth, ServerReply};
 
-/// Delay before the next server is also tried. A server waits up to one second for its peers.
+/// Delay before the request is also sent to the next server. It allows for the fact that a validation server waits up
+/// to one second for its peers.
 const HEDGE_DELAY: Duration = Duration::from_millis(1500);
 /// Maximum reply size in bytes. A typical reply is about 300 bytes.
 const REPLY_BYTES_MAX: usize = 8 * 1024;
@@ -65,7 +66,7 @@ pub(crate) struct YubicoServers {
 }
 
 impl YubicoServers {
-    /// Tries the servers in order until one accepts or rejects the OTP. Otherwise returns the last error.
+    /// Tries the servers in order until one accepts or rejects the OTP. If none does, returns the last error.
     pub(crate) async fn verify(
         &self,
         urls: &[String],

@@ -11,7 +11,8 @@ use super::support::TEST_TIMEOUT;
 
 /// How far the clock advances per step. All tasks get a chance to run between steps.
 const STEP: Duration = Duration::from_millis(10);
-/// Minimum real time per step of [`Clock::run`]. Longer than a step, so that the system clock is always ahead.
+/// Minimum real time per step of [`Clock::run`]. It is longer than the simulated time per step, so that the system
+/// clock always stays ahead of the test clock.
 const SLOW_TICK: Duration = Duration::from_millis(12);
 /// Minimum real time per step of [`Clock::skip`].
 const FAST_TICK: Duration = Duration::from_millis(1);
@@ -23,7 +24,7 @@ const FAST_TICK: Duration = Duration::from_millis(1);
 pub(crate) struct Clock(Sender<()>);
 
 impl Clock {
-    /// Stops the clock for the rest of the test: servers may take as long as they need.
+    /// Stops the clock for the rest of the test, so that slow servers cannot cause timeouts.
     pub(crate) fn stop() -> Self {
         pause();
         let (sender, receiver) = channel();
@@ -42,21 +43,21 @@ impl Clock {
         condition: impl Fn() -> bool,
         work: F,
     ) -> impl Future<Output = F::Output> {
-        step_during(Box::pin(work), SLOW_TICK, condition)
+        advance_clock_during(Box::pin(work), SLOW_TICK, condition)
     }
 
     /// Fast-forwards the clock until `work` is done. Any server that needs to respond must run on the test's runtime.
-    pub(crate) fn skip<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
-        self.skip_while(|| true, work)
+    pub(crate) fn fast_forward_through<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
+        self.skip_time_while(|| true, work)
     }
 
     /// Like [`Self::skip`], but pauses the clock while `condition` is false, giving external servers time to respond.
-    pub(crate) fn skip_while<F: Future>(
+    pub(crate) fn skip_time_while<F: Future>(
         &self,
         condition: impl Fn() -> bool,
         work: F,
     ) -> impl Future<Output = F::Output> {
-        step_during(Box::pin(work), FAST_TICK, condition)
+        advance_clock_during(Box::pin(work), FAST_TICK, condition)
     }
 }
 
@@ -69,7 +70,7 @@ impl Drop for Clock {
 }
 
 #[expect(clippy::disallowed_methods, reason = "real time passes on a thread of the blocking pool")]
-async fn step_during<F: Future>(
+async fn advance_clock_during<F: Future>(
     mut work: Pin<Box<F>>,
     tick: Duration,
     condition: impl Fn() -> bool,

@@ -44,7 +44,7 @@ async fn user_lookups_go_to_the_resolver() {
     assert_eq!(user_id(&connectors, &files, "alice").await.as_deref(), Some("7"));
     assert_eq!(user_id(&connectors, &files, "bob").await, None);
     // The fingerprint is the start of the file's `sha256sum`.
-    assert_eq!(connectors.status().files, [("files".to_owned(), 0xb453_e9d7_4066)]);
+    assert_eq!(connectors.status().passwd_file_fingerprints, [("files".to_owned(), 0xb453_e9d7_4066)]);
 
     for (password, expected) in [("password", true), ("passwort", false), ("", false)] {
         let (resolver, user_id, password) = (files.clone(), "7".into(), password.into());
@@ -112,7 +112,7 @@ async fn administrator_passwords_are_hashed_and_verified() {
     }
 }
 
-/// A passwd file and imported users, both kept in the cluster.
+/// Covers both a passwd file whose contents are stored in the cluster, and imported users.
 #[tokio::test]
 async fn users_stored_in_the_cluster_need_no_file() {
     let user = |id: &str, login: &str, password: &str| ManagedUser {
@@ -131,7 +131,7 @@ async fn users_stored_in_the_cluster_need_no_file() {
         let mut resolver = TestResolver::new(super::support::resolver(kind, &parameters.into()));
         Arc::make_mut(&mut resolver.resolver.definition).readonly = true;
         let alice = resolver.by_login("alice").await.unwrap().unwrap();
-        assert_eq!(resolver.by_id("7").await.unwrap(), Some(alice.clone()));
+        assert_eq!(resolver.find_by_id("7").await.unwrap(), Some(alice.clone()));
         assert!(!format!("{alice:?}").contains("abJn"), "{alice:?}");
         assert_eq!(resolver.by_login("carol").await, Ok(None));
         for (login, password, expected) in [
@@ -148,6 +148,6 @@ async fn users_stored_in_the_cluster_need_no_file() {
             2,
             "password must not be a searchable field"
         );
-        assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::Rows(2)));
+        assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::RowCount(2)));
     }
 }

@@ -62,7 +62,7 @@ pub(crate) fn unreachable_url() -> String {
     format!("http://127.0.0.1:{}/validate/check", free_ports(1))
 }
 
-async fn ask(urls: Vec<String>) -> Answer {
+async fn forward_login_to(urls: Vec<String>) -> Answer {
     let servers = urls.into_iter().map(|url| RemoteServer::Http { url, verify_tls: true }).collect();
     let login = ForwardedLogin {
         user: "h+ns".to_owned(),
@@ -78,7 +78,7 @@ async fn login_is_posted_to_first_reachable_server() {
     let _clock = Clock::stop();
     let body = r#"{"result":{"status":true,"value":true}}"#;
     let (url, task) = server(reply("200 OK", body)).await;
-    let answer = ask(vec![unreachable_url(), url]).await;
+    let answer = forward_login_to(vec![unreachable_url(), url]).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Http(body.to_owned())));
     let request = task.await.unwrap();
     assert!(request.starts_with("POST /validate/check HTTP/1.1\r\n"), "{request}");
@@ -94,10 +94,13 @@ async fn unavailable_server_is_skipped() {
     for status in ["502 Bad Gateway", "503 Service Unavailable"] {
         let (first, _task) = server(reply(status, "")).await;
         let (second, _task) = server(reply("200 OK", "{}")).await;
-        assert_eq!(ask(vec![first, second]).await, Answer::Remote(RemoteReply::Http("{}".to_owned())));
+        assert_eq!(
+            forward_login_to(vec![first, second]).await,
+            Answer::Remote(RemoteReply::Http("{}".to_owned()))
+        );
         let (only, _task) = server(reply(status, "")).await;
         let expected = format!("the server replied with HTTP status {}", &status[..3]);
-        assert_eq!(ask(vec![only]).await, Answer::Unavailable(expected));
+        assert_eq!(forward_login_to(vec![only]).await, Answer::Unavailable(expected));
     }
 }
 
@@ -113,13 +116,13 @@ async fn invalid_replies_are_reported_without_the_password() {
     ] {
         let (first, _task) = server(first).await;
         let (second, task) = server(reply("200 OK", "{}")).await;
-        assert_eq!(ask(vec![first, second]).await, Answer::Unavailable(expected.to_owned()));
+        assert_eq!(forward_login_to(vec![first, second]).await, Answer::Unavailable(expected.to_owned()));
         task.abort();
     }
     let refused = "127.0.0.1 cannot be reached: Connection refused (os error 111)".to_owned();
-    assert_eq!(ask(vec![unreachable_url()]).await, Answer::Unavailable(refused));
+    assert_eq!(forward_login_to(vec![unreachable_url()]).await, Answer::Unavailable(refused));
     let unparsable = "forward_server contains an invalid URL".to_owned();
-    assert_eq!(ask(vec!["http://[".to_owned()]).await, Answer::Unavailable(unparsable));
+    assert_eq!(forward_login_to(vec!["http://[".to_owned()]).await, Answer::Unavailable(unparsable));
 }
 
 /// The error must tell the administrator why logins fail.
@@ -128,7 +131,7 @@ async fn invalid_replies_are_reported_without_the_password() {
 async fn password_is_not_sent_to_untrusted_server() {
     let _clock = Clock::stop();
     let server = TlsServer::start();
-    let answer = ask(vec![format!("https://{}/validate/check", server.address)]).await;
+    let answer = forward_login_to(vec![format!("https://{}/validate/check", server.address)]).await;
     let expected = "127.0.0.1 cannot be reached: invalid peer certificate: UnknownIssuer".to_owned();
     assert_eq!(answer, Answer::Unavailable(expected));
 }

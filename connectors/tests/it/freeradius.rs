@@ -94,7 +94,7 @@ impl Drop for FreeRadius {
 }
 
 /// Returns the name of the FreeRADIUS binary. Fails the test if it is not installed.
-pub(crate) fn program() -> Option<&'static str> {
+pub(crate) fn find_freeradius_binary() -> Option<&'static str> {
     let found = ["freeradius", "radiusd"].into_iter().find(|name| {
         Command::new(name).arg("-v").stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok()
     });

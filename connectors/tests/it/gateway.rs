@@ -20,9 +20,9 @@ struct Counts {
     /// How many times the proxy has dropped its connections.
     generation: AtomicUsize,
     /// The 1-based sequence number of the newest connection.
-    newest: AtomicUsize,
+    newest_connection: AtomicUsize,
     /// The sequence number of the newest connection on which a packet was dropped.
-    last_stalled: AtomicUsize,
+    last_stalled_connection: AtomicUsize,
     /// Number of packets currently being delayed.
     delayed: AtomicUsize,
 }
@@ -50,7 +50,7 @@ impl FaultyProxy {
         let shared = Arc::clone(&counts);
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
-                let number = shared.newest.fetch_add(1, Ordering::Relaxed) + 1;
+                let number = shared.newest_connection.fetch_add(1, Ordering::Relaxed) + 1;
                 let (from_client, to_client) = client.into_split();
                 let server = TcpStream::connect(("127.0.0.1", server)).await.unwrap();
                 let (from_server, to_server) = server.into_split();
@@ -68,7 +68,7 @@ impl FaultyProxy {
     /// Returns the number of connections accepted so far.
     #[allow(dead_code, reason = "the unit tests, which share this file, do not count connections")]
     pub(crate) fn connections(&self) -> usize {
-        self.counts.newest.load(Ordering::Relaxed)
+        self.counts.newest_connection.load(Ordering::Relaxed)
     }
 
     pub(crate) fn drop_connections(&self) {
@@ -83,8 +83,8 @@ impl FaultyProxy {
 
     /// Returns true if the newest connection has lost a packet, so its client will never get a response.
     pub(crate) fn is_stalled(&self) -> bool {
-        let stalled = self.counts.last_stalled.load(Ordering::Relaxed);
-        stalled > 0 && stalled == self.counts.newest.load(Ordering::Relaxed)
+        let stalled = self.counts.last_stalled_connection.load(Ordering::Relaxed);
+        stalled > 0 && stalled == self.counts.newest_connection.load(Ordering::Relaxed)
     }
 }
 
@@ -95,7 +95,7 @@ async fn forward(
     number: usize,
     counts: Arc<Counts>,
 ) {
-    let Counts { generation: current_generation, last_stalled: stalled, delayed, .. } = &*counts;
+    let Counts { generation: current_generation, last_stalled_connection: stalled, delayed, .. } = &*counts;
     let initial_generation = current_generation.load(Ordering::Relaxed);
     let (mut packet, mut passed) = ([0; 4096], 0);
     while let Ok(length @ 1..) = from.read(&mut packet).await {

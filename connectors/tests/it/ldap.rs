@@ -60,9 +60,9 @@ async fn users_are_found_and_their_passwords_checked() {
         let attribute = |name: &str| alice.attributes.get(name).map(String::as_str);
         assert_eq!((attribute("email"), attribute("givenname")), (Some("alice@example.com"), Some("Alice")));
         assert_eq!(attribute("userid"), Some(alice.user_id.as_str()));
-        assert_eq!(resolver.by_id(alice.user_id.as_str()).await.unwrap(), Some(alice.clone()));
+        assert_eq!(resolver.find_by_id(alice.user_id.as_str()).await.unwrap(), Some(alice.clone()));
         for id in ["", "uid=nobody,dc=example", "no name", "*", "ffffffffffffffffffffffffffffffff"] {
-            assert_eq!(resolver.by_id(id).await, Ok(None), "{uid_type} {id}");
+            assert_eq!(resolver.find_by_id(id).await, Ok(None), "{uid_type} {id}");
         }
         for (password, expected) in [("alice-password", true), ("bob-password", false), ("", false)] {
             assert_eq!(resolver.accepts("alice", password).await, Ok(expected), "{uid_type} {password}");
@@ -136,7 +136,7 @@ async fn fails_over_only_if_a_server_is_unreachable() {
     );
     let alice = "uid=alice,dc=example";
     assert_eq!(resolver.accepts("alice", "alice-password").await, Ok(true));
-    // The first server has recovered, but stays blocked for a minute.
+    // The first server has recovered, but the resolver still treats it as down for a minute.
     let first = UnresponsiveServer::at(dead);
     assert_eq!(resolver.accepts_id(alice, "alice-password").await, Ok(true));
     assert_eq!(resolver.accepts_id(alice, "wrong").await, Ok(false));
@@ -177,7 +177,7 @@ async fn logs_account_problems_but_not_wrong_passwords() {
     {
         let resolver = ldap_resolver(&uri(rejecting_server(data)), &[("UIDTYPE", "DN")]);
         assert_eq!(resolver.accepts_id(alice, "geheim").await, Ok(false));
-        let lines = log.lines("rejected a user's bind");
+        let lines = log.lines_containing("rejected a user's bind");
         let is_logged =
             reason.map(|reason| lines.iter().any(|line| line.contains(reason) && line.contains(alice)));
         assert!(is_logged.unwrap_or(lines.is_empty()), "{data}: {lines:?}");
@@ -187,7 +187,7 @@ async fn logs_account_problems_but_not_wrong_passwords() {
             "{problem}"
         );
     }
-    assert!(log.lines("geheim").is_empty());
+    assert!(log.lines_containing("geheim").is_empty());
 }
 
 /// Directories lock an account after a few wrong passwords, so one typo must not count twice.
@@ -197,7 +197,8 @@ async fn password_is_never_sent_to_a_second_server() {
     let (first, second) = (UnresponsiveServer::new(), UnresponsiveServer::new());
     let resolver =
         ldap_resolver(&format!("{},{}", uri(first.port()), uri(second.port())), &[("UIDTYPE", "DN")]);
-    let problem = clock.skip(resolver.accepts_id("uid=alice,dc=example", "x")).await.unwrap_err();
+    let problem =
+        clock.fast_forward_through(resolver.accepts_id("uid=alice,dc=example", "x")).await.unwrap_err();
     assert!(problem.contains("bind timed out"), "{problem}");
     assert!(first.was_contacted() && !second.was_contacted());
 }
@@ -241,7 +242,7 @@ async fn connections_are_encrypted_and_certificates_checked_as_configured() {
 /// Lists 10,000 users, which the server returns in pages of 500.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn lists_are_paged_and_tests_respect_the_size_limit() {
+async fn lists_are_paged_and_connection_tests_respect_the_size_limit() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(10_000, 1, false);
     let resolver = ldap_resolver(&uri(slapd.port), &[]);
@@ -296,7 +297,7 @@ async fn errors_give_the_cause_without_the_password() {
 
 /// A successful bind: message 1, `BindResponse`, `success` (RFC 4511, 4.2.2).
 const BIND_SUCCESS: &[u8] = b"\x30\x0c\x02\x01\x01\x61\x07\x0a\x01\x00\x04\x00\x04\x00";
-/// An entry `uid=a` with the attributes `uid` and `entryUUID`, as message 2.
+/// An entry `uid=a` with the attributes `uid` and `entryUUID`, encoded as an LDAP message with message ID 2.
 const ENTRY: &[u8] = b"\x30\x2e\x02\x01\x02\x64\x29\x04\x05uid=a\x30\x20\x30\x0a\x04\x03uid\x31\x03\x04\x01a\
     \x30\x12\x04\x09entryUUID\x31\x05\x04\x03abc";
 /// `SearchResultDone`.
@@ -344,7 +345,7 @@ async fn unresponsive_server_is_blocked_after_one_attempt() {
     let clock = Clock::stop();
     let unresponsive = UnresponsiveServer::new();
     let resolver = ldap_resolver(&uri(unresponsive.port()), &[]);
-    let problem = clock.skip(resolver.by_login("alice")).await.unwrap_err();
+    let problem = clock.fast_forward_through(resolver.by_login("alice")).await.unwrap_err();
     assert!(problem.contains("timed out after"), "{problem}");
     assert!(unresponsive.was_contacted());
     for _ in 0..100 {
@@ -352,7 +353,7 @@ async fn unresponsive_server_is_blocked_after_one_attempt() {
         assert!(problem.contains("will be retried in"), "{problem}");
     }
     assert!(!unresponsive.was_contacted());
-    // The resolver test ignores the backoff.
-    assert!(matches!(clock.skip(resolver.test()).await, Answer::ResolverFailed(_)));
+    // Testing the resolver's connection bypasses the backoff.
+    assert!(matches!(clock.fast_forward_through(resolver.test()).await, Answer::ResolverFailed(_)));
     assert!(unresponsive.was_contacted());
 }

@@ -28,7 +28,10 @@ async fn active_directory_users_include_account_status() {
         slapd.set("uid=alice,dc=example", "accountExpires", expires).await;
         let alice = directory.by_login("alice").await.unwrap().unwrap();
         assert_eq!(alice.account, AccountStatus { is_disabled, expires_at, ..enabled });
-        assert_eq!(directory.by_id(alice.user_id.as_str()).await.unwrap().unwrap().account, alice.account);
+        assert_eq!(
+            directory.find_by_id(alice.user_id.as_str()).await.unwrap().unwrap().account,
+            alice.account
+        );
         assert_eq!(other.by_login("alice").await.unwrap().unwrap().account, AccountStatus::ENABLED);
     }
 }

@@ -1,4 +1,4 @@
-//! Reuse of connections and lookups for users' binds.
+//! Tests that connections and lookup results are reused when binding as a user.
 
 use super::clock::Clock;
 use super::gateway::FaultyProxy;
@@ -7,7 +7,7 @@ use super::slapd::Slapd;
 
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
-async fn users_share_a_connection_but_not_its_authentication() {
+async fn users_share_a_connection_but_authenticate_separately() {
     let _clock = Clock::stop();
     let slapd = Slapd::start(0, 1, false);
     let proxy = FaultyProxy::start(slapd.port).await;
@@ -36,7 +36,7 @@ async fn bind_on_a_dead_connection_is_not_resent_and_does_not_block_the_server()
     let bind = || resolver.accepts_id("uid=alice,dc=example", "alice-password");
     assert_eq!(bind().await, Ok(true));
     proxy.drop_connections();
-    assert!(clock.skip_while(|| proxy.is_stalled(), bind()).await.is_err());
+    assert!(clock.skip_time_while(|| proxy.is_stalled(), bind()).await.is_err());
     assert_eq!(proxy.connections(), 1);
     assert_eq!(bind().await, Ok(true));
 }

@@ -21,7 +21,7 @@ async fn lookups_succeed_after_firewall_drops_idle_connection() {
     proxy.drop_connections();
     let logins = ["user00001", "user00002", "user00003", "user00004", "user00005"];
     let lookups = join_all(logins.map(|login| resolver.by_login(login)));
-    let found = clock.skip_while(|| proxy.is_stalled(), lookups).await;
+    let found = clock.skip_time_while(|| proxy.is_stalled(), lookups).await;
     let found: Vec<_> = found.into_iter().map(|user| user.unwrap().is_some()).collect();
     assert_eq!(found, [true; 5]);
     assert!(resolver.by_login("user00006").await.unwrap().is_some(), "the server must not be blocked");
@@ -37,11 +37,12 @@ async fn search_is_retried_even_with_short_response_timeout() {
     let resolver = ldap_resolver(&uri(proxy.port()), &[("TIMEOUT", "5;1")]);
     assert!(resolver.by_login("alice").await.unwrap().is_some());
     proxy.drop_connections();
-    assert!(clock.skip_while(|| proxy.is_stalled(), resolver.by_login("bob")).await.unwrap().is_some());
+    assert!(clock.skip_time_while(|| proxy.is_stalled(), resolver.by_login("bob")).await.unwrap().is_some());
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 
-/// A server that answers only binds would pass a connection-only health check.
+/// A server that responds to bind requests but to nothing else would pass a health check that only tests the
+/// connection.
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn fails_over_from_server_that_answers_only_binds() {
@@ -53,14 +54,14 @@ async fn fails_over_from_server_that_answers_only_binds() {
     let started = Instant::now();
     let is_waiting = || unresponsive.is_stalled() && started.elapsed() < Duration::from_millis(1900);
     for login in ["alice", "bob", "alice"] {
-        assert!(clock.skip_while(is_waiting, both.by_login(login)).await.unwrap().is_some());
+        assert!(clock.skip_time_while(is_waiting, both.by_login(login)).await.unwrap().is_some());
     }
     assert_eq!(both.accepts("alice", "alice-password").await, Ok(true));
     // With no other server to fail over to, this server is eventually blocked.
     let single_server = ldap_resolver(&uri(unresponsive.port()), &[("TIMEOUT", "5;1")]);
     for _ in 0..3 {
         let problem = clock
-            .skip_while(|| unresponsive.is_stalled(), single_server.by_login("alice"))
+            .skip_time_while(|| unresponsive.is_stalled(), single_server.by_login("alice"))
             .await
             .unwrap_err();
         assert!(problem.contains("request timed out"), "{problem}");

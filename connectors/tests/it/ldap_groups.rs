@@ -64,7 +64,7 @@ async fn all_aliases_resolve_to_one_canonical_login() {
         let user = resolver.by_login(input).await.unwrap().unwrap();
         assert_eq!((user.login.as_str(), user.ignores_case), (login, true), "{input}");
         assert_eq!(user.attributes.get("username").map(String::as_str), Some(login), "{input}");
-        assert_eq!(resolver.by_id(user.user_id.as_str()).await.unwrap(), Some(user), "{input}");
+        assert_eq!(resolver.find_by_id(user.user_id.as_str()).await.unwrap(), Some(user), "{input}");
     }
     let robert = resolver.by_login("robert").await.unwrap().unwrap();
     assert_eq!(values(&robert, "username"), ["robert", "Bobby", "rbrown"]);
@@ -87,7 +87,7 @@ async fn multi_valued_id_is_logged_once() {
         for login in ["alice", "bob", "alice"] {
             assert!(resolver.by_login(login).await.unwrap().is_some());
         }
-        assert_eq!(log.lines("UIDTYPE attribute has several values").len(), times, "{uid_type}");
+        assert_eq!(log.lines_containing("UIDTYPE attribute has several values").len(), times, "{uid_type}");
     }
 }
 
@@ -177,12 +177,12 @@ fn message(stream: &mut TcpStream) -> Option<(u8, Vec<u8>)> {
 
 const BOB: &str = "CN=Bob\\, B,OU=Users,DC=corp,DC=example";
 const BIND: u8 = 0x60;
-const SEARCH: u8 = 0x63;
+const SEARCH_REQUEST_TAG: u8 = 0x63;
 const IN_CHAIN_OID: &[u8] = b"1.2.840.113556.1.4.1941";
 
 /// Starts a mock Active Directory in which Bob is a member of `Sales`, which is a member of `All`. It records group
 /// searches, and answers them only if `supports_groups` is set.
-fn active_directory(supports_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
+fn mock_active_directory(supports_groups: bool) -> (u16, Arc<Mutex<Vec<Vec<u8>>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     let searches = Arc::new(Mutex::new(Vec::new()));
@@ -201,12 +201,14 @@ fn serve(mut stream: TcpStream, search_log: &Mutex<Vec<Vec<u8>>>, supports_group
     while let Some((number, operation)) = message(&mut stream) {
         let answers = match operation.first() {
             Some(&BIND) => vec![tlv(0x61, done)],
-            Some(&SEARCH) if operation.windows(IN_CHAIN_OID.len()).any(|part| part == IN_CHAIN_OID) => {
+            Some(&SEARCH_REQUEST_TAG)
+                if operation.windows(IN_CHAIN_OID.len()).any(|part| part == IN_CHAIN_OID) =>
+            {
                 search_log.lock().unwrap().push(operation);
                 let group = |name: &str| entry(&format!("CN={name},OU=Groups,DC=corp,DC=example"), &[]);
                 if supports_groups { vec![group("Sales"), group("All"), tlv(0x65, done)] } else { Vec::new() }
             }
-            Some(&SEARCH) => {
+            Some(&SEARCH_REQUEST_TAG) => {
                 let group = ("memberOf", "CN=Sales,OU=Groups,DC=corp,DC=example");
                 vec![entry(BOB, &[("sAMAccountName", "bob"), group]), tlv(0x65, done)]
             }
@@ -232,15 +234,15 @@ const ACTIVE_DIRECTORY: [(&str, &str); 6] = [
 #[tokio::test]
 async fn slow_group_search_does_not_block_the_server() {
     let clock = Clock::stop();
-    let (port, searches) = active_directory(false);
+    let (port, searches) = mock_active_directory(false);
     let mut resolver = with_policy_attributes(ldap_resolver(&uri(port), &ACTIVE_DIRECTORY), &["memberOf"]);
     // Advance the clock only once the directory has received all group searches.
     let has_searches = |count| searches.lock().unwrap().len() >= count;
-    assert!(clock.skip_while(|| has_searches(1), resolver.by_login("bob")).await.is_err());
+    assert!(clock.skip_time_while(|| has_searches(1), resolver.by_login("bob")).await.is_err());
     // Run concurrently, so that no successful response resets the timeout count.
     let lookups =
         futures::future::join3(resolver.by_login("bob"), resolver.by_login("bob"), resolver.by_login("bob"));
-    let timed_out = clock.skip_while(|| has_searches(4), lookups).await;
+    let timed_out = clock.skip_time_while(|| has_searches(4), lookups).await;
     assert!(timed_out.0.is_err() && timed_out.1.is_err() && timed_out.2.is_err(), "{timed_out:?}");
     assert_eq!(searches.lock().unwrap().len(), 4);
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
@@ -251,7 +253,7 @@ async fn slow_group_search_does_not_block_the_server() {
 #[tokio::test]
 async fn active_directory_resolves_nested_groups() {
     let _clock = Clock::stop();
-    let (port, searches) = active_directory(true);
+    let (port, searches) = mock_active_directory(true);
     let changes = ACTIVE_DIRECTORY;
     let plain = ldap_resolver(&uri(port), &changes);
     assert!(plain.by_login("bob").await.unwrap().is_some());

@@ -21,7 +21,7 @@ impl Log {
     }
 
     /// Returns the lines that contain `text`.
-    pub(crate) fn lines(&self, text: &str) -> Vec<String> {
+    pub(crate) fn lines_containing(&self, text: &str) -> Vec<String> {
         self.0.lock().unwrap().iter().filter(|line| line.contains(text)).cloned().collect()
     }
 }

@@ -13,27 +13,30 @@ use tokio::task::JoinHandle;
 
 use super::clock::Clock;
 use super::message::{OTP, deliver, provider};
-use super::support::require;
+use super::support::require_program;
 
 pub(crate) struct ReceivedMail {
-    hello: String,
+    helo_name: String,
     recipient: String,
     pub(crate) source: String,
 }
 
 /// Starts a server that accepts one e-mail. It offers no extensions, so all input must be ASCII.
 pub(crate) async fn server() -> (u16, JoinHandle<ReceivedMail>) {
-    server_with("250 yes", true).await
+    start_mock_smtp_server("250 yes", true).await
 }
 
 /// Starts a server that replies to RCPT with `on_recipient`, and optionally never replies to QUIT.
-async fn server_with(on_recipient: &'static str, answers_quit: bool) -> (u16, JoinHandle<ReceivedMail>) {
+async fn start_mock_smtp_server(
+    on_recipient: &'static str,
+    answers_quit: bool,
+) -> (u16, JoinHandle<ReceivedMail>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     let task = tokio::spawn(async move {
         let mut stream = BufStream::new(listener.accept().await.unwrap().0);
         let mut received =
-            ReceivedMail { hello: String::new(), recipient: String::new(), source: String::new() };
+            ReceivedMail { helo_name: String::new(), recipient: String::new(), source: String::new() };
         let mut reply = "220 ready";
         loop {
             stream.write_all(format!("{reply}\r\n").as_bytes()).await.unwrap();
@@ -42,7 +45,7 @@ async fn server_with(on_recipient: &'static str, answers_quit: bool) -> (u16, Jo
             stream.read_line(&mut line).await.unwrap();
             reply = "250 yes";
             match line.split_whitespace().next().unwrap_or_default() {
-                "EHLO" => received.hello = line,
+                "EHLO" => received.helo_name = line,
                 "RCPT" => (received.recipient, reply) = (line, on_recipient),
                 "DATA" => {
                     stream.write_all(b"354 go on\r\n").await.unwrap();
@@ -72,7 +75,7 @@ print(json.dumps({
 
 /// Parses an e-mail with Python.
 fn read(source: &str) -> Value {
-    require("python3", "--version");
+    require_program("python3", "--version");
     let mut reader = Command::new("python3")
         .args(["-c", PARSER_SCRIPT])
         .stdin(Stdio::piped())
@@ -83,7 +86,8 @@ fn read(source: &str) -> Value {
     serde_json::from_slice(&reader.wait_with_output().unwrap().stdout).unwrap()
 }
 
-/// Sends e-mails with non-ASCII text in every field. Returns each received e-mail and its expected parsed form.
+/// Sends e-mails with non-ASCII text in every field. Returns each received e-mail together with the result expected
+/// from parsing it.
 async fn send_international_mails() -> Vec<(ReceivedMail, Value)> {
     let mut mails = Vec::new();
     let subject =
@@ -126,7 +130,7 @@ async fn send_international_mails() -> Vec<(ReceivedMail, Value)> {
 #[tokio::test]
 async fn non_ascii_names_subjects_and_domains_are_encoded() {
     let _clock = Clock::stop();
-    for (ReceivedMail { hello, recipient, source }, _) in send_international_mails().await {
+    for (ReceivedMail { helo_name: hello, recipient, source }, _) in send_international_mails().await {
         assert_eq!(hello, "EHLO otp1.example.com\r\n");
         // Computed with Python's `idna` codec.
         assert_eq!(recipient, "RCPT TO:<alice@xn--mller-kva.example>\r\n");
@@ -158,8 +162,8 @@ async fn ehlo_uses_a_domain_name() {
         "mailserver": "127.0.0.1", "mailserver_port": port, "mailsender": "otp@example.com",
         "mailto": "gateway@example.org",
     });
-    assert_eq!(super::message::test(Channel::Sms, "SmtpSMSProvider", &config).await, Ok(()));
-    let hello = task.await.unwrap().hello;
+    assert_eq!(super::message::run_provider_test(Channel::Sms, "SmtpSMSProvider", &config).await, Ok(()));
+    let hello = task.await.unwrap().helo_name;
     let name = hello.trim_end().strip_prefix("EHLO ").unwrap();
     assert!(name.contains('.') && !name.contains(['[', ' ']), "{name}");
 }
@@ -169,7 +173,7 @@ async fn ehlo_uses_a_domain_name() {
 async fn delivery_does_not_wait_for_quit_reply() {
     let _clock = Clock::stop();
     for on_recipient in ["250 yes", "550 nobody"] {
-        let (port, _server) = server_with(on_recipient, false).await;
+        let (port, _server) = start_mock_smtp_server(on_recipient, false).await;
         let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": "otp@example.com"});
         let post = provider(Channel::Email, "M", "SMTPEmailProvider", &config);
         let text = MessageBody::Mail(MailText::default());
@@ -182,7 +186,7 @@ async fn delivery_does_not_wait_for_quit_reply() {
         );
         assert_eq!(refusal.is_empty(), on_recipient.starts_with("250"), "{refusal}");
     }
-    let (port, _server) = server_with("250 yes", false).await;
+    let (port, _server) = start_mock_smtp_server("250 yes", false).await;
     let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": "otp@example.com"});
-    assert_eq!(super::message::test(Channel::Email, "SMTPEmailProvider", &config).await, Ok(()));
+    assert_eq!(super::message::run_provider_test(Channel::Email, "SMTPEmailProvider", &config).await, Ok(()));
 }

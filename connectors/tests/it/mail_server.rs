@@ -13,7 +13,8 @@ pub(crate) struct MailServer {
 
 impl MailServer {
     pub(crate) fn start(options: &Value) -> Self {
-        // aiosmtpd is a Debian package, so a virtual environment does not have it.
+        // Use the system Python: `aiosmtpd` is installed as a Debian package, so it is not available in a virtual
+        // environment.
         let mut process = Command::new("/usr/bin/python3")
             .args(["-c", include_str!("mail_server.py"), &options.to_string()])
             .stdout(Stdio::piped())
@@ -26,7 +27,7 @@ impl MailServer {
         Self { process, output, port: port.unwrap().parse().unwrap() }
     }
 
-    /// Stops the server and returns the mails that it has accepted.
+    /// Stops the server and returns the emails that it has accepted.
     pub(crate) fn finish(mut self) -> Vec<Value> {
         self.process.kill().unwrap();
         self.output.by_ref().map(|line| serde_json::from_str(&line.unwrap()).unwrap()).collect()

@@ -11,24 +11,24 @@ use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
 use tessera_connectors::Connectors;
 use tessera_core::facts::{Answer, ProviderTest, Question};
-use tessera_core::message::template::{CallText, Content, MailText, MessageBody, SmsText};
+use tessera_core::message::template::{Content, MailText, MessageBody, SmsText, VoiceCallText};
 use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::Channel;
 use tessera_core::record::ProviderV1;
-use tessera_core::sealed_fields::provider_context;
+use tessera_core::sealed_fields::provider_encryption_context;
 use tessera_core::secret::Purpose;
 use tessera_core::user::ProviderName;
 use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
 use super::forward::{reply, server, server_with_replies, unreachable_url};
-use super::support::{ServerProcess, ask_once, keyring, require};
+use super::support::{ServerProcess, ask_once, keyring, require_program};
 
 pub(crate) const OTP: &str = "287082";
 
 pub(crate) fn provider(channel: Channel, name: &str, class: &str, config: &Value) -> ProviderRef {
     let name = ProviderName::from(name);
-    let location = provider_context(channel, &name);
+    let location = provider_encryption_context(channel, &name);
     let config =
         keyring().seal(Purpose::Provider, &location, config.to_string().as_bytes(), [5; 12]).unwrap();
     let definition = ProviderV1 { class: class.into(), timeout: "3".into(), config, managed: None };
@@ -60,7 +60,7 @@ fn content(to: &str, wording: MessageBody) -> Content {
     Content { to: to.into(), otp: OTP.into(), serial: "S1".into(), transaction: "77".into(), wording }
 }
 
-pub(crate) async fn sms(providers: Vec<ProviderRef>) -> Result<(), String> {
+pub(crate) async fn send_test_sms(providers: Vec<ProviderRef>) -> Result<(), String> {
     let text = MessageBody::Sms(SmsText::new("Grüße & <otp>"));
     deliver(Channel::Sms, providers, "+49 (170) 111", text).await
 }
@@ -74,7 +74,7 @@ struct MailServer {
 
 impl MailServer {
     fn start(arguments: &[&str]) -> Self {
-        require("aiosmtpd", "--version");
+        require_program("aiosmtpd", "--version");
         let port = free_ports(1);
         let mut command = Command::new("aiosmtpd");
         command.args(["--nosetuid", "--listen", &format!("127.0.0.1:{port}")]).args(arguments);
@@ -101,7 +101,7 @@ async fn http_request_follows_provider_settings() {
         "URL": url.replace("http://", "http://me%40x:ge=heim@"), "PARAMETER": {"account": "x"}, "MSISDN": true,
         "SMS_TEXT_KEY": "text", "SMS_PHONENUMBER_KEY": "to", "RETURN_SUCCESS": "ID", "HEADERS": {"X-Key": "k"},
     });
-    assert_eq!(sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await, Ok(()));
+    assert_eq!(send_test_sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await, Ok(()));
     let request = task.await.unwrap();
     assert!(
         request.ends_with("\r\n\r\nto=%2B49170111&text=Gr%C3%BC%C3%9Fe+%26+287082&account=x"),
@@ -128,7 +128,7 @@ async fn gateway_reply_is_final() {
         let mut config = rule.clone();
         config["URL"] = json!(url);
         let next = provider(Channel::Sms, "B", "HttpSMSProvider", &json!({"URL": unreachable_url()}));
-        let sent = sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config), next]).await;
+        let sent = send_test_sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config), next]).await;
         let Err(error) = sent else {
             assert!(accepted, "{rule}");
             continue;
@@ -162,7 +162,7 @@ async fn redirect_that_drops_the_message_is_an_error() {
         let (url, task) = server_with_replies([moved, reply("200 OK", "")]).await;
         let mut config = config.clone();
         config["URL"] = json!(url);
-        let sent = sms(vec![provider(Channel::Sms, "A", class, &config)]).await;
+        let sent = send_test_sms(vec![provider(Channel::Sms, "A", class, &config)]).await;
         if arrives {
             assert_eq!(sent, Ok(()), "{class} {status}");
             let [first, second] = <[String; 2]>::try_from(task.await.unwrap()).unwrap();
@@ -176,7 +176,8 @@ async fn redirect_that_drops_the_message_is_an_error() {
     }
 }
 
-/// The gateway accepts the connection but never responds. Failing over risks a duplicate SMS, but that beats none.
+/// The gateway accepts the connection but never responds. Failing over risks a duplicate SMS, but a duplicate is better
+/// than no SMS at all.
 #[tokio::test]
 async fn unresponsive_gateway_is_skipped_in_time() {
     let clock = Clock::stop();
@@ -186,7 +187,7 @@ async fn unresponsive_gateway_is_skipped_in_time() {
     Arc::make_mut(&mut first.definition).timeout = "0.2".into();
     let (url, task) = server(reply("200 OK", "")).await;
     let next = provider(Channel::Sms, "B", "HttpSMSProvider", &json!({ "URL": url }));
-    assert_eq!(clock.run(sms(vec![first, next])).await, Ok(()));
+    assert_eq!(clock.run(send_test_sms(vec![first, next])).await, Ok(()));
     assert!(task.await.unwrap().contains(OTP));
 }
 
@@ -204,7 +205,7 @@ async fn supports_digest_authentication() {
     let mut config = json!({
         "URL": url, "USERNAME": "me", "PASSWORD": "geheim", "AUTH_TYPE": "digest", "RETURN_SUCCESS": "ID",
     });
-    assert_eq!(sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await, Ok(()));
+    assert_eq!(send_test_sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await, Ok(()));
     let requests = task.await.unwrap();
     assert!(!requests[0].contains(OTP) && !requests[0].contains("authorization"), "{}", requests[0]);
     assert!(
@@ -215,7 +216,8 @@ async fn supports_digest_authentication() {
 
     let (url, _task) = server(unauthorized("Negotiate")).await;
     config["URL"] = json!(url);
-    let error = sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await.unwrap_err();
+    let error =
+        send_test_sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)]).await.unwrap_err();
     assert!(error.contains("does not offer digest"), "{error}");
 }
 
@@ -229,7 +231,7 @@ async fn rest_and_voice_providers_send_expected_json() {
         "URL": url, "PAYLOAD": {"messages": [{"to": "tel:<phone>"}], "from": "bank"},
         "SMS_PHONENUMBER_KEY": "messages[0].to", "SMS_TEXT_KEY": "text",
     });
-    assert_eq!(sms(vec![provider(Channel::Sms, "A", "RestSMSProvider", &config)]).await, Ok(()));
+    assert_eq!(send_test_sms(vec![provider(Channel::Sms, "A", "RestSMSProvider", &config)]).await, Ok(()));
     let expected = json!({
         "messages": [{"to": "tel:+49 (170) 111"}], "from": "bank", "text": "Grüße & 287082",
     });
@@ -238,7 +240,7 @@ async fn rest_and_voice_providers_send_expected_json() {
     let (url, task) = server(reply("200 OK", "")).await;
     let twilio = json!({"accountSid": "a", "authToken": "t", "callerNumber": "+1"});
     let config = json!({"server_url": url, "twilioConfig": twilio});
-    let text = MessageBody::Call(CallText { message: "Sir, {otp}".into(), language: None });
+    let text = MessageBody::Call(VoiceCallText { message: "Sir, {otp}".into(), language: None });
     let voice = provider(Channel::Voice, "V", "CustomVoiceProvider", &config);
     assert_eq!(deliver(Channel::Voice, vec![voice], "+49170", text).await, Ok(()));
     let call = &body(&task.await.unwrap())["call"];
@@ -263,10 +265,10 @@ async fn fails_over_between_provider_types() {
         "mailto": "gateway@example.org", "subject": "<phone>",
     });
     let mail = provider(Channel::Sms, "B", "SmtpSMSProvider", &config);
-    assert_eq!(sms(vec![offline.clone(), mail]).await, Ok(()));
+    assert_eq!(send_test_sms(vec![offline.clone(), mail]).await, Ok(()));
     let message = server.message();
     assert!(message.contains("Subject: +49 (170) 111"), "{message}");
-    let error = sms(vec![offline]).await.unwrap_err();
+    let error = send_test_sms(vec![offline]).await.unwrap_err();
     assert!(error.starts_with("no sms provider is reachable: A: "), "{error}");
 }
 
@@ -317,7 +319,7 @@ pub(crate) fn certificates() -> [String; 3] {
 }
 
 /// Tests a provider without sending a message.
-pub(crate) async fn test(channel: Channel, class: &str, config: &Value) -> Result<(), String> {
+pub(crate) async fn run_provider_test(channel: Channel, class: &str, config: &Value) -> Result<(), String> {
     let question =
         Question::TestProvider { channel, provider: provider(channel, "T", class, config), content: None };
     match ask_once(&question).await {
@@ -373,12 +375,12 @@ async fn starttls_requires_a_trusted_certificate() {
     for wrong in [json!(null), json!(other)] {
         let error = send(&config(&wrong), "wrong").await.unwrap_err();
         assert!(error.contains("certificate") && !error.contains(OTP), "{error}");
-        assert!(test(Channel::Email, "SMTPEmailProvider", &config(&wrong)).await.is_err());
+        assert!(run_provider_test(Channel::Email, "SMTPEmailProvider", &config(&wrong)).await.is_err());
     }
     for (trusted, text) in
         [(json!(path("ca.pem")), "by file"), (json!(ca), "by text"), (json!(false), "by nothing")]
     {
-        assert_eq!(test(Channel::Email, "SMTPEmailProvider", &config(&trusted)).await, Ok(()));
+        assert_eq!(run_provider_test(Channel::Email, "SMTPEmailProvider", &config(&trusted)).await, Ok(()));
         assert_eq!(send(&config(&trusted), text).await, Ok(()));
     }
     for text in ["by file", "by text", "by nothing"] {
@@ -395,22 +397,28 @@ async fn starttls_requires_a_trusted_certificate() {
 }
 
 #[tokio::test]
-async fn providers_are_tested_without_a_message() {
+async fn providers_can_be_tested_without_sending_a_message() {
     let _clock = Clock::stop();
     let (url, task) = server(reply("404 Not Found", "")).await;
     assert_eq!(
-        test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": format!("{url}?key=k") })).await,
+        run_provider_test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": format!("{url}?key=k") })).await,
         Ok(())
     );
     assert!(task.await.unwrap().starts_with("HEAD /validate/check?key=k "));
     let (url, _task) = server(reply("401 No", "")).await;
-    let refused = test(Channel::Sms, "RestSMSProvider", &json!({ "URL": url })).await;
+    let refused = run_provider_test(Channel::Sms, "RestSMSProvider", &json!({ "URL": url })).await;
     assert_eq!(refused, Err("the server rejected the credentials".to_owned()));
-    assert!(test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": unreachable_url() })).await.is_err());
+    assert!(
+        run_provider_test(Channel::Sms, "HttpSMSProvider", &json!({ "URL": unreachable_url() }))
+            .await
+            .is_err()
+    );
     for (status, succeeds) in [("400 Bad Request", true), ("200 OK", false)] {
         let (url, task) = server(reply(status, "")).await;
         assert_eq!(
-            test(Channel::Voice, "CustomVoiceProvider", &json!({ "server_url": url })).await.is_ok(),
+            run_provider_test(Channel::Voice, "CustomVoiceProvider", &json!({ "server_url": url }))
+                .await
+                .is_ok(),
             succeeds
         );
         assert!(task.await.unwrap().ends_with("\r\n\r\n{}"));
@@ -420,11 +428,11 @@ async fn providers_are_tested_without_a_message() {
     {
         let (url, _task) = server(reply("503 Down", "")).await;
         assert_eq!(
-            test(channel, class, &json!({ key: url })).await,
+            run_provider_test(channel, class, &json!({ key: url })).await,
             Err("the server returned status 503".to_owned())
         );
     }
-    let needs_message = test(Channel::Sms, "FileSMSProvider", &json!({})).await.unwrap_err();
+    let needs_message = run_provider_test(Channel::Sms, "FileSMSProvider", &json!({})).await.unwrap_err();
     assert!(needs_message.contains("specify a recipient"), "{needs_message}");
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::json;
 use tessera_connectors::Connectors;
 use tessera_core::message::ProviderRef;
-use tessera_core::message::template::{CallText, MessageBody, SmsText};
+use tessera_core::message::template::{MessageBody, SmsText, VoiceCallText};
 use tessera_core::record::Channel;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpListener;
@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::clock::Clock;
 use super::forward::{read_request, reply, unreachable_url};
-use super::message::{OTP, deliver, deliver_with, provider, sms};
+use super::message::{OTP, deliver, deliver_with, provider, send_test_sms};
 
 const CLASSES: [(Channel, &str); 4] = [
     (Channel::Sms, "HttpSMSProvider"),
@@ -52,7 +52,7 @@ impl Gateway {
     }
 }
 
-/// Builds a provider whose settings suit every class.
+/// Builds a provider with settings that are valid for every provider class.
 fn provider_at((channel, class): (Channel, &str), name: &str, url: &str) -> ProviderRef {
     let config = json!({
         "URL": url, "server_url": url, "push_url": url, "SMS_PHONENUMBER_KEY": "to", "SMS_TEXT_KEY": "text",
@@ -63,7 +63,7 @@ fn provider_at((channel, class): (Channel, &str), name: &str, url: &str) -> Prov
 
 async fn send(node: &Connectors, class: (Channel, &str), urls: &[&str]) -> Result<(), String> {
     let body = match class.0 {
-        Channel::Voice => MessageBody::Call(CallText { message: "{otp}".into(), language: None }),
+        Channel::Voice => MessageBody::Call(VoiceCallText { message: "{otp}".into(), language: None }),
         Channel::Push => MessageBody::Push,
         Channel::Sms | Channel::Email => MessageBody::Sms(SmsText::new("")),
     };
@@ -81,7 +81,11 @@ async fn temporary_failures_are_retried() {
     for class in CLASSES {
         let statuses = ["429 Slow Down", "500 Oops", "503 Down", "408 Timeout", "200 OK"];
         let gateway = Gateway::start(statuses.map(|status| reply(status, "")).into()).await;
-        assert_eq!(clock.skip(send(&node(), class, &[&gateway.url])).await, Ok(()), "{class:?}");
+        assert_eq!(
+            clock.fast_forward_through(send(&node(), class, &[&gateway.url])).await,
+            Ok(()),
+            "{class:?}"
+        );
         assert_eq!(gateway.requests().iter().filter(|request| request.contains(OTP)).count(), 5);
     }
 }
@@ -93,7 +97,11 @@ async fn busy_provider_leaves_time_for_the_next_and_is_not_blocked() {
         let busy = Gateway::start(vec![reply("502 Bad Gateway", "")]).await;
         let backup = Gateway::start(vec![reply("429 Wait\r\nretry-after: 3", ""), reply("200 OK", "")]).await;
         let node = node();
-        assert_eq!(clock.skip(send(&node, class, &[&busy.url, &backup.url])).await, Ok(()), "{class:?}");
+        assert_eq!(
+            clock.fast_forward_through(send(&node, class, &[&busy.url, &backup.url])).await,
+            Ok(()),
+            "{class:?}"
+        );
         assert!((2..10).contains(&busy.requests().len()));
         assert_eq!((backup.requests().len(), node.status().blocked_servers), (2, 0));
     }
@@ -103,7 +111,7 @@ async fn busy_provider_leaves_time_for_the_next_and_is_not_blocked() {
 async fn persistent_server_error_fails_the_delivery() {
     let clock = Clock::stop();
     let gateway = Gateway::start(vec![reply("500 Oops", OTP)]).await;
-    let error = clock.skip(send(&node(), CLASSES[0], &[&gateway.url])).await.unwrap_err();
+    let error = clock.fast_forward_through(send(&node(), CLASSES[0], &[&gateway.url])).await.unwrap_err();
     assert!(error.contains("status 500") && !error.contains(OTP), "{error}");
 }
 
@@ -115,7 +123,7 @@ async fn retry_after_delays_the_retry() {
         let busy = reply(&format!("429 Wait\r\nretry-after: {value}"), "");
         let gateway = Gateway::start(vec![busy, reply("200 OK", "")]).await;
         let started = Instant::now();
-        assert_eq!(clock.skip(send(&node(), CLASSES[0], &[&gateway.url])).await, Ok(()));
+        assert_eq!(clock.fast_forward_through(send(&node(), CLASSES[0], &[&gateway.url])).await, Ok(()));
         assert!(started.elapsed() >= Duration::from_secs(seconds), "{value}");
     }
 }
@@ -132,12 +140,22 @@ async fn long_retry_after_fails_over_without_waiting() {
 }
 
 #[tokio::test]
-async fn digest_challenge_is_retried() {
+async fn request_is_retried_after_a_digest_auth_challenge() {
     let clock = Clock::stop();
     let challenge = reply("401 No\r\nwww-authenticate: Digest realm=\"gw\", nonce=\"n1\"", "");
     let gateway = Gateway::start(vec![reply("503 Down", ""), challenge, reply("200 OK", "")]).await;
     let config = json!({"URL": gateway.url, "USERNAME": "me", "PASSWORD": "x", "AUTH_TYPE": "digest"});
-    assert_eq!(clock.skip(sms(vec![provider(Channel::Sms, "A", "HttpSMSProvider", &config)])).await, Ok(()));
+    assert_eq!(
+        clock
+            .fast_forward_through(send_test_sms(vec![provider(
+                Channel::Sms,
+                "A",
+                "HttpSMSProvider",
+                &config
+            )]))
+            .await,
+        Ok(())
+    );
     assert!(gateway.requests()[2].contains("authorization: Digest"));
 }
 
@@ -147,7 +165,10 @@ async fn push_retries_a_busy_url_if_the_other_is_down() {
     let gateway = Gateway::start(vec![reply("503 Down", ""), reply("200 OK", "")]).await;
     let config = json!({"push_url": [gateway.url, unreachable_url()]});
     let push = provider(Channel::Push, "A", "DefaultPushProvider", &config);
-    assert_eq!(clock.skip(deliver(Channel::Push, vec![push], "phone", MessageBody::Push)).await, Ok(()));
+    assert_eq!(
+        clock.fast_forward_through(deliver(Channel::Push, vec![push], "phone", MessageBody::Push)).await,
+        Ok(())
+    );
 }
 
 #[tokio::test]

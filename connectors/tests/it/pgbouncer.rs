@@ -8,7 +8,7 @@ use tessera_test_ports::free_ports;
 use super::clock::Clock;
 use super::sql::{USERS, sql_resolver};
 use super::sql_server::{ACCOUNT, DATABASE, DatabaseKind, NOBODY, SqlServer, is_root};
-use super::support::{ServerProcess, require};
+use super::support::{ServerProcess, require_program};
 
 struct PgBouncer {
     _process: ServerProcess,
@@ -19,7 +19,7 @@ struct PgBouncer {
 impl PgBouncer {
     /// Starts `PgBouncer` in the given pool mode, with two server connections.
     fn start(server: &SqlServer, mode: &str) -> Self {
-        require("pgbouncer", "--version");
+        require_program("pgbouncer", "--version");
         let (dir, port) = (tempfile::tempdir().unwrap(), free_ports(1));
         let (name, password) = ACCOUNT;
         let users = dir.path().join("users");
@@ -59,11 +59,11 @@ async fn users_are_found_through_pgbouncer() {
         let nodes: Vec<_> = (0..nodes).map(|_| sql_resolver("postgresql", pool.port, &[])).collect();
         for _ in 0..3 {
             for node in &nodes {
-                let (alice, bob) = tokio::join!(node.by_login("alice"), node.by_id("2"));
+                let (alice, bob) = tokio::join!(node.by_login("alice"), node.find_by_id("2"));
                 assert_eq!(alice.unwrap().unwrap().user_id.as_str(), "1", "{mode}");
                 assert_eq!(bob.unwrap().unwrap().login, "bob", "{mode}");
                 assert_eq!(node.accepts("alice", "password").await, Ok(true), "{mode}");
-                assert_eq!(node.by_id("x").await, Ok(None), "{mode}: an error ends the transaction");
+                assert_eq!(node.find_by_id("x").await, Ok(None), "{mode}: an error ends the transaction");
             }
         }
     }

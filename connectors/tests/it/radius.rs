@@ -7,7 +7,7 @@ use tessera_test_ports::free_ports;
 use tokio::time::Instant;
 
 use super::clock::Clock;
-use super::freeradius::{FreeRadius, PASSWORD, SECRET, program};
+use super::freeradius::{FreeRadius, PASSWORD, SECRET, find_freeradius_binary};
 use super::support::ask_once;
 
 pub(crate) fn server(port: u16, secret: &str, require_message_authenticator: bool) -> RemoteServer {
@@ -33,7 +33,7 @@ async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&
 #[ignore = "servers: needs FreeRADIUS"]
 async fn freeradius_accepts_rejects_and_challenges() {
     let clock = Clock::stop();
-    let radius = FreeRadius::start(program().unwrap());
+    let radius = FreeRadius::start(find_freeradius_binary().unwrap());
     let right = || vec![server(radius.port, SECRET, false)];
     assert_eq!(ask(right(), "hans", PASSWORD, None).await, Answer::Remote(RemoteReply::Accepted));
     assert_eq!(ask(right(), "hans", "wrong", None).await, Answer::Remote(RemoteReply::Rejected));
@@ -48,19 +48,22 @@ async fn freeradius_accepts_rejects_and_challenges() {
     // With two servers, the second is tried after 1.8 s.
     let start = Instant::now();
     let is_waiting = || start.elapsed() < Duration::from_millis(1900);
-    let answer = clock.skip_while(is_waiting, ask(unresponsive, "hans", PASSWORD, None)).await;
+    let answer = clock.skip_time_while(is_waiting, ask(unresponsive, "hans", PASSWORD, None)).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Accepted));
     let start = Instant::now();
-    let answer = clock.skip(ask(vec![server(radius.port, "another", false)], "hans", PASSWORD, None)).await;
+    let answer = clock
+        .fast_forward_through(ask(vec![server(radius.port, "another", false)], "hans", PASSWORD, None))
+        .await;
     assert_eq!(answer, Answer::Unavailable("no server can be reached".to_owned()));
     assert!(start.elapsed() > Duration::from_secs(3), "three attempts");
 
-    // FreeRADIUS delays rejects by one second by default, so the next server has already been tried.
+    // By default, FreeRADIUS delays an Access-Reject by one second, so the next server has already been tried by the
+    // time it arrives.
     let several = (0..4).map(|_| server(radius.port, SECRET, false)).collect();
     // With four servers, the next one is tried after 1.2 s.
     let start = Instant::now();
     let is_waiting = || start.elapsed() < Duration::from_millis(1300);
-    let answer = clock.skip_while(is_waiting, ask(several, "hans", "wrong", None)).await;
+    let answer = clock.skip_time_while(is_waiting, ask(several, "hans", "wrong", None)).await;
     assert_eq!(answer, Answer::Remote(RemoteReply::Rejected));
 
     let Answer::Unavailable(text) = ask(right(), "hans", &"x".repeat(129), None).await else {

@@ -17,7 +17,7 @@ use super::support::{TEST_TIMEOUT, keyring};
 use super::unsigned_radius::reply;
 
 const SECRET: &str = "geheim";
-/// RFC 2865 section 4.
+/// The Access-Accept packet code (RFC 2865 section 4).
 const ACCESS_ACCEPT: u8 = 2;
 const ACCESS_REJECT: u8 = 3;
 /// Total timeout across all servers.
@@ -51,7 +51,7 @@ async fn wait_for_timeouts<T>(clock: &Clock, requests: impl Future<Output = T>) 
         clock.run(timeout(Duration::from_millis(1250), &mut requests)).await.is_err(),
         "the request finished too early"
     );
-    clock.skip(requests).await
+    clock.fast_forward_through(requests).await
 }
 
 /// The servers share a backend, so the second rejects the OTP that the first has already consumed.
@@ -63,7 +63,7 @@ async fn late_accept_overrides_early_reject() {
     let (connectors, keys) = (Connectors::new(PathBuf::new()), keyring());
     let question = login(&[&one, &two]);
     let (decided, (), ()) = clock
-        .skip(join3(
+        .fast_forward_through(join3(
             connectors.answer(&question, &keys),
             answer(&first, ACCESS_ACCEPT, Some(&has_answered), &done),
             answer(&second, ACCESS_REJECT, None, &has_answered),
@@ -86,7 +86,7 @@ async fn server_is_marked_down_even_if_clients_disconnect() {
 
 /// A server that is down gets a short timeout, but the first login after it recovers still succeeds.
 #[tokio::test]
-async fn down_server_is_still_tried() {
+async fn server_marked_down_is_still_tried() {
     let clock = Clock::stop();
     let (socket, right) = unresponsive_server().await;
     let (connectors, keys) = (Connectors::new(PathBuf::new()), keyring());

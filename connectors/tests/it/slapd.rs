@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 use tessera_test_ports::free_ports;
 
-use super::support::{ServerProcess, require};
+use super::support::{ServerProcess, require_program};
 
 /// The service account and its password.
 pub(crate) const SERVICE_ACCOUNT: (&str, &str) = ("cn=otp,dc=example", "dienst");
@@ -137,7 +137,7 @@ impl Slapd {
 
     /// Starts a server with alice, bob and `users` additional users.
     pub(crate) fn start(users: usize, referral: u16, with_tls: bool) -> Self {
-        require("slapd", "-VV");
+        require_program("slapd", "-VV");
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
         fs::create_dir(path("db")).unwrap();

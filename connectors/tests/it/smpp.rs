@@ -9,7 +9,7 @@ use tessera_core::record::Channel;
 use tessera_test_ports::free_ports;
 
 use super::clock::Clock;
-use super::message::{OTP, deliver, provider, test};
+use super::message::{OTP, deliver, provider, run_provider_test};
 use super::support::ServerProcess;
 
 const SMSC_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/smsc.py");
@@ -57,7 +57,7 @@ async fn smsc_accepts_short_and_long_messages() {
         let gateway = provider(Channel::Sms, "A", "SMPPSMSProvider", config);
         deliver(Channel::Sms, vec![gateway], to, MessageBody::Sms(SmsText::new(text))).await
     };
-    assert_eq!(test(Channel::Sms, "SMPPSMSProvider", &config).await, Ok(()));
+    assert_eq!(run_provider_test(Channel::Sms, "SMPPSMSProvider", &config).await, Ok(()));
     assert_eq!(send(&config, "+49 170 111", "Grüße <otp>").await, Ok(()));
     let expected = json!({
         "from": "4930", "to": "+49170111", "esm_class": 0, "data_coding": 3, "header": "", "bytes": 12,

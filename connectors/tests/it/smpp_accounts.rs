@@ -1,4 +1,5 @@
-//! Account limits and busy or failing SMSCs (SMPP 3.4). Uses a mock, because `smpp34` cannot simulate these.
+//! Tests account limits and busy or failing SMSCs (SMPP 3.4). Uses a mock SMSC, because `smpp34` cannot simulate these
+//! conditions.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -22,7 +23,7 @@ const SUBMIT_SM: u32 = 0x04;
 const DELIVER_SM: u32 = 0x05;
 const BIND_TRANSCEIVER: u32 = 0x09;
 const ENQUIRE_LINK: u32 = 0x15;
-const RESPONSE: u32 = 0x8000_0000;
+const RESPONSE_BIT: u32 = 0x8000_0000;
 
 /// Status codes (section 5.1.3).
 const INVALID_BIND_STATUS: u32 = 0x04;
@@ -35,7 +36,7 @@ const THROTTLED: u32 = 0x58;
 struct MockSmsc {
     /// The statuses returned for a transmitter bind, a transceiver bind and a message.
     statuses: [u32; 3],
-    account: Semaphore,
+    session_permits: Semaphore,
     logins: AtomicUsize,
     messages: AtomicUsize,
 }
@@ -45,7 +46,7 @@ impl MockSmsc {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let (logins, messages) = (AtomicUsize::new(0), AtomicUsize::new(0));
-        let smsc = Arc::new(Self { statuses, account: Semaphore::new(1), logins, messages });
+        let smsc = Arc::new(Self { statuses, session_permits: Semaphore::new(1), logins, messages });
         let serving = Arc::clone(&smsc);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
@@ -64,13 +65,13 @@ impl MockSmsc {
             let (name, number) = read(&mut stream).await?;
             if name == SUBMIT_SM && !has_receipt {
                 // Wait for the client to acknowledge the delivery receipt before continuing.
-                assert_eq!(read(&mut stream).await?, (DELIVER_SM | RESPONSE, 1));
+                assert_eq!(read(&mut stream).await?, (DELIVER_SM | RESPONSE_BIT, 1));
                 has_receipt = true;
             }
             let status = match name {
                 BIND_TRANSMITTER | BIND_TRANSCEIVER => {
                     let status = if name == BIND_TRANSMITTER { send } else { send_and_receive };
-                    session = self.account.try_acquire().ok().filter(|_| status == 0);
+                    session = self.session_permits.try_acquire().ok().filter(|_| status == 0);
                     self.logins.fetch_add(usize::from(session.is_some()), Ordering::Relaxed);
                     if status == 0 && session.is_none() { ALREADY_BOUND } else { status }
                 }
@@ -79,13 +80,13 @@ impl MockSmsc {
                     message
                 }
                 ENQUIRE_LINK => 0,
-                _ if name == DELIVER_SM | RESPONSE => {
+                _ if name == DELIVER_SM | RESPONSE_BIT => {
                     has_receipt = true;
                     continue;
                 }
                 _ => continue,
             };
-            write(&mut stream, [name | RESPONSE, status, number], &[0]).await?;
+            write(&mut stream, [name | RESPONSE_BIT, status, number], &[0]).await?;
             if name == BIND_TRANSCEIVER && status == 0 {
                 write(&mut stream, [DELIVER_SM, 0, 1], &[0; 17]).await?;
                 has_receipt = false;
@@ -132,7 +133,8 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
     let send = async |node| send(node, &[&gateway]).await;
     assert_eq!(tokio::join!(send(first), send(first), send(first)), (Ok(()), Ok(()), Ok(())));
     assert_eq!(smsc.logins.load(Ordering::Relaxed), 1);
-    // The first node sends continuously. The second must still get the session, and then give it back.
+    // The first node sends continuously. The second node must still be able to acquire the account's only SMPP session,
+    // and must then release it.
     let send_loop = async {
         loop {
             assert_eq!(send(first).await, Ok(()));
@@ -148,7 +150,7 @@ async fn one_session_is_enough_for_many_messages_and_nodes() {
     clock.run(futures::future::select(Box::pin(other), Box::pin(send_loop))).await;
 }
 
-/// A busy SMSC is still up, so the next message may use it again.
+/// A busy SMSC is still up, so it may be tried again for the next message.
 #[tokio::test]
 async fn busy_smsc_is_skipped_but_not_blocked() {
     let clock = Clock::stop();

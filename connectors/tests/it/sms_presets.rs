@@ -5,7 +5,7 @@ use tessera_core::record::Channel;
 
 use super::clock::Clock;
 use super::forward::reply;
-use super::message::{OTP, provider, sms, test};
+use super::message::{OTP, provider, run_provider_test, send_test_sms};
 use super::message_retries::Gateway;
 
 const TWILIO: &str = "TwilioSMSProvider";
@@ -14,7 +14,7 @@ const VONAGE: &str = "VonageSMSProvider";
 const AUTHORIZATION: &str = "authorization: Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==\r\n";
 const TEXT: &str = "Gr%C3%BC%C3%9Fe+%26+287082";
 
-/// Returns settings that suit both classes.
+/// Returns settings that are valid for both the Twilio and the Vonage provider class.
 fn config(gateway: &Gateway) -> Value {
     json!({
         "API_URL": gateway.url, "FROM": "+15550100",
@@ -23,7 +23,7 @@ fn config(gateway: &Gateway) -> Value {
 }
 
 async fn send(class: &str, config: &Value) -> Result<(), String> {
-    sms(vec![provider(Channel::Sms, "A", class, config)]).await
+    send_test_sms(vec![provider(Channel::Sms, "A", class, config)]).await
 }
 
 fn vonage_reply(statuses: &[&str]) -> String {
@@ -46,7 +46,7 @@ async fn twilio_sends_from_a_number_or_a_messaging_service() {
     let queued = reply("201 Created", r#"{"sid": "SM1", "status": "queued"}"#);
     let gateway = Gateway::start(vec![reply("429 Wait", r#"{"code": 20429}"#), queued]).await;
     let mut config = config(&gateway);
-    assert_eq!(clock.skip(send(TWILIO, &config)).await, Ok(()));
+    assert_eq!(clock.fast_forward_through(send(TWILIO, &config)).await, Ok(()));
     let body = format!("To=%2B49170111&From=%2B15550100&Body={TEXT}");
     assert_request(&gateway.requests()[1], "POST /2010-04-01/Accounts/Aladdin/Messages.json ", &body);
 
@@ -64,7 +64,7 @@ async fn vonage_throttling_is_retried() {
     let clock = Clock::stop();
     let replies = [&["1"][..], &["0", "5"], &["10"], &["0", "0"]].map(vonage_reply);
     let gateway = Gateway::start(replies.into()).await;
-    assert_eq!(clock.skip(send(VONAGE, &config(&gateway))).await, Ok(()));
+    assert_eq!(clock.fast_forward_through(send(VONAGE, &config(&gateway))).await, Ok(()));
     let body = format!("to=49170111&from=15550100&text={TEXT}&type=unicode");
     assert_request(&gateway.requests()[3], "POST /sms/json ", &body);
 }
@@ -94,8 +94,13 @@ async fn credentials_are_tested_without_sending() {
         [(TWILIO, "GET /2010-04-01/Accounts/Aladdin/"), (VONAGE, "GET /account/get-balance ")]
     {
         let gateway = Gateway::start(vec![reply("200 OK", "{}"), reply("401 No", "{}")]).await;
-        assert_eq!(test(Channel::Sms, class, &config(&gateway)).await, Ok(()));
+        assert_eq!(run_provider_test(Channel::Sms, class, &config(&gateway)).await, Ok(()));
         assert_request(&gateway.requests()[0], start, "\r\n\r\n");
-        assert!(test(Channel::Sms, class, &config(&gateway)).await.unwrap_err().contains("status 401"));
+        assert!(
+            run_provider_test(Channel::Sms, class, &config(&gateway))
+                .await
+                .unwrap_err()
+                .contains("status 401")
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! Retries, connection limits, certificates and OAuth, against `aiosmtpd`.
+//! Tests SMTP retries, connection limits, certificates and OAuth against an `aiosmtpd` server.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use tokio::net::{TcpListener, TcpStream};
 use super::clock::Clock;
 use super::forward::reply;
 use super::mail_server::MailServer;
-use super::message::{certificates, deliver_with, provider, test};
+use super::message::{certificates, deliver_with, provider, run_provider_test};
 use super::message_retries::Gateway;
 
 const CLASS: &str = "SMTPEmailProvider";
@@ -48,14 +48,15 @@ fn file(text: &str) -> NamedTempFile {
     file
 }
 
-/// Returns a CA, and a file with a server certificate from it and the certificate's key.
+/// Returns a CA certificate, and a file that contains a server certificate issued by that CA along with its private
+/// key.
 fn server_identity() -> (String, NamedTempFile) {
     let [ca, certificate, key] = certificates();
     (ca, file(&(certificate + &key)))
 }
 
-/// Relays connections to a server. Sets `is_deferred` from each 4xx reply until the next connection, so that a test
-/// can advance the clock only while the client waits to retry.
+/// Relays connections to a server. Sets `is_deferred` on each 4xx reply and clears it on the next connection, so that a
+/// test can advance the clock only while the client waits to retry.
 async fn relay(server: u16, is_deferred: &Arc<AtomicBool>) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let (port, is_deferred) = (listener.local_addr().unwrap().port(), Arc::clone(is_deferred));
@@ -93,7 +94,8 @@ async fn deferral_at_any_stage_is_retried() {
         let server = MailServer::start(&json!({"defer": stages, "identity": identity.path()}));
         let is_deferred = Arc::default();
         let config = config(relay(server.port, &is_deferred).await, settings);
-        let sent = clock.skip_while(|| is_deferred.load(Ordering::Relaxed), send(&node(), &[&config])).await;
+        let sent =
+            clock.skip_time_while(|| is_deferred.load(Ordering::Relaxed), send(&node(), &[&config])).await;
         assert_eq!((sent, server.finish().len()), (Ok(()), 1), "{stages}");
     }
 }
@@ -106,12 +108,14 @@ async fn persistent_deferral_fails_over() {
     let (backup, is_deferred) = (MailServer::start(&json!({})), Arc::default());
     let first = config(relay(busy.port, &is_deferred).await, json!({}));
     let second = config(relay(backup.port, &is_deferred).await, json!({}));
-    let sent =
-        clock.skip_while(|| is_deferred.load(Ordering::Relaxed), send(&node(), &[&first, &second])).await;
+    let sent = clock
+        .skip_time_while(|| is_deferred.load(Ordering::Relaxed), send(&node(), &[&first, &second]))
+        .await;
     assert_eq!((sent, busy.finish().len(), backup.finish().len()), (Ok(()), 0, 1));
 }
 
-/// The clock is stopped, so a mail that exceeded the server's limit could not be retried.
+/// The test clock is stopped, so retries never run. The test therefore fails if a message exceeds the server's
+/// concurrency limit.
 #[tokio::test]
 #[ignore = "servers: needs aiosmtpd"]
 async fn node_sends_three_mails_at_a_time() {
@@ -123,11 +127,11 @@ async fn node_sends_three_mails_at_a_time() {
 }
 
 #[tokio::test]
-async fn wait_for_a_connection_is_limited() {
+async fn waiting_for_a_connection_times_out() {
     let clock = Clock::stop();
     let (unresponsive, node) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), node());
     let configs = [&config(unresponsive.local_addr().unwrap().port(), json!({"MAX_CONNECTIONS": 1}))];
-    let results = clock.skip(join_all((0..3).map(|_| send(&node, &configs)))).await;
+    let results = clock.fast_forward_through(join_all((0..3).map(|_| send(&node, &configs)))).await;
     let errors = results.into_iter().map(Result::unwrap_err);
     assert_eq!(errors.filter(|error| error.contains("MAX_CONNECTIONS")).count(), 2);
 }
@@ -176,13 +180,18 @@ async fn client_certificate_is_sent_with_its_chain() {
 
 #[tokio::test]
 #[ignore = "servers: needs aiosmtpd"]
-async fn unusable_client_certificate_fails_only_the_test() {
+async fn unusable_client_certificate_fails_only_the_connection_test() {
     let _clock = Clock::stop();
     let (ca, identity) = server_identity();
     let server = MailServer::start(&json!({"identity": identity.path()}));
     let settings = json!({"START_TLS": true, "SERVER_CERTIFICATE": ca, "CLIENT_CERTIFICATE_FILE": ca});
     let config = config(server.port, settings);
-    assert!(test(Channel::Email, CLASS, &config).await.unwrap_err().contains("private key is missing"));
+    assert!(
+        run_provider_test(Channel::Email, CLASS, &config)
+            .await
+            .unwrap_err()
+            .contains("private key is missing")
+    );
     assert_eq!(send(&node(), &[&config]).await, Ok(()));
 }
 
@@ -206,7 +215,7 @@ async fn host_name_is_checked_unless_verification_is_off() {
     }
 }
 
-fn grant(token: &str) -> String {
+fn access_token_response(token: &str) -> String {
     reply("200 OK", &json!({"token_type": "Bearer", "expires_in": 3599, "access_token": token}).to_string())
 }
 
@@ -221,11 +230,16 @@ fn oauth_config(server: &MailServer, endpoint: &Gateway) -> Value {
 #[ignore = "servers: needs aiosmtpd"]
 async fn access_token_is_reused_until_it_expires_or_is_revoked() {
     let _clock = Clock::stop();
-    // Microsoft's tokens do not fit into an SMTP command.
+    // Microsoft's OAuth access tokens are too long to fit into a single SMTP command.
     let (long, (ca, identity)) = ("x".repeat(2000), server_identity());
     let tokens = json!({long.as_str(): 99, "second": 1, "third": 99});
     let server = MailServer::start(&json!({"tokens": tokens, "identity": identity.path()}));
-    let endpoint = Gateway::start(vec![grant(&long), grant("second"), grant("third")]).await;
+    let endpoint = Gateway::start(vec![
+        access_token_response(&long),
+        access_token_response("second"),
+        access_token_response("third"),
+    ])
+    .await;
     let (node, mut config) = (node(), oauth_config(&server, &endpoint));
     config["START_TLS"] = json!(true);
     config["SERVER_CERTIFICATE"] = json!(ca);
@@ -262,7 +276,7 @@ async fn oauth_errors_name_the_cause_but_no_secret() {
         (reply("200 OK", "hunter2"), "no access token"),
         (reply("307 Moved\r\nlocation: /other", ""), "redirects"),
         (reply("429 Wait\r\nretry-after: 60", ""), "no email provider is reachable"),
-        (grant("hunter3"), "5.7.3 Rejected"),
+        (access_token_response("hunter3"), "5.7.3 Rejected"),
     ] {
         let endpoint = Gateway::start(vec![response]).await;
         let error = send(&node(), &[&oauth_config(&server, &endpoint)]).await.unwrap_err();

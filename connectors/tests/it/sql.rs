@@ -79,7 +79,7 @@ async fn check_users(resolver: &TestResolver, name: &str) {
         ("username", "alice"),
     ];
     assert_eq!(visible, expected, "{name}");
-    assert_eq!(resolver.by_id("1").await.unwrap(), Some(alice));
+    assert_eq!(resolver.find_by_id("1").await.unwrap(), Some(alice));
     for (login, password, expected) in [
         ("alice", "password", true),
         ("bob", "password", true),
@@ -130,11 +130,11 @@ async fn check_users(resolver: &TestResolver, name: &str) {
         "1\0",
         "99999999999999999999",
     ] {
-        assert_eq!(resolver.by_id(id).await, Ok(None), "{name}: {id:?}");
+        assert_eq!(resolver.find_by_id(id).await, Ok(None), "{name}: {id:?}");
         assert_eq!(resolver.accepts_id(id, "password").await, Ok(false), "{name}: {id:?}");
     }
     check_searches(resolver, name).await;
-    assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::Rows(7)), "{name}");
+    assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::RowCount(7)), "{name}");
 }
 
 async fn check_searches(resolver: &TestResolver, name: &str) {
@@ -199,7 +199,7 @@ async fn check_case_sensitivity(driver: &str, port: u16, overrides: Pairs<'_>, c
         assert_eq!((hans.login.trim_end(), hans.ignores_case), ("Hans", *ignores_case), "{driver} {column}");
         let uppercase = resolver.by_login("HANS").await.unwrap();
         assert_eq!(uppercase, Some(hans.clone()).filter(|_| *ignores_case), "{driver} {column}");
-        assert_eq!(resolver.by_id("1").await, Ok(Some(hans)), "{driver} {column}");
+        assert_eq!(resolver.find_by_id("1").await, Ok(Some(hans)), "{driver} {column}");
     }
 }
 
@@ -236,8 +236,8 @@ async fn resolves_postgresql_users() {
     let map = r#"{"userid": "key", "username": "name"}"#;
     let resolver = sql_resolver(driver, server.port, &[("Table", "hr.people"), ("Map", map), ("Where", "")]);
     let alice = resolver.by_login("alice").await.unwrap().unwrap();
-    assert_eq!(resolver.by_id("6ccd780c-baba-1026-9564-5b8c656024db").await, Ok(Some(alice)));
-    assert_eq!(resolver.by_id("alice").await, Ok(None));
+    assert_eq!(resolver.find_by_id("6ccd780c-baba-1026-9564-5b8c656024db").await, Ok(Some(alice)));
+    assert_eq!(resolver.find_by_id("alice").await, Ok(None));
 
     server.run(
         "CREATE EXTENSION citext;
@@ -333,13 +333,15 @@ async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     let mut line = String::new();
     BufReader::new(tool.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let start = Instant::now();
-    assert!(clock.skip(resolver.by_login("alice")).await.unwrap_err().contains("timed out after"));
+    assert!(
+        clock.fast_forward_through(resolver.by_login("alice")).await.unwrap_err().contains("timed out after")
+    );
     assert!(start.elapsed() < Duration::from_secs(4), "the lookup took too long on the test clock");
     let problem = resolver.by_login("alice").await.unwrap_err();
     assert!(problem.contains("will be retried in"), "{problem}");
     drop(input);
     tool.wait().unwrap();
-    assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::Rows(7)));
+    assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::RowCount(7)));
     assert!(resolver.by_login("alice").await.unwrap().is_some());
 }
 
@@ -363,7 +365,7 @@ async fn resolves_mariadb_users() {
     let numbered = sql_resolver(driver, server.port, &[("Table", "numbered"), ("Map", map), ("Where", "")]);
     assert!(numbered.by_login("0").await.unwrap().is_some());
     assert_eq!(numbered.by_login("alice").await, Ok(None));
-    assert_eq!(numbered.by_id("a").await, Ok(None));
+    assert_eq!(numbered.find_by_id("a").await, Ok(None));
 
     server.run(
         "CREATE TABLE spelling (id int, folded varchar(20) COLLATE utf8mb4_general_ci,
@@ -482,7 +484,7 @@ async fn lookups_on_stale_connections_are_retried() {
     // A lookup waits 1.2 s on a pooled connection.
     let started = Instant::now();
     let is_waiting = || started.elapsed() < Duration::from_millis(1300);
-    assert_eq!(clock.skip_while(is_waiting, look_up_users()).await, [true; 4]);
+    assert_eq!(clock.skip_time_while(is_waiting, look_up_users()).await, [true; 4]);
     assert_eq!(resolver.connectors.status().blocked_servers, 0);
 }
 
@@ -497,8 +499,8 @@ async fn tls_failure_falls_back_to_plaintext_with_a_warning() {
     let (log, _guard) = Log::capture();
     let tls_preferred = sql_resolver("mysql", server.port, &[]);
     assert!(tls_preferred.by_login("alice").await.unwrap().is_some());
-    assert_eq!(tls_preferred.test().await, Answer::ResolverTested(ResolverTest::Rows(7)));
-    assert_eq!(log.lines("without encryption").len(), 1);
+    assert_eq!(tls_preferred.test().await, Answer::ResolverTested(ResolverTest::RowCount(7)));
+    assert_eq!(log.lines_containing("without encryption").len(), 1);
     let tls_required = sql_resolver("mysql", server.port, &[("conParams", "sslmode=require")]);
     assert!(tls_required.by_login("alice").await.unwrap_err().contains("TLS"));
 
@@ -530,11 +532,11 @@ async fn broken_connection_does_not_downgrade_to_plaintext() {
 
 /// As in LinOTP, saving a resolver fails if the server is unreachable, but succeeds if only the table is invalid.
 #[tokio::test]
-async fn unresponsive_server_is_blocked_and_fails_to_load() {
+async fn unresponsive_server_is_blocked_and_resolver_fails_to_load() {
     let clock = Clock::stop();
     let unresponsive = UnresponsiveServer::new();
     let test_resolver = sql_resolver("mysql", unresponsive.port(), &[("Server", "127.0.0.1")]);
-    let problem = clock.skip(test_resolver.by_login("alice")).await.unwrap_err();
+    let problem = clock.fast_forward_through(test_resolver.by_login("alice")).await.unwrap_err();
     assert!(problem.contains("timed out after"), "{problem}");
     assert!(unresponsive.was_contacted());
     assert_eq!(test_resolver.connectors.status().blocked_servers, 1);
@@ -544,7 +546,7 @@ async fn unresponsive_server_is_blocked_and_fails_to_load() {
     }
     assert!(!unresponsive.was_contacted());
     let load = Question::LoadResolver { resolver: test_resolver.resolver.clone() };
-    assert!(matches!(clock.skip(test_resolver.ask(&load)).await, Answer::ResolverFailed(_)));
+    assert!(matches!(clock.fast_forward_through(test_resolver.ask(&load)).await, Answer::ResolverFailed(_)));
     assert!(unresponsive.was_contacted());
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("empty.db");

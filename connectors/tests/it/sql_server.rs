@@ -11,7 +11,7 @@ use std::time::Instant;
 use tempfile::TempDir;
 use tessera_test_ports::free_ports;
 
-use super::support::{TEST_TIMEOUT, require};
+use super::support::{TEST_TIMEOUT, require_program};
 
 /// UID of `nobody`. PostgreSQL refuses to run as root, so it uses this UID when the tests run as root.
 pub(crate) const NOBODY: u32 = 65534;
@@ -42,7 +42,7 @@ impl Drop for SqlServer {
 }
 
 /// Locates a PostgreSQL binary. Debian does not put them on the search path.
-fn postgres(program: &str) -> PathBuf {
+fn postgres_program_path(program: &str) -> PathBuf {
     let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
     let programs = versions.map(|version| version.path().join("bin").join(program));
     programs.filter(|path| path.exists()).max().unwrap_or_else(|| PathBuf::from(program))
@@ -53,8 +53,8 @@ pub(crate) fn is_root() -> bool {
 }
 
 /// Builds a command that runs a PostgreSQL binary as a non-root user.
-fn postgres_as_user(program: &str) -> Command {
-    let mut command = Command::new(postgres(program));
+fn non_root_postgres_command(program: &str) -> Command {
+    let mut command = Command::new(postgres_program_path(program));
     if is_root() {
         command.uid(NOBODY).gid(NOBODY).current_dir("/");
     }
@@ -76,8 +76,10 @@ impl SqlServer {
     /// Starts a server with TLS and an empty database. The account can read any tables that are created later.
     pub(crate) fn start(kind: DatabaseKind) -> Self {
         match kind {
-            DatabaseKind::Postgres => require(&postgres("initdb").to_string_lossy(), "--version"),
-            DatabaseKind::MariaDb => require("mariadbd", "--version"),
+            DatabaseKind::Postgres => {
+                require_program(&postgres_program_path("initdb").to_string_lossy(), "--version")
+            }
+            DatabaseKind::MariaDb => require_program("mariadbd", "--version"),
         }
         let dir = tempfile::tempdir().unwrap();
         let key = rcgen::KeyPair::generate().unwrap();
@@ -144,7 +146,7 @@ impl SqlServer {
 
 fn init_data_dir(kind: DatabaseKind, dir: &Path) {
     let mut command = match kind {
-        DatabaseKind::Postgres => postgres_as_user("initdb"),
+        DatabaseKind::Postgres => non_root_postgres_command("initdb"),
         DatabaseKind::MariaDb => Command::new("mariadb-install-db"),
     };
     match kind {
@@ -163,7 +165,7 @@ fn launch(kind: DatabaseKind, dir: &Path, port: u16, options: &[&str]) -> Child 
     let path = |name: &str| dir.join(name).display().to_string();
     let port_text = port.to_string();
     let mut command = match kind {
-        DatabaseKind::Postgres => postgres_as_user("postgres"),
+        DatabaseKind::Postgres => non_root_postgres_command("postgres"),
         DatabaseKind::MariaDb => Command::new("mariadbd"),
     };
     match kind {
@@ -189,7 +191,7 @@ fn launch(kind: DatabaseKind, dir: &Path, port: u16, options: &[&str]) -> Child 
 
 fn sql_client(kind: DatabaseKind, dir: &Path, port: u16, database: &str) -> Command {
     let mut tool = match kind {
-        DatabaseKind::Postgres => Command::new(postgres("psql")),
+        DatabaseKind::Postgres => Command::new(postgres_program_path("psql")),
         DatabaseKind::MariaDb => Command::new("mariadb"),
     };
     match kind {

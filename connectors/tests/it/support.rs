@@ -63,7 +63,7 @@ impl TestResolver {
         user(self.ask(&Question::UserByLogin { resolver, login }).await)
     }
 
-    pub(crate) async fn by_id(&self, id: &str) -> Result<Option<Arc<UserEntry>>, String> {
+    pub(crate) async fn find_by_id(&self, id: &str) -> Result<Option<Arc<UserEntry>>, String> {
         let (resolver, user_id) = (self.resolver.clone(), id.into());
         user(self.ask(&Question::UserById { resolver, user_id }).await)
     }
@@ -126,7 +126,7 @@ fn user(answer: Answer) -> Result<Option<Arc<UserEntry>>, String> {
 }
 
 /// Fails the test unless the program is installed. `version` is the flag that prints its version.
-pub(crate) fn require(program: &str, version: &str) {
+pub(crate) fn require_program(program: &str, version: &str) {
     let found = Command::new(program)
         .arg(version)
         .stdin(Stdio::null())

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use super::message::certificates;
-use super::support::{ServerProcess, require};
+use super::support::{ServerProcess, require_program};
 
-/// Replies to every request with a status page, and runs until dropped.
+/// A TLS test server that replies to every request with a status page and runs until dropped.
 pub(crate) struct TlsServer {
     _process: ServerProcess,
     /// Host and port.
@@ -17,7 +17,7 @@ pub(crate) struct TlsServer {
 
 impl TlsServer {
     pub(crate) fn start() -> Self {
-        require("openssl", "version");
+        require_program("openssl", "version");
         let dir = tempfile::tempdir().unwrap();
         let [ca, certificate, key] = certificates();
         for (name, pem) in [("ca.pem", ca), ("tls.pem", certificate), ("key.pem", key)] {

@@ -24,7 +24,7 @@ const ACCESS_ACCEPT: u8 = 2;
 struct Server {
     address: SocketAddr,
     socket: Arc<UdpSocket>,
-    waiting: Arc<Mutex<Vec<Reply>>>,
+    pending_replies: Arc<Mutex<Vec<Reply>>>,
 }
 
 /// A packet and its recipient.
@@ -33,8 +33,8 @@ type Reply = (SocketAddr, Vec<u8>);
 impl Server {
     async fn start() -> Self {
         let socket = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
-        let server = Self { address: socket.local_addr().unwrap(), socket, waiting: Arc::default() };
-        let (socket, waiting) = (Arc::clone(&server.socket), Arc::clone(&server.waiting));
+        let server = Self { address: socket.local_addr().unwrap(), socket, pending_replies: Arc::default() };
+        let (socket, waiting) = (Arc::clone(&server.socket), Arc::clone(&server.pending_replies));
         tokio::spawn(async move {
             let mut buffer = [0; 4096];
             while let Ok((length, client)) = socket.recv_from(&mut buffer).await {
@@ -52,7 +52,7 @@ impl Server {
     }
 
     async fn release(&self) {
-        let replies = std::mem::take(&mut *self.waiting.lock().unwrap());
+        let replies = std::mem::take(&mut *self.pending_replies.lock().unwrap());
         for (client, reply) in replies {
             self.socket.send_to(&reply, client).await.unwrap();
         }
@@ -109,7 +109,7 @@ async fn server_that_signed_once_must_keep_signing() {
     let ask = async |server: &Server, user| connectors.answer(&server.question(user, false), &keys).await;
     assert_eq!(ask(&server, "eva").await, accepted(), "unsigned replies should be accepted at first");
     assert_eq!(ask(&server, "signed").await, accepted());
-    check_unsigned(clock.skip(ask(&server, "eva")).await);
+    check_unsigned(clock.fast_forward_through(ask(&server, "eva")).await);
     assert_eq!(ask(&server, "signed").await, accepted(), "signed replies should still be accepted");
     assert_eq!(ask(&other, "eva").await, accepted(), "other servers should be unaffected");
 }
@@ -122,13 +122,13 @@ async fn signature_requirement_applies_to_in_flight_requests() {
     let connectors = Arc::new(Connectors::new(PathBuf::new()));
     let (query, question) = (Arc::clone(&connectors), server.question("eva-w", false));
     let early = tokio::spawn(async move { query.answer(&question, &keyring()).await });
-    while server.waiting.lock().unwrap().is_empty() {
+    while server.pending_replies.lock().unwrap().is_empty() {
         assert!(!early.is_finished(), "the request has not arrived");
         tokio::task::yield_now().await;
     }
     assert_eq!(connectors.answer(&server.question("signed", false), &keyring()).await, accepted());
     server.release().await;
-    check_unsigned(clock.skip(early).await.unwrap());
+    check_unsigned(clock.fast_forward_through(early).await.unwrap());
 }
 
 #[tokio::test]
@@ -136,6 +136,8 @@ async fn signature_can_be_required_from_the_start() {
     let clock = Clock::stop();
     let server = Server::start().await;
     let connectors = Connectors::new(PathBuf::new());
-    check_unsigned(clock.skip(connectors.answer(&server.question("eva", true), &keyring())).await);
+    check_unsigned(
+        clock.fast_forward_through(connectors.answer(&server.question("eva", true), &keyring())).await,
+    );
     assert_eq!(connectors.answer(&server.question("signed", true), &keyring()).await, accepted());
 }

@@ -19,7 +19,8 @@ use super::tls_server::TlsServer;
 
 const OTP: &str = "vvincredibletrerdegkkrkkneieultcjdghrejjbckh";
 
-/// Starts a server that answers one request with `status`, signed with `secret`. Its task returns the request line.
+/// Starts a server that answers one request with `status`, signed with `secret`. The spawned task returns the request
+/// line.
 async fn server(status: &'static str) -> (String, JoinHandle<String>) {
     slow_server(status, None).await
 }
@@ -37,7 +38,7 @@ async fn slow_server(status: &'static str, go: Option<Arc<Notify>>) -> (String, 
         }
         let (http, body) = match status.strip_prefix("HTTP ") {
             Some(http) => (http, String::new()),
-            None => ("200 OK", signed(status, &line)),
+            None => ("200 OK", signed_reply(status, &line)),
         };
         stream.write_all(reply(http, &body).as_bytes()).await.unwrap();
         line
@@ -46,8 +47,8 @@ async fn slow_server(status: &'static str, go: Option<Arc<Notify>>) -> (String, 
 }
 
 /// Builds a protocol 2.0 reply. The signature covers the other lines, sorted and joined with `&`. Like Yubico's own
-/// server, it omits the OTP and nonce from `BAD_OTP`.
-fn signed(status: &str, request: &str) -> String {
+/// server, this function omits the OTP and nonce from a `BAD_OTP` reply.
+fn signed_reply(status: &str, request: &str) -> String {
     let nonce = request.split(['?', '&']).find_map(|part| part.strip_prefix("nonce=")).unwrap();
     let text = match status {
         "BAD_OTP" => "status=BAD_OTP&t=2026-11-22T02:00:00Z0123".to_owned(),
@@ -61,13 +62,13 @@ fn question(urls: Vec<String>) -> Question {
     Question::ValidateYubico {
         urls,
         client_id: "87".to_owned(),
-        // base64 of `secret`
+        // The value is the Base64 encoding of `secret`.
         secret: "c2VjcmV0".into(),
         otp: OTP.into(),
     }
 }
 
-async fn ask(urls: Vec<String>) -> Answer {
+async fn query_servers(urls: Vec<String>) -> Answer {
     ask_once(&question(urls)).await
 }
 
@@ -81,7 +82,7 @@ fn check_status(answer: &Answer, status: &str) {
 async fn fails_over_when_a_server_does_not_respond() {
     let _clock = Clock::stop();
     let (url, task) = server("OK").await;
-    let answer = ask(vec![unreachable_url(), url]).await;
+    let answer = query_servers(vec![unreachable_url(), url]).await;
     check_status(&answer, "OK");
     let Answer::Yubico { nonce, .. } = answer else { panic!() };
     // Old servers accept a nonce of 16 to 32 characters, newer ones up to 40.
@@ -108,11 +109,11 @@ async fn fails_over_when_a_server_returns_an_error() {
         "HTTP 503 Service Unavailable",
     ] {
         let ((first, _task), (second, _other)) = (server(status).await, server("OK").await);
-        check_status(&ask(vec![first, second]).await, "OK");
+        check_status(&query_servers(vec![first, second]).await, "OK");
     }
     for status in ["BAD_OTP", "REPLAYED_OTP"] {
         let ((first, _task), (second, unqueried)) = (server(status).await, server("OK").await);
-        check_status(&ask(vec![first, second]).await, status);
+        check_status(&query_servers(vec![first, second]).await, status);
         assert!(!unqueried.is_finished(), "{status} should be final");
     }
 }
@@ -124,8 +125,8 @@ async fn slow_server_is_awaited_and_not_queried_twice() {
     let go = Arc::new(Notify::new());
     let (first, _task) = slow_server("OK", Some(Arc::clone(&go))).await;
     let (second, request_task) = server("REPLAYED_REQUEST").await;
-    let verify_task = tokio::spawn(ask(vec![first, second]));
-    clock.skip(request_task).await.unwrap();
+    let verify_task = tokio::spawn(query_servers(vec![first, second]));
+    clock.fast_forward_through(request_task).await.unwrap();
     go.notify_one();
     check_status(&verify_task.await.unwrap(), "OK");
 }
@@ -144,7 +145,7 @@ async fn errors_do_not_contain_the_otp() {
         (vec!["nonsense".to_owned()], "invalid URL"),
         (Vec::new(), "no validation server responded"),
     ] {
-        match ask(urls).await {
+        match query_servers(urls).await {
             Answer::Unavailable(text) => {
                 assert!(text.contains(expected) && !text.contains("vvincredible"), "{text}");
             }
@@ -158,7 +159,7 @@ const CHILD_ENV: [&str; 2] = ["TESSERA_TEST_YUBICO_URL", "TESSERA_TEST_YUBICO_PR
 
 /// Checks that the child process really ran a test, since it also exits successfully if no test matches.
 #[track_caller]
-fn check_child(output: &std::process::Output) {
+fn assert_child_ran_test(output: &std::process::Output) {
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success() && printed.contains(" 1 passed;"), "{printed}");
 }
@@ -169,7 +170,9 @@ fn check_child(output: &std::process::Output) {
 async fn self_hosted_server_needs_a_trusted_certificate() {
     let _clock = Clock::stop();
     if let [Ok(url), Ok(expected)] = CHILD_ENV.map(std::env::var) {
-        let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("expected an error") };
+        let Answer::Unavailable(problem) = query_servers(vec![url]).await else {
+            panic!("expected an error")
+        };
         assert!(problem.contains(&expected) && !problem.contains(OTP), "{problem}");
         return;
     }
@@ -185,7 +188,7 @@ async fn self_hosted_server_needs_a_trusted_certificate() {
         test.envs(CHILD_ENV.into_iter().zip([url.as_str(), expected]));
         test.envs(trusted.map(|file| ("SSL_CERT_FILE", file)));
         let output = test.output().unwrap();
-        check_child(&output);
+        assert_child_ran_test(&output);
     }
 }
 
@@ -194,7 +197,9 @@ async fn self_hosted_server_needs_a_trusted_certificate() {
 async fn uses_proxy_from_environment() {
     let _clock = Clock::stop();
     if let [Ok(url), Ok(expected)] = CHILD_ENV.map(std::env::var) {
-        let Answer::Unavailable(problem) = ask(vec![url]).await else { panic!("expected an error") };
+        let Answer::Unavailable(problem) = query_servers(vec![url]).await else {
+            panic!("expected an error")
+        };
         assert!(problem.contains(&expected) && !problem.contains(OTP), "{problem}");
         return;
     }
@@ -215,6 +220,6 @@ async fn uses_proxy_from_environment() {
         .env_remove("no_proxy")
         .output()
         .unwrap();
-    check_child(&output);
+    assert_child_ran_test(&output);
     assert!(request_task.join().unwrap().starts_with("CONNECT yubico.invalid:443 "));
 }

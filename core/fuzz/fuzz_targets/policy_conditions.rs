@@ -24,7 +24,7 @@ impl Directory for EmptyDirectory {
     }
 }
 
-fn excludes_only(list: &str, separator: char) -> bool {
+fn has_only_exclusions(list: &str, separator: char) -> bool {
     list.split(separator).map(str::trim).all(|entry| entry.is_empty() || entry.starts_with(['-', '!']))
 }
 
@@ -39,18 +39,19 @@ fuzz_target!(|input: (&str, &str, &str, &str, u64, u32)| {
     };
     if let Ok(condition) = UserCondition::parse(user) {
         let class = condition.specificity(&who, &mut EmptyDirectory).expect("lookups cannot fail");
-        assert!(class.is_none() || !excludes_only(user, ','));
+        assert!(class.is_none() || !has_only_exclusions(user, ','));
     }
     let class = RealmCondition::parse(realm).specificity("r1");
-    assert!(class.is_none() || !excludes_only(realm, ','));
+    assert!(class.is_none() || !has_only_exclusions(realm, ','));
     if let Ok(condition) = ClientCondition::parse(client) {
         let class = condition
             .specificity(RequestClient { address: Some(IpAddr::from(address.to_be_bytes())), nas: None });
-        assert!(class.is_none() || !excludes_only(client, ','));
+        assert!(class.is_none() || !has_only_exclusions(client, ','));
     }
     if let Ok(condition) = TimeCondition::parse(time) {
         assert!(
-            !condition.matches(Zone::default().wall_time(UnixMillis(instant))) || !excludes_only(time, ';')
+            !condition.matches(Zone::default().wall_time(UnixMillis(instant)))
+                || !has_only_exclusions(time, ';')
         );
     }
 });

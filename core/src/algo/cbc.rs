@@ -12,7 +12,7 @@ pub enum DecryptError {
     Key,
     /// The data must be an initialisation vector followed by at least one whole block.
     #[error("the ciphertext length is not a multiple of the block size")]
-    Length,
+    InvalidLength,
 }
 
 /// Decrypts `IV || ciphertext` without removing the padding.
@@ -33,10 +33,10 @@ where
     Decryptor<C>: KeyIvInit + BlockModeDecrypt<BlockSize = U16>,
 {
     let (iv, encrypted) =
-        data.split_at_checked(16).filter(|(_, rest)| !rest.is_empty()).ok_or(DecryptError::Length)?;
+        data.split_at_checked(16).filter(|(_, rest)| !rest.is_empty()).ok_or(DecryptError::InvalidLength)?;
     let mut plain = Zeroizing::new(encrypted.to_vec());
     let cipher = Decryptor::<C>::new_from_slices(key, iv).map_err(|_| DecryptError::Key)?;
-    cipher.decrypt_padded::<NoPadding>(&mut plain).map_err(|_| DecryptError::Length)?;
+    cipher.decrypt_padded::<NoPadding>(&mut plain).map_err(|_| DecryptError::InvalidLength)?;
     Ok(plain)
 }
 
@@ -88,9 +88,9 @@ mod tests {
     #[test]
     fn lengths_are_checked() {
         for (key, data, problem) in [
-            (16, 16, DecryptError::Length),
-            (16, 0, DecryptError::Length),
-            (16, 40, DecryptError::Length),
+            (16, 16, DecryptError::InvalidLength),
+            (16, 0, DecryptError::InvalidLength),
+            (16, 40, DecryptError::InvalidLength),
             (15, 32, DecryptError::Key),
             (0, 32, DecryptError::Key),
         ] {

@@ -15,8 +15,8 @@ use crate::secret::constant_time_eq;
 const CHAP_PASSWORD: u8 = 3;
 const CHAP_CHALLENGE: u8 = 60;
 
-/// Microsoft's vendor ID, followed by the types of its attributes.
-const MICROSOFT: [u8; 4] = 311_u32.to_be_bytes();
+/// Microsoft's vendor ID. The constants below are its vendor-specific attribute types.
+const MICROSOFT_VENDOR_ID: [u8; 4] = 311_u32.to_be_bytes();
 const MS_CHAP_ERROR: u8 = 2;
 const MPPE_ENCRYPTION_POLICY: u8 = 7;
 const MPPE_ENCRYPTION_TYPES: u8 = 8;
@@ -37,7 +37,8 @@ pub enum ChapResponse {
 }
 
 impl ChapResponse {
-    /// Returns `None` if the request has no well-formed response, or also has a User-Password.
+    /// Reads the CHAP response from a request. Returns `None` if the request has no well-formed response, or if it also
+    /// contains a User-Password attribute.
     #[must_use]
     pub fn read(request: &Packet<'_>) -> Option<Self> {
         if request.get(USER_PASSWORD).is_some() {
@@ -59,7 +60,7 @@ impl ChapResponse {
         }))
     }
 
-    /// Returns the protocol's name in policies.
+    /// Returns the name by which policies refer to this protocol.
     #[must_use]
     pub const fn protocol(&self) -> &'static str {
         match self {
@@ -68,7 +69,7 @@ impl ChapResponse {
         }
     }
 
-    /// Returns bytes that differ between any two exchanges, for recognizing retransmissions.
+    /// Returns a byte string that is unique to this CHAP exchange. Used to recognize retransmissions.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         match self {
@@ -94,7 +95,7 @@ impl ChapResponse {
         }
     }
 
-    /// Derives the session from the matching password. Plain CHAP has none.
+    /// Derives the MS-CHAPv2 session from the matching password. Returns `None` for plain CHAP.
     #[must_use]
     pub fn session(&self, password: &str) -> Option<MsChapSession> {
         match self {
@@ -135,7 +136,7 @@ pub fn add_success(
 /// Adds MS-CHAP-Error to an Access-Reject if the request used MS-CHAPv2. The error is the same for every cause.
 pub fn add_failure(reply: &mut PacketBuilder<'_>, request: &Packet<'_>) -> Result<(), TooLong> {
     let Some(ChapResponse::MsChapV2(response)) = ChapResponse::read(request) else { return Ok(()) };
-    // The format requires a new challenge, although `R=0` forbids the retry that would use it.
+    // The MS-CHAP-Error format requires a new challenge for a retry, even though `R=0` tells the client not to retry.
     let error =
         format!("E=691 R=0 C={} V=3 M=Authentication failed", HEXUPPER.encode(&request.authenticator));
     add_microsoft_attribute(reply, MS_CHAP_ERROR, &[&[response.identifier][..], error.as_bytes()].concat())
@@ -156,7 +157,7 @@ fn encrypt_key(key: &[u8; 16], salt: [u8; 2], request: &Authenticator, secret: &
 /// Finds one of Microsoft's attributes. Several may share a Vendor-Specific attribute.
 fn microsoft_attribute<'a>(packet: &Packet<'a>, attribute: u8) -> Option<&'a [u8]> {
     packet.all(VENDOR_SPECIFIC).find_map(|value| {
-        let mut rest = value.strip_prefix(&MICROSOFT)?;
+        let mut rest = value.strip_prefix(&MICROSOFT_VENDOR_ID)?;
         loop {
             let (&[kind, length], tail) = rest.split_first_chunk()?;
             let (value, tail) = tail.split_at_checked(usize::from(length).checked_sub(2)?)?;
@@ -170,7 +171,7 @@ fn microsoft_attribute<'a>(packet: &Packet<'a>, attribute: u8) -> Option<&'a [u8
 
 fn add_microsoft_attribute(packet: &mut PacketBuilder<'_>, kind: u8, value: &[u8]) -> Result<(), TooLong> {
     let length = u8::try_from(value.len() + 2).map_err(|_| TooLong)?;
-    packet.add(VENDOR_SPECIFIC, &[&MICROSOFT[..], &[kind, length], value].concat())
+    packet.add(VENDOR_SPECIFIC, &[&MICROSOFT_VENDOR_ID[..], &[kind, length], value].concat())
 }
 
 #[cfg(test)]
@@ -187,7 +188,7 @@ mod tests {
 
     #[test]
     fn packed_attributes_are_read_and_malformed_ones_ignored() {
-        let packed = [&MICROSOFT[..], &[11, 18], &[1; 16], &[25, 52], &[2; 50]].concat();
+        let packed = [&MICROSOFT_VENDOR_ID[..], &[11, 18], &[1; 16], &[25, 52], &[2; 50]].concat();
         assert_eq!(format!("{:?}", read(VENDOR_SPECIFIC, &packed)), "Some(ChapResponse(mschapv2))");
         for length in 0..packed.len() {
             assert_eq!(read(VENDOR_SPECIFIC, &packed[..length]), None, "{length}");

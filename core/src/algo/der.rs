@@ -35,25 +35,25 @@ fn read_value<'a>(rest: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
 }
 
 /// Consumes one value and returns its content if it has the expected tag.
-fn expect<'a>(rest: &mut &'a [u8], expected: u8) -> Option<&'a [u8]> {
+fn read_expected_tag<'a>(rest: &mut &'a [u8], expected: u8) -> Option<&'a [u8]> {
     read_value(rest).filter(|(tag, _)| *tag == expected).map(|(_, content)| content)
 }
 
 impl<'a> PublicKey<'a> {
     /// Reads a `SubjectPublicKeyInfo`.
     pub(super) fn read(mut der: &'a [u8]) -> Option<Self> {
-        let mut info = expect(&mut der, SEQUENCE)?;
-        let mut algorithm = expect(&mut info, SEQUENCE)?;
-        let name = expect(&mut algorithm, OBJECT_IDENTIFIER)?;
-        let curve = expect(&mut algorithm, OBJECT_IDENTIFIER);
+        let mut info = read_expected_tag(&mut der, SEQUENCE)?;
+        let mut algorithm = read_expected_tag(&mut info, SEQUENCE)?;
+        let name = read_expected_tag(&mut algorithm, OBJECT_IDENTIFIER)?;
+        let curve = read_expected_tag(&mut algorithm, OBJECT_IDENTIFIER);
         // The first byte is the number of unused bits, which is always zero for keys.
-        let bits = expect(&mut info, BIT_STRING)?.strip_prefix(&[0])?;
+        let bits = read_expected_tag(&mut info, BIT_STRING)?.strip_prefix(&[0])?;
         (der.is_empty() && info.is_empty()).then_some(Self { algorithm: name, curve, bits })
     }
 
     pub(super) fn from_certificate(mut der: &'a [u8]) -> Option<Self> {
-        let mut certificate = expect(&mut der, SEQUENCE)?;
-        let mut body = expect(&mut certificate, SEQUENCE)?;
+        let mut certificate = read_expected_tag(&mut der, SEQUENCE)?;
+        let mut body = read_expected_tag(&mut certificate, SEQUENCE)?;
         if body.first() == Some(&VERSION) {
             read_value(&mut body)?;
         }

@@ -33,7 +33,8 @@ mod tests {
         DateTime { year, month, day, hour: 12, minute: 0, second: 0 }
     }
 
-    /// The fifth value, 84466, tests a number that has fewer digits than the password.
+    /// The fifth test value, 84466, covers the case where the computed number has fewer digits than the password
+    /// length.
     #[test]
     fn passwords_match_linotp() {
         let key = b"12341234123412341234123412341234";

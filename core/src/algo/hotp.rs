@@ -30,7 +30,7 @@ impl Code {
     }
 
     /// Builds a code from all digits of a truncated HMAC, without leading zeros.
-    pub(super) fn all_digits(value: u32) -> Self {
+    pub(super) fn from_all_digits(value: u32) -> Self {
         Self::last_digits(value, value.checked_ilog10().unwrap_or(0) + 1)
     }
 

@@ -50,7 +50,7 @@ pub fn code(suite: &Suite, key: &[u8], input: &Input<'_>) -> Result<Code, InputE
         HashAlgorithm::Sha512 => truncate(&mac::<Hmac<Sha512>>(key, &data)),
     };
     Ok(match suite.digits {
-        0 => Code::all_digits(number),
+        0 => Code::from_all_digits(number),
         digits => Code::last_digits(number, digits),
     })
 }
@@ -61,7 +61,7 @@ pub fn verify_code(suite: &Suite, key: &[u8], input: &Input<'_>, otp: &str) -> b
     code(suite, key, input).is_ok_and(|code| constant_time_eq(code.as_str().as_bytes(), otp.as_bytes()))
 }
 
-/// Computes the HMAC of `text` with the suite's hash. The apps sign URLs this way.
+/// Computes the HMAC of `text` with the suite's hash. OCRA authenticator apps sign URLs this way.
 #[must_use]
 pub fn sign(suite: &Suite, key: &[u8], text: &str) -> Vec<u8> {
     match suite.hash {

@@ -63,7 +63,7 @@ pub fn form_encode(text: &str) -> String {
 
 /// Everything but the unreserved characters of RFC 3986.
 const ESCAPED_IN_VALUE: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-/// Characters to escape in the label, where `/` is also allowed.
+/// Characters to escape in the label: the same as in a value, except that `/` is not escaped.
 const ESCAPED_IN_LABEL: &AsciiSet = &ESCAPED_IN_VALUE.remove(b'/');
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,7 +73,7 @@ pub enum MovingFactor {
     /// `totp`: a time step of this many seconds.
     Period(u64),
     /// `motp`: time slots of fixed length.
-    Slot,
+    TimeSlot,
 }
 
 /// The contents of an `otpauth://` URI.
@@ -117,7 +117,8 @@ impl OtpParameters {
         Some(Self { digits: parameter("digits=").unwrap_or("6").parse().ok()?, hash, period })
     }
 
-    /// Returns true for the defaults of the URI format. Some apps use them regardless of what the URI says.
+    /// Returns true if these parameters are the `otpauth` URI defaults. Some apps use the defaults regardless of what
+    /// the URI specifies.
     #[must_use]
     pub const fn is_default(self) -> bool {
         matches!(self, Self { digits: 6, hash: HashAlgorithm::Sha1, period: None | Some(30) })
@@ -135,7 +136,7 @@ pub fn uri(content: &Otpauth<'_>) -> SecretText {
     let kind = match content.moving_factor {
         MovingFactor::Counter => "hotp",
         MovingFactor::Period(_) => "totp",
-        MovingFactor::Slot => "motp",
+        MovingFactor::TimeSlot => "motp",
     };
     let query = query(content);
     let fixed_len = "otpauth://".len() + kind.len() + "/".len() + "?".len() + query.expose().len();
@@ -184,7 +185,7 @@ fn query(content: &Otpauth<'_>) -> SecretText {
     }
     match content.moving_factor {
         MovingFactor::Counter => parameter("counter", &0),
-        MovingFactor::Period(30) | MovingFactor::Slot => {}
+        MovingFactor::Period(30) | MovingFactor::TimeSlot => {}
         MovingFactor::Period(seconds) => parameter("period", &seconds),
     }
     parameter("issuer", &utf8_percent_encode(content.issuer, ESCAPED_IN_VALUE));
@@ -251,7 +252,7 @@ mod tests {
             "otpauth://totp/ACME%20Corp:alice?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ\
              &digits=8&algorithm=SHA256&period=60&issuer=ACME%20Corp",
         );
-        let motp = Otpauth { key: b"DEADBEEFDEADBEEF", moving_factor: MovingFactor::Slot, ..EXAMPLE };
+        let motp = Otpauth { key: b"DEADBEEFDEADBEEF", moving_factor: MovingFactor::TimeSlot, ..EXAMPLE };
         check(&motp, "otpauth://motp/LinOTP:alice?secret=IRCUCRCCIVCUMRCFIFCEERKFIY&issuer=LinOTP");
     }
 

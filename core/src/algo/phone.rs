@@ -37,7 +37,7 @@ pub const MESSAGE_MAX: usize = 511;
 /// The longest serial number, in bytes.
 const SERIAL_MAX: usize = 63;
 /// Maximum length of the SMS callback number in bytes.
-pub const SMS_MAX: usize = 31;
+pub const SMS_NUMBER_BYTES_MAX: usize = 31;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PhoneError {

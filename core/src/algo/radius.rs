@@ -15,13 +15,13 @@ use zeroize::Zeroizing;
 
 use self::dictionary::{MESSAGE_AUTHENTICATOR, USER_PASSWORD};
 use crate::secret::constant_time_eq;
-use crate::text_encoding::utf8_or_windows_1252;
+use crate::text_encoding::decode_utf8_or_windows_1252;
 
 pub const PACKET_MAX: usize = 4096;
 /// Header length: code, identifier, length and authenticator.
-pub const HEADER: usize = 20;
+pub const HEADER_LEN: usize = 20;
 pub const VALUE_MAX: usize = 253;
-const PASSWORD_MAX: usize = 128;
+const PASSWORD_LEN_MAX: usize = 128;
 
 pub const ACCESS_REQUEST: u8 = 1;
 pub const ACCESS_ACCEPT: u8 = 2;
@@ -46,7 +46,7 @@ pub struct Packet<'a> {
     pub code: u8,
     /// Matches a reply to its request.
     pub identifier: u8,
-    /// Random in a request, a hash in a reply.
+    /// The Authenticator field, which holds random bytes in a request and a hash in a reply.
     pub authenticator: Authenticator,
     length: [u8; 2],
     attributes: &'a [u8],
@@ -64,9 +64,9 @@ impl<'a> Packet<'a> {
     /// Parses a packet. Its attributes must end exactly at the declared length; any bytes beyond that are padding.
     #[must_use]
     pub fn read(bytes: &'a [u8]) -> Option<Self> {
-        let [code, identifier, high, low, authenticator @ ..] = *bytes.first_chunk::<HEADER>()?;
+        let [code, identifier, high, low, authenticator @ ..] = *bytes.first_chunk::<HEADER_LEN>()?;
         let length = usize::from(u16::from_be_bytes([high, low]));
-        let attributes = bytes.get(HEADER..length).filter(|_| length <= PACKET_MAX)?;
+        let attributes = bytes.get(HEADER_LEN..length).filter(|_| length <= PACKET_MAX)?;
         let packet = Self { code, identifier, authenticator, length: [high, low], attributes };
         let filled: usize = packet.attributes().map(|(_, value)| 2 + value.len()).sum();
         (filled == attributes.len()).then_some(packet)
@@ -95,7 +95,7 @@ impl<'a> Packet<'a> {
     /// Returns an attribute as one trimmed line of text, or `None` if it is missing or blank.
     #[must_use]
     pub fn line(&self, attribute: u8) -> Option<String> {
-        let text = utf8_or_windows_1252(self.get(attribute)?).replace(char::is_control, " ");
+        let text = decode_utf8_or_windows_1252(self.get(attribute)?).replace(char::is_control, " ");
         Some(text.trim().to_owned()).filter(|text| !text.is_empty())
     }
 
@@ -140,7 +140,7 @@ impl<'a> Packet<'a> {
     pub fn password(&self, secret: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let hidden = self
             .get(USER_PASSWORD)
-            .filter(|hidden| hidden.len() % 16 == 0 && hidden.len() <= PASSWORD_MAX)?;
+            .filter(|hidden| hidden.len() % 16 == 0 && hidden.len() <= PASSWORD_LEN_MAX)?;
         let mut plaintext = Zeroizing::new(hidden.to_vec());
         let before = std::iter::once(&self.authenticator[..]).chain(hidden.chunks(16));
         plaintext.chunks_mut(16).zip(before).for_each(|(block, before)| mask(block, secret, before));
@@ -150,7 +150,7 @@ impl<'a> Packet<'a> {
 
     #[must_use]
     pub fn is_password_too_long(&self) -> bool {
-        self.get(USER_PASSWORD).is_some_and(|hidden| hidden.len() > PASSWORD_MAX)
+        self.get(USER_PASSWORD).is_some_and(|hidden| hidden.len() > PASSWORD_LEN_MAX)
     }
 
     const fn head(&self) -> [u8; 4] {
@@ -176,7 +176,7 @@ pub struct PacketBuilder<'a> {
 
 /// Type and length of a Message-Authenticator.
 const MAC_HEADER: [u8; 2] = [MESSAGE_AUTHENTICATOR, 18];
-const SIGNED_PACKET_MIN: usize = HEADER + 18;
+const SIGNED_PACKET_MIN: usize = HEADER_LEN + 18;
 
 impl<'a> PacketBuilder<'a> {
     /// Starts building a packet. For a reply, pass the identifier and authenticator of the request.
@@ -197,7 +197,7 @@ impl<'a> PacketBuilder<'a> {
 
     /// Adds a User-Password (RFC 2865 section 5.2).
     pub fn add_password(&mut self, password: &[u8]) -> Result<(), TooLong> {
-        let mut buffer = [0; PASSWORD_MAX];
+        let mut buffer = [0; PASSWORD_LEN_MAX];
         let hidden = buffer.get_mut(..password.len().div_ceil(16).max(1) * 16).ok_or(TooLong)?;
         hidden.iter_mut().zip(password).for_each(|(slot, byte)| *slot = *byte);
         let mut before = self.request;
@@ -213,7 +213,7 @@ impl<'a> PacketBuilder<'a> {
     #[must_use]
     pub fn finish_accounting(self) -> Vec<u8> {
         let Self { code, identifier, request, secret, attributes } = self;
-        let [.., high, low] = (HEADER + attributes.len()).to_be_bytes();
+        let [.., high, low] = (HEADER_LEN + attributes.len()).to_be_bytes();
         let head = [code, identifier, high, low];
         [&head[..], &md5(&[&head, &request, &attributes, secret]), &attributes].concat()
     }
@@ -266,10 +266,10 @@ mod tests {
     use super::*;
 
     const SECRET: &[u8] = b"xyzzy5461";
-    /// RFC 2865 section 7.1: user nemo, password arctangent.
-    const LOGIN: &str = "010000380f403f9473978057bd83d5cb98f4227a01066e656d6f\
+    /// The example packet from RFC 2865 section 7.1, with user `nemo` and password `arctangent`.
+    const LOGIN_PACKET_HEX: &str = "010000380f403f9473978057bd83d5cb98f4227a01066e656d6f\
         02120dbe708d93d413ce3196e43f782a0aee0406c0a80110050600000003";
-    /// RFC 5997 section 6.1.
+    /// The example Status-Server packet from RFC 5997 section 6.1.
     const STATUS: &str = "0cda00268a54f4686fb394c52866e302185d062350125a665e2e1e8411f3e243822097c84fa3";
 
     fn hex(text: &str) -> Vec<u8> {
@@ -278,7 +278,7 @@ mod tests {
 
     #[test]
     fn password_encryption_matches_rfc() {
-        let bytes = hex(LOGIN);
+        let bytes = hex(LOGIN_PACKET_HEX);
         let packet = Packet::read(&bytes).unwrap();
         assert_eq!(*packet.password(SECRET).unwrap(), b"arctangent");
         assert_eq!(packet.signature(&packet.authenticator, SECRET), Signature::Absent);
@@ -311,7 +311,7 @@ mod tests {
     #[test]
     fn attribute_lengths_must_match_packet_length() {
         for length in [0, 1, 5, 7, 255] {
-            let mut bytes = hex(LOGIN);
+            let mut bytes = hex(LOGIN_PACKET_HEX);
             bytes[51] = length;
             assert!(Packet::read(&bytes).is_none(), "{length}");
         }

@@ -30,7 +30,7 @@ impl SigningKey {
 
     /// Returns the public key as base64-encoded PKCS#1.
     #[must_use]
-    pub fn public(&self) -> String {
+    pub fn encoded_public_key(&self) -> String {
         BASE64.encode(self.0.public_key().as_ref())
     }
 

@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn steps_begin_at_multiples_of_their_length() {
+    fn time_steps_start_at_multiples_of_the_step_length() {
         assert_eq!(step_at(59, 0, 30), Some(1));
         assert_eq!(step_at(60, 0, 30), Some(2));
         assert_eq!(step_at(60, -1, 30), Some(1));

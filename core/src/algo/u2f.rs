@@ -31,11 +31,11 @@ pub enum U2fError {
     #[error("malformed message from the security key")]
     Malformed,
     #[error("the key's certificate uses an unsupported curve; expected P-256 or P-384")]
-    Curve,
+    UnsupportedCurve,
     #[error("the user did not touch the security key")]
     UserNotPresent,
     #[error("invalid signature")]
-    Signature,
+    InvalidSignature,
 }
 
 /// The values that the browser's client data must contain.
@@ -76,7 +76,7 @@ impl ExpectedClientData<'_> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RegisteredKey<'a> {
-    /// A point on P-256.
+    /// The public key, as a point on the P-256 curve.
     pub public_key: &'a [u8],
     /// Identifies the private key on the device.
     pub handle: &'a [u8],
@@ -84,7 +84,7 @@ pub struct RegisteredKey<'a> {
 
 /// Parses and verifies a registration message. The certificate is not validated, so the signature only proves the
 /// integrity of the message.
-pub fn register<'a>(
+pub fn verify_registration<'a>(
     message: &'a [u8],
     app_id: &str,
     client_data: &[u8],
@@ -101,13 +101,13 @@ pub fn register<'a>(
     let algorithm: &dyn VerificationAlgorithm = match signer.curve {
         Some(P256) => &ECDSA_P256_SHA256_ASN1,
         Some(P384) => &ECDSA_P384_SHA256_ASN1,
-        Some(_) | None => return Err(U2fError::Curve),
+        Some(_) | None => return Err(U2fError::UnsupportedCurve),
     };
     let signed =
         [&[0][..], &Sha256::digest(app_id), &Sha256::digest(client_data), handle, public_key].concat();
     match UnparsedPublicKey::new(algorithm, signer.bits).verify(&signed, signature) {
         Ok(()) => Ok(RegisteredKey { public_key, handle }),
-        Err(_) => Err(U2fError::Signature),
+        Err(_) => Err(U2fError::InvalidSignature),
     }
 }
 
@@ -126,7 +126,7 @@ pub fn verify_assertion(
     let signed = [&Sha256::digest(app_id)[..], head, &Sha256::digest(client_data)].concat();
     match UnparsedPublicKey::new(&ECDSA_P256_SHA256_ASN1, public_key).verify(&signed, signature) {
         Ok(()) => Ok(u32::from_be_bytes(*counter)),
-        Err(_) => Err(U2fError::Signature),
+        Err(_) => Err(U2fError::InvalidSignature),
     }
 }
 

@@ -32,7 +32,7 @@ const HAS_EXTENSIONS: u8 = 0x80;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WebauthnError {
     #[error("malformed client data")]
-    ClientData,
+    InvalidClientData,
     /// A registration response was sent for a login, or vice versa.
     #[error("the response is for a different operation")]
     WrongOperation,
@@ -40,19 +40,19 @@ pub enum WebauthnError {
     Challenge,
     /// The origin is not allowed, or the request was made in a cross-origin frame.
     #[error("the response comes from an origin that is not allowed")]
-    Origin,
+    OriginMismatch,
     #[error("the response is for a different relying party")]
-    RelyingParty,
+    WrongRelyingParty,
     #[error("the user did not touch the authenticator")]
     UserNotPresent,
     #[error("the authenticator did not verify the user")]
-    Unverified,
+    UserNotVerified,
     #[error("malformed authenticator data")]
     MalformedData,
     #[error("the key uses an unsupported algorithm")]
-    Algorithm,
+    UnsupportedAlgorithm,
     #[error("invalid signature")]
-    Signature,
+    InvalidSignature,
 }
 
 impl From<Malformed> for WebauthnError {
@@ -76,7 +76,7 @@ pub struct Requirements<'a> {
 pub struct AuthenticatorStatus {
     /// The signature counter, or 0 if the authenticator has none.
     pub counter: u32,
-    pub is_verified: bool,
+    pub user_verified: bool,
     /// Whether the credential can be synced to other devices.
     pub may_be_backed_up: bool,
     pub is_backed_up: bool,
@@ -90,7 +90,7 @@ pub struct Credential<'a> {
     pub public_key: &'a [u8],
     pub algorithm: Algorithm,
     /// The authenticator's self-reported AAGUID.
-    pub model: [u8; 16],
+    pub aaguid: [u8; 16],
     pub format: &'a str,
     pub certificate: Option<&'a [u8]>,
     pub flags: u8,
@@ -140,7 +140,7 @@ impl Requirements<'_> {
             id,
             public_key,
             algorithm,
-            model: *model,
+            aaguid: *model,
             format,
             certificate,
             flags,
@@ -164,36 +164,37 @@ impl Requirements<'_> {
         expect_end(Reader::new(rest.bytes), rest.flags)?;
         let message = [authenticator_data, &Sha256::digest(client_data)].concat();
         let key = Key::read(&mut Reader::new(public_key))?;
-        if key.verify(&message, signature) { Ok(report) } else { Err(WebauthnError::Signature) }
+        if key.verify(&message, signature) { Ok(report) } else { Err(WebauthnError::InvalidSignature) }
     }
 
     /// Validates the client data and returns its origin.
     fn check_client_data(&self, purpose: &str, client_data: &[u8]) -> Result<String, WebauthnError> {
         if client_data.len() > BYTES_MAX {
-            return Err(WebauthnError::ClientData);
+            return Err(WebauthnError::InvalidClientData);
         }
         // The specification's "UTF-8 decode" strips a byte order mark. The signature still covers it.
         let json = client_data.strip_prefix("\u{feff}".as_bytes()).unwrap_or(client_data);
-        let sent: ClientData<'_> = serde_json::from_slice(json).map_err(|_| WebauthnError::ClientData)?;
+        let sent: ClientData<'_> =
+            serde_json::from_slice(json).map_err(|_| WebauthnError::InvalidClientData)?;
         if sent.purpose != purpose {
             return Err(WebauthnError::WrongOperation);
         }
         let challenge = BASE64URL_NOPAD.decode(sent.challenge.trim_end_matches('=').as_bytes());
         if challenge.is_ok_and(|challenge| challenge == self.challenge) {
-            if self.accepts(&sent.origin) && !sent.cross_origin {
+            if self.accepts_origin(&sent.origin) && !sent.cross_origin {
                 Ok(sent.origin.into_owned())
             } else {
-                Err(WebauthnError::Origin)
+                Err(WebauthnError::OriginMismatch)
             }
         } else {
             Err(WebauthnError::Challenge)
         }
     }
 
-    fn accepts(&self, origin: &str) -> bool {
+    fn accepts_origin(&self, origin: &str) -> bool {
         self.origins.contains(&origin)
             || origin.strip_prefix("https://") == Some(self.rp_id)
-            || (self.allows_subdomains && origin::is_within(origin, self.rp_id))
+            || (self.allows_subdomains && origin::is_within_domain(origin, self.rp_id))
             || origin::is_computer_name(origin)
     }
 
@@ -205,21 +206,21 @@ impl Requirements<'_> {
         let (flags, data) = data.split_first().ok_or(WebauthnError::MalformedData)?;
         let (counter, bytes) = data.split_first_chunk::<4>().ok_or(WebauthnError::MalformedData)?;
         if site[..] != Sha256::digest(self.rp_id)[..] {
-            return Err(WebauthnError::RelyingParty);
+            return Err(WebauthnError::WrongRelyingParty);
         }
         let has = |flag: u8| flags & flag != 0;
         if !has(USER_PRESENT) {
             return Err(WebauthnError::UserNotPresent);
         }
         if self.requires_user_verification && !has(USER_VERIFIED) {
-            return Err(WebauthnError::Unverified);
+            return Err(WebauthnError::UserNotVerified);
         }
         if has(BACKED_UP) && !has(BACKUP_ELIGIBLE) {
             return Err(WebauthnError::MalformedData);
         }
         let report = AuthenticatorStatus {
             counter: u32::from_be_bytes(*counter),
-            is_verified: has(USER_VERIFIED),
+            user_verified: has(USER_VERIFIED),
             may_be_backed_up: has(BACKUP_ELIGIBLE),
             is_backed_up: has(BACKED_UP),
         };
@@ -259,11 +260,11 @@ impl<'a> Attestation<'a> {
         reader.entries(|name, reader| {
             match name {
                 "fmt" => {
-                    let Item::Text(text) = reader.item()? else { return Err(Malformed) };
+                    let Item::Text(text) = reader.read_item()? else { return Err(Malformed) };
                     format = Some(text);
                 }
                 "authData" => {
-                    let Item::Bytes(bytes) = reader.item()? else { return Err(Malformed) };
+                    let Item::Bytes(bytes) = reader.read_item()? else { return Err(Malformed) };
                     authenticator_data = Some(bytes);
                 }
                 "attStmt" => {
@@ -287,11 +288,11 @@ impl<'a> Attestation<'a> {
 /// Returns the first element of `x5c` in an attestation statement.
 fn first_certificate(mut statement: Reader<'_>) -> Result<Option<&[u8]>, Malformed> {
     for _ in 0..statement.map()? {
-        if statement.item()? != Item::Text("x5c") {
+        if statement.read_item()? != Item::Text("x5c") {
             statement.skip()?;
             continue;
         }
-        return Ok(match (statement.item()?, statement.item()) {
+        return Ok(match (statement.read_item()?, statement.read_item()) {
             (Item::Array(1..), Ok(Item::Bytes(certificate))) => Some(certificate),
             _ => None,
         });

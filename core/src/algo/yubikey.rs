@@ -5,7 +5,8 @@ use aes::cipher::{BlockCipherDecrypt, KeyInit};
 use data_encoding::{Encoding, Specification};
 use zeroize::Zeroizing;
 
-/// Number of session counter values. Plugging in the key advances the combined counter to the next multiple of this.
+/// Number of distinct values of the session counter. Plugging in the Yubikey advances the combined counter to the next
+/// multiple of this number.
 pub const OTPS_PER_SESSION: u64 = 256;
 /// Length of the encrypted part, which follows the public ID.
 pub const OTP_CHARS: usize = 32;
@@ -17,7 +18,7 @@ const CRC_RESIDUE: u16 = 0xf0b8;
 pub enum InvalidOtp {
     #[error("expected 32 modhex characters")]
     Encoding,
-    /// Caused by a wrong key or a typo.
+    /// The checksum does not match, because the key is wrong or the OTP was mistyped.
     #[error("wrong checksum")]
     Checksum,
 }

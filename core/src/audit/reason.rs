@@ -140,10 +140,10 @@ impl FailureReason {
     /// Returns a glob pattern that matches this reason in `action_detail`.
     #[must_use]
     pub fn search_pattern(self) -> String {
-        format!("*{}", self.sentence_with("*"))
+        format!("*{}", self.message_with_value("*"))
     }
 
-    pub(crate) fn sentence_with(self, value: &str) -> String {
+    pub(crate) fn message_with_value(self, value: &str) -> String {
         self.sentence().replacen(PLACEHOLDER, value, 1)
     }
 }
@@ -182,7 +182,7 @@ mod tests {
     fn every_reason_is_decoded_from_its_code_and_its_message() {
         for &reason in FailureReason::ALL {
             assert_eq!(FailureReason::from_code(reason.code()), Some(reason));
-            let sentence = reason.sentence_with("17");
+            let sentence = reason.message_with_value("17");
             assert_eq!(FailureReason::from_detail(&sentence), Some(reason));
             assert_eq!(FailureReason::from_detail(&format!("{sentence}, tokennum = 3")), Some(reason));
         }
@@ -197,7 +197,7 @@ mod tests {
     fn a_transaction_id_does_not_change_the_reason() {
         for id in ["wrong otp value".to_owned(), "Token inactive, tokennum = 1".to_owned(), "9".repeat(2000)]
         {
-            let action_detail = FailureReason::UnknownTransaction.sentence_with(&id).into();
+            let action_detail = FailureReason::UnknownTransaction.message_with_value(&id).into();
             let row = AuditRowV1 { action_detail, ..AuditRowV1::default() }.truncated();
             assert_eq!(row.failure_reason(), Some(FailureReason::UnknownTransaction));
             assert_eq!(AuditRowV1 { success: true, ..row }.failure_reason(), None);

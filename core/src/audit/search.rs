@@ -144,7 +144,7 @@ pub struct Query {
     pub kind: RowKind,
     pub conditions: Vec<Condition>,
     /// If true, the conditions are combined with OR instead of AND.
-    pub any: bool,
+    pub match_any: bool,
     /// An additional filter that rows must match.
     pub filter: Filter,
     /// The time range to search. Always applies, in addition to the conditions.
@@ -163,7 +163,7 @@ impl Default for Query {
         Self {
             kind: RowKind::Audit,
             conditions: Vec::new(),
-            any: false,
+            match_any: false,
             filter: Filter::default(),
             time_range: UnixMillis(0)..UnixMillis(u64::MAX),
             sort: Column::Number,
@@ -183,7 +183,7 @@ impl Query {
 }
 
 /// Matches dates against a condition and caches the last result. For example, a pattern that only constrains the day is
-/// evaluated once for each day's rows.
+/// evaluated only once for consecutive rows from the same day.
 #[derive(Clone, Debug)]
 pub struct DateMatcher<'a> {
     condition: &'a Condition,
@@ -232,7 +232,7 @@ mod tests {
 
     #[test]
     fn patterns_match_formatted_dates() {
-        // date -u -d @1795293192 +%FT%T
+        // The expected date comes from `date -u -d @1795293192 +%FT%T`.
         let at = UnixMillis(1_795_293_192_620);
         assert_eq!(timestamp(at), "2026-11-21T20:33:12.620+00:00");
         for (pattern, expected) in [
@@ -247,11 +247,13 @@ mod tests {
             ("%:12.620%", true),
             ("2026-11-21", false),
         ] {
-            let condition = Condition { column: Column::Date, any_of: vec![Pattern::like(pattern)] };
+            let condition =
+                Condition { column: Column::Date, any_of: vec![Pattern::from_like_pattern(pattern)] };
             let mut test = DateMatcher::new(&condition);
             assert_eq!((test.matches(at), test.matches(at)), (expected, expected), "{pattern}");
         }
-        let condition = Condition { column: Column::Date, any_of: vec![Pattern::like("%T20:33:12.620%")] };
+        let condition =
+            Condition { column: Column::Date, any_of: vec![Pattern::from_like_pattern("%T20:33:12.620%")] };
         let mut test = DateMatcher::new(&condition);
         assert_eq!([at, UnixMillis(at.0 + 1), at].map(|at| test.matches(at)), [true, false, true]);
     }

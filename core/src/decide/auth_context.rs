@@ -15,7 +15,7 @@ pub struct LoginSource {
     pub entry: EntryPoint,
     pub radius_client: Option<String>,
     /// The end user's device or host, as reported by the client.
-    pub station: Option<CallingStation>,
+    pub calling_station: Option<CallingStation>,
     /// Whether the client can show only one line of text.
     pub is_text_only: bool,
 }
@@ -54,20 +54,20 @@ pub struct AuthContext<'a> {
     pub client: &'a str,
     pub radius_client: Option<&'a str>,
     /// The end user's device or host, as reported by the client.
-    pub station: Option<&'a str>,
+    pub calling_station: Option<&'a str>,
 }
 
 impl<'a> AuthContext<'a> {
     /// Creates the context for a request that comes straight from the user's browser or program.
     pub(crate) fn direct(cx: &Context<'a>, entry: EntryPoint, user: Option<&'a KnownUser>) -> Self {
-        Self { entry, user, client: &cx.facts.caller.client, radius_client: None, station: None }
+        Self { entry, user, client: &cx.facts.caller.client, radius_client: None, calling_station: None }
     }
 
     /// Creates the context for a request that a client may send on behalf of a user.
     pub(crate) fn new(cx: &Context<'a>, source: &'a LoginSource, user: Option<&'a KnownUser>) -> Self {
         Self {
             radius_client: source.radius_client.as_deref(),
-            station: source.station.as_ref().map(CallingStation::as_str),
+            calling_station: source.calling_station.as_ref().map(CallingStation::as_str),
             ..Self::direct(cx, source.entry, user)
         }
     }
@@ -75,7 +75,7 @@ impl<'a> AuthContext<'a> {
     /// Describes the caller for display on a phone. Always includes the client's address, because the
     /// Calling-Station-Id can be spoofed.
     pub(crate) fn caller(&self) -> String {
-        match self.station {
+        match self.calling_station {
             Some(station) => format!("{station} via {}", self.client),
             None => self.client.to_owned(),
         }

@@ -24,7 +24,7 @@ pub(crate) struct StoredChallenge {
 }
 
 /// Returns a token's unexpired challenges, newest first, optionally filtered by transaction. They may belong to any
-/// login; use [`origin::eligible_challenges`] for those of the current one.
+/// login; use [`origin::eligible_challenges`] to get only the challenges of the current login.
 pub(crate) fn unexpired_for_token(
     cx: &mut Context<'_>,
     serial: &Serial,
@@ -51,7 +51,7 @@ pub(crate) fn all_for_token(cx: &mut Context<'_>, serial: &Serial) -> Vec<Stored
 
 /// Returns the challenges of a transaction, newest first, including expired ones.
 pub(crate) fn find_by_transaction(cx: &mut Context<'_>, transaction: &str) -> Vec<StoredChallenge> {
-    let keys = cx.view.index(&IndexKey::ChallengesOfTransaction(root_of(transaction)));
+    let keys = cx.view.index(&IndexKey::ChallengesOfTransaction(root_transaction_id(transaction)));
     let configuration = cx.view.configuration();
     let mut found = load_challenges(cx, &keys);
     found.retain(|challenge| matches_transaction(&configuration.settings, &challenge.id, transaction));
@@ -61,8 +61,9 @@ pub(crate) fn find_by_transaction(cx: &mut Context<'_>, transaction: &str) -> Ve
 /// Returns true if the input is meant as an answer to `transaction`. If the transaction no longer exists, the input is
 /// either a late answer, such as a code or "OK", or a new login from a client that kept an old ID.
 ///
-/// Answers are kept from the directory, so another user's transaction must not count: it would hide password guesses.
-pub(crate) fn is_probably_answer(
+/// Challenge answers are not sent to the user directory. Input for another user's transaction must therefore not count
+/// as an answer, or it could be used to hide password guesses from the directory.
+pub(crate) fn is_probably_challenge_response(
     cx: &mut Context<'_>,
     user: &KnownUser,
     transaction: Option<&str>,
@@ -91,7 +92,7 @@ fn load_challenges(cx: &mut Context<'_>, keys: &[Key]) -> Vec<StoredChallenge> {
     found
 }
 
-fn root_of(transaction: &str) -> TransactionId {
+fn root_transaction_id(transaction: &str) -> TransactionId {
     transaction_root(&TransactionId::from(transaction))
 }
 
@@ -103,11 +104,12 @@ fn matches_transaction(settings: &Settings, id: &TransactionId, requested: &str)
     if full && !requested.contains('.') {
         return id.as_str() == requested;
     }
-    let root = root_of(requested);
+    let root = root_transaction_id(requested);
     id.as_str().strip_prefix(root.as_str()).is_some_and(|rest| rest.starts_with('.'))
 }
 
-/// Computes expiry at read time, so that configuration changes apply to existing challenges.
+/// Returns true if the challenge has expired. The expiry is computed at read time, so that configuration changes also
+/// apply to existing challenges.
 pub(crate) fn is_expired(
     settings: &Settings,
     token: &TokenV1,
@@ -131,8 +133,8 @@ pub(crate) fn close(cx: &mut Context<'_>, challenge: &StoredChallenge, by_phone:
 
 /// Closes a challenge whose code was used, along with related challenges.
 ///
-/// Related challenges are the token's older ones, those that expect the same code, and the others in the transaction.
-/// Older push requests stay open, because each is answered individually.
+/// Related challenges are the token's older challenges, challenges that expect the same code, and the other challenges
+/// in the same transaction. Older push requests stay open, because each is answered individually.
 pub(crate) fn consume(cx: &mut Context<'_>, challenge: &StoredChallenge, by_phone: bool) {
     let (root, configuration) = (transaction_root(&challenge.id), cx.view.configuration());
     let token = cx.view.token(&challenge.record.serial);
@@ -193,7 +195,7 @@ fn update_challenge(
 /// The triggered challenges, as returned to the client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChallengeReply {
-    /// One token was challenged. It is returned directly as `detail`.
+    /// A single token was challenged. Its challenge is returned directly in the reply's `detail` field.
     One(ChallengedToken),
     /// Several tokens were challenged under one root transaction.
     Several { transaction_id: TransactionId, challenges: Vec<ChallengedToken> },

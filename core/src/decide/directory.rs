@@ -12,9 +12,9 @@ use crate::context::Context;
 use crate::decision::Stop;
 use crate::facts::{Answer, LongList, Question, ResolverRef, SearchTerm, SerialPage};
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::is_local_admins;
+use crate::resolver_name::is_local_admin_resolver;
 use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
-use crate::user_input::{has_single_form, to_nfc, to_nfd, unicode_forms};
+use crate::user_input::{has_single_unicode_form, to_nfc, to_nfd, unicode_forms};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserLookup {
@@ -48,7 +48,7 @@ pub(crate) fn match_login(
     spec: &ResolverSpec,
     login: &str,
 ) -> Result<LoginMatch, Stop> {
-    if has_single_form(login) {
+    if has_single_unicode_form(login) {
         return match_exact_form(cx, spec, login);
     }
     let mut found = UserLookup::Absent;
@@ -71,7 +71,7 @@ pub(crate) fn match_login(
 }
 
 fn match_exact_form(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> Result<LoginMatch, Stop> {
-    if is_local_admins(spec) {
+    if is_local_admin_resolver(spec) {
         return Ok(LoginMatch::One(local_admin(cx, login)));
     }
     let Some(resolver) = resolver_ref(cx, spec) else {
@@ -89,7 +89,7 @@ fn match_exact_form(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> R
 pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Result<(), Stop> {
     let forms = unicode_forms(login);
     let mut questions = Vec::new();
-    for spec in specs.iter().filter(|spec| !is_local_admins(spec)) {
+    for spec in specs.iter().filter(|spec| !is_local_admin_resolver(spec)) {
         let Some(resolver) = resolver_ref(cx, spec) else { continue };
         questions.extend(forms.iter().map(|spelling| Question::UserByLogin {
             resolver: resolver.clone(),
@@ -100,7 +100,7 @@ pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], logi
 }
 
 pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Stop> {
-    if is_local_admins(&owner.resolver) {
+    if is_local_admin_resolver(&owner.resolver) {
         return Ok(local_admin(cx, owner.user_id.as_str()));
     }
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else {
@@ -117,7 +117,7 @@ pub(crate) fn users_by_id(
     user_ids: Vec<UserId>,
     page: Option<Arc<SerialPage>>,
 ) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
-    if is_local_admins(spec) {
+    if is_local_admin_resolver(spec) {
         let mut found = search_local_admins(cx, &[]);
         found.retain(|entry| user_ids.contains(&entry.user_id));
         return Ok(Some(found));
@@ -136,7 +136,7 @@ pub fn search_users(
     spec: &ResolverSpec,
     terms: &[SearchTerm],
 ) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
-    if is_local_admins(spec) {
+    if is_local_admin_resolver(spec) {
         return Ok(Some(search_local_admins(cx, terms)));
     }
     let Some(resolver) = resolver_ref(cx, spec) else {

@@ -39,7 +39,7 @@ pub(crate) fn add_token(state: &mut TestState, serial: &str, owner: Option<(&str
 }
 
 /// H1 and H2 belong to alice, H3 belongs to bob, and X1 is unassigned.
-pub(crate) fn four_tokens() -> TestState {
+pub(crate) fn state_with_four_tokens() -> TestState {
     let mut state = TestState::with_users();
     for (serial, owner) in [
         ("H1", Some(("staff", "u1"))),
@@ -96,20 +96,20 @@ pub(crate) fn add_admins(state: &mut TestState) {
 }
 
 /// Returns a test state with the standard users and the administrator `root`.
-pub(crate) fn with_admins() -> TestState {
+pub(crate) fn state_with_admins() -> TestState {
     let mut state = TestState::with_users();
     add_admins(&mut state);
     state
 }
 
-/// Like [`with_admins`], with `root` as the caller.
+/// Like [`state_with_admins`], with `root` as the caller.
 pub(crate) fn as_root() -> TestState {
-    let mut state = with_admins();
-    state.caller.administrator = Some(root());
+    let mut state = state_with_admins();
+    state.caller.administrator = Some(root_admin());
     state
 }
 
-pub(crate) fn root() -> Administrator {
+pub(crate) fn root_admin() -> Administrator {
     let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
     Administrator { login: "root".to_owned(), lowercase_login: None, realm: ADMIN_REALM.to_owned(), resolver }
 }
@@ -128,7 +128,7 @@ pub(crate) fn add_policy_for(state: &mut TestState, name: &str, scope: &str, act
     state.put(Key::Policy(PolicyName::from(name)), Record::Policy(Arc::new(policy)));
 }
 
-pub(crate) fn draft(scope: &str, action: &str, user: &str, realm: &str) -> SetPolicy {
+pub(crate) fn draft_policy(scope: &str, action: &str, user: &str, realm: &str) -> SetPolicy {
     let some = |text: &str| Some(text.to_owned());
     SetPolicy {
         name: some("p"),

@@ -1,8 +1,8 @@
 //! Checks resolver passwords without locking the user's directory account.
 //!
 //! Directories count failed binds, so a request sends at most one password per LDAP user. Callers therefore try the
-//! best-founded candidate first: a valid OTP shows where the password ends. Without one, the input may be a password
-//! or a password plus a mistyped OTP, and [`verify_whole_input`] chooses with the help of [`hints`].
+//! most likely candidate first: a valid OTP shows where the password ends. Without a valid OTP, the input may be a
+//! password or a password plus a mistyped OTP, and [`verify_whole_input`] chooses with the help of [`hints`].
 //!
 //! Hints only select the text to send. A password is accepted only if the resolver accepts it.
 
@@ -11,7 +11,7 @@ mod otp_format;
 
 use self::hints::Hints;
 pub(crate) use self::otp_format::OtpFormat;
-use self::otp_format::{PasswordPart, split_by_format, splits};
+use self::otp_format::{PasswordPart, candidate_splits, split_by_format};
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decision::Stop;
@@ -21,7 +21,8 @@ use crate::secret::SecretText;
 use crate::user::Owner;
 use crate::user_input::is_garbled;
 
-/// A known password followed by fewer characters than this is taken for a new password.
+/// If the input is a known password followed by fewer than this many characters, the whole input is treated as a new
+/// password.
 const EXTRA_CHARS_MIN: usize = 3;
 
 const ENCODING_ERROR_MESSAGE: &str = "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
@@ -56,13 +57,13 @@ impl PasswordResult {
 #[derive(Clone, Copy)]
 pub(crate) struct AmbiguousInput<'a> {
     pub(crate) text: &'a str,
-    /// The kinds of OTP that the user might have added.
+    /// The formats of the OTPs that the user might have entered together with the password.
     pub(crate) formats: &'a [OtpFormat],
     /// Whether the input is probably the answer to a challenge.
-    pub(crate) is_answer: bool,
+    pub(crate) is_challenge_response: bool,
 }
 
-/// Verifies text that is known to be meant as the password.
+/// Verifies the user's password, for cases where the input is known to be a password.
 pub(crate) fn verify(cx: &mut Context<'_>, user: &KnownUser, password: &str) -> Result<PasswordResult, Stop> {
     let Some(question) = question(cx, &user.owner, password) else { return Ok(PasswordResult::NotAccepted) };
     let is_unavailable = cx.ask(question.clone())?.resolver_failure().is_some();
@@ -76,10 +77,11 @@ pub(crate) fn verify(cx: &mut Context<'_>, user: &KnownUser, password: &str) -> 
     Ok(PasswordResult::Correct)
 }
 
-/// Checks whether the entire input is the password, unless it is more likely to contain an OTP.
+/// Checks whether the entire input is the password, unless the input probably also contains an OTP.
 ///
-/// If it is, the part without the OTP is checked instead. A user whose password only looks that way sends the same
-/// input again, and it is checked in full once that part has proved wrong.
+/// In that case, only the part without the OTP is checked. If a password merely looks as if it contained an OTP, the
+/// user has to submit it again. The entire input is then checked, because the shorter part is already known to be
+/// wrong.
 pub(crate) fn verify_whole_input(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -88,10 +90,10 @@ pub(crate) fn verify_whole_input(
     let text = input.text;
     let hints = load_hints(cx, user);
     let is_known = hints.as_ref().map_or(Ok(false), |hints| hints.is_accepted(text))?;
-    if is_known || !counts_failures(cx, &user.owner) {
+    if is_known || !resolver_may_lock_accounts(cx, &user.owner) {
         return verify(cx, user, text);
     }
-    if input.is_answer {
+    if input.is_challenge_response {
         return Ok(PasswordResult::NotAccepted);
     }
     let Some(mut hints) = hints else { return verify(cx, user, text) };
@@ -100,15 +102,16 @@ pub(crate) fn verify_whole_input(
     let known = find_known_password(&hints, text, password_first)?;
     if let Some(known) = known.filter(|known| text.chars().count() < known.chars().count() + EXTRA_CHARS_MIN)
     {
-        return verify_extension(cx, user, hints, text, known);
+        return verify_longer_password(cx, user, hints, text, known);
     }
     let Some(part) = known.map(|text| PasswordPart { text, is_likely: true }).or(by_format) else {
         return verify(cx, user, text);
     };
     let is_repeat = hints.record_input(text)?;
     let is_part_wrong = part.text.is_empty() || hints.is_rejected(part.text)?;
-    // A new password may extend the old one, which Active Directory still accepts for an hour. So the part's success
-    // settles the question only if the rest looks like an OTP.
+    // A new password may consist of the old password plus extra characters, and Active Directory still accepts the old
+    // password for an hour. A successful check of part of the input is therefore conclusive only if the remainder looks
+    // like an OTP.
     if is_repeat && (is_part_wrong || by_format.is_none()) && !hints.is_rejected(text)? {
         probe(cx, user, &mut hints, text)?;
         hints.store(cx);
@@ -122,9 +125,9 @@ pub(crate) fn verify_whole_input(
     Ok(PasswordResult::NotAccepted)
 }
 
-/// Verifies `part` of `input`, which may not be what the user meant as the password. A part that was recently wrong is
-/// skipped, so that the user's next attempt can be read differently.
-pub(crate) fn verify_part(
+/// Verifies `part`, the portion of `input` that is assumed to be the password. If the same part was rejected recently,
+/// it is skipped, so that the user's next attempt can be split differently.
+pub(crate) fn verify_password_part(
     cx: &mut Context<'_>,
     user: &KnownUser,
     input: &str,
@@ -142,9 +145,10 @@ pub(crate) fn verify_part(
     verify(cx, user, part)
 }
 
-/// Verifies the text next to a valid OTP. Users who put a space or comma between the two do so at every attempt, so
-/// such text is not sent again after it has failed.
-pub(crate) fn verify_next_to_otp(
+/// Verifies the password that was submitted along with a valid OTP. A user who puts a space or comma between the
+/// password and the OTP does so on every attempt, so such input is not sent to the resolver again once it has been
+/// rejected.
+pub(crate) fn verify_password_sent_with_otp(
     cx: &mut Context<'_>,
     user: &KnownUser,
     text: &str,
@@ -154,19 +158,20 @@ pub(crate) fn verify_next_to_otp(
         && !hints.is_accepted(text)?
         && let Some(known) = find_known_password(&hints, text, password_first)?
     {
-        verify_extension(cx, user, hints, text, known)
+        verify_longer_password(cx, user, hints, text, known)
     } else if text.trim_matches([' ', ',']) == text {
         verify(cx, user, text)
     } else {
-        verify_part(cx, user, text, text)
+        verify_password_part(cx, user, text, text)
     }
 }
 
-/// Verifies text that extends the `known` password, and so is either a new password or a typo.
+/// Verifies input that consists of the `known` password plus extra characters. Such input is either a new password or a
+/// typo.
 ///
 /// After a failed bind, the known password is sent instead. That resets the directory's count of wrong passwords, so
 /// typos never add up to a lockout.
-fn verify_extension(
+fn verify_longer_password(
     cx: &mut Context<'_>,
     user: &KnownUser,
     mut hints: Hints<'_>,
@@ -189,12 +194,12 @@ fn verify_extension(
 }
 
 /// Returns true if the user's resolver may lock accounts after wrong passwords.
-pub(crate) fn counts_failures(cx: &mut Context<'_>, owner: &Owner) -> bool {
+pub(crate) fn resolver_may_lock_accounts(cx: &mut Context<'_>, owner: &Owner) -> bool {
     resolver_ref(cx, &owner.resolver).is_some_and(|resolver| resolver.definition.kind == ResolverKind::Ldap)
 }
 
 fn load_hints<'a>(cx: &mut Context<'a>, user: &KnownUser) -> Option<Hints<'a>> {
-    if counts_failures(cx, &user.owner) { Hints::load(cx, &user.owner) } else { None }
+    if resolver_may_lock_accounts(cx, &user.owner) { Hints::load(cx, &user.owner) } else { None }
 }
 
 /// Finds the last accepted password at the start of `text`, or at its end if the OTP comes first.
@@ -203,7 +208,7 @@ fn find_known_password<'t>(
     text: &'t str,
     password_first: bool,
 ) -> Result<Option<&'t str>, Stop> {
-    for (_, rest) in splits(text, password_first) {
+    for (_, rest) in candidate_splits(text, password_first) {
         if hints.is_accepted(rest)? {
             return Ok(Some(rest));
         }
@@ -211,7 +216,7 @@ fn find_known_password<'t>(
     Ok(None)
 }
 
-/// Checks a candidate and records the result in the hints. This does not authenticate the user.
+/// Checks a candidate password and records the result in `hints`. This does not authenticate the user.
 fn probe(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -223,13 +228,14 @@ fn probe(
     if answer.resolver_failure().is_some() {
         return Ok(PasswordResult::Unavailable);
     }
-    // A locked account says nothing about the candidate.
+    // If the account is locked, the answer does not reveal whether the candidate password is correct, so record no
+    // hint.
     let Answer::Verdict(is_correct) = answer else { return Ok(PasswordResult::NotAccepted) };
     hints.record_result(candidate, *is_correct)?;
     Ok(if *is_correct { PasswordResult::Correct } else { PasswordResult::NotAccepted })
 }
 
-/// Returns the question that checks `password`, or `None` if it must not be sent.
+/// Returns the `Question` that checks `password`, or `None` if the password must not be sent to the resolver.
 fn question(cx: &mut Context<'_>, owner: &Owner, password: &str) -> Option<Question> {
     // Directories treat an empty password as an anonymous bind.
     if password.is_empty() || has_encoding_errors(cx, password) {
@@ -237,7 +243,8 @@ fn question(cx: &mut Context<'_>, owner: &Owner, password: &str) -> Option<Quest
     }
     let (resolver, password) = (resolver_ref(cx, &owner.resolver)?, SecretText::from(password));
     let mut is_settled = false;
-    // The answers outlive a conflict, so the limit also holds when the request is decided again.
+    // Resolver answers are kept across a commit conflict, so the limit on password checks also applies when the request
+    // is retried.
     for (asked, answer) in cx.facts.answers {
         if let Question::CheckPassword { resolver: queried, user_id, password: sent } = asked
             && queried.spec == resolver.spec

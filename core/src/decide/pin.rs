@@ -17,7 +17,7 @@ use crate::user_input::unicode_forms;
 /// realm.
 ///
 /// # Errors
-/// Fails if an unassigned token is in several realms, or if the realms disagree.
+/// Fails if an unassigned token is in several realms, or if the realms have different PIN modes.
 pub fn otp_pin_mode(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
@@ -70,7 +70,7 @@ pub(crate) fn policy_realms(cx: &mut Context<'_>, serials: &[Serial]) -> Vec<Rea
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Split<'p> {
+pub struct PinOtpSplit<'p> {
     pub pin: &'p str,
     pub otp: &'p str,
     pub pin_first: bool,
@@ -78,7 +78,7 @@ pub struct Split<'p> {
     pub pin_only: bool,
 }
 
-impl<'p> Split<'p> {
+impl<'p> PinOtpSplit<'p> {
     /// Splits the input according to the PIN mode. Most token types use this.
     #[must_use]
     pub fn by_mode(submitted: &'p str, mode: OtpPinMode, digits: u32, prepend_pin: bool) -> Self {
@@ -93,22 +93,27 @@ impl<'p> Split<'p> {
     /// Splits off the last (or first) `digits` characters as the OTP. Shorter input is treated as an OTP with no PIN.
     #[must_use]
     pub fn by_digits(submitted: &'p str, digits: u32, prepend_pin: bool) -> Self {
-        Self::by_characters(submitted, digits, prepend_pin, |_| true)
+        Self::by_character_count(submitted, digits, prepend_pin, |_| true)
     }
 
-    /// Like [`Self::by_mode`], for OTPs that may be typed in groups. Spaces in and after the OTP are not counted.
-    /// Spaces between PIN and OTP stay with the PIN, which may end in spaces.
+    /// Like [`Self::by_mode`], for OTPs that may be typed as space-separated groups of digits. Spaces in and after the
+    /// OTP are not counted. Spaces between PIN and OTP stay with the PIN, which may end in spaces.
     #[must_use]
-    pub fn by_groups(submitted: &'p str, mode: OtpPinMode, digits: u32, prepend_pin: bool) -> Self {
+    pub fn by_mode_with_grouped_otp(
+        submitted: &'p str,
+        mode: OtpPinMode,
+        digits: u32,
+        prepend_pin: bool,
+    ) -> Self {
         match mode {
             OtpPinMode::OnlyOtp => Self::by_mode(submitted, mode, digits, prepend_pin),
             OtpPinMode::TokenPin | OtpPinMode::Password | OtpPinMode::IgnorePin => {
-                Self::by_characters(submitted, digits, prepend_pin, |c| !c.is_whitespace())
+                Self::by_character_count(submitted, digits, prepend_pin, |c| !c.is_whitespace())
             }
         }
     }
 
-    fn by_characters(
+    fn by_character_count(
         submitted: &'p str,
         digits: u32,
         prepend_pin: bool,
@@ -273,7 +278,7 @@ impl<'a> PinCheck<'a> {
 
     fn verify_password(&mut self, cx: &mut Context<'_>, submitted: &str) -> Result<bool, Stop> {
         let Some(user) = self.user else { return Ok(false) };
-        let result = password::verify_next_to_otp(cx, user, submitted)?;
+        let result = password::verify_password_sent_with_otp(cx, user, submitted)?;
         self.resolver_unavailable |= result == PasswordResult::Unavailable;
         Ok(result.is_correct())
     }
@@ -285,7 +290,7 @@ mod tests {
 
     #[track_caller]
     fn check(submitted: &str, prepend_pin: bool, pin: &str, otp: &str) {
-        let split = Split::by_digits(submitted, 6, prepend_pin);
+        let split = PinOtpSplit::by_digits(submitted, 6, prepend_pin);
         assert_eq!((split.pin, split.otp, split.pin_first), (pin, otp, prepend_pin));
     }
 
@@ -319,23 +324,25 @@ mod tests {
             ("12 345", false, "", "12 345"),
             ("", true, "", ""),
         ] {
-            let split = Split::by_groups(submitted, OtpPinMode::TokenPin, 6, prepend_pin);
+            let split =
+                PinOtpSplit::by_mode_with_grouped_otp(submitted, OtpPinMode::TokenPin, 6, prepend_pin);
             assert_eq!((split.pin, split.otp), (pin, otp), "{submitted:?}");
         }
-        assert_eq!(Split::by_groups("1 2", OtpPinMode::OnlyOtp, 1, true).otp, "1 2");
-        assert_eq!(Split::by_groups("1 2", OtpPinMode::TokenPin, 0, false).pin, "1 2");
+        assert_eq!(PinOtpSplit::by_mode_with_grouped_otp("1 2", OtpPinMode::OnlyOtp, 1, true).otp, "1 2");
+        assert_eq!(PinOtpSplit::by_mode_with_grouped_otp("1 2", OtpPinMode::TokenPin, 0, false).pin, "1 2");
     }
 
     #[test]
     fn trims_only_spaces_between_pin_and_otp() {
         let gap = |submitted, prepend_pin| {
-            Split::by_groups(submitted, OtpPinMode::TokenPin, 6, prepend_pin).trimmed_pin()
+            PinOtpSplit::by_mode_with_grouped_otp(submitted, OtpPinMode::TokenPin, 6, prepend_pin)
+                .trimmed_pin()
         };
         assert_eq!(gap(" my pin 123456", true), Some(" my pin"));
         assert_eq!(gap("123456 my pin ", false), Some("my pin "));
         assert_eq!(gap(" 123456", true), Some(""));
         assert_eq!(gap("my pin123456", true), None);
-        assert_eq!(Split::pin_only("pin ").trimmed_pin(), None);
+        assert_eq!(PinOtpSplit::pin_only("pin ").trimmed_pin(), None);
     }
 
     #[test]
@@ -349,7 +356,7 @@ mod tests {
     #[test]
     fn impossible_lengths_do_not_panic() {
         let parts = |digits, prepend_pin| {
-            let split = Split::by_digits("pin", digits, prepend_pin);
+            let split = PinOtpSplit::by_digits("pin", digits, prepend_pin);
             (split.pin, split.otp)
         };
         assert_eq!((parts(0, true), parts(0, false)), (("pin", ""), ("pin", "")));
@@ -358,20 +365,20 @@ mod tests {
 
     #[test]
     fn lengths_are_reported_in_submission_order() {
-        let lengths = |split: Split<'_>| split.lengths();
+        let lengths = |split: PinOtpSplit<'_>| split.lengths();
         let pin = |n| ("pin_length".to_owned(), n);
         let otp = |n| ("otp_length".to_owned(), n);
-        assert_eq!(lengths(Split::by_digits("pïn123456", 6, true)), [pin(3), otp(6)]);
-        assert_eq!(lengths(Split::by_digits("123456pïn", 6, false)), [otp(6), pin(3)]);
-        assert_eq!(lengths(Split::by_mode("x123456", OtpPinMode::OnlyOtp, 6, true)), [pin(0), otp(7)]);
-        assert_eq!(lengths(Split::pin_only("pïn")), [pin(3)]);
+        assert_eq!(lengths(PinOtpSplit::by_digits("pïn123456", 6, true)), [pin(3), otp(6)]);
+        assert_eq!(lengths(PinOtpSplit::by_digits("123456pïn", 6, false)), [otp(6), pin(3)]);
+        assert_eq!(lengths(PinOtpSplit::by_mode("x123456", OtpPinMode::OnlyOtp, 6, true)), [pin(0), otp(7)]);
+        assert_eq!(lengths(PinOtpSplit::pin_only("pïn")), [pin(3)]);
     }
 
     #[test]
     fn input_is_split_except_in_otp_only_mode() {
         for mode in [OtpPinMode::TokenPin, OtpPinMode::Password, OtpPinMode::IgnorePin] {
-            assert_eq!(Split::by_mode("pin123456", mode, 6, true).otp, "123456", "{mode:?}");
+            assert_eq!(PinOtpSplit::by_mode("pin123456", mode, 6, true).otp, "123456", "{mode:?}");
         }
-        assert_eq!(Split::by_mode("pin123456", OtpPinMode::OnlyOtp, 6, true).otp, "pin123456");
+        assert_eq!(PinOtpSplit::by_mode("pin123456", OtpPinMode::OnlyOtp, 6, true).otp, "pin123456");
     }
 }

@@ -36,7 +36,8 @@ impl<'a> PolicyTarget<'a> {
         Self { user: None, realm: Some(realm) }
     }
 
-    /// Targets an administrator. The lookup is not restricted to the administrator's own realm.
+    /// Creates the target of a policy lookup for an administrator. The lookup is not restricted to the administrator's
+    /// own realm.
     pub(crate) fn administrator(administrator: &'a Administrator) -> Self {
         let identity = Identity {
             login: &administrator.login,
@@ -92,17 +93,17 @@ pub(crate) fn subject<'a>(cx: &mut Context<'_>, target: PolicyTarget<'a>) -> Res
 
 /// Returns the current time in the policies' time zone.
 pub(crate) fn local_time(cx: &mut Context<'_>) -> WallTime {
-    cx.view.configuration().zone.wall_time(cx.facts.now)
+    cx.view.configuration().time_zone.wall_time(cx.facts.now)
 }
 
-/// Parses the client that an administrator has entered for a simulated request.
+/// Parses the `client` value that an administrator entered for a simulated request.
 pub(crate) fn parse_simulated_client(text: &str) -> Result<RequestClient, Refusal> {
     RequestClient::parse(text).ok_or_else(|| {
         Refusal::Other(format!("the client address '{text}' is not an IP address, nas:IDENTIFIER, or both"))
     })
 }
 
-/// Parses a client address. Returns `None` for the node's own requests, which have none.
+/// Parses a client address. Returns `None` for the node's own requests, which have no client address.
 fn parse_client(text: &str) -> Result<Option<IpAddr>, Refusal> {
     if text.is_empty() {
         return Ok(None);
@@ -130,7 +131,7 @@ pub(crate) fn named_value<T: ActionValue>(
     target: PolicyTarget<'_>,
 ) -> Result<Option<T>, Stop> {
     let configuration = cx.view.configuration();
-    if !configuration.policies.has_active(scope) {
+    if !configuration.policies.has_active_policy(scope) {
         return Ok(None);
     }
     let subject = subject(cx, target)?;
@@ -167,14 +168,14 @@ pub(crate) fn all_values<T: ActionValue>(
 }
 
 /// Returns an `authentication` policy value for the token's owner, or else for the token's realms. Fails if the realms
-/// disagree.
+/// have conflicting values.
 pub(crate) fn value_for_token(
     cx: &mut Context<'_>,
     name: &str,
     token: &TokenV1,
 ) -> Result<Option<Box<str>>, Stop> {
     let non_blank = |url: Option<Box<str>>| url.filter(|url| !url.trim().is_empty());
-    if !cx.view.configuration().policies.has_active(Scope::Authentication) {
+    if !cx.view.configuration().policies.has_active_policy(Scope::Authentication) {
         return Ok(None);
     }
     if let Some(owner) = resolve_owner(cx, token)? {
@@ -215,7 +216,7 @@ pub(crate) fn is_set(
     target: PolicyTarget<'_>,
 ) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
-    if !configuration.policies.has_active(action.scope) {
+    if !configuration.policies.has_active_policy(action.scope) {
         return Ok(false);
     }
     let subject = subject(cx, target)?;
@@ -230,10 +231,14 @@ pub(crate) fn has_explicit_realm<T: ActionValue>(
 ) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let subject = subject(cx, target)?;
-    let lookup = Lookup { set_only: T::KIND == ValueType::Bool, ..Lookup::strict(action.scope, action.name) };
+    let lookup = Lookup {
+        skip_false_actions: T::KIND == ValueType::Bool,
+        ..Lookup::strict(action.scope, action.name)
+    };
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     let has_action = |policy: &Policy| {
-        lookup.set_only || policy.items().is_ok_and(|items| items.get(action.name).is_some())
+        lookup.skip_false_actions
+            || policy.parsed_actions().is_ok_and(|items| items.get(action.name).is_some())
     };
     Ok(found.iter().any(|found| found.realm == Some(Specificity::Exact) && has_action(found.policy)))
 }

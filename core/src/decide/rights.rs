@@ -1,7 +1,7 @@
 //! Administrator permissions.
 //!
-//! A scope with no active policy is open to all administrators. Once it has one, administrators who match no policy are
-//! denied. Permissions in scope `admin` are per realm; all others are [`system_wide`].
+//! A scope with no active policy is open to all administrators. Once the scope has an active policy, administrators who
+//! match no policy are denied. Permissions in scope `admin` are per realm; all others are [`system_wide`].
 
 mod system_wide;
 pub mod token_selection;
@@ -26,7 +26,7 @@ pub use system_wide::{Permission, Right};
 pub(crate) use system_wide::{has_cluster_right, require};
 pub use upgrade_warnings::lost_access_warnings;
 
-pub(crate) fn require_system(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
+pub(crate) fn require_system_right(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
     require(cx, right.action())
 }
 
@@ -45,7 +45,7 @@ pub(crate) fn visible_realms(
     let facts = cx.facts;
     if let Some(administrator) = &facts.caller.administrator {
         let subject = subject(cx, PolicyTarget::administrator(administrator))?;
-        let lookup = Lookup { set_only: true, ..Lookup::strict(action.scope, action.name) };
+        let lookup = Lookup { skip_false_actions: true, ..Lookup::strict(action.scope, action.name) };
         for found in configuration.policies.select(&lookup, &subject, cx)? {
             granted.extend(found.policy.realm().raw_entries().map(Box::from));
         }
@@ -92,7 +92,7 @@ pub(crate) enum GrantedRealms {
 /// Returns the realms in which the caller may perform any of `actions`, or any action at all if the list is empty.
 pub(crate) fn granted_realms(cx: &mut Context<'_>, actions: &[&str]) -> Result<GrantedRealms, Stop> {
     let configuration = cx.view.configuration();
-    if !configuration.policies.has_active(Scope::Admin) {
+    if !configuration.policies.has_active_policy(Scope::Admin) {
         return Ok(GrantedRealms::Everywhere);
     }
     let mut realms: BTreeSet<Box<str>> = BTreeSet::new();
@@ -102,9 +102,9 @@ pub(crate) fn granted_realms(cx: &mut Context<'_>, actions: &[&str]) -> Result<G
         let lookup = Lookup {
             scope: Scope::Admin,
             action: None,
-            set_only: true,
-            selection: Precedence::Strict,
-            all_conditions: false,
+            skip_false_actions: true,
+            precedence: Precedence::Strict,
+            check_all_conditions: false,
         };
         let lookups = actions.iter().map(|action| Lookup { action: Some(action), ..lookup });
         let lookups: Vec<Lookup<'_>> = if actions.is_empty() { vec![lookup] } else { lookups.collect() };
@@ -150,18 +150,23 @@ impl GrantedRealms {
     ///
     /// The action must be granted in every realm that the token leaves. Otherwise an administrator of one realm could
     /// take the token away from the administrators of the others.
-    pub(crate) fn check_move(&self, action: &str, token: &TokenV1, realms: &[RealmName]) -> Result<(), Stop> {
+    pub(crate) fn check_realm_change(
+        &self,
+        action: &str,
+        token: &TokenV1,
+        realms: &[RealmName],
+    ) -> Result<(), Stop> {
         self.check_empty_realm_list(action, realms)?;
         let denied_realm =
             token.realms.iter().find(|realm| !realms.contains(realm) && !self.has_realm(realm));
-        denied_realm.map_or(Ok(()), |realm| Err(denied(action, &format!("realm {realm}"))))
+        denied_realm.map_or(Ok(()), |realm| Err(permission_denied(action, &format!("realm {realm}"))))
     }
 
     /// Rejects an empty realm list unless the action is granted in all realms, because a token without a realm is valid
     /// everywhere.
     pub(crate) fn check_empty_realm_list(&self, action: &str, realms: &[RealmName]) -> Result<(), Stop> {
         if realms.is_empty() && *self != Self::Everywhere {
-            return Err(denied(
+            return Err(permission_denied(
                 action,
                 "all realms (*), which is required because a token without a realm is valid everywhere",
             ));
@@ -195,11 +200,11 @@ impl GrantedRealms {
     }
 }
 
-pub(crate) fn denied(action: &str, description: &str) -> Stop {
+pub(crate) fn permission_denied(action: &str, description: &str) -> Stop {
     Refusal::NotAllowed(format!("you do not have the '{action}' permission for {description}")).into()
 }
 
-/// Requires permission for an action in `realm`, or in all realms if it is `None`.
+/// Requires permission for an action in `realm`, or in all realms if `realm` is `None`.
 pub(crate) fn require_realm(
     cx: &mut Context<'_>,
     action: &Action<bool>,
@@ -210,11 +215,11 @@ pub(crate) fn require_realm(
         return Ok(granted);
     }
     let target = realm.map_or("tokens without a realm".to_owned(), |realm| format!("realm {realm}"));
-    Err(denied(action.name, &target))
+    Err(permission_denied(action.name, &target))
 }
 
 /// Requires permission for an action on each token. A nonexistent token is treated as having no realm.
-pub(crate) fn require_tokens(
+pub(crate) fn require_permission_for_tokens(
     cx: &mut Context<'_>,
     action: &Action<bool>,
     serials: &[Serial],
@@ -227,42 +232,42 @@ pub(crate) fn require_tokens(
             if cx.audit.serial.is_empty() {
                 cx.audit.serial = serial.as_str().into();
             }
-            return Err(denied(action.name, &format!("token {serial}")));
+            return Err(permission_denied(action.name, &format!("token {serial}")));
         }
     }
     Ok(())
 }
 
 /// Requires permission on the target of a forwarding token, because wrong OTPs count against the target.
-pub(crate) fn require_forward_target(cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
+pub(crate) fn require_forward_target_permission(cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
     if cx.session.is_some() {
         return Ok(());
     }
-    let name = admin::init(TokenType::Forward.name());
+    let name = admin::init_action_name(TokenType::Forward.name());
     let granted = granted_realms(cx, &[&name])?;
     if granted == GrantedRealms::Everywhere
         || cx.view.token(serial).is_some_and(|token| granted.covers_token(&token))
     {
         return Ok(());
     }
-    Err(denied(&name, &format!("token {serial}")))
+    Err(permission_denied(&name, &format!("token {serial}")))
 }
 
 /// Requires permission to change a smart card's PINs. This is the same permission as for enrolling the token.
-pub(crate) fn require_card_access(
+pub(crate) fn require_smart_card_access(
     cx: &mut Context<'_>,
     serial: &Serial,
     token: &TokenV1,
 ) -> Result<(), Stop> {
-    let name = admin::init(token.token_type.name());
+    let name = admin::init_action_name(token.token_type.name());
     if granted_realms(cx, &[&name, admin::INIT_ETNG])?.covers_token(token) {
         return Ok(());
     }
-    Err(denied(&name, &format!("token {serial}")))
+    Err(permission_denied(&name, &format!("token {serial}")))
 }
 
 pub(crate) fn user_access_denied(action: &Action<bool>, params: &UserParams) -> Stop {
-    denied(action.name, &describe(params))
+    permission_denied(action.name, &describe_user(params))
 }
 
 pub(crate) fn require_user(
@@ -278,7 +283,7 @@ pub(crate) fn require_user(
 /// Requires permission on the selected tokens if a serial was given, otherwise on the user.
 ///
 /// The error echoes the serial as sent, because a wildcard may match tokens that the caller must not learn about.
-pub(crate) fn require_selection(
+pub(crate) fn require_permission_for_selection(
     cx: &mut Context<'_>,
     action: &Action<bool>,
     selection: &Selection,
@@ -289,14 +294,16 @@ pub(crate) fn require_selection(
     };
     let named = [Serial::from(requested)];
     let serials = if selected.serials.is_empty() { &named } else { selected.serials.as_slice() };
-    match require_tokens(cx, action, serials) {
-        Err(Stop::Refuse(Refusal::NotAllowed(_))) => Err(denied(action.name, &format!("token {requested}"))),
+    match require_permission_for_tokens(cx, action, serials) {
+        Err(Stop::Refuse(Refusal::NotAllowed(_))) => {
+            Err(permission_denied(action.name, &format!("token {requested}")))
+        }
         outcome => outcome,
     }
 }
 
 /// Requires permission to enroll a token and returns the granted realms. At least one realm must be granted, and the
-/// user and any existing token must be in one of them.
+/// user and any existing token must be in a granted realm.
 pub(crate) fn require_enroll_permission(
     cx: &mut Context<'_>,
     token_type: TokenType,
@@ -304,26 +311,26 @@ pub(crate) fn require_enroll_permission(
     user: &UserResolution,
     existing: Option<&TokenV1>,
 ) -> Result<GrantedRealms, Stop> {
-    let name = admin::init(token_type.name());
+    let name = admin::init_action_name(token_type.name());
     let mut actions = vec![name.as_str()];
     if token_type == TokenType::Hmac {
         actions.push(admin::INIT_ETNG);
     }
     let granted = granted_realms(cx, &actions)?;
     if granted.is_empty() {
-        return Err(denied(&name, "any realm"));
+        return Err(permission_denied(&name, "any realm"));
     }
     let has_target = *user != UserResolution::NoUser || params.realm().is_some();
     if has_target && !granted.covers_user(cx, params, user) {
-        return Err(denied(&name, &describe(params)));
+        return Err(permission_denied(&name, &describe_user(params)));
     }
     match existing {
-        Some(token) if !granted.covers_token(token) => Err(denied(&name, "this token")),
+        Some(token) if !granted.covers_token(token) => Err(permission_denied(&name, "this token")),
         _ => Ok(granted),
     }
 }
 
-fn describe(params: &UserParams) -> String {
+fn describe_user(params: &UserParams) -> String {
     match (params.user.as_str(), params.realm()) {
         ("", Some(realm)) => format!("realm {realm}"),
         ("", None) => "the default realm".to_owned(),

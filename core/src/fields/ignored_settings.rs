@@ -11,27 +11,27 @@ use crate::message::provider_class::ProviderClass;
 /// Maximum edit distance between an unknown key and the key suggested for it.
 const TYPO_DISTANCE_MAX: usize = 2;
 
-/// The only setting whose members are settings too.
+/// The only setting whose value is an object containing nested settings.
 const NESTED_KEY: &str = "twilioConfig";
 
 /// LinOTP settings that have no equivalent here, or that the provider's own timeout replaces.
 const LINOTP_ONLY: [&str; 4] = ["timeout", "TIMEOUT", "PREFERRED_HTTPLIB", "raise_exception"];
 
-/// Of each group, only the first key that is set takes effect.
-const ALTERNATIVES: [&[&str]; 6] = [
+/// Groups of alternative keys. Within each group, only the first key that is set takes effect.
+const ALTERNATIVE_SETTING_GROUPS: [&[&str]; 6] = [
     &["RETURN_SUCCESS_REGEX", "RETURN_FAIL_REGEX", "RETURN_SUCCESS", "RETURN_FAIL"],
     &["AUTH_TYPE", "AUTHENTICATION"],
     &["PROXY", "proxy"],
     &["SERVER_CERTIFICATE", "server_certificate"],
     &CERTIFICATE_KEYS,
-    &PRIVATE_KEY_KEYS,
+    &PRIVATE_KEY_SETTING_NAMES,
 ];
 
 /// The settings that can hold a client certificate, in order of precedence.
 pub const CERTIFICATE_KEYS: [&str; 4] =
     ["CLIENT_CERTIFICATE_FILE", "access_certificate", "CERTFILE", "certfile"];
 /// The settings that can hold a separate private key for the client certificate.
-pub const PRIVATE_KEY_KEYS: [&str; 2] = ["KEYFILE", "keyfile"];
+pub const PRIVATE_KEY_SETTING_NAMES: [&str; 2] = ["KEYFILE", "keyfile"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IgnoredSetting {
@@ -50,14 +50,14 @@ pub enum Reason {
     /// The setting only applies together with another setting, or with TLS.
     Requires(&'static str),
     ReplacedByOauth,
-    /// A password without the given account setting.
+    /// A password is set, but the account setting it belongs to (named by this value) is not.
     NoAccount(&'static str),
     OverriddenBy(&'static str),
     LinotpOnly,
 }
 
 impl Reason {
-    /// Returns true if LinOTP documents such a configuration, so that saving it must succeed.
+    /// Returns true if LinOTP documents this kind of configuration, in which case saving it must succeed.
     #[must_use]
     pub const fn is_tolerated(self) -> bool {
         matches!(self, Self::NoAccount(_) | Self::OverriddenBy(_) | Self::LinotpOnly)
@@ -90,7 +90,7 @@ pub fn ignored_settings(class: ProviderClass, config: &Value) -> Vec<IgnoredSett
         if class == ProviderClass::CustomVoice && key == NESTED_KEY {
             for (member, _) in members(value) {
                 let path = format!("{key}.{member}");
-                let reason = find_field(class, &path).is_none().then(|| unknown_key(class, &path));
+                let reason = find_field(class, &path).is_none().then(|| unknown_key_reason(class, &path));
                 report(path, reason);
             }
             continue;
@@ -103,7 +103,7 @@ pub fn ignored_settings(class: ProviderClass, config: &Value) -> Vec<IgnoredSett
                 check_value(class, field, value).or_else(|| check_combination(class, field, config))
             }
             None if LINOTP_ONLY.contains(&key.as_str()) => Some(Reason::LinotpOnly),
-            None => Some(unknown_key(class, key)),
+            None => Some(unknown_key_reason(class, key)),
         };
         report(key.clone(), reason);
     }
@@ -132,8 +132,9 @@ fn lowercase_text(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), |text| text.trim().to_lowercase())
 }
 
-/// Suggests a similar key, or else this class's equivalent of another class's key.
-fn unknown_key(class: ProviderClass, key: &str) -> Reason {
+/// Returns the `Reason` for an unknown key, with a suggestion: a similarly spelled key or, if the key belongs to
+/// another provider class, the equivalent key in this class.
+fn unknown_key_reason(class: ProviderClass, key: &str) -> Reason {
     let lowercase = key.to_lowercase();
     let similar = supported_fields(class)
         .filter(|field| field.key.len().abs_diff(key.len()) <= TYPO_DISTANCE_MAX)
@@ -160,7 +161,7 @@ fn check_value(class: ProviderClass, field: &Field, value: &Value) -> Option<Rea
             (matches!(text.parse::<u16>(), Ok(1..)), "a number from 1 to 65535")
         }
         (_, FieldType::Number) => (text.parse::<u16>().is_ok(), "a number from 0 to 65535"),
-        // Everything but "true" is read as off, which is right for the other spellings of "false".
+        // Any value other than "true" is treated as off, so alternative spellings of "false" work as intended.
         (_, FieldType::Switch) => {
             (["true", "false", "0", "no", "off"].contains(&text.as_str()), "true or false")
         }
@@ -178,12 +179,12 @@ fn check_combination(class: ProviderClass, field: &Field, config: &Value) -> Opt
     let is_certificate =
         matches!(field.role, Some(Role::CaCertificate | Role::ClientCertificate)) && !is_boolean;
     if is_certificate && is_unencrypted(class, config) {
-        // The CA certificate also applies to the token endpoint.
+        // The CA certificate also applies to the OAuth token endpoint.
         if field.role == Some(Role::ClientCertificate) || !is_active(OAUTH_URL.key) {
             return Some(Reason::Requires("TLS"));
         }
     }
-    if PRIVATE_KEY_KEYS.contains(&field.key) && !CERTIFICATE_KEYS.into_iter().any(is_active) {
+    if PRIVATE_KEY_SETTING_NAMES.contains(&field.key) && !CERTIFICATE_KEYS.into_iter().any(is_active) {
         return Some(Reason::Requires("a client certificate"));
     }
     if field.key.starts_with("OAUTH_") && !is_active(OAUTH_URL.key) {
@@ -197,7 +198,7 @@ fn check_combination(class: ProviderClass, field: &Field, config: &Value) -> Opt
             if field.key == "PASSWORD" { "USERNAME" } else { by_role(fields(class), Role::Account)?.key };
         return (!is_active(account)).then_some(Reason::NoAccount(account));
     }
-    let group = ALTERNATIVES.into_iter().find(|group| group.contains(&field.key))?;
+    let group = ALTERNATIVE_SETTING_GROUPS.into_iter().find(|group| group.contains(&field.key))?;
     let effective = group.iter().copied().find(|key| is_active(key))?;
     (effective != field.key).then_some(Reason::OverriddenBy(effective))
 }

@@ -23,16 +23,17 @@ pub const fn fields(class: ProviderClass) -> &'static [Field] {
     }
 }
 
-/// Returns every setting that the class reads: its [`fields`], and alternative or rare keys that forms do not show.
+/// Returns every setting that the provider class reads: its [`fields`], and alternative or rare keys that forms do not
+/// show.
 pub fn supported_fields(class: ProviderClass) -> impl Iterator<Item = &'static Field> {
     let unlisted: &[Field] = match class {
         ProviderClass::HttpSms
         | ProviderClass::RestSms
         | ProviderClass::CustomVoice
-        | ProviderClass::DefaultPush => UNLISTED_HTTP,
-        ProviderClass::SmtpSms | ProviderClass::SmtpEmail => UNLISTED_SMTP,
+        | ProviderClass::DefaultPush => UNLISTED_HTTP_FIELDS,
+        ProviderClass::SmtpSms | ProviderClass::SmtpEmail => UNLISTED_SMTP_FIELDS,
         ProviderClass::SmppSms => &[TIMEOUT],
-        ProviderClass::FileSms => &[MSISDN, PREFIX],
+        ProviderClass::FileSms => &[MSISDN, SUPPRESS_PREFIX_FIELD],
         ProviderClass::DeviceSms | ProviderClass::TwilioSms | ProviderClass::VonageSms => &[],
     };
     fields(class).iter().chain(unlisted)
@@ -45,12 +46,13 @@ const URL: Field = Field::new("URL", Text, "Gateway URL")
 const USERNAME: Field = Field::new("USERNAME", Text, "User name").role(Role::Account);
 const PASSWORD: Field = Field::new("PASSWORD", Secret, "Password").role(Role::Password);
 const HEADERS: Field = Field::new("HEADERS", Mapping, "HTTP headers").advanced();
-const PROXY: Field = Field::new("PROXY", Text, "Proxy").destination().advanced();
+const PROXY: Field = Field::new("PROXY", Text, "Proxy").mark_as_destination().advanced();
 const MSISDN: Field =
     Field::new("MSISDN", Switch, "Remove spaces and punctuation from phone numbers").advanced();
-const PREFIX: Field = Field::new("SUPPRESS_PREFIX", Text, "Prefix to remove from phone numbers")
-    .advanced()
-    .help("For example +49");
+const SUPPRESS_PREFIX_FIELD: Field =
+    Field::new("SUPPRESS_PREFIX", Text, "Prefix to remove from phone numbers")
+        .advanced()
+        .help("For example +49");
 const CA: Field = Field::new("SERVER_CERTIFICATE", Multiline, "CA certificate")
     .advanced()
     .role(Role::CaCertificate)
@@ -75,7 +77,7 @@ pub const MAX_CONNECTIONS: Field = Field::new("MAX_CONNECTIONS", Number, "Concur
     .advanced()
     .help("Further messages wait for a free connection.");
 pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, "OAuth token endpoint")
-    .destination()
+    .mark_as_destination()
     .advanced()
     .help("Set this to log in with OAuth instead of a password, as Microsoft 365 requires.");
 pub const OAUTH_CLIENT_ID: Field = Field::new("OAUTH_CLIENT_ID", Text, "OAuth client ID").advanced();
@@ -83,12 +85,12 @@ pub const OAUTH_CLIENT_SECRET: Field =
     Field::new("OAUTH_CLIENT_SECRET", Secret, "OAuth client secret").advanced();
 pub const OAUTH_SCOPE: Field = Field::new("OAUTH_SCOPE", Text, "OAuth scope")
     .with_default("https://outlook.office365.com/.default")
-    .destination()
+    .mark_as_destination()
     .advanced();
 pub const OAUTH_PROXY: Field =
-    Field::new("OAUTH_PROXY", Text, "Proxy for the OAuth token endpoint").destination().advanced();
+    Field::new("OAUTH_PROXY", Text, "Proxy for the OAuth token endpoint").mark_as_destination().advanced();
 
-const UNLISTED_HTTP: &[Field] = &[
+const UNLISTED_HTTP_FIELDS: &[Field] = &[
     USERNAME,
     PASSWORD,
     Field::new("AUTH_TYPE", Text, "Authentication"),
@@ -101,7 +103,7 @@ const UNLISTED_HTTP: &[Field] = &[
     Field { key: "access_certificate", ..CLIENT_CERTIFICATE },
 ];
 
-const UNLISTED_SMTP: &[Field] = &[
+const UNLISTED_SMTP_FIELDS: &[Field] = &[
     TIMEOUT,
     Field { key: "server_certificate", ..CA },
     Field { key: "access_certificate", ..CLIENT_CERTIFICATE },
@@ -127,7 +129,7 @@ const HTTP_SMS: &[Field] = &[
     Field::new("HTTP_Method", Choice(&["POST", "GET"]), "HTTP method").with_default("POST").advanced(),
     Field::new("AUTH_TYPE", Choice(&["basic", "digest"]), "Authentication").with_default("basic").advanced(),
     MSISDN,
-    PREFIX,
+    SUPPRESS_PREFIX_FIELD,
     PROXY,
     CA,
     CLIENT_CERTIFICATE,
@@ -148,7 +150,7 @@ const REST_SMS: &[Field] = &[
         .with_default("basic")
         .advanced(),
     MSISDN,
-    PREFIX,
+    SUPPRESS_PREFIX_FIELD,
     PROXY,
     CA,
     CLIENT_CERTIFICATE,
@@ -193,9 +195,9 @@ const SMTP_SMS: &[Field] = &[
         .with_default("<otp>")
         .advanced()
         .help("<otp> is replaced with the whole message."),
-    Field::new("mailserver_port", Number, "Port").destination().advanced(),
+    Field::new("mailserver_port", Number, "Port").mark_as_destination().advanced(),
     MSISDN,
-    PREFIX,
+    SUPPRESS_PREFIX_FIELD,
     HELLO_NAME,
     MAX_CONNECTIONS,
     OAUTH_URL,
@@ -212,7 +214,7 @@ const SMPP_SMS: &[Field] = &[
         .required()
         .role(Role::Server)
         .help("For example smsc.example.com"),
-    Field::new("port", Number, "Port").destination().with_default("5100"),
+    Field::new("port", Number, "Port").mark_as_destination().with_default("5100"),
     Field::new("system_id", Text, "System ID").required().role(Role::Account),
     Field::new("password", Secret, "Password").role(Role::Password),
     Field::new("source_addr", Text, "Sender")
@@ -227,7 +229,7 @@ const SMPP_SMS: &[Field] = &[
     Field::new("dest_addr_npi", Number, "Recipient's numbering plan").advanced(),
     Field::new("target_encoding", Text, "Text encoding").with_default("ISO8859-1").advanced(),
     MSISDN,
-    PREFIX,
+    SUPPRESS_PREFIX_FIELD,
 ];
 
 const DEVICE_SMS: &[Field] = &[
@@ -236,7 +238,7 @@ const DEVICE_SMS: &[Field] = &[
         .help("The file and the device must exist on every node that handles logins."),
     Field::new("SMSC", Text, "Number of the SMS centre").help("If empty, the SIM card's setting applies."),
     MSISDN,
-    PREFIX,
+    SUPPRESS_PREFIX_FIELD,
 ];
 
 const FILE_SMS: &[Field] = &[
@@ -258,7 +260,7 @@ const SMTP_EMAIL: &[Field] = &[
     Field::new("EMAIL_FROM", Text, "Sender address").with_default("linotp@example.com").role(Role::Sender),
     Field::new("EMAIL_SUBJECT", Text, "Subject").help("A policy can override this."),
     Field::new("SMTP_PORT", Number, "Port")
-        .destination()
+        .mark_as_destination()
         .advanced()
         .help("If empty: 587 with STARTTLS, 465 with implicit TLS, otherwise 25."),
     Field::new("TEMPLATE", Multiline, "Template")

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::fields::provider;
 use crate::message::provider_class::ProviderClass;
-use crate::url_password::{SECRET_MASK, UrlParts, masked};
+use crate::url_password::{SECRET_MASK, UrlParts, with_masked_password};
 
 /// A key that contains one of these strings holds a secret.
 const SECRET_NAMES: [&str; 9] =
@@ -33,7 +33,7 @@ fn mask_recursively(value: &mut Value, in_secret: bool) {
         }
         Value::Number(_) if in_secret => *value = Value::from(SECRET_MASK),
         Value::String(text) => {
-            if let Some(redacted) = masked(text) {
+            if let Some(redacted) = with_masked_password(text) {
                 *text = redacted;
             }
         }

@@ -1,7 +1,7 @@
 //! Token assignment lists: `serial, login, PIN`, or named columns in any order.
 
 use super::csv_reader::{self, column_name, strip_apostrophe};
-use super::normalize::{self, OWNER_HEADERS, PIN_HEADERS, SERIAL_HEADERS};
+use super::normalize::{self, OWNER_COLUMN_HEADERS, PIN_HEADERS, SERIAL_HEADERS};
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;
 
@@ -26,7 +26,8 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
         let names = || cells.iter().map(|cell| column_name(cell));
         let find_column = |aliases: &[&str]| names().position(|name| aliases.contains(&name.as_str()));
         if all.is_empty()
-            && let (Some(serial), Some(login)) = (find_column(&SERIAL_HEADERS), find_column(&OWNER_HEADERS))
+            && let (Some(serial), Some(login)) =
+                (find_column(&SERIAL_HEADERS), find_column(&OWNER_COLUMN_HEADERS))
         {
             (serial_at, login_at, pin_at) = (serial, login, find_column(&PIN_HEADERS));
             width = Some(cells.len());

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::{ImportError, lines};
+use super::{ImportError, numbered_lines};
 use crate::csv;
 
 /// Candidate delimiters, in order of preference.
@@ -17,8 +17,8 @@ pub(super) type Row<'a> = (usize, Result<Vec<Cow<'a, str>>, ImportError>);
 
 /// Returns the rows, skipping blank lines and comments. A malformed row does not affect the others.
 pub(super) fn rows(text: &str) -> impl Iterator<Item = Result<Row<'_>, ImportError>> {
-    let delimiter = delimiter(text);
-    lines(text).filter_map(move |line| match line {
+    let delimiter = detect_delimiter(text);
+    numbered_lines(text).filter_map(move |line| match line {
         Ok((_, line)) if is_ignored_line(line) => None,
         Ok((line_number, line)) => Some(Ok((
             line_number,
@@ -50,9 +50,13 @@ pub(crate) fn separator(line: &str) -> Option<char> {
 }
 
 /// Detects the delimiter: the declared one, or else the most frequent candidate in the first rows.
-pub(crate) fn delimiter(text: &str) -> char {
-    let all =
-        || lines(text).filter_map(Result::ok).map(|(_, line)| line).filter(|line| !line.trim().is_empty());
+pub(crate) fn detect_delimiter(text: &str) -> char {
+    let all = || {
+        numbered_lines(text)
+            .filter_map(Result::ok)
+            .map(|(_, line)| line)
+            .filter(|line| !line.trim().is_empty())
+    };
     // Trim only spaces, because the declared delimiter may be a tab.
     if let Some(given) = all().next().and_then(|line| separator(line.trim_end_matches(' '))) {
         return given;
@@ -100,12 +104,12 @@ pub(super) fn strip_apostrophe(cell: &str) -> &str {
 }
 
 fn trim_cell(cell: Cow<'_, str>) -> Cow<'_, str> {
-    fn clean(text: &str) -> &str {
+    fn clean_cell(text: &str) -> &str {
         text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{200b}'))
     }
     match cell {
-        Cow::Borrowed(text) => Cow::Borrowed(clean(text)),
-        Cow::Owned(text) => Cow::Owned(clean(&text).to_owned()),
+        Cow::Borrowed(text) => Cow::Borrowed(clean_cell(text)),
+        Cow::Owned(text) => Cow::Owned(clean_cell(&text).to_owned()),
     }
 }
 

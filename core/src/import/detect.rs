@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn samples_only_start_of_long_file() {
+    fn only_the_start_of_a_long_file_is_sampled() {
         let line = "DPW0001 geheimnis-\u{fc}\n";
         assert_eq!(detect_format(&line.repeat(2 * SAMPLE_BYTES / line.len())), Some(Format::Dpw));
         assert_eq!(detect_format(&"x".repeat(2 * SAMPLE_BYTES)), None);

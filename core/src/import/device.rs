@@ -6,7 +6,7 @@ use crate::secret::SecretText;
 use crate::token::init::{Init, OcraParams, SeedSource};
 
 /// Common strings that are shared instead of allocated for each row.
-const INTERNED: [&str; 9] =
+const INTERNED_STRINGS: [&str; 9] =
     ["hmac", "totp", "ocra2", "dpw", "yubikey", "sha1", "sha256", "sha512", super::DEFAULT_DESCRIPTION];
 
 /// A token as described in a file. An [`Init`] takes about 1.5 KB, which is too much for files with a million tokens.
@@ -82,7 +82,7 @@ impl Device {
 
 /// Returns `text` without allocating if it is one of the common strings.
 pub(super) fn intern(text: &str) -> Cow<'static, str> {
-    match INTERNED.iter().find(|word| **word == text) {
+    match INTERNED_STRINGS.iter().find(|word| **word == text) {
         Some(word) => Cow::Borrowed(word),
         None => Cow::Owned(text.to_owned()),
     }

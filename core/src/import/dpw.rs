@@ -2,11 +2,11 @@
 
 use super::csv_reader::column_name;
 use super::normalize::is_scientific_notation;
-use super::{Device, ImportError, ParsedTokens, Row, lines};
+use super::{Device, ImportError, ParsedTokens, Row, numbered_lines};
 
 pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
-    for line in lines(text) {
+    for line in numbered_lines(text) {
         let (line_number, line) = line?;
         if line.starts_with('#') || line.trim().is_empty() {
             continue;
@@ -21,7 +21,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
                 if matches!(column_name(serial).as_str(), "serial" | "serialnumber" | "seriennummer") => {}
             Some((_, secret)) if is_scientific_notation(secret) => {
                 let problem = "the secret was rounded by a spreadsheet; format the column as text";
-                parsed.fail(ImportError::at(line_number, problem));
+                parsed.record_error(ImportError::at(line_number, problem));
             }
             Some((serial, secret)) if !serial.is_empty() && !secret.is_empty() => {
                 let token = Device::new("dpw", serial, secret);

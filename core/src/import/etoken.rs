@@ -1,6 +1,6 @@
 //! Parser for `eToken` and `SafeWord` DAT files, which consist of blocks of `key: value` lines.
 
-use super::{Device, ImportError, LINE_MAX, ParsedTokens, Row, lines, normalize};
+use super::{Device, ImportError, LINE_MAX, ParsedTokens, Row, normalize, numbered_lines};
 use crate::time::DateTime;
 
 /// Parses a DAT file. `start_date` is the epoch for devices that do not use Unix time.
@@ -10,7 +10,7 @@ pub fn parse(text: &str, start_date: &str) -> Result<ParsedTokens, ImportError> 
     let mut block = Block::default();
     // Holds the current line, joined with its continuation lines.
     let mut entry = (0, String::new());
-    for line in lines(text) {
+    for line in numbered_lines(text) {
         let (line_number, line) = line?;
         if let Some(more) = continuation(line).filter(|_| !entry.1.trim().is_empty()) {
             if entry.1.len() + more.len() > LINE_MAX {
@@ -220,7 +220,10 @@ mod tests {
             summarize(&parsed),
             ["1 totp F1 11223344 len=6 hash=sha256 step=30", "8 hmac F3 55667788 step=30"]
         );
-        assert_eq!(parsed.failed.first().unwrap().to_string(), "line 7: unknown hash algorithm in 'crypto'");
+        assert_eq!(
+            parsed.failures.first().unwrap().to_string(),
+            "line 7: unknown hash algorithm in 'crypto'"
+        );
     }
 
     #[test]
@@ -236,7 +239,7 @@ mod tests {
         ] {
             let text = format!("{text}\n\nsccAuthenticatorId: F9\nsccTokenData: sccKey=11;sccMode=E;\n");
             let parsed = parse(&text, "").unwrap();
-            assert_eq!(parsed.failed.first().unwrap().to_string(), problem);
+            assert_eq!(parsed.failures.first().unwrap().to_string(), problem);
             assert_eq!(parsed.rows.len(), 1, "the other token is not affected");
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::pskc::Protection;
+use super::pskc::KeyProtection;
 use super::{
     ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, dpw, etoken, oath_csv, pskc, safenet,
     yubikey_csv,
@@ -56,7 +56,7 @@ pub struct Options {
     /// seed.
     pub hashlib: String,
     /// The key or password of a PSKC file.
-    pub protection: Protection,
+    pub protection: KeyProtection,
     /// `pskc_checkserial`: skips serials that are not in the OATH token ID format.
     pub checks_serials: bool,
     /// `startdate`: the epoch of the devices in a DAT file.
@@ -65,9 +65,9 @@ pub struct Options {
 
 /// Parses a token file.
 ///
-/// If a serial appears twice, the later row is rejected. Yubico's logs are chronological, so there the last row for a
-/// slot wins instead. `random` must be seeded identically each time a file is read, or reimporting it would create
-/// duplicate tokens for rows without a serial.
+/// If a serial appears twice, the later row is rejected. Yubico's logs are chronological, so in that format the last
+/// row for a slot wins instead. `random` must be seeded identically each time a file is read, or reimporting it would
+/// create duplicate tokens for rows without a serial.
 ///
 /// # Errors
 /// Fails if the file as a whole is not in this format, or is too large.
@@ -156,7 +156,7 @@ fn drop_duplicate_serials(mut parsed: ParsedTokens) -> ParsedTokens {
         !duplicates.contains_key(&(index - 1))
     });
     for error in duplicates.into_values() {
-        parsed.fail(error);
+        parsed.record_error(error);
     }
     parsed
 }
@@ -183,7 +183,7 @@ mod tests {
         let keys: Vec<&str> = parsed.rows.iter().map(|row| row.token.seed.expose()).collect();
         assert_eq!(keys, [other, new]);
         let skipped: Vec<usize> = parsed.skipped.iter().map(|skipped| skipped.line_number).collect();
-        assert_eq!((skipped, parsed.failed.len()), (vec![1, 2], 0));
+        assert_eq!((skipped, parsed.failures.len()), (vec![1, 2], 0));
     }
 
     /// Each key's public ID is the modhex encoding of `0138` followed by a number.
@@ -216,7 +216,7 @@ mod tests {
             ]
         );
         assert_eq!(parsed.skipped.iter().map(|skipped| skipped.line_number).collect::<Vec<_>>(), [1]);
-        assert_eq!(parsed.failed, []);
+        assert_eq!(parsed.failures, []);
     }
 
     /// Matches LinOTP. The file does not say whether a slot was rewritten or a different key was programmed.
@@ -228,7 +228,7 @@ mod tests {
         let parsed =
             read(Format::YubikeyCsv, &text, &Options::default(), &mut Random::new(&[1; 32])).unwrap();
         let line_numbers: Vec<usize> = parsed.rows.iter().map(|row| row.line_number).collect();
-        assert_eq!((line_numbers, parsed.failed.len()), (vec![2, 3], 0));
+        assert_eq!((line_numbers, parsed.failures.len()), (vec![2, 3], 0));
         assert_eq!(parsed.skipped.iter().map(|skipped| skipped.line_number).collect::<Vec<_>>(), [1]);
     }
 
@@ -238,7 +238,7 @@ mod tests {
         let parsed = read(Format::OathCsv, text, &Options::default(), &mut Random::new(&[1; 32])).unwrap();
         let line_numbers: Vec<usize> = parsed.rows.iter().map(|row| row.line_number).collect();
         assert_eq!(line_numbers, [1, 2]);
-        let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
+        let failed: Vec<String> = parsed.failures.iter().map(ToString::to_string).collect();
         assert_eq!(failed, ["line 3: the serial A already appears on line 1"]);
     }
 }

@@ -11,7 +11,7 @@ use crate::secret::SecretText;
 pub(super) const SERIAL_HEADERS: [&str; 7] =
     ["serial", "serialnumber", "serialno", "serialnr", "tokenserial", "tokenserialnumber", "seriennummer"];
 
-pub(super) const OWNER_HEADERS: [&str; 12] = [
+pub(super) const OWNER_COLUMN_HEADERS: [&str; 12] = [
     "upn",
     "userprincipalname",
     "user",
@@ -46,9 +46,9 @@ pub(super) fn hash(name: &str) -> Option<&'static str> {
     }
 }
 
-/// Converts a grouped, `0x`-prefixed or base32 seed to plain hex. Other input is returned unchanged, and enrollment
-/// rejects it later. Fails if a spreadsheet has rounded the seed.
-pub(super) fn seed(text: &str, is_base32: bool) -> Result<SecretText, &'static str> {
+/// Converts a seed to plain hex if it is written in digit groups, has a `0x` prefix or is base32-encoded. Other input
+/// is returned unchanged, and enrollment rejects it later. Fails if a spreadsheet has rounded the seed.
+pub(super) fn normalize_seed(text: &str, is_base32: bool) -> Result<SecretText, &'static str> {
     if is_scientific_notation(text) {
         return Err("the seed was rounded by a spreadsheet; format the column as text");
     }
@@ -134,7 +134,7 @@ mod tests {
         let hex = "3132333435363738393031323334353637383930";
         let grouped = "3132 3334-3536 3738\u{a0}3930 3132 3334 3536 3738 3930";
         let base32 = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
-        let normalize = |text: &str| seed(text, false).unwrap().expose().to_owned();
+        let normalize = |text: &str| normalize_seed(text, false).unwrap().expose().to_owned();
         for text in [hex, grouped, base32, &base32.to_lowercase(), "GEZD GNBV GY3T QOJQ GEZD GNBV GY3T QOJQ"]
         {
             assert_eq!(normalize(text), hex, "{text}");
@@ -142,15 +142,17 @@ mod tests {
         assert_eq!(normalize(&format!("0x{hex}")), hex);
         assert_eq!(normalize("not a seed!"), "not a seed!");
         assert_eq!(normalize("313"), "313");
-        assert_eq!(seed("ABCDEF23", true).unwrap().expose(), "004432175b");
+        assert_eq!(normalize_seed("ABCDEF23", true).unwrap().expose(), "004432175b");
         // Microsoft Entra's example: 26 characters encode 16 bytes plus two bits.
-        assert_eq!(seed("2234567abcdef2234567abcdef", true).unwrap().expose().len(), 32);
+        assert_eq!(normalize_seed("2234567abcdef2234567abcdef", true).unwrap().expose().len(), 32);
         assert!(
-            seed("3132333435363738393031323334353637383930", true).is_err(),
+            normalize_seed("3132333435363738393031323334353637383930", true).is_err(),
             "0, 1, 8 and 9 are not in the base32 alphabet"
         );
-        assert!(seed("3.13233E+39", false).is_err() && seed("3,13233E+39", false).is_err());
-        assert!(seed("31E39", false).is_ok());
+        assert!(
+            normalize_seed("3.13233E+39", false).is_err() && normalize_seed("3,13233E+39", false).is_err()
+        );
+        assert!(normalize_seed("31E39", false).is_ok());
     }
 
     #[test]

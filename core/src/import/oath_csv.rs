@@ -16,7 +16,7 @@ struct Columns {
     key: usize,
     kind: Option<usize>,
     /// The OTP length or OCRA suite.
-    length: Option<usize>,
+    otp_length: Option<usize>,
     step: Option<usize>,
     hash: Option<usize>,
     counter: Option<usize>,
@@ -35,7 +35,7 @@ const DEFAULT_COLUMNS: Columns = Columns {
     serial: 0,
     key: 1,
     kind: Some(2),
-    length: Some(3),
+    otp_length: Some(3),
     step: Some(4),
     hash: Some(5),
     counter: None,
@@ -72,7 +72,7 @@ impl Columns {
             serial,
             key,
             kind: find(&["type", "tokentype", "otptype", "typ"]),
-            length: find(&[
+            otp_length: find(&[
                 "digits",
                 "otplen",
                 "otplength",
@@ -85,7 +85,7 @@ impl Columns {
             step: find(&["timestep", "timeinterval", "interval", "period", "step", "timeintervalseconds"]),
             hash: find(&["hash", "hashlib", "hashfunction", "hashalgorithm", "algorithm"]),
             counter: find(&["counter", "count", "movingfactor", "eventcounter"]),
-            owner: find(&normalize::OWNER_HEADERS),
+            owner: find(&normalize::OWNER_COLUMN_HEADERS),
             pin: find(&normalize::PIN_HEADERS),
             has_header: true,
             is_base32: upn.is_some() || names.get(key).is_some_and(|name| name.contains("base32")),
@@ -97,10 +97,10 @@ impl Columns {
         {
             // If the first columns are in default order, columns with unrecognized headers are identified by position.
             let taken =
-                [columns.length, columns.step, columns.hash, columns.counter, columns.owner, columns.pin];
+                [columns.otp_length, columns.step, columns.hash, columns.counter, columns.owner, columns.pin];
             let free =
                 |default_value: Option<usize>| default_value.filter(|_| !taken.contains(&default_value));
-            columns.length = columns.length.or(free(DEFAULT_COLUMNS.length));
+            columns.otp_length = columns.otp_length.or(free(DEFAULT_COLUMNS.otp_length));
             columns.step = columns.step.or(free(DEFAULT_COLUMNS.step));
             columns.hash = columns.hash.or(free(DEFAULT_COLUMNS.hash));
         }
@@ -119,18 +119,20 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             columns = named;
             continue;
         }
-        // An unquoted comma, as in `Adams, Bob`, shifts the columns, so a PIN could be read as a user.
+        // An unquoted comma, as in `Adams, Bob`, shifts the columns, so a PIN could be read as a user name.
         if columns.owner.or(columns.pin).is_some()
             && cells.iter().skip(columns.count).any(|cell| !cell.is_empty())
         {
-            parsed.fail(ImportError::at(line_number, ImportProblem::TooManyColumns));
+            parsed.record_error(ImportError::at(line_number, ImportProblem::TooManyColumns));
             continue;
         }
         let cell = |column: usize| cells.get(column).map_or("", |cell| cell.as_ref());
         let serial = cell(columns.serial);
         if csv_reader::is_spreadsheet_error(serial) {
-            parsed
-                .fail(ImportError::at(line_number, "the serial number column contains a spreadsheet error"));
+            parsed.record_error(ImportError::at(
+                line_number,
+                "the serial number column contains a spreadsheet error",
+            ));
             continue;
         }
         if serial.is_empty() && !cell(columns.key).is_empty() {
@@ -147,14 +149,14 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         }
         let cell = |column: Option<usize>| column.map_or("", cell);
         let kind = match token_type(cell(columns.kind), &columns) {
-            Some("ocra2") if cell(columns.length).is_empty() => {
+            Some("ocra2") if cell(columns.otp_length).is_empty() => {
                 parsed.skip(line_number, "the OCRA suite is missing from the fourth column");
                 continue;
             }
             Some(kind) => kind,
             None => {
                 // Do not echo the value: if the columns are mixed up, it may be the seed.
-                parsed.fail(ImportError::at(line_number, ImportProblem::UnknownTokenType));
+                parsed.record_error(ImportError::at(line_number, ImportProblem::UnknownTokenType));
                 continue;
             }
         };
@@ -201,10 +203,10 @@ fn parse_token<'c>(
     let mut token = Device::new(kind, serial, key);
     let is_oath = matches!(kind, "hmac" | "totp" | "ocra2");
     if is_oath {
-        token.seed = normalize::seed(key, columns.is_base32)
+        token.seed = normalize::normalize_seed(key, columns.is_base32)
             .map_err(|problem| ImportError::at(line_number, problem))?;
     }
-    let (length, step) = (cell(columns.length), cell(columns.step));
+    let (length, step) = (cell(columns.otp_length), cell(columns.step));
     if kind == "ocra2" {
         token.ocra_suite = Some(length.into());
     } else {
@@ -322,7 +324,7 @@ mod tests {
     fn rejects_seed_in_serial_column() {
         for seed in ["3132333435363738393031323334353637383930", "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"] {
             let parsed = parse(&format!("{seed},DE000001,totp\n")).unwrap();
-            let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
+            let failed: Vec<String> = parsed.failures.iter().map(ToString::to_string).collect();
             let problem = "line 1: the serial number column contains a seed; add a header row that names the columns: serial, key";
             assert_eq!((parsed.rows.len(), failed), (0, vec![problem.to_owned()]));
             assert_eq!(parse(&format!("{seed},{seed},totp\n")).unwrap().rows.len(), 0);
@@ -330,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn default_order_allows_unknown_headers() {
+    fn default_column_order_allows_unknown_headers() {
         let text = "serial,key,type,digits or OCRA suite,time step (s),function\nA1,1212,totp,8,60,sha256\nA2,1212,hotp,8,120\n";
         let rows = [
             "2 totp A1 1212 len=8 hash=sha256 step=60 desc=imported",
@@ -344,7 +346,7 @@ mod tests {
     fn invalid_values_fail_row_without_being_echoed() {
         let text = "A1,1212,GEZDGNBVGY3TQOJQ\nA2,1212,hotp,6,,md5\nA3,3.13E+39,hotp\nA4,\"12,hotp\nA5,1212,hotp,6,250\nA6,1212,hotp,6,30";
         let parsed = parse(text).unwrap();
-        let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
+        let failed: Vec<String> = parsed.failures.iter().map(ToString::to_string).collect();
         assert_eq!(
             failed,
             [
@@ -363,7 +365,7 @@ mod tests {
         let text = "serial,key,type,digits\n#REF!,1212,hotp,6.0\n\"1,000,001\",1212,hotp,6\nA1,1212,hotp,6.0\n,1212,hotp,6\n";
         let parsed = parse(text).unwrap();
         assert_eq!(summarize(&parsed), ["4 hmac A1 1212 len=6 hash=sha1 desc=imported"]);
-        let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
+        let failed: Vec<String> = parsed.failures.iter().map(ToString::to_string).collect();
         assert_eq!(
             failed,
             [
@@ -378,7 +380,7 @@ mod tests {
     fn invalid_number_fails_only_its_row() {
         let parsed = parse("t1,12\nt2,12,hotp,six\nt3,12,totp,6,-30\nt4,12").unwrap();
         assert_eq!(parsed.rows.iter().map(|row| row.line_number).collect::<Vec<_>>(), [1, 4]);
-        let failed: Vec<String> = parsed.failed.iter().map(ToString::to_string).collect();
+        let failed: Vec<String> = parsed.failures.iter().map(ToString::to_string).collect();
         assert_eq!(
             failed,
             ["line 2: the OTP length is not a number", "line 3: the time step is not a number"]

@@ -15,7 +15,7 @@ use crate::secret::{SecretText, constant_time_eq, keyed_mac};
 
 /// How the secrets in a file are encrypted.
 #[derive(Clone, Debug, Default)]
-pub enum Protection {
+pub enum KeyProtection {
     #[default]
     Plain,
     /// A hex-encoded pre-shared key (RFC 6030 section 6.1).
@@ -26,28 +26,33 @@ pub enum Protection {
 
 /// Parses a PSKC file. If `checks_serials` is set, a token is skipped unless its serial consists of four letters or
 /// digits followed by eight hex digits.
-pub fn parse(text: &str, protection: &Protection, checks_serials: bool) -> Result<ParsedTokens, ImportError> {
-    Parser { package: "KeyPackage", id: "Id", protection, checks_serials, keys: None }.read(text)
+pub fn parse(
+    text: &str,
+    protection: &KeyProtection,
+    checks_serials: bool,
+) -> Result<ParsedTokens, ImportError> {
+    Parser { token_element_name: "KeyPackage", id: "Id", protection, checks_serials, keys: None }.read(text)
 }
 
 /// Parses a Feitian file, which is unencrypted PSKC with different element names.
 pub fn parse_feitian(text: &str) -> Result<ParsedTokens, ImportError> {
-    let protection = &Protection::Plain;
-    Parser { package: "Device", id: "KeyId", protection, checks_serials: false, keys: None }.read(text)
+    let protection = &KeyProtection::Plain;
+    Parser { token_element_name: "Device", id: "KeyId", protection, checks_serials: false, keys: None }
+        .read(text)
 }
 
 /// The encryption and MAC keys for an encrypted file.
 struct Keys {
-    encryption: Zeroizing<Vec<u8>>,
-    mac: Option<Zeroizing<Vec<u8>>>,
+    encryption_key: Zeroizing<Vec<u8>>,
+    mac_key: Option<Zeroizing<Vec<u8>>>,
 }
 
 struct Parser<'a> {
     /// Name of the element that holds a token.
-    package: &'static str,
+    token_element_name: &'static str,
     /// Name of the key ID attribute.
     id: &'static str,
-    protection: &'a Protection,
+    protection: &'a KeyProtection,
     checks_serials: bool,
     keys: Option<Keys>,
 }
@@ -64,10 +69,10 @@ impl Parser<'_> {
             match element.name.as_str() {
                 "EncryptionKey" => {
                     let encryption = self.encryption_key(&element)?;
-                    self.keys = Some(Keys { encryption, mac: None });
+                    self.keys = Some(Keys { encryption_key: encryption, mac_key: None });
                 }
                 "MACMethod" => self.set_mac_key(&element)?,
-                name if name == self.package => {
+                name if name == self.token_element_name => {
                     packages += 1;
                     if let Some(row) = self.parse_package(&mut parsed, &element).transpose() {
                         parsed.add_result(row)?;
@@ -77,7 +82,7 @@ impl Parser<'_> {
             }
         }
         if packages == 0 {
-            return Err(document.error(&format!("the file has no {} element", self.package)));
+            return Err(document.error(&format!("the file has no {} element", self.token_element_name)));
         }
         Ok(parsed)
     }
@@ -85,16 +90,18 @@ impl Parser<'_> {
     fn encryption_key(&self, element: &Element) -> Result<Zeroizing<Vec<u8>>, ImportError> {
         let error = |problem: &str| ImportError::at(element.line, problem.to_owned());
         match (self.protection, element.find("DerivedKey/KeyDerivationMethod")) {
-            (Protection::Plain, _) => Err(error("the file is encrypted; provide its key or password")),
-            (Protection::Key(key), None) => {
+            (KeyProtection::Plain, _) => Err(error("the file is encrypted; provide its key or password")),
+            (KeyProtection::Key(key), None) => {
                 let key = HEXLOWER.decode(key.expose().trim().to_ascii_lowercase().as_bytes());
                 key.map(Zeroizing::new).map_err(|_| error("the pre-shared key is not hexadecimal"))
             }
-            (Protection::Password(password), Some(method)) => derive(element.line, method, password),
-            (Protection::Key(_), Some(_)) => {
+            (KeyProtection::Password(password), Some(method)) => {
+                derive_key_from_password(element.line, method, password)
+            }
+            (KeyProtection::Key(_), Some(_)) => {
                 Err(error("the file is encrypted with a password, not with a key"))
             }
-            (Protection::Password(_), None) => {
+            (KeyProtection::Password(_), None) => {
                 Err(error("the file is encrypted with a key, not with a password"))
             }
         }
@@ -113,8 +120,8 @@ impl Parser<'_> {
         }
         let cipher = base64_at(element, "MACKey/CipherData/CipherValue")?
             .ok_or_else(|| error("the MAC key has no CipherValue"))?;
-        let plain = decrypt(&keys.encryption, &cipher).map_err(|problem| error(&problem.to_string()))?;
-        keys.mac = Some(Zeroizing::new(strip_padding(&plain).to_vec()));
+        let plain = decrypt(&keys.encryption_key, &cipher).map_err(|problem| error(&problem.to_string()))?;
+        keys.mac_key = Some(Zeroizing::new(strip_padding(&plain).to_vec()));
         Ok(())
     }
 
@@ -195,7 +202,7 @@ impl Parser<'_> {
             (Some(_), Some(_)) | (None, None) => return Ok(None),
         };
         let keys = self.keys.as_ref().ok_or_else(|| error("the file has no EncryptionKey"))?;
-        let mac_key = keys.mac.as_ref().ok_or_else(|| error("the file has no MACMethod"))?;
+        let mac_key = keys.mac_key.as_ref().ok_or_else(|| error("the file has no MACMethod"))?;
         let method = key.find("Data/Secret/EncryptedValue/EncryptionMethod");
         if method.is_some_and(|method| !is_aes(method)) {
             return Err(error("the secret is not encrypted with AES in CBC mode"));
@@ -205,13 +212,13 @@ impl Parser<'_> {
         if !constant_time_eq(&mac.chain_update(&*cipher).finalize().into_bytes(), &value_mac) {
             return Err(error(&format!("The MAC value for {serial} does not fit: a wrong key or password")));
         }
-        let plain = decrypt(&keys.encryption, &cipher).map_err(|problem| error(&problem.to_string()))?;
+        let plain = decrypt(&keys.encryption_key, &cipher).map_err(|problem| error(&problem.to_string()))?;
         Ok(Some(Zeroizing::new(strip_padding(&plain).to_vec())))
     }
 }
 
 /// Derives the encryption key from a password.
-fn derive(
+fn derive_key_from_password(
     line_number: usize,
     method: &Element,
     password: &SecretText,

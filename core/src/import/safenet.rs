@@ -25,10 +25,10 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
             continue;
         };
         let mut row = Device::new("hmac", serial, seed);
-        row.seed = match normalize::seed(seed, false) {
+        row.seed = match normalize::normalize_seed(seed, false) {
             Ok(seed) => seed,
             Err(problem) => {
-                parsed.fail(ImportError::at(line_number, problem));
+                parsed.record_error(ImportError::at(line_number, problem));
                 continue;
             }
         };
@@ -81,7 +81,7 @@ mod tests {
         assert_eq!(parse("<Other/>", "").unwrap_err().problem.to_string(), "No toplevel element Tokens");
         let broken = file().replace("<MovingFactor>1<", "<MovingFactor>one<");
         let parsed = parse(&broken, "").unwrap();
-        assert_eq!(parsed.failed.first().unwrap().to_string(), "line 3: the MovingFactor is not a number");
+        assert_eq!(parsed.failures.first().unwrap().to_string(), "line 3: the MovingFactor is not a number");
         assert_eq!(parsed.rows.len(), 2, "the other tokens are not affected");
     }
 }

@@ -149,7 +149,7 @@ mod tests {
     fn invalid_number_fails_only_its_row() {
         let text = "OATH-HOTP,d,1,cccccccc,,00,,,0,0,0,six\nOATH-HOTP,d,2,cccccccc,,00,,,0,0,0,8";
         let parsed = parse(text, &mut Random::new(&[1; 32])).unwrap();
-        let problem = parsed.failed.first().unwrap().to_string();
+        let problem = parsed.failures.first().unwrap().to_string();
         assert_eq!(problem, "line 1: the OTP length in column 12 is not a number");
         assert_eq!(parsed.rows.len(), 1);
     }

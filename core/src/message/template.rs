@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::secret::{SecretText, as_plaintext};
 
 /// The OTP placeholder in SMS and e-mail templates.
-pub const OTP: &str = "<otp>";
+pub const OTP_PLACEHOLDER: &str = "<otp>";
 
 #[derive(Clone, Copy, Debug)]
 pub struct MessageValues<'a> {
@@ -61,7 +61,7 @@ pub struct Content {
 pub enum MessageBody {
     Sms(SmsText),
     Mail(MailText),
-    Call(CallText),
+    Call(VoiceCallText),
     /// A push request, which needs no template.
     Push,
     /// A notification e-mail about a token. The provider's OTP template does not apply. Requires format level 4.
@@ -76,7 +76,7 @@ impl Content {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CallText {
+pub struct VoiceCallText {
     /// The text to read out. The provider fills in the `{otp}` placeholder.
     pub message: Box<str>,
     /// The language of the call, or `None` for the provider's default.
@@ -92,16 +92,16 @@ impl SmsText {
     #[must_use]
     pub fn new(text: &str) -> Self {
         Self(match text {
-            "" => OTP.to_owned(),
-            _ if text.contains(OTP) => text.to_owned(),
-            _ => format!("{OTP} {text}"),
+            "" => OTP_PLACEHOLDER.to_owned(),
+            _ if text.contains(OTP_PLACEHOLDER) => text.to_owned(),
+            _ => format!("{OTP_PLACEHOLDER} {text}"),
         })
     }
 
     #[must_use]
     pub fn fill(&self, placeholders: MessageValues<'_>) -> SecretText {
         SecretText::new(fill(&self.0, |name| match name {
-            OTP => Some(placeholders.otp.expose()),
+            OTP_PLACEHOLDER => Some(placeholders.otp.expose()),
             "<serial>" => Some(placeholders.serial),
             "<transactionid>" => Some(placeholders.transaction),
             _ => None,
@@ -136,7 +136,7 @@ impl MailText {
     #[must_use]
     pub fn fill(&self, placeholders: MessageValues<'_>, provider_subject: Option<&str>) -> Mail {
         let value_of = |name: &str| match name {
-            OTP | "${otp}" => Some(placeholders.otp.expose()),
+            OTP_PLACEHOLDER | "${otp}" => Some(placeholders.otp.expose()),
             "<serial>" | "${serial}" => Some(placeholders.serial),
             _ => {
                 let attribute = name.strip_prefix("${")?.strip_suffix('}')?;
@@ -146,8 +146,8 @@ impl MailText {
         let subject = self.subject.as_deref().or(provider_subject).unwrap_or(DEFAULT_SUBJECT);
         // Line breaks would allow header injection.
         let subject = fill(subject, value_of).replace(['\r', '\n'], " ");
-        let body = self.body.as_deref().unwrap_or(OTP);
-        let suffix = if body.contains(OTP) { "" } else { OTP };
+        let body = self.body.as_deref().unwrap_or(OTP_PLACEHOLDER);
+        let suffix = if body.contains(OTP_PLACEHOLDER) { "" } else { OTP_PLACEHOLDER };
         let body = fill(&format!("{body}{suffix}"), |name| match name {
             "${Subject}" => Some(&subject),
             _ => value_of(name),

@@ -27,7 +27,7 @@ pub enum ActionParseError {
     #[error(
         "unclosed quote ({0}); to use this character in a value, enclose the value in the other kind of quotes"
     )]
-    OpenQuote(char),
+    UnclosedQuote(char),
     #[error("'{0}' appears twice with different values")]
     ConflictingValues(Box<str>),
 }
@@ -83,7 +83,7 @@ impl ActionMap {
 pub fn parse_items(text: &str) -> Result<Vec<(Box<str>, RawValue)>, ActionParseError> {
     let mut found = Vec::new();
     for piece in split(text)? {
-        let (key, value) = match piece.equals {
+        let (key, value) = match piece.equals_sign_position {
             Some(at) => {
                 let (key, rest) = piece.text.split_at_checked(at).unwrap_or((piece.text, ""));
                 (key.trim(), rest.strip_prefix('=').map(str::trim))
@@ -112,7 +112,7 @@ pub(super) struct RawItem<'a> {
     /// The item without the surrounding commas.
     pub(super) text: &'a str,
     /// Offset of the `=` between key and value.
-    pub(super) equals: Option<usize>,
+    pub(super) equals_sign_position: Option<usize>,
 }
 
 /// Splits at commas outside of quotes.
@@ -128,16 +128,19 @@ pub(super) fn split(text: &str) -> Result<Vec<RawItem<'_>>, ActionParseError> {
             (None, '"' | '\'') => quote = Some(c),
             (None, '=') if equals.is_none() => equals = Some(at - start),
             (None, ',') => {
-                found.push(RawItem { text: text.get(start..at).unwrap_or_default(), equals: equals.take() });
+                found.push(RawItem {
+                    text: text.get(start..at).unwrap_or_default(),
+                    equals_sign_position: equals.take(),
+                });
                 start = at + 1;
             }
             (None, _) => {}
         }
     }
     if let Some(open) = quote {
-        return Err(ActionParseError::OpenQuote(open));
+        return Err(ActionParseError::UnclosedQuote(open));
     }
-    found.push(RawItem { text: text.get(start..).unwrap_or_default(), equals });
+    found.push(RawItem { text: text.get(start..).unwrap_or_default(), equals_sign_position: equals });
     Ok(found)
 }
 
@@ -248,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn edge_cases() {
+    fn parses_edge_cases() {
         check("!key=5", &[("!key", text("5"))]);
         check("! key", &[("! key", RawValue::On)]);
         check("!", &[("!", RawValue::On)]);
@@ -267,15 +270,15 @@ mod tests {
     #[test]
     fn reports_syntax_errors() {
         for (action, error) in [
-            ("delete=\"12 ,  3", ActionParseError::OpenQuote('"')),
-            ("It's=1", ActionParseError::OpenQuote('\'')),
-            ("smstext=It's <otp>", ActionParseError::OpenQuote('\'')),
+            ("delete=\"12 ,  3", ActionParseError::UnclosedQuote('"')),
+            ("It's=1", ActionParseError::UnclosedQuote('\'')),
+            ("smstext=It's <otp>", ActionParseError::UnclosedQuote('\'')),
             ("a=1,a=2", ActionParseError::ConflictingValues("a".into())),
             ("a, a=true", ActionParseError::ConflictingValues("a".into())),
             ("a, !a", ActionParseError::ConflictingValues("a".into())),
-            ("a='b\"c'd\"", ActionParseError::OpenQuote('"')),
-            ("a=x\"'\"'\"", ActionParseError::OpenQuote('\'')),
-            ("a=\"'\"x'y'\"z\"'", ActionParseError::OpenQuote('\'')),
+            ("a='b\"c'd\"", ActionParseError::UnclosedQuote('"')),
+            ("a=x\"'\"'\"", ActionParseError::UnclosedQuote('\'')),
+            ("a=\"'\"x'y'\"z\"'", ActionParseError::UnclosedQuote('\'')),
         ] {
             assert_eq!(ActionMap::parse(action), Err(error), "{action}");
         }

@@ -5,7 +5,7 @@ use super::catalogue::selfservice::{HMAC_HASHLIB, HMAC_OTPLEN, TOTP_HASHLIB, TOT
 use super::scope::Scope;
 use super::value::ActionValue as _;
 
-/// The warning for such a policy or token.
+/// The warning shown when a policy or token uses OTP settings that some authenticator apps do not support.
 pub const APP_WARNING: &str = "Microsoft Authenticator and some other apps show wrong codes unless a token uses SHA-1, \
                                6 digits and 30 seconds; Aegis, FreeOTP and 2FAS support the other values";
 
@@ -28,7 +28,8 @@ pub fn nondefault_otp_actions(scope: &str, actions: &str) -> Vec<&'static str> {
     .collect()
 }
 
-/// Returns a warning that names these actions, if the policy has any.
+/// Returns a warning that lists the policy's actions that select non-default OTP parameters, or `None` if it has no
+/// such actions.
 #[must_use]
 pub fn warning(scope: &str, actions: &str) -> Option<String> {
     let found = nondefault_otp_actions(scope, actions);

@@ -40,7 +40,7 @@ pub enum AllowedValues {
     Any,
     OneOf(&'static [&'static str]),
     /// A number in this inclusive range.
-    Within(i64, i64),
+    Range(i64, i64),
     /// A space-separated list of these words.
     ListOf(&'static [&'static str]),
 }
@@ -65,7 +65,7 @@ impl Definition {
     /// Returns the unimplemented feature that this action depends on, if any.
     #[must_use]
     pub fn missing_feature(&self) -> Option<Feature> {
-        not_implemented::feature(self.scope, self.name)
+        not_implemented::unimplemented_feature(self.scope, self.name)
     }
 }
 
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn pending_actions_are_defined() {
+    fn unimplemented_actions_are_in_the_catalogue() {
         for (scope, name) in not_implemented::names() {
             assert!(definitions(scope).any(|definition| definition.name == name), "{scope}/{name}");
         }

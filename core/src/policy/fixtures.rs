@@ -22,7 +22,8 @@ impl FakeDirectory {
         Self(BTreeMap::new())
     }
 
-    /// Creates a directory with `hans`, who has some attributes, in `res1`, and `max` in `res2`.
+    /// Creates a directory with two users: `hans` in resolver `res1` and `max` in resolver `res2`. User `hans` has some
+    /// attributes.
     pub(super) fn with_sample_users() -> Self {
         let mut directory = Self::empty();
         directory.add("res1", "hans", &[("mobile", "+49 170 1234"), ("department", "sales "), ("email", "")]);

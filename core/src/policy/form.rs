@@ -83,7 +83,7 @@ fn format_item(scope: Option<Scope>, Entry { key, value }: &Entry) -> Result<Str
 mod tests {
     use super::*;
 
-    const LOGIN: Option<Scope> = Some(Scope::Authentication);
+    const AUTHENTICATION_SCOPE: Option<Scope> = Some(Scope::Authentication);
 
     fn entry(key: &str, value: &str) -> Entry {
         Entry { key: key.to_owned(), value: value.to_owned() }
@@ -101,17 +101,17 @@ mod tests {
             entry("nosuch", "true"),
             entry("other", "5"),
         ];
-        assert_eq!(entries(LOGIN, column).unwrap(), expected);
+        assert_eq!(entries(AUTHENTICATION_SCOPE, column).unwrap(), expected);
         assert_eq!(entries(Some(Scope::Enrollment), "maxtoken").unwrap(), [entry("maxtoken", "1")]);
-        assert!(entries(LOGIN, "smstext='").is_err());
+        assert!(entries(AUTHENTICATION_SCOPE, "smstext='").is_err());
     }
 
     #[test]
     fn unchanged_entries_keep_formatting() {
         let previous = "autosms=1,  smstext='a, b' ,passthru=no, smstext.x=\"y\"";
-        let same = entries(LOGIN, previous).unwrap();
+        let same = entries(AUTHENTICATION_SCOPE, previous).unwrap();
         assert_eq!(
-            to_action_string(LOGIN, previous, &same).unwrap(),
+            to_action_string(AUTHENTICATION_SCOPE, previous, &same).unwrap(),
             "autosms=1, smstext='a, b', passthru=no, smstext.x=\"y\""
         );
         let mut other = same;
@@ -121,7 +121,7 @@ mod tests {
             sms.value = "false".to_owned();
         }
         let expected = "autosms=false, smstext='a, b', smstext.x=\"y\", otppin=1";
-        assert_eq!(to_action_string(LOGIN, previous, &other).unwrap(), expected);
+        assert_eq!(to_action_string(AUTHENTICATION_SCOPE, previous, &other).unwrap(), expected);
     }
 
     #[test]
@@ -130,10 +130,13 @@ mod tests {
             ["plain", "a, b", "say \"x\", y", "it's", " outer ", "", "a=b", "x \"y\" 'z'", "false", "\"x\""]
         {
             let actions = [entry("smstext", value), entry("autosms", "true")];
-            let text = to_action_string(LOGIN, "", &actions).unwrap();
-            assert_eq!(entries(LOGIN, &text).unwrap(), actions, "{text}");
+            let text = to_action_string(AUTHENTICATION_SCOPE, "", &actions).unwrap();
+            assert_eq!(entries(AUTHENTICATION_SCOPE, &text).unwrap(), actions, "{text}");
         }
         let both = [entry("smstext", "it's \"x\"")];
-        assert_eq!(to_action_string(LOGIN, "", &both), Err(UnquotableValue("smstext".to_owned())));
+        assert_eq!(
+            to_action_string(AUTHENTICATION_SCOPE, "", &both),
+            Err(UnquotableValue("smstext".to_owned()))
+        );
     }
 }

@@ -15,7 +15,7 @@ use crate::url_password::UrlParts;
 pub const SEAL_CONTEXT: &str = "forward_server";
 
 const SECRET: &str = "secret";
-const SEALED: &str = "encsecret";
+const SEALED_SECRET_PARAM: &str = "encsecret";
 const REQUIRE_AUTHENTICATOR: &str = "require_message_authenticator";
 
 /// An error from rewriting the secrets in an action field.
@@ -43,7 +43,7 @@ pub fn replace_sealed<E>(
     mut visit: impl FnMut(&Sealed) -> Result<Option<Sealed>, E>,
 ) -> Result<String, ForwardError<E>> {
     rewrite(action, |url| {
-        let Some(sealed) = encsecret(url) else { return Ok(None) };
+        let Some(sealed) = parse_sealed_secret(url) else { return Ok(None) };
         let Some(fresh) = visit(&sealed)? else { return Ok(None) };
         Ok(Some(with_sealed_secret(url, &fresh.to_text())))
     })
@@ -68,7 +68,8 @@ pub enum Server {
         port: u16,
         /// `None` if the secret is missing or malformed.
         secret: Option<Sealed>,
-        /// Whether replies must have a Message-Authenticator. If false, this is only enforced after one has been seen.
+        /// Whether replies must have a Message-Authenticator. If false, the attribute becomes mandatory only once the
+        /// server has sent it in a reply.
         require_message_authenticator: bool,
     },
 }
@@ -90,18 +91,18 @@ fn parse_server(url: &str) -> Option<Server> {
             Some(Server::Http {
                 url: base.to_owned(),
                 verify_tls: !query.split('&').any(skips_verify),
-                password: encsecret(url).filter(|_| is_user_only),
+                password: parse_sealed_secret(url).filter(|_| is_user_only),
             })
         }
         "radius" if path.is_empty() => {
             let (host, port) = host_and_port(authority)?;
             // Fail closed: an unrecognized value may be a typo.
-            let must_sign =
-                parameter(query, REQUIRE_AUTHENTICATOR).is_some_and(|word| parse_auto(word) != Some(false));
+            let must_sign = query_parameter(query, REQUIRE_AUTHENTICATOR)
+                .is_some_and(|word| parse_auto(word) != Some(false));
             Some(Server::Radius {
                 host,
                 port,
-                secret: encsecret(url),
+                secret: parse_sealed_secret(url),
                 require_message_authenticator: must_sign,
             })
         }
@@ -123,14 +124,14 @@ pub(crate) fn host_and_port(authority: &str) -> Option<(String, u16)> {
 }
 
 /// Returns the first value of a query parameter.
-fn parameter<'a>(query: &'a str, name: &str) -> Option<&'a str> {
+fn query_parameter<'a>(query: &'a str, name: &str) -> Option<&'a str> {
     query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
 }
 
 /// Extracts the encrypted secret from a URL.
-fn encsecret(url: &str) -> Option<Sealed> {
+fn parse_sealed_secret(url: &str) -> Option<Sealed> {
     let (_, query) = url.split_once('?')?;
-    let value = parameter(query, SEALED)?;
+    let value = query_parameter(query, SEALED_SECRET_PARAM)?;
     Sealed::from_text(&percent_decode_str(value).decode_utf8_lossy())
 }
 
@@ -187,7 +188,7 @@ fn seal_url<E>(
         return Ok(Some(with_sealed_secret(&parts.without_password(), &seal(&password)?)));
     }
     let Some((_, query)) = url.split_once('?') else { return Ok(None) };
-    let Some(secret) = parameter(query, SECRET) else { return Ok(None) };
+    let Some(secret) = query_parameter(query, SECRET) else { return Ok(None) };
     let clear = percent_decode_str(secret).decode_utf8_lossy();
     Ok(Some(with_sealed_secret(url, &seal(&clear)?)))
 }
@@ -199,11 +200,12 @@ fn with_sealed_secret(url: &str, sealed: &str) -> String {
     let mut params: Vec<&str> = Vec::new();
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
         let key = key_of(pair);
-        if key != SECRET && key != SEALED && !params.iter().any(|earlier| key_of(earlier) == key) {
+        if key != SECRET && key != SEALED_SECRET_PARAM && !params.iter().any(|earlier| key_of(earlier) == key)
+        {
             params.push(pair);
         }
     }
-    let last = format!("{SEALED}={}", utf8_percent_encode(sealed, NON_ALPHANUMERIC));
+    let last = format!("{SEALED_SECRET_PARAM}={}", utf8_percent_encode(sealed, NON_ALPHANUMERIC));
     let pairs: Vec<&str> = params.into_iter().chain(std::iter::once(last.as_str())).collect();
     format!("{base}?{}", pairs.join("&"))
 }

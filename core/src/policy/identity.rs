@@ -55,7 +55,8 @@ impl Identity<'_> {
         rest.is_empty() || self.realm.is_some_and(in_realm) || self.resolver.is_some_and(in_resolver)
     }
 
-    /// Returns true if the login exists in a resolver, even if the user was found through another one.
+    /// Returns true if the login exists in the resolver called `name`, even if the user was found through a different
+    /// resolver.
     pub(super) fn in_resolver(&self, name: &str, directory: &mut dyn Directory) -> Result<bool, Stop> {
         if self.resolver == Some(name) && self.entry.is_some() {
             return Ok(true);
@@ -63,7 +64,8 @@ impl Identity<'_> {
         Ok(!self.login.is_empty() && directory.find(name, self.login)?.is_some())
     }
 
-    /// Applies `test` to the user's entry in `resolver`, or by default in their own resolver (if a realm is set).
+    /// Applies `test` to the user's entry in `resolver`. If no resolver is given, uses the user's own resolver,
+    /// provided that a realm is set.
     pub(super) fn with_entry(
         &self,
         resolver: Option<&str>,

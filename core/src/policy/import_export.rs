@@ -18,8 +18,8 @@ pub enum ImportError {
     Empty,
     /// The line is not a section, an assignment or a comment.
     #[error("line {0}: expected [name], key = value, or a comment")]
-    Line(usize),
-    /// An assignment before the first section.
+    InvalidLine(usize),
+    /// A `key = value` line appears before the first section header.
     #[error("line {0}: expected a [name] section before this line")]
     NoSection(usize),
     /// A duplicate section or key.
@@ -29,15 +29,15 @@ pub enum ImportError {
     Unknown { line: usize, key: String },
     /// `active` is not a boolean.
     #[error("line {line}: {problem}")]
-    Active { line: usize, problem: String },
+    InvalidActiveValue { line: usize, problem: String },
     #[error("line {0}: use straight quotation marks, \" or '")]
     CurlyQuotes(usize),
     /// A closing quote is missing or is followed by extra text.
     #[error("line {0}: the quotation marks do not match")]
-    Quotes(usize),
+    InvalidQuoting(usize),
     /// A value that looks like a comment.
     #[error("line {0}: a value that begins with # must be quoted")]
-    Comment(usize),
+    UnquotedHashSign(usize),
     /// A section without a required key.
     #[error("policy {policy} has no {key}")]
     Missing { policy: String, key: &'static str },
@@ -103,7 +103,9 @@ pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
             sections.push((name, BTreeMap::new()));
             continue;
         }
-        let Some((key, value)) = text.split_once('=') else { return Err(ImportError::Line(reader.line)) };
+        let Some((key, value)) = text.split_once('=') else {
+            return Err(ImportError::InvalidLine(reader.line));
+        };
         let key = key.trim();
         let line = reader.line;
         let value = reader.value(value.trim())?;
@@ -112,7 +114,7 @@ pub fn import(file: &str) -> Result<Vec<(String, PolicyV1)>, ImportError> {
         let key = *known.ok_or_else(|| ImportError::Unknown { line, key: key.to_owned() })?;
         let value = match key {
             "active" => normalize_active(&value)
-                .map_err(|error| ImportError::Active { line, problem: error.to_string() })?
+                .map_err(|error| ImportError::InvalidActiveValue { line, problem: error.to_string() })?
                 .to_owned(),
             _ => value,
         };
@@ -176,7 +178,7 @@ impl<'a> Reader<'a> {
             }
         }
         if text.starts_with('#') {
-            return Err(ImportError::Comment(self.line));
+            return Err(ImportError::UnquotedHashSign(self.line));
         }
         let is_curly = |c: char| matches!(c, '\u{2018}'..='\u{201f}' | '\u{ab}' | '\u{bb}');
         if text.starts_with(is_curly) && text.ends_with(is_curly) {
@@ -196,7 +198,7 @@ impl<'a> Reader<'a> {
             }
             value.push_str(line);
             value.push('\n');
-            line = self.next_line().ok_or(ImportError::Quotes(start_line))?;
+            line = self.next_line().ok_or(ImportError::InvalidQuoting(start_line))?;
         }
     }
 
@@ -205,7 +207,7 @@ impl<'a> Reader<'a> {
         let mut values: Vec<&str> = Vec::new();
         let mut rest = text;
         loop {
-            let (value, after) = self.element(rest)?;
+            let (value, after) = self.parse_element(rest)?;
             values.push(value);
             match after.trim_start().strip_prefix(',') {
                 Some(next) => rest = next.trim_start(),
@@ -214,10 +216,10 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn element<'t>(&self, text: &'t str) -> Result<(&'t str, &'t str), ImportError> {
+    fn parse_element<'t>(&self, text: &'t str) -> Result<(&'t str, &'t str), ImportError> {
         for quote in ['"', '\''] {
             if let Some(rest) = text.strip_prefix(quote) {
-                return rest.split_once(quote).ok_or(ImportError::Quotes(self.line));
+                return rest.split_once(quote).ok_or(ImportError::InvalidQuoting(self.line));
             }
         }
         let end = text.find(',').unwrap_or(text.len());
@@ -227,7 +229,11 @@ impl<'a> Reader<'a> {
 
     fn expect_line_end(&self, rest: &str, value: String) -> Result<String, ImportError> {
         let rest = rest.trim();
-        if rest.is_empty() || rest.starts_with('#') { Ok(value) } else { Err(ImportError::Quotes(self.line)) }
+        if rest.is_empty() || rest.starts_with('#') {
+            Ok(value)
+        } else {
+            Err(ImportError::InvalidQuoting(self.line))
+        }
     }
 }
 
@@ -323,7 +329,7 @@ scope = authentication
         );
     }
 
-    /// Ignoring `Realm` or `Active` would make the policy apply to all users.
+    /// If the capitalized keys `Realm` or `Active` were ignored, the policy would apply to all users.
     #[test]
     fn keys_and_booleans_are_case_insensitive() {
         for active in ["False", "false", "no", "OFF", "0"] {
@@ -375,11 +381,11 @@ scope = authentication
             ("action = a", ImportError::NoSection(1)),
             ("[a]\nscope = x", ImportError::Missing { policy: "a".into(), key: "action" }),
             ("[a]\naction = x", ImportError::Missing { policy: "a".into(), key: "scope" }),
-            ("[a]\nnonsense", ImportError::Line(2)),
-            ("[a]\naction = \"x", ImportError::Quotes(2)),
-            ("[a]\naction = \"x\" y", ImportError::Quotes(2)),
-            ("[a]\naction = '''x\n", ImportError::Quotes(2)),
-            ("[a]\nuser = #mobile", ImportError::Comment(2)),
+            ("[a]\nnonsense", ImportError::InvalidLine(2)),
+            ("[a]\naction = \"x", ImportError::InvalidQuoting(2)),
+            ("[a]\naction = \"x\" y", ImportError::InvalidQuoting(2)),
+            ("[a]\naction = '''x\n", ImportError::InvalidQuoting(2)),
+            ("[a]\nuser = #mobile", ImportError::UnquotedHashSign(2)),
             ("[a]\n[a]", ImportError::Duplicate { line: 2, name: "a".into() }),
             ("[a]\nuser = x\nUser = y", ImportError::Duplicate { line: 3, name: "user".into() }),
             ("[a]\nrelam = x", ImportError::Unknown { line: 2, key: "relam".into() }),

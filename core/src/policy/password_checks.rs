@@ -1,4 +1,5 @@
-//! Detects whether logins may check resolver passwords. Such checks are slow enough to reveal that a user exists.
+//! Detects whether logins may check resolver passwords. Such checks are slow, so the response time can reveal that a
+//! user exists.
 
 use super::Scope;
 use super::catalogue::authentication::{OTPPIN, PASSTHRU};
@@ -12,7 +13,7 @@ impl PolicySet {
     pub fn checks_passwords(&self) -> bool {
         let pin_is_password =
             self.candidates(Scope::Authentication, Some(OTPPIN.name)).iter().any(|policy| {
-                let raw = policy.items().ok().and_then(|items| items.get(OTPPIN.name));
+                let raw = policy.parsed_actions().ok().and_then(|items| items.get(OTPPIN.name));
                 raw.and_then(OtpPinMode::read) == Some(OtpPinMode::Password)
             });
         pin_is_password

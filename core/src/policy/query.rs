@@ -24,7 +24,8 @@ pub struct Subject<'a> {
     /// The realm, in lower case.
     pub realm: Option<&'a str>,
     pub client: Option<IpAddr>,
-    /// The NAS-Identifier of a RADIUS login. `None` is ignored only if `client` is `None` too.
+    /// The NAS-Identifier of a RADIUS login. Client conditions are ignored only if both this field and `client` are
+    /// `None`.
     pub nas: Option<NasKey>,
     pub time: Option<WallTime>,
 }
@@ -96,11 +97,12 @@ pub enum Applicability {
     Overridden(Column),
     /// This column does not match.
     Mismatch(Column),
-    /// The time condition does not match, and one of its windows never can. Older versions accepted such windows.
+    /// The time condition does not match, and it contains a time window that can never match. Older versions accepted
+    /// such windows.
     NeverMatches(String),
     Inactive,
     /// A column cannot be parsed; the request fails.
-    Broken(String),
+    Unparsable(String),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -109,11 +111,11 @@ pub struct Lookup<'a> {
     /// Restricts the lookup to policies that contain this action or `*`.
     pub action: Option<&'a str>,
     /// Skips policies that set the action to false. Used for permissions and presence checks.
-    pub set_only: bool,
+    pub skip_false_actions: bool,
     /// Which of the matching policies are returned.
-    pub selection: Precedence,
+    pub precedence: Precedence,
     /// If true, also checks the conditions (realm or client) that this scope normally ignores.
-    pub all_conditions: bool,
+    pub check_all_conditions: bool,
 }
 
 impl<'a> Lookup<'a> {
@@ -123,9 +125,9 @@ impl<'a> Lookup<'a> {
         Self {
             scope,
             action: Some(action),
-            set_only: false,
-            selection: Precedence::Strict,
-            all_conditions: false,
+            skip_false_actions: false,
+            precedence: Precedence::Strict,
+            check_all_conditions: false,
         }
     }
 }
@@ -149,7 +151,7 @@ impl PolicySet {
                 matches.push(found);
             }
         }
-        if lookup.selection == Precedence::Strict && matches.len() > 1 {
+        if lookup.precedence == Precedence::Strict && matches.len() > 1 {
             keep_most_specific(&mut matches, |found| found.user);
             keep_most_specific(&mut matches, |found| found.realm);
             keep_most_specific(&mut matches, |found| found.client);
@@ -206,11 +208,12 @@ impl PolicySet {
         let mut values = Vec::new();
         for selection in [Precedence::Strict, Precedence::Lazy] {
             for found in self.select(
-                &Lookup { selection, ..Lookup::strict(action.scope, action.name) },
+                &Lookup { precedence: selection, ..Lookup::strict(action.scope, action.name) },
                 subject,
                 directory,
             )? {
-                let Some(raw) = found.policy.items().ok().and_then(|items| items.get(action.name)) else {
+                let Some(raw) = found.policy.parsed_actions().ok().and_then(|items| items.get(action.name))
+                else {
                     continue;
                 };
                 let value =
@@ -231,7 +234,7 @@ impl PolicySet {
         subject: &Subject<'_>,
         directory: &mut dyn Directory,
     ) -> Result<bool, Stop> {
-        let lookup = Lookup { set_only: true, ..Lookup::strict(scope, action) };
+        let lookup = Lookup { skip_false_actions: true, ..Lookup::strict(scope, action) };
         Ok(!self.select(&lookup, subject, directory)?.is_empty())
     }
 
@@ -256,7 +259,7 @@ impl PolicySet {
                         None => Applicability::Mismatch(Column::Time),
                     },
                     Ok(Err(column)) => Applicability::Mismatch(column),
-                    Err(Stop::Refuse(refusal)) => Applicability::Broken(refusal.to_string()),
+                    Err(Stop::Refuse(refusal)) => Applicability::Unparsable(refusal.to_string()),
                     Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
                 }
             } else {
@@ -361,21 +364,22 @@ impl Policy {
         if let Err(error) = &self.items {
             return Err(invalid_policy_error(self, error));
         }
-        if lookup.set_only
+        if lookup.skip_false_actions
             && let Some(action) = lookup.action
             && !self.sets_action(action).unwrap_or(false)
         {
             return Ok(Err(Column::Action));
         }
         let ignored = lookup.scope.ignored_conditions();
-        let realm = match subject.realm.filter(|_| lookup.all_conditions || !ignored.realm) {
+        let realm = match subject.realm.filter(|_| lookup.check_all_conditions || !ignored.realm) {
             None => None,
             Some(realm) => match self.realm.specificity(realm) {
                 None => return Ok(Err(Column::Realm)),
                 class => class,
             },
         };
-        let client = match subject.request_client().filter(|_| lookup.all_conditions || !ignored.client) {
+        let client = match subject.request_client().filter(|_| lookup.check_all_conditions || !ignored.client)
+        {
             None => None,
             Some(client) => match self
                 .client

@@ -35,14 +35,14 @@ struct Placeholder {
     pattern: String,
     /// If set, all values are joined into one attribute.
     separator: Option<String>,
-    after: String,
+    text_after: String,
 }
 
-/// The values of a template for one user.
+/// The values that result from expanding a template for one user.
 #[derive(Debug, Default)]
 pub(crate) struct Expansion {
     pub(crate) values: Vec<String>,
-    /// Values that were left out because the gateway would split them.
+    /// Values that were left out because the RADIUS client would split them.
     pub(crate) omitted: Vec<String>,
 }
 
@@ -57,20 +57,20 @@ impl ActionValue for RadiusReply {
 impl RadiusReply {
     /// Parses the attribute list. On failure, returns a description of the expected input.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
-        // `;;` is an escaped semicolon. As the separator of a list, it needs no escape.
+        // `;;` is an escaped semicolon. A semicolon used as a list separator (`|join=;`) does not need to be escaped.
         let text = text.replace(";;", "\0").replace("|join=;", "|join=\0");
         let pairs = text.split(';').filter(|pair| !pair.trim().is_empty());
         pairs.map(|pair| Template::parse(&pair.replace('\0', ";"))).collect::<Result<_, _>>().map(Self)
     }
 
-    /// Returns true if nodes below format level 5 would reject or misread the list.
-    pub(super) fn needs_level_5(&self) -> bool {
+    /// Returns true if nodes below format level 5 would reject or misread this list of reply attributes.
+    pub(super) fn needs_format_level_5(&self) -> bool {
         self.0.iter().any(|Template { name, attribute, text, placeholder }| {
             let has_new_value = match placeholder {
                 Some(placeholder) => placeholder.separator.is_some(),
                 None => attribute.data_type == DataType::Integer && text.parse::<u32>().is_err(),
             };
-            has_new_value || !ReplyAttribute::is_level_4_name(name)
+            has_new_value || !ReplyAttribute::is_format_level_4_name(name)
         })
     }
 
@@ -116,7 +116,7 @@ impl Template {
             found = vec![found.join(separator)];
         }
         let values = found.iter().map(|value| {
-            let value = format!("{}{value}{}", self.text, placeholder.after);
+            let value = format!("{}{value}{}", self.text, placeholder.text_after);
             let address =
                 numeric_address(&value).filter(|_| self.attribute.data_type == DataType::Ipv4Address);
             address.map_or(value, |address| address.to_string())
@@ -124,12 +124,13 @@ impl Template {
         Expansion { values: values.collect(), omitted }
     }
 
-    /// Returns true if the gateway could read part of the value as a list item. Gateways have no way to escape a
-    /// separator, so a group named `x;admins` would otherwise grant the group `admins`.
+    /// Returns true if the RADIUS client could read part of the value as a separate list item. RADIUS clients have no
+    /// way to escape a separator, so a group named `x;admins` would otherwise grant the group `admins`.
     fn would_be_split(&self, placeholder: &Placeholder, value: &str) -> bool {
-        // ocserv splits `OU=` at semicolons, whether or not the policy joins values.
+        // ocserv splits an `OU=` value at semicolons, so the semicolon acts as a separator even if the policy does not
+        // join multiple values.
         let implied = self.text.eq_ignore_ascii_case("OU=").then_some(";");
-        let closing_quote = placeholder.after.chars().next().filter(|next| matches!(next, '"' | '\''));
+        let closing_quote = placeholder.text_after.chars().next().filter(|next| matches!(next, '"' | '\''));
         placeholder.separator.as_deref().into_iter().chain(implied).any(|separator| {
             let delimiters = if separator.trim().is_empty() { separator } else { separator.trim() };
             value.chars().any(|c| delimiters.contains(c) || c.is_control() || Some(c) == closing_quote)
@@ -155,7 +156,7 @@ impl Placeholder {
             field: field.trim().to_owned(),
             pattern: pattern.trim().to_lowercase(),
             separator: separator.map(str::to_owned),
-            after: after.to_owned(),
+            text_after: after.to_owned(),
         })
     }
 
@@ -172,8 +173,8 @@ impl Placeholder {
     }
 }
 
-/// Parses an address that is stored as a number: signed in Active Directory, unsigned in SQL databases. A small number
-/// is more likely an ID than an address in 0.0.0.0/8.
+/// Parses an address that is stored as a number: signed in Active Directory, unsigned in SQL databases. Small numbers
+/// are not accepted, because such a number is more likely an ID than an address in 0.0.0.0/8.
 fn numeric_address(text: &str) -> Option<Ipv4Addr> {
     let octets = text.parse().map(i32::to_be_bytes).or_else(|_| text.parse().map(u32::to_be_bytes)).ok()?;
     (!matches!(octets, [0, ..])).then(|| octets.into())

@@ -137,7 +137,7 @@ impl Policy {
         errors.into_iter().flatten()
     }
 
-    pub fn items(&self) -> Result<&ActionMap, &ColumnError> {
+    pub fn parsed_actions(&self) -> Result<&ActionMap, &ColumnError> {
         self.items.as_ref()
     }
 
@@ -155,13 +155,13 @@ impl Policy {
     }
 
     fn radius_reply(&self) -> Option<RadiusReply> {
-        RadiusReply::read(self.items().ok()?.get(RADIUS_REPLY.name)?)
+        RadiusReply::read(self.parsed_actions().ok()?.get(RADIUS_REPLY.name)?)
     }
 
     /// Returns true if the policy uses RADIUS syntax that would break logins on nodes below format level 5.
     pub(crate) fn has_level_5_radius_syntax(&self) -> bool {
         self.nas_identifiers().next().is_some()
-            || self.radius_reply().is_some_and(|reply| reply.needs_level_5())
+            || self.radius_reply().is_some_and(|reply| reply.needs_format_level_5())
     }
 }
 
@@ -180,7 +180,7 @@ pub struct PolicySet {
 #[derive(Clone, Debug, Default)]
 struct ScopeIndex {
     active: Vec<Arc<Policy>>,
-    /// Policies by action name. Every list also includes those in `any`.
+    /// Policies by action name. Every list also includes the policies in `any`.
     by_action: BTreeMap<Box<str>, Vec<Arc<Policy>>>,
     /// Policies that may affect any action, because they contain `*` or cannot be parsed.
     any: Vec<Arc<Policy>>,
@@ -283,7 +283,7 @@ impl PolicySet {
 
     /// Returns true if the scope has an active policy. Scopes without one are unrestricted.
     #[must_use]
-    pub fn has_active(&self, scope: Scope) -> bool {
+    pub fn has_active_policy(&self, scope: Scope) -> bool {
         self.scopes.contains_key(&scope)
     }
 
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn active_only_if_true_or_empty() {
+    fn policy_is_active_only_if_its_flag_is_true_or_empty() {
         for (text, active) in [
             ("", true),
             ("True", true),
@@ -376,7 +376,7 @@ mod tests {
         assert_eq!(names(None), ["a", "b", "c", "d"]);
         assert!(set.candidates(Scope::System, None).is_empty());
         assert!(set.may_set(Scope::Admin, "remove") && !set.may_set(Scope::System, "read"));
-        assert!(set.has_active(Scope::Admin) && !set.has_active(Scope::System));
+        assert!(set.has_active_policy(Scope::Admin) && !set.has_active_policy(Scope::System));
         assert_eq!(set.iter().count(), 4);
     }
 

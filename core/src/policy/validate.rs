@@ -23,7 +23,7 @@ pub enum InvalidAction {
     #[error("action '{0}' needs a value: use {0}=...")]
     MissingValue(&'static str),
     #[error("action '{action}' cannot be '{value}': expected {expected}")]
-    Value { action: &'static str, value: Box<str>, expected: Box<str> },
+    InvalidValue { action: &'static str, value: Box<str>, expected: Box<str> },
 }
 
 /// An invalid `active` or `time` column.
@@ -61,7 +61,7 @@ pub fn normalize_policy(record: PolicyV1) -> Result<PolicyV1, InvalidColumn> {
 /// Checks the actions of a policy.
 ///
 /// A string or set action without a value is always rejected. Action names and values are only checked if `strict` is
-/// set. Its value comes from the `policy_action_validation` setting.
+/// set. `strict` comes from the `policy_action_validation` setting.
 pub fn check_actions(scope: &str, items: &ActionMap, strict: bool) -> Result<(), InvalidAction> {
     let known_scope = Scope::find(scope);
     if strict && known_scope.is_none() && !is_misspelled_scope(scope, items) {
@@ -101,7 +101,9 @@ fn check_grammar(action: &'static str, raw: &RawValue) -> Result<(), InvalidActi
     } else {
         None
     };
-    expected.map_or(Ok(()), |expected| Err(InvalidAction::Value { action, value, expected: expected.into() }))
+    expected.map_or(Ok(()), |expected| {
+        Err(InvalidAction::InvalidValue { action, value, expected: expected.into() })
+    })
 }
 
 /// Returns true for a `*` policy that uses LinOTP's misspelling of the `gettoken` scope. As in LinOTP, such a policy
@@ -132,7 +134,7 @@ fn check_value(definition: &Definition, raw: &RawValue) -> Result<(), InvalidAct
     if has_valid_type && is_allowed(definition.values, text) {
         return Ok(());
     }
-    Err(InvalidAction::Value {
+    Err(InvalidAction::InvalidValue {
         action: definition.name,
         value: text.into(),
         expected: describe_expected(definition).into(),
@@ -143,7 +145,7 @@ fn is_allowed(values: AllowedValues, text: &str) -> bool {
     match values {
         AllowedValues::Any => true,
         AllowedValues::OneOf(list) => list.contains(&text.trim()),
-        AllowedValues::Within(min, max) => {
+        AllowedValues::Range(min, max) => {
             text.trim().parse::<i64>().is_ok_and(|number| (min..=max).contains(&number))
         }
         AllowedValues::ListOf(list) => words(text).all(|word| list.contains(&word)),
@@ -153,7 +155,7 @@ fn is_allowed(values: AllowedValues, text: &str) -> bool {
 fn describe_expected(definition: &Definition) -> String {
     match (definition.values, definition.kind) {
         (AllowedValues::OneOf(list), _) => format!("one of {}", list.join(", ")),
-        (AllowedValues::Within(min, max), _) => format!("a number from {min} to {max}"),
+        (AllowedValues::Range(min, max), _) => format!("a number from {min} to {max}"),
         (AllowedValues::ListOf(list), _) => format!("a space-separated list of {}", list.join(", ")),
         (AllowedValues::Any, ValueType::Bool) => "true or false".to_owned(),
         (AllowedValues::Any, ValueType::Int) => "a number".to_owned(),

@@ -193,7 +193,7 @@ pub struct AuthCache {
     /// Lifetime measured from the login. 0 disables the cache.
     pub seconds: u64,
     /// How many times the cached credential may be reused.
-    pub repeats: u32,
+    pub max_reuses: u32,
 }
 
 impl ActionValue for AuthCache {
@@ -210,7 +210,10 @@ impl ActionValue for AuthCache {
             Some((time, repeats)) => (time, repeats.trim().parse().ok()?),
             None => (text, u32::MAX),
         };
-        Some(Self { seconds: parse_duration(time.trim()).filter(|seconds| *seconds <= DAY)?, repeats })
+        Some(Self {
+            seconds: parse_duration(time.trim()).filter(|seconds| *seconds <= DAY)?,
+            max_reuses: repeats,
+        })
     }
 }
 

@@ -55,14 +55,14 @@ pub struct ReplyV1 {
     pub auth_info: Option<Vec<(Box<str>, u32)>>,
     /// The root transaction, if several tokens were challenged.
     pub root: Option<TransactionId>,
-    pub challenges: Vec<ChallengedV1>,
+    pub challenges: Vec<IssuedChallengeV1>,
     /// Additional reply details as JSON, if a policy allows the client to see them.
     pub detail: Option<Box<str>>,
 }
 
 /// The part of a stored reply that describes one challenge.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ChallengedV1 {
+pub struct IssuedChallengeV1 {
     /// The ID that the client's response must include.
     pub transaction_id: TransactionId,
     /// Prompt, or payload for the authenticator.
@@ -84,7 +84,7 @@ pub enum ChallengeAttributeV1 {
 }
 
 /// Returns the part of a transaction ID before the dot.
-pub(crate) fn root(id: &TransactionId) -> TransactionId {
+pub(crate) fn root_transaction_id(id: &TransactionId) -> TransactionId {
     match id.as_str().split_once('.') {
         Some((root, _)) => TransactionId::from(root),
         None => id.clone(),

@@ -9,7 +9,7 @@ use super::{IndexKey, Key, RawStr};
 use crate::record::Channel;
 
 impl Key {
-    /// Appends the key's order-preserving encoding to `to`.
+    /// Appends the key's order-preserving encoding to `out`.
     pub fn write_ordered(&self, out: &mut Vec<u8>) {
         let (kind, text) = match self {
             Self::Token(serial) => (0, serial.as_str()),
@@ -50,7 +50,7 @@ impl Key {
 
     /// Decodes the output of [`Self::write_ordered`].
     #[must_use]
-    pub fn from_ordered(bytes: &[u8]) -> Option<Self> {
+    pub fn from_ordered_bytes(bytes: &[u8]) -> Option<Self> {
         let (kind, text) = bytes.split_first()?;
         if *kind == 14 {
             let (channel, name) = text.split_first()?;
@@ -109,33 +109,33 @@ impl IndexKey {
             Self::Configuration => out.push(0),
             Self::TokensOfOwner(owner) => {
                 out.push(1);
-                write_terminated(owner.resolver.as_str(), out);
-                write_terminated(owner.user_id.as_str(), out);
+                write_zero_terminated(owner.resolver.as_str(), out);
+                write_zero_terminated(owner.user_id.as_str(), out);
             }
             Self::TokensInRealm(realm) => {
                 out.push(2);
-                write_terminated(realm.as_str(), out);
+                write_zero_terminated(realm.as_str(), out);
             }
             Self::TokensOfType(token_type) => out.extend([3, *token_type as u8]),
             Self::ChallengesOfToken(serial) => {
                 out.push(4);
-                write_terminated(serial.as_str(), out);
+                write_zero_terminated(serial.as_str(), out);
             }
             Self::ChallengesOfTransaction(id) => {
                 out.push(5);
-                write_terminated(id.as_str(), out);
+                write_zero_terminated(id.as_str(), out);
             }
             Self::Admins => out.push(6),
             Self::Outbox => out.push(7),
             Self::ApiKeys => out.push(8),
             Self::TokensWithCredential(id) => {
                 out.push(9);
-                write_terminated(id, out);
+                write_zero_terminated(id, out);
             }
             Self::SessionsOfOwner(owner) => {
                 out.push(10);
-                write_terminated(owner.resolver.as_str(), out);
-                write_terminated(owner.user_id.as_str(), out);
+                write_zero_terminated(owner.resolver.as_str(), out);
+                write_zero_terminated(owner.user_id.as_str(), out);
             }
         }
     }
@@ -143,7 +143,7 @@ impl IndexKey {
 
 /// Appends a string and a zero terminator. Each byte is incremented so that the terminator sorts first, which is safe
 /// because UTF-8 never uses 0xff.
-fn write_terminated(text: &str, out: &mut Vec<u8>) {
+fn write_zero_terminated(text: &str, out: &mut Vec<u8>) {
     out.extend(text.bytes().map(|byte| byte.saturating_add(1)));
     out.push(0);
 }
@@ -203,7 +203,7 @@ mod tests {
         };
         let keys = keys();
         for a in &keys {
-            assert_eq!(Key::from_ordered(&ordered(a)).as_ref(), Some(a));
+            assert_eq!(Key::from_ordered_bytes(&ordered(a)).as_ref(), Some(a));
             let token = token_serial(&ordered(a)).map(|serial| Key::Token(serial.into()));
             assert_eq!(token.as_ref(), Some(a).filter(|key| matches!(key, Key::Token(_))));
             let usage = usage_serial(&ordered(a)).map(|serial| Key::Usage(serial.as_str().into()));
@@ -213,7 +213,7 @@ mod tests {
             }
         }
         for bad in [&[][..], &[200], &[0, 0xff], &[14], &[14, 9, b'x']] {
-            assert_eq!(Key::from_ordered(bad), None, "{bad:?}");
+            assert_eq!(Key::from_ordered_bytes(bad), None, "{bad:?}");
         }
     }
 

@@ -41,9 +41,9 @@ pub struct ChallengeOriginV1 {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuotaV1 {
     pub prompts: Vec<UnixMillis>,
-    /// Messages with an OTP or a link.
+    /// The times at which messages containing an OTP or a link were sent.
     pub messages: Vec<UnixMillis>,
-    /// E-mail notifications about token changes.
+    /// The times at which e-mail notifications about token changes were sent.
     pub notices: Vec<UnixMillis>,
     /// When the last entry leaves the rate limit window.
     pub expires_at: UnixMillis,
@@ -58,19 +58,21 @@ pub struct SignedOutV1 {
     pub expires_at: UnixMillis,
 }
 
-/// A keyed checksum of a text, deliberately too short to confirm a guess.
+/// A keyed checksum of a submitted password. It is deliberately so short that an attacker cannot use it to verify a
+/// guessed password.
 pub type PasswordTag = [u8; 3];
 
-/// Helps to tell a directory password from a password plus a mistyped OTP, without a failed bind.
+/// A hint that helps to determine whether an input is just the directory password or the password followed by a
+/// mistyped OTP, without causing a failed LDAP bind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PasswordHintV1 {
-    /// The password that the directory accepted last.
+    /// A tag identifying the password that the directory most recently accepted.
     pub accepted: Option<PasswordTag>,
-    /// Candidates that the directory recently rejected, newest first.
+    /// Tags of the candidate passwords that the directory recently rejected, newest first.
     pub rejected: Vec<PasswordTag>,
-    /// The most recent ambiguous input.
+    /// The most recent ambiguous input, that is, input that may have been just the user's password.
     pub last_input: Option<PasswordTag>,
-    /// When `rejected` and `last_input` stop counting.
+    /// When `rejected` and `last_input` expire.
     pub attempts_expire_at: Option<UnixMillis>,
     pub expires_at: UnixMillis,
 }

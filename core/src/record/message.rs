@@ -14,7 +14,7 @@ pub struct ProviderV1 {
     pub timeout: Box<str>,
     /// The settings as a JSON object, encrypted because they include passwords.
     pub config: Sealed,
-    /// An optional password that protects the definition.
+    /// An optional password that protects the provider definition.
     pub managed: Option<Sealed>,
 }
 
@@ -54,7 +54,7 @@ impl Channel {
     }
 
     #[must_use]
-    pub const fn default_key(self) -> &'static str {
+    pub const fn default_provider_key(self) -> &'static str {
         match self {
             Self::Sms => "Provider.Default.sms_provider",
             Self::Email => "Provider.Default.email_provider",

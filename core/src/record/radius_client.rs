@@ -19,7 +19,7 @@ pub struct RadiusClientV1 {
     pub allows_unsigned: bool,
 }
 
-/// A client with options. Clients without any are stored as [`RadiusClientV1`].
+/// A RADIUS client with options. Clients without options are stored as [`RadiusClientV1`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RadiusClientV2 {
     pub base: Arc<RadiusClientV1>,
@@ -39,7 +39,7 @@ pub struct RadiusOptionsV1 {
 pub enum RadiusCredential {
     /// A shared secret, over UDP.
     Secret(Sealed),
-    /// A certificate for this host name, over TLS.
+    /// The client authenticates with a TLS certificate issued for this host name.
     Certificate(Box<str>),
 }
 

@@ -32,6 +32,6 @@ pub enum SessionStage {
     Password,
     /// Fully authenticated.
     Complete,
-    /// Limited to setting up one token.
+    /// A session started from an invitation, which can only be used to set up one token.
     Invited,
 }

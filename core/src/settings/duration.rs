@@ -14,14 +14,17 @@ pub fn parse_duration(text: &str) -> Option<u64> {
             if date.is_empty() && time.is_none_or(str::is_empty) {
                 return None;
             }
-            sum_units(date, date_unit)?.checked_add(sum_units(time.unwrap_or_default(), time_unit)?)
+            parse_units_to_seconds(date, date_unit_seconds)?
+                .checked_add(parse_units_to_seconds(time.unwrap_or_default(), parse_time_unit)?)
         }
         None if text.is_empty() => None,
-        None => sum_units(&text, |unit| date_unit_word(unit).or_else(|| time_unit_word(unit))),
+        None => parse_units_to_seconds(&text, |unit| {
+            parse_date_unit_word(unit).or_else(|| seconds_per_time_unit(unit))
+        }),
     }
 }
 
-fn sum_units(text: &str, seconds_of: impl Fn(&str) -> Option<u64>) -> Option<u64> {
+fn parse_units_to_seconds(text: &str, seconds_of: impl Fn(&str) -> Option<u64>) -> Option<u64> {
     let compact: String = text.split_whitespace().collect();
     let mut rest = compact.as_str();
     let mut total: u64 = 0;
@@ -38,7 +41,7 @@ fn sum_units(text: &str, seconds_of: impl Fn(&str) -> Option<u64>) -> Option<u64
 
 const DAY: u64 = 86_400;
 
-fn date_unit(unit: &str) -> Option<u64> {
+fn date_unit_seconds(unit: &str) -> Option<u64> {
     match unit {
         "y" => Some(365 * DAY),
         "m" => Some(30 * DAY),
@@ -48,7 +51,7 @@ fn date_unit(unit: &str) -> Option<u64> {
     }
 }
 
-fn time_unit(unit: &str) -> Option<u64> {
+fn parse_time_unit(unit: &str) -> Option<u64> {
     match unit {
         "h" => Some(3600),
         "m" => Some(60),
@@ -57,7 +60,7 @@ fn time_unit(unit: &str) -> Option<u64> {
     }
 }
 
-fn date_unit_word(unit: &str) -> Option<u64> {
+fn parse_date_unit_word(unit: &str) -> Option<u64> {
     match unit {
         "w" | "week" | "weeks" => Some(7 * DAY),
         "d" | "day" | "days" => Some(DAY),
@@ -65,7 +68,7 @@ fn date_unit_word(unit: &str) -> Option<u64> {
     }
 }
 
-fn time_unit_word(unit: &str) -> Option<u64> {
+fn seconds_per_time_unit(unit: &str) -> Option<u64> {
     match unit {
         "h" | "hour" | "hours" => Some(3600),
         "m" | "min" | "minute" | "minutes" => Some(60),

@@ -33,7 +33,8 @@ impl Settings {
         self.flag(ADMIN_TOKEN_PIN, false)
     }
 
-    /// `security.max_push_prompts`: the push limit per user in 15 minutes. Answering a challenge resets the count.
+    /// `security.max_push_prompts`: the maximum number of push prompts per user within 15 minutes. Answering a
+    /// challenge resets the count.
     #[must_use]
     pub fn push_prompts_max(&self) -> usize {
         self.limit("security.max_push_prompts")

@@ -11,7 +11,7 @@ use crate::time_zone::Zone;
 
 /// Validates a value for `key`; most keys accept any string. The error describes the expected format.
 pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
-    // An empty token default selects the built-in value.
+    // If a setting that defines a default for new tokens is empty, the built-in default applies.
     let is_empty = value.trim().is_empty();
     let is_number = |is_valid: fn(u32) -> bool| is_empty || value.trim().parse().is_ok_and(is_valid);
     let (good, rule) = match stored_key(key) {

@@ -10,14 +10,14 @@ use crate::token_info;
 use crate::user::{Serial, TransactionId};
 use std::sync::Arc;
 
-/// Challenge lifetime in seconds if the configured value is invalid.
-pub(crate) const DEFAULT_VALIDITY: u64 = 120;
+/// The challenge lifetime, in seconds, to use if the configured value is invalid.
+pub(crate) const DEFAULT_VALIDITY_SECS: u64 = 120;
 
 pub(crate) fn validity_seconds(settings: &Settings, token: &TokenV1) -> u64 {
     let per_token = token_info::integer(&token.info, "challenge_validity_time");
     match per_token {
-        Ok(Some(seconds)) => u64::try_from(seconds).unwrap_or(DEFAULT_VALIDITY),
-        Err(_) => DEFAULT_VALIDITY,
+        Ok(Some(seconds)) => u64::try_from(seconds).unwrap_or(DEFAULT_VALIDITY_SECS),
+        Err(_) => DEFAULT_VALIDITY_SECS,
         Ok(None) => settings.challenge_validity_seconds(&capitalize(token.token_type.stored_name())).into(),
     }
 }

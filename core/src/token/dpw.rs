@@ -19,7 +19,7 @@ impl TokenRules for Dpw {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             supports_otp_lookup: true,
-            listing_limit: Some(&MAX_COUNT_DPW),
+            otp_listing_limit: Some(&MAX_COUNT_DPW),
             ..Profile::new("dpw", "DPW", "DOTP", LoginModes::Both)
         };
         &PROFILE

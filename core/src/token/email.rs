@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use super::hmac::{hotp_for_token, is_last_code};
+use super::hmac::{hotp_for_token, is_last_used_otp};
 use super::sms::{HASH, code, non_blank, sent_challenge, set_seed};
 use super::{
     Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
@@ -28,9 +28,9 @@ const COUNTER: &str = "counter_value";
 impl TokenRules for Email {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             binds_transactions: true,
-            response_mode: ResponseMode::WhileOpen,
+            response_mode: ResponseMode::WhileChallengeOpen,
             prompt: "e-mail with otp submitted",
             ..Profile::new("email", "email", "LSEM", LoginModes::Challenge)
         };
@@ -48,15 +48,15 @@ impl TokenRules for Email {
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
-        let sent = attempt.challenge.and_then(|challenge| sent_counter(challenge.data, COUNTER));
+        let sent = attempt.challenge.and_then(|challenge| counter_of_sent_otp(challenge.data, COUNTER));
         Ok(match sent {
             Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::at(counter)),
             Some(_) | None => Verification::Refused(ResyncUpdate::Keep),
         })
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
-        is_last_code(attempt, HASH)
+    fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+        is_last_used_otp(attempt, HASH)
     }
 
     fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
@@ -81,7 +81,7 @@ impl TokenRules for Email {
 }
 
 /// Extracts the counter from a challenge's data.
-pub(super) fn sent_counter(data: &str, name: &str) -> Option<u64> {
+pub(super) fn counter_of_sent_otp(data: &str, name: &str) -> Option<u64> {
     let data: Value = serde_json::from_str(data).ok()?;
     data.get(name)?.as_str()?.parse().ok()
 }

@@ -20,9 +20,9 @@ use super::{
     Attempt, LoginModes, NewChallenge, Profile, ResponseMode, RestoreWindow, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, Verification,
 };
-use crate::context::{Context, PHONES_LEVEL};
+use crate::context::{Context, PHONE_TOKENS_LEVEL};
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::pin::Split;
+use crate::decide::pin::PinOtpSplit;
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::record::{TokenInfo, TokenV1, UsageV1};
@@ -37,11 +37,11 @@ impl TokenRules for Fido2 {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             ignores_whitespace: false,
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             binds_transactions: true,
             response_mode: ResponseMode::OptionalPin,
             prompt: "FIDO2 authentication challenge",
-            format_level: PHONES_LEVEL,
+            format_level: PHONE_TOKENS_LEVEL,
             ..Profile::new("fido2", "fido2", "FIDO2", LoginModes::Challenge)
         };
         &PROFILE
@@ -59,7 +59,7 @@ impl TokenRules for Fido2 {
         request.attestation.is_some()
     }
 
-    fn split<'p>(&self, _: &TokenV1, _: OtpPinMode, _: bool, submitted: &'p str) -> Split<'p> {
+    fn split<'p>(&self, _: &TokenV1, _: OtpPinMode, _: bool, submitted: &'p str) -> PinOtpSplit<'p> {
         split_before_json(submitted)
     }
 
@@ -87,7 +87,7 @@ impl TokenRules for Fido2 {
     }
 
     fn has_paired_device(&self, info: &TokenInfo) -> bool {
-        info.contains_key(credential::CREDENTIAL)
+        info.contains_key(credential::CREDENTIAL_INFO_KEY)
     }
 
     fn offline_data(&self, token: &TokenV1, usage: &UsageV1) -> Option<Value> {
@@ -103,8 +103,8 @@ impl TokenRules for Fido2 {
 }
 
 /// Splits an optional PIN from the JSON response that follows it.
-pub(super) fn split_before_json(submitted: &str) -> Split<'_> {
+pub(super) fn split_before_json(submitted: &str) -> PinOtpSplit<'_> {
     let begin = submitted.find("{\"").or_else(|| submitted.find('{')).unwrap_or(submitted.len());
     let (pin, otp) = submitted.split_at_checked(begin).unwrap_or_default();
-    Split { pin, otp, pin_first: true, pin_only: false }
+    PinOtpSplit { pin, otp, pin_first: true, pin_only: false }
 }

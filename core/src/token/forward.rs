@@ -7,7 +7,7 @@ use super::{
 };
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::rights::require_forward_target;
+use crate::decide::rights::require_forward_target_permission;
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
 use crate::token::ResyncUpdate;
@@ -22,7 +22,7 @@ pub(super) struct Forward;
 impl TokenRules for Forward {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             ..Profile::new("forward", "forward", "LSFW", LoginModes::Both)
         };
         &PROFILE
@@ -32,7 +32,7 @@ impl TokenRules for Forward {
         let invalid = |problem: &str| Stop::from(Refusal::invalid(FORWARD_SERIAL, problem));
         let requested = request.forward_serial.as_deref().filter(|serial| !serial.is_empty());
         let serial = Serial::from(requested.ok_or(Refusal::MissingParameter(FORWARD_SERIAL))?);
-        require_forward_target(cx, &serial)?;
+        require_forward_target_permission(cx, &serial)?;
         let target = cx.view.token(&serial).ok_or_else(|| invalid("there is no token with this serial"))?;
         if target.token_type == TokenType::Forward {
             return Err(invalid("the target must not be another forward token"));
@@ -51,7 +51,7 @@ impl TokenRules for Forward {
         usage.next_counter = usage.next_counter.max(proof.counter.saturating_add(1));
     }
 
-    /// Issues the target's challenge and adds the target's details.
+    /// Issues a challenge for the target token and adds that token's details.
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let refuse = |error: TokenError| Stop::from(Refusal::Other(error.to_string()));
         let Some(Target { serial, token, .. }) = find(cx, trigger.token).map_err(refuse)? else {

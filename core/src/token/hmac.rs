@@ -25,9 +25,9 @@ impl TokenRules for Hmac {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             supports_otp_lookup: true,
-            listing_limit: Some(&MAX_COUNT_HOTP),
+            otp_listing_limit: Some(&MAX_COUNT_HOTP),
             resync_resets_failures: true,
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             prompt: OTP_PROMPT,
             ..Profile::new("hmac", "HMAC", "OATH", LoginModes::Both)
         };
@@ -72,8 +72,8 @@ impl TokenRules for Hmac {
         })
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
-        is_last_code(attempt, attempt.settings.hotp_hash())
+    fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+        is_last_used_otp(attempt, attempt.settings.hotp_hash())
     }
 
     fn nearby_otps(&self, attempt: &Attempt<'_>, window: u64) -> Result<Vec<SecretText>, TokenError> {
@@ -134,7 +134,7 @@ pub(super) fn hotp_for_attempt(attempt: &Attempt<'_>, hash: &str) -> Result<Hotp
 }
 
 /// Returns true if the OTP belongs to the most recently used counter or time step.
-pub(super) fn is_last_code(attempt: &Attempt<'_>, hash: &str) -> Result<bool, TokenError> {
+pub(super) fn is_last_used_otp(attempt: &Attempt<'_>, hash: &str) -> Result<bool, TokenError> {
     let Some(last) = attempt.usage.next_counter.checked_sub(1) else { return Ok(false) };
     Ok(hotp_for_attempt(attempt, hash)?.verify(attempt.otp, last))
 }
@@ -151,7 +151,7 @@ pub(super) fn hotp_for_token(
     Ok(Hotp::new(&key, hash_algorithm(token, hash), token.digits)?)
 }
 
-/// Returns the token's hash; an unknown name is treated as SHA-1.
+/// Returns the token's hash algorithm; an unknown name is treated as SHA-1.
 fn hash_algorithm(token: &TokenV1, fallback: &str) -> HashAlgorithm {
     parse_hash(token_info::text(&token.info, "hashlib").unwrap_or(fallback)).unwrap_or_default()
 }

@@ -50,10 +50,10 @@ pub struct Init {
     /// `timeShift` in seconds (totp).
     pub time_shift: Option<i64>,
     /// Whether `onetime` was sent, which limits the token to one successful login (pw, spass).
-    pub once: bool,
+    pub single_use: bool,
     /// `otppin` (motp) or `ocrapin` (ocra2): the device PIN.
     pub device_pin: Option<SecretText>,
-    /// `userpin` and `sopin` of a smart card that also shows OTPs (hmac).
+    /// The `userpin` and `sopin` parameters, for a smart card that also displays OTPs (token type `hmac`).
     pub card_pins: CardPins,
     /// `public_uid`: the modhex prefix of every OTP (yubikey); empty for a key that has none.
     pub public_uid: Option<String>,
@@ -62,19 +62,20 @@ pub struct Init {
     pub forward_serial: Option<String>,
     /// `yubico.tokenid`: the public identity (yubico).
     pub yubico_id: Option<String>,
-    /// `phone`: the number OTPs are sent to (sms, voice).
+    /// `phone`: the phone number that OTPs are sent to, for `sms` and `voice` tokens.
     pub phone: Option<String>,
-    /// `email_address`: the address OTPs are sent to (email).
+    /// `email_address`: the address that OTPs are sent to, for `email` tokens.
     pub email_address: Option<String>,
-    /// `remote.…`: the server that checks the OTPs (remote).
+    /// The `remote.…` parameters of a remote token, which specify the server that checks the OTPs.
     pub remote: UpstreamParams,
-    /// `radius.…`: the server that checks the OTPs (radius).
+    /// The `radius.…` parameters, which specify the server that checks the OTPs of a `radius` token.
     pub radius: UpstreamParams,
     /// `phase`: `registration1` or `registration2` (u2f).
     pub phase: Option<String>,
     /// `appid`: the application ID; defaults to the policy value (u2f).
     pub app_id: Option<String>,
-    /// `attestationResponse`: the new credential, as JSON text (fido2). Its presence selects the second step.
+    /// `attestationResponse`: the new credential, as JSON text (fido2). If present, the request is the second step of
+    /// the registration.
     pub attestation: Option<String>,
 }
 
@@ -87,7 +88,7 @@ pub struct UpstreamParams {
     pub path: Option<String>,
     /// `user`: the remote login.
     pub user: Option<String>,
-    /// `serial`: the remote token.
+    /// `serial`: the serial of the token on the remote server.
     pub serial: Option<String>,
     /// `realm`: the remote realm.
     pub realm: Option<String>,
@@ -128,8 +129,8 @@ pub enum EnrollmentDetail {
 /// A smart card's PINs. Each is `None` if it is unknown or should be left unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CardPins {
-    /// `userpin`: unlocks the card.
+    /// `userpin`: the PIN that unlocks the smart card.
     pub user: Option<SecretText>,
     /// `sopin`: the security officer PIN, which can reset the user PIN.
-    pub security_officer: Option<SecretText>,
+    pub security_officer_pin: Option<SecretText>,
 }

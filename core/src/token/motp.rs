@@ -1,7 +1,7 @@
 //! `motp`: Mobile-OTP, time-based with a PIN typed into the device.
 //!
-//! Apps disagree about the secret in an `otpauth://motp` URI. In LinOTP's format it is the text to hash, whereas Aegis
-//! hex-encodes it first. A new token accepts both encodings, and its first OTP settles which one applies.
+//! Apps interpret the secret in an `otpauth://motp` URI differently. In LinOTP's format it is the text to hash, whereas
+//! Aegis hex-encodes it first. A new token accepts both encodings, and its first OTP settles which one applies.
 
 use data_encoding::{HEXLOWER, HEXUPPER};
 use zeroize::Zeroizing;
@@ -29,7 +29,7 @@ const SEED_BYTES: usize = 8;
 
 /// Tessera's usage info key for the app's seed encoding. Tokens without it use `PLAIN`.
 const SEED_ENCODING: &str = "seed_encoding";
-const UNDECIDED: &str = "undecided";
+const ENCODING_UNDECIDED: &str = "undecided";
 const PLAIN: &str = "plain";
 const HEX: &str = "hex";
 
@@ -38,7 +38,7 @@ impl TokenRules for Motp {
         const PROFILE: Profile = Profile {
             has_device_pin: true,
             supports_otp_lookup: true,
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             prompt: OTP_PROMPT,
             ..Profile::new("motp", "mOTP", "LSMO", LoginModes::Both)
         };
@@ -60,7 +60,7 @@ impl TokenRules for Motp {
         set_oath_params(request, draft, &cx.view.configuration().settings, "sha1");
         draft.set_and_reveal_seed(seed);
         if format_level(cx) >= GUARDS_LEVEL {
-            token_info::set_text(&mut draft.usage.info, SEED_ENCODING, UNDECIDED);
+            token_info::set_text(&mut draft.usage.info, SEED_ENCODING, ENCODING_UNDECIDED);
         }
         Ok(())
     }
@@ -74,7 +74,7 @@ impl TokenRules for Motp {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         };
         let mut proof = Proof::at(slot.saturating_sub(1));
-        if token_info::text(&attempt.usage.info, SEED_ENCODING) == Some(UNDECIDED) {
+        if token_info::text(&attempt.usage.info, SEED_ENCODING) == Some(ENCODING_UNDECIDED) {
             proof
                 .info_updates
                 .push(InfoUpdate { key: SEED_ENCODING, value: InfoValue::Text(encoding.into()) });
@@ -82,7 +82,7 @@ impl TokenRules for Motp {
         Ok(Verification::Accepted(proof))
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+    fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         Ok(find_time_slot(attempt, attempt.usage.next_counter, 0)?.is_some())
     }
 
@@ -108,7 +108,7 @@ impl TokenRules for Motp {
             key: seed.expose().as_bytes(),
             digits: token.digits,
             hash: HashAlgorithm::Sha1,
-            moving_factor: MovingFactor::Slot,
+            moving_factor: MovingFactor::TimeSlot,
             issuer: names.issuer,
             account: names.account,
         })))
@@ -127,7 +127,7 @@ fn find_time_slot(
     let stored_encoding = token_info::text(&attempt.usage.info, SEED_ENCODING).unwrap_or(PLAIN);
     let mut found = None;
     for (encoding, seed) in [(PLAIN, seed.as_slice()), (HEX, hex_seed.as_bytes())] {
-        if [encoding, UNDECIDED].contains(&stored_encoding) {
+        if [encoding, ENCODING_UNDECIDED].contains(&stored_encoding) {
             let device = Device::new(seed, &pin, attempt.token.digits)?;
             let slot = device.find(attempt.otp, window_around(center, window, window));
             found = found.or_else(|| slot.map(|slot| (slot, encoding)));

@@ -51,10 +51,10 @@ impl TokenRules for Ocra2 {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             has_device_pin: true,
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             resync_needs_challenges: true,
             binds_transactions: true,
-            response_mode: ResponseMode::WhileOpen,
+            response_mode: ResponseMode::WhileChallengeOpen,
             ..Profile::new("ocra2", "ocra2", "LSO2", LoginModes::Challenge)
         };
         &PROFILE
@@ -162,10 +162,11 @@ impl TokenRules for Ocra2 {
         let Some(answered) = attempt.challenge else { return Ok(Verification::Refused(ResyncUpdate::Keep)) };
         let device = Device::from_attempt(attempt)?;
         let question = parse_challenge_data(answered.data)?;
-        let search = device.window(attempt, answered.by_transaction)?;
+        let search = device.window(attempt, answered.found_by_transaction_id)?;
         if let Some(position) = device.find(&question, attempt.otp, &search) {
             let min_counter = attempt.usage.next_counter;
-            let too_old = device.suite.counter && position.saturating_add(device.retry) < min_counter;
+            let too_old =
+                device.suite.counter && position.saturating_add(device.counter_lookback) < min_counter;
             return Ok(if too_old {
                 Verification::Refused(ResyncUpdate::Keep)
             } else {
@@ -294,9 +295,9 @@ fn signature(suite: &Suite, key: &[u8], url: &str) -> String {
 
 /// The counter and time ranges in which to search for a matching response.
 struct SearchWindow {
-    /// A single value if the suite has no counter.
+    /// The counter values to try. The range contains a single value if the suite has no counter.
     counters: std::ops::Range<u64>,
-    /// A single value if the suite has no time step.
+    /// The range of times, in seconds. It contains only one value if the OCRA suite has no time step.
     seconds: std::ops::Range<u64>,
 }
 
@@ -306,7 +307,7 @@ struct Device {
     key: Zeroizing<Vec<u8>>,
     pin: Zeroizing<Vec<u8>>,
     /// `max_check_challenge_retry`: how many counter values before the current one are still accepted.
-    retry: u64,
+    counter_lookback: u64,
 }
 
 impl Device {
@@ -318,12 +319,12 @@ impl Device {
             suite: stored_suite(attempt.token)?,
             key: seed::key_bytes(&text)?,
             pin: device_pin(attempt.keyring, attempt.serial, attempt.token)?,
-            retry,
+            counter_lookback: retry,
         })
     }
 
-    /// Returns the login window. A response tied to a transaction cannot be a replay, so its window extends further
-    /// back.
+    /// Returns the window in which a login searches for a matching response. A response tied to a transaction cannot be
+    /// a replay, so its window extends further back.
     fn window(&self, attempt: &Attempt<'_>, by_transaction: bool) -> Result<SearchWindow, TokenError> {
         let next = attempt.usage.next_counter;
         if self.suite.counter {
@@ -373,7 +374,8 @@ impl Device {
         now.saturating_sub(max_distance)..now.saturating_add(max_distance)
     }
 
-    /// Returns the first counter, or the first second of the time step, that produces `otp`.
+    /// Returns the first counter value that produces `otp`, or for a time-based suite the start of the matching time
+    /// step, in seconds.
     fn find(&self, question: &ChallengeData, otp: &str, search: &SearchWindow) -> Option<u64> {
         let length = self.suite.step_seconds.unwrap_or(1).max(1);
         let last = search.seconds.end.saturating_sub(1);
@@ -407,7 +409,8 @@ impl Device {
         Verification::Accepted(Proof::at(if challenge_only { attempt.usage.next_counter } else { position }))
     }
 
-    /// Records a response that is outside the window, and accepts the next one if the two are close together.
+    /// Records a response that is outside the window, and accepts the next response if it closely follows the recorded
+    /// one.
     fn auto_resync(&self, attempt: &Attempt<'_>, question: &ChallengeData) -> Verification {
         let time_based = !self.suite.counter && self.suite.step_seconds.is_some();
         if !self.suite.counter && !time_based {
@@ -435,7 +438,8 @@ impl Device {
         })
     }
 
-    /// Returns the clock drift implied by a match at this second, or `None` if the suite is not time-based.
+    /// Returns the clock drift implied by a match at `position` (a time in seconds), or `None` if the suite is not
+    /// time-based.
     fn clock_drift(&self, attempt: &Attempt<'_>, position: u64) -> Option<i64> {
         if self.suite.counter || self.suite.step_seconds.is_none() {
             return None;

@@ -3,7 +3,7 @@
 pub(super) mod endpoint;
 pub(crate) mod pairing;
 
-use crate::algo::phone::{PhoneError, SMS_MAX, URL_MAX};
+use crate::algo::phone::{PhoneError, SMS_NUMBER_BYTES_MAX, URL_MAX};
 use crate::context::Context;
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{resolve_owner, value_for_token};
@@ -17,8 +17,9 @@ use crate::token_info::set_text;
 /// LinOTP's token info key for the token's ID in the phone app.
 pub(super) const TOKEN_ID: &str = "user_token_id";
 
-/// Tessera's token info key, set if the token had a working phone before it was unpaired.
-pub(crate) const WAS_PAIRED: &str = "was_paired";
+/// A Tessera-specific token info key. It is set if the token had been successfully paired with a phone before it was
+/// unpaired.
+pub(crate) const WAS_PAIRED_KEY: &str = "was_paired";
 
 /// LinOTP's names for the intermediate pairing states.
 pub(super) const KEY_RECEIVED: &str = "pairing_response_received";
@@ -40,11 +41,11 @@ pub(super) fn phone_refusal(problem: PhoneError) -> Stop {
     Refusal::Other(problem.to_string()).into()
 }
 
-/// Returns a disabled copy of the token, ready to be paired again. It keeps its status as a second factor.
+/// Returns a disabled copy of the token, ready to be paired again. The token still counts as a second factor.
 pub(super) fn unpaired(token: &TokenV1) -> TokenV1 {
     let mut unpaired = TokenV1 { active: false, ..token.clone() };
     if token.token_type.rules().pending_state(&token.info).is_none() {
-        set_text(&mut unpaired.info, WAS_PAIRED, "true");
+        set_text(&mut unpaired.info, WAS_PAIRED_KEY, "true");
     }
     pairing::reset(&mut unpaired);
     unpaired
@@ -73,7 +74,8 @@ impl Callback {
                 None => None,
             },
         };
-        for (action, text, max) in [(Some(url), &found.url, URL_MAX), (sms, &found.sms, SMS_MAX)] {
+        for (action, text, max) in [(Some(url), &found.url, URL_MAX), (sms, &found.sms, SMS_NUMBER_BYTES_MAX)]
+        {
             let (Some(action), Some(text)) = (action, text) else { continue };
             if text.len() > max {
                 let text =

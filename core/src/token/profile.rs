@@ -24,13 +24,13 @@ pub struct Profile {
     /// are chosen by users.
     pub supports_otp_lookup: bool,
     /// The policy action that limits how many future OTPs can be listed, or `None` if listing is unsupported.
-    pub listing_limit: Option<&'static Action<i64>>,
+    pub otp_listing_limit: Option<&'static Action<i64>>,
     /// Whether a resync requires the challenge for each of the two OTPs.
     pub resync_needs_challenges: bool,
-    /// Whether a resynchronisation may reset the fail counter (setting `DefaultResetFailCount`).
+    /// Whether a resynchronization may reset the fail counter (setting `DefaultResetFailCount`).
     pub resync_resets_failures: bool,
     /// Whether the PIN alone triggers a challenge. Otherwise the request must contain `data` or `challenge` as well.
-    pub is_challenged_by_pin: bool,
+    pub pin_triggers_challenge: bool,
     /// Whether a wrong answer counts only against the challenges of its own transaction.
     pub binds_transactions: bool,
     pub response_mode: ResponseMode,
@@ -55,10 +55,10 @@ impl Profile {
             always_checks_pin: false,
             has_device_pin: false,
             supports_otp_lookup: false,
-            listing_limit: None,
+            otp_listing_limit: None,
             resync_needs_challenges: false,
             resync_resets_failures: false,
-            is_challenged_by_pin: false,
+            pin_triggers_challenge: false,
             binds_transactions: false,
             response_mode: ResponseMode::ByTransaction,
             prompt: "Otp:",

@@ -17,7 +17,7 @@ use super::{
     ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
 };
 use crate::algo::phone::{MESSAGE_MAX, PairingResponse};
-use crate::context::{Context, PHONES_LEVEL};
+use crate::context::{Context, PHONE_TOKENS_LEVEL};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
@@ -44,8 +44,9 @@ pub(super) struct Push;
 /// The initial and final pairing states.
 const UNPAIRED: &str = "unpaired";
 const ACTIVE: &str = "active";
-/// Tessera's token info key for the app. Absent for LinOTP's app.
-const APP: &str = "push_app";
+/// The Tessera-specific token info key that records which push app the token uses. Tokens that use LinOTP's app do not
+/// have this key.
+const PUSH_APP_KEY: &str = "push_app";
 const PRIVACYIDEA_APP: &str = "privacyidea";
 /// Precedes the default prompt. By default, the privacyIDEA Authenticator polls only when it is opened or refreshed.
 const REFRESH_HINT: &str = "Open the app, or pull down to refresh it.";
@@ -58,7 +59,7 @@ pub(crate) struct PushChallengeData {
     /// The data that LinOTP's app signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     sig_base: Option<String>,
-    /// The prompt for the privacyIDEA Authenticator.
+    /// The prompt for the privacyIDEA Authenticator app.
     #[serde(skip_serializing_if = "Option::is_none")]
     question: Option<privacyidea::PushPrompt>,
 }
@@ -91,18 +92,18 @@ pub(crate) struct PushResponse {
 const FRAUD_REASON: &str = "unknown_trigger";
 
 pub(crate) fn uses_privacyidea_app(info: &TokenInfo) -> bool {
-    token_info::text(info, APP) == Some(PRIVACYIDEA_APP)
+    token_info::text(info, PUSH_APP_KEY) == Some(PRIVACYIDEA_APP)
 }
 
 impl TokenRules for Push {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             ignores_whitespace: false,
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             binds_transactions: true,
             response_mode: ResponseMode::OnPhone,
             prompt: "Please confirm on your phone",
-            format_level: PHONES_LEVEL,
+            format_level: PHONE_TOKENS_LEVEL,
             ..Profile::new("push", "push", "KIPT", LoginModes::Challenge)
         };
         &PROFILE
@@ -125,7 +126,7 @@ impl TokenRules for Push {
             }
         };
         let prefers_privacyidea = matches!(configured, Some(WordList(words)) if words.iter().any(|word| &**word == PRIVACYIDEA_APP));
-        // A token that is being paired again keeps its app.
+        // When a token is paired again, it keeps using the same authenticator app.
         if uses_privacyidea_app(&draft.token.info)
             || (prefers_privacyidea && state(&draft.token.info).is_empty())
         {
@@ -199,9 +200,9 @@ impl TokenRules for Push {
             }
             (true, Some(_)) => Verification::Accepted(Proof::at(1)),
             (true, None) if response.reason.as_deref() == Some(FRAUD_REASON) => {
-                Verification::Declined { reason: DeclineReason::Alarm }
+                Verification::Declined { reason: DeclineReason::NotInitiatedByUser }
             }
-            (true, None) => Verification::Declined { reason: DeclineReason::Plain },
+            (true, None) => Verification::Declined { reason: DeclineReason::Unspecified },
         })
     }
 

@@ -25,7 +25,7 @@ impl TokenRules for Pw {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             ignores_whitespace: false,
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             prompt: OTP_PROMPT,
             ..Profile::new("pw", "pw", "KIPW", LoginModes::Both)
         };
@@ -43,7 +43,7 @@ impl TokenRules for Pw {
         let salt = cx.random.bytes();
         draft.seed = Some(stored_form(&cx.facts.keyring.hash_pin(password.expose(), salt)?));
         draft.reply_seed = Some(password.clone());
-        apply_onetime(request, draft);
+        apply_one_time_option(request, draft);
         Ok(())
     }
 
@@ -59,8 +59,8 @@ impl TokenRules for Pw {
 }
 
 /// Applies `onetime`, which allows exactly one more successful login.
-pub(super) fn apply_onetime(request: &Init, draft: &mut TokenDraft) {
-    if request.once {
+pub(super) fn apply_one_time_option(request: &Init, draft: &mut TokenDraft) {
+    if request.single_use {
         draft.token.info.insert("count_auth_success_max".into(), InfoValue::Integer(1));
         draft.usage.count_auth_success = None;
     }

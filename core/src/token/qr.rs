@@ -4,7 +4,7 @@ use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::phone::endpoint::{self, LINOTP_PAIRING};
+use super::phone::endpoint::{self, LINOTP_PAIRING_PATH};
 use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
     CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, scheme, set_state, state,
@@ -17,7 +17,7 @@ use super::{
 use crate::algo::phone::{
     PairedPhone, Pairing, PairingResponse, PhoneTokenType, QrChallenge, QrContent, tan, transaction_number,
 };
-use crate::context::{Context, PHONES_LEVEL};
+use crate::context::{Context, PHONE_TOKENS_LEVEL};
 use crate::decide::messages::outbox::Trigger;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{
@@ -36,7 +36,7 @@ pub(super) struct Qr;
 const PUBLIC_KEY: &str = "user_public_key";
 /// The initial and final pairing states.
 const URL_SENT: &str = "pairing_url_sent";
-const COMPLETE: &str = "pairing_complete";
+const PAIRING_COMPLETE: &str = "pairing_complete";
 /// The allowed code lengths, in digits.
 const DIGITS: std::ops::RangeInclusive<u32> = 6..=12;
 
@@ -54,9 +54,9 @@ struct QrChallengeData {
 impl TokenRules for Qr {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             binds_transactions: true,
-            format_level: PHONES_LEVEL,
+            format_level: PHONE_TOKENS_LEVEL,
             ..Profile::new("qr", "qr", "LSQR", LoginModes::Challenge)
         };
         &PROFILE
@@ -69,7 +69,7 @@ impl TokenRules for Qr {
         }
         let callback =
             Callback::from_policies(cx, &draft.token, &QRTOKEN_PAIRING_URL, Some(&QRTOKEN_PAIRING_SMS))?;
-        endpoint::check(QRTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING)?;
+        endpoint::check(QRTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING_PATH)?;
         // Without a challenge callback, the token could be paired but never used.
         Callback::from_policies(cx, &draft.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let settings = cx.view.configuration();
@@ -186,14 +186,14 @@ impl TokenRules for Qr {
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
         (state(&token.info) == CHALLENGE_SENT).then(|| {
             let mut token = token.clone();
-            set_state(&mut token.info, COMPLETE);
+            set_state(&mut token.info, PAIRING_COMPLETE);
             token.active = true;
             token
         })
     }
 
     fn pending_state<'t>(&self, info: &'t TokenInfo) -> Option<&'t str> {
-        Some(state(info)).filter(|state| *state != COMPLETE)
+        Some(state(info)).filter(|state| *state != PAIRING_COMPLETE)
     }
 
     fn has_paired_device(&self, info: &TokenInfo) -> bool {

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::context::{Context, seals_urls};
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::pin::Split;
+use crate::decide::pin::PinOtpSplit;
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Answer, ForwardedLogin, Question, RemoteReply, RemoteServer};
 use crate::policy::value::OtpPinMode;
@@ -36,7 +36,7 @@ const USER: &str = "remote.user";
 const REALM: &str = "remote.realm";
 const RES_CONF: &str = "remote.resConf";
 
-/// `auth_info` has at most two entries: PIN and OTP.
+/// `auth_info` has at most two entries: the PIN length and the OTP length.
 const OTP_LENGTHS_MAX: usize = 2;
 
 /// The default prompt, used if the remote server sends none.
@@ -53,7 +53,7 @@ pub(super) trait Upstream: Sync {
 
     const PROFILE: Profile = Profile {
         ignores_whitespace: false,
-        is_challenged_by_pin: true,
+        pin_triggers_challenge: true,
         ..Profile::new(
             Self::NAME_AND_PREFIX.0,
             Self::NAME_AND_PREFIX.0,
@@ -101,9 +101,9 @@ impl<T: Upstream> TokenRules for T {
         mode: OtpPinMode,
         prepend_pin: bool,
         submitted: &'p str,
-    ) -> Split<'p> {
+    ) -> PinOtpSplit<'p> {
         let mode = if self.checks_pin(token) { mode } else { OtpPinMode::OnlyOtp };
-        Split::by_mode(submitted, mode, token.digits, prepend_pin)
+        PinOtpSplit::by_mode(submitted, mode, token.digits, prepend_pin)
     }
 
     fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
@@ -137,7 +137,7 @@ impl Upstream for Remote {
         let UpstreamParams { server, path, user, serial, realm, res_conf, checks_pin, .. } = &request.remote;
         let server = server.as_deref().ok_or(Refusal::MissingParameter(SERVER))?;
         let is_url = |url: &str| url.starts_with("https://") || url.starts_with("http://");
-        if !servers(server).all(is_url) || servers(server).next().is_none() {
+        if !split_server_list(server).all(is_url) || split_server_list(server).next().is_none() {
             return Err(Refusal::invalid(SERVER, "expected one or more space-separated https:// URLs"));
         }
         if is_sealed(server) {
@@ -205,7 +205,7 @@ impl Upstream for Remote {
 
 /// Returns true if the passwords in these URLs are masked.
 fn is_sealed(urls: &str) -> bool {
-    servers(urls).filter_map(UrlParts::parse).any(|parts| parts.password == Some(SECRET_MASK))
+    split_server_list(urls).filter_map(UrlParts::parse).any(|parts| parts.password == Some(SECRET_MASK))
 }
 
 /// Returns the server URLs, including their decrypted passwords.
@@ -246,8 +246,8 @@ pub(crate) fn mask(info: &mut TokenInfo) {
 }
 
 fn endpoints(server: &str, path: &str, settings: &Settings) -> Vec<RemoteServer> {
-    let verify_tls = settings.verifies_remote_servers();
-    let all = servers(server).map(|base| {
+    let verify_tls = settings.verifies_remote_certificates();
+    let all = split_server_list(server).map(|base| {
         let base = if path.is_empty() { base } else { base.trim_end_matches('/') };
         RemoteServer::Http { url: format!("{base}{path}"), verify_tls }
     });
@@ -298,7 +298,7 @@ fn reported_lengths(reply: &Value) -> Option<Vec<(String, u32)>> {
     pairs.iter().take(OTP_LENGTHS_MAX).map(pair).collect()
 }
 
-fn servers(text: &str) -> impl Iterator<Item = &str> {
+fn split_server_list(text: &str) -> impl Iterator<Item = &str> {
     text.split([' ', ',']).filter(|url| !url.is_empty())
 }
 

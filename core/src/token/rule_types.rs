@@ -63,7 +63,7 @@ pub struct AnsweredChallenge<'a> {
     /// The type-specific data stored with the challenge.
     pub data: &'a str,
     /// Whether the request included the transaction ID.
-    pub by_transaction: bool,
+    pub found_by_transaction_id: bool,
     pub issued_at: UnixMillis,
 }
 
@@ -99,8 +99,9 @@ pub struct NewChallenge {
 pub enum ResponseMode {
     /// The request includes the transaction ID, and the entire input is treated as the OTP.
     ByTransaction,
-    /// While a challenge is open, any input except the PIN on its own counts as a response, even PIN plus OTP.
-    WhileOpen,
+    /// While a challenge is open, all input is treated as a response to it, even a PIN followed by an OTP. The only
+    /// exception is the PIN on its own.
+    WhileChallengeOpen,
     /// PIN plus OTP is accepted at any time. The OTP alone is accepted if the request names the transaction.
     Anytime,
     /// The phone responds directly, and the client only polls for the result.
@@ -163,7 +164,7 @@ impl Proof {
         }
     }
 
-    /// The proof for types without a counter.
+    /// The `Proof` returned by token types that have no counter.
     pub const NO_COUNTER: Self = Self::at(0);
 }
 
@@ -301,9 +302,9 @@ impl UpcomingOtps {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeclineReason {
     /// The user declined.
-    Plain,
+    Unspecified,
     /// The user reported that they did not initiate the login.
-    Alarm,
+    NotInitiatedByUser,
     /// The user pressed a different button from the one shown at login.
     WrongButton,
 }

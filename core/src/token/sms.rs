@@ -1,11 +1,11 @@
 //! `sms`: an event-based OTP that the server sends by SMS.
 //!
-//! The server sends the OTP for the token's current counter. The OTP is valid for a few minutes and need not refer to
-//! its challenge, because stateless RADIUS clients send the PIN and OTP together.
+//! The server sends the OTP for the token's current counter. The OTP is valid for a few minutes and can be submitted
+//! without the challenge's transaction ID, because stateless RADIUS clients send the PIN and OTP together.
 
 use std::collections::BTreeMap;
 
-use super::hmac::{hotp_for_token, is_last_code, parse_seed};
+use super::hmac::{hotp_for_token, is_last_used_otp, parse_seed};
 use super::{
     Attempt, Cooldown, LoginModes, NewChallenge, Profile, Proof, ResponseMode, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, Verification,
@@ -38,7 +38,7 @@ const SEED_BYTES: usize = 20;
 impl TokenRules for Sms {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             response_mode: ResponseMode::Anytime,
             prompt: "sms submitted",
             ..Profile::new("sms", "sms", "LSSM", LoginModes::Challenge)
@@ -69,8 +69,8 @@ impl TokenRules for Sms {
         }))
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
-        is_last_code(attempt, HASH)
+    fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+        is_last_used_otp(attempt, HASH)
     }
 
     fn is_challenged_without_pin(&self, cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, Stop> {
@@ -114,7 +114,7 @@ impl TokenRules for Sms {
     }
 }
 
-/// Sends the OTP for `counter`, moves the token to that counter, and returns the OTP's expiry.
+/// Sends the OTP for `counter`, sets the token's counter to that value, and returns the OTP's expiry.
 fn send_sms(
     cx: &mut Context<'_>,
     trigger: &Trigger<'_>,

@@ -1,9 +1,9 @@
 //! `spass`: the PIN alone is the credential.
 
-use super::pw::apply_onetime;
+use super::pw::apply_one_time_option;
 use super::{Attempt, LoginModes, Profile, Proof, TokenDraft, TokenError, TokenRules, Verification};
 use crate::context::Context;
-use crate::decide::pin::Split;
+use crate::decide::pin::PinOtpSplit;
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
 use crate::record::TokenV1;
@@ -30,13 +30,13 @@ impl TokenRules for Spass {
             None => seed::generate(&mut cx.random, SEED_BYTES),
         };
         draft.set_and_reveal_seed(seed);
-        apply_onetime(request, draft);
+        apply_one_time_option(request, draft);
         Ok(())
     }
 
     /// Treats the entire input as the PIN, regardless of the mode.
-    fn split<'p>(&self, _: &TokenV1, _: OtpPinMode, _: bool, submitted: &'p str) -> Split<'p> {
-        Split::pin_only(submitted)
+    fn split<'p>(&self, _: &TokenV1, _: OtpPinMode, _: bool, submitted: &'p str) -> PinOtpSplit<'p> {
+        PinOtpSplit::pin_only(submitted)
     }
 
     /// Always succeeds, because this token type has no OTP.

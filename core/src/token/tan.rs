@@ -11,7 +11,7 @@ use super::{
     Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, Verification, seed_text,
 };
-use crate::context::{Context, PHONES_LEVEL};
+use crate::context::{Context, PHONE_TOKENS_LEVEL};
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenV1, UsageV1};
 use crate::secret::SecretText;
@@ -24,16 +24,17 @@ const CODE_COUNT: usize = 10;
 /// With ten eight-digit codes, a guess succeeds with a probability of one in ten million.
 const DIGITS: u32 = 8;
 /// Users are warned when this many codes or fewer remain.
-const LOW_THRESHOLD: usize = 2;
-/// Tessera's usage info key for the indexes of used codes, one digit each.
+const FEW_CODES_LEFT_THRESHOLD: usize = 2;
+/// The Tessera-specific key in the usage record's `info` map that stores the indexes of used codes, one digit per
+/// index.
 const USED_CODES_KEY: &str = "used_codes";
 
 impl TokenRules for Tan {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             prompt: OTP_PROMPT,
-            format_level: PHONES_LEVEL,
+            format_level: PHONE_TOKENS_LEVEL,
             ..Profile::new("tan", "tan", "KITN", LoginModes::Both)
         };
         &PROFILE
@@ -81,9 +82,9 @@ impl TokenRules for Tan {
         Ok(Verification::Refused(ResyncUpdate::Keep))
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+    fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        // The most recently used index comes last.
+        // The last entry in the list is the index of the most recently used code.
         let number = token_info::text(&attempt.usage.info, USED_CODES_KEY)
             .and_then(|used| used.chars().last()?.to_digit(10));
         let last =
@@ -112,7 +113,9 @@ impl TokenRules for Tan {
         match self.codes_left(usage)? {
             0 => Some("that was your last recovery code; generate new ones".to_owned()),
             1 => Some("one recovery code left; generate new ones".to_owned()),
-            left if left <= LOW_THRESHOLD => Some(format!("{left} recovery codes left; generate new ones")),
+            left if left <= FEW_CODES_LEFT_THRESHOLD => {
+                Some(format!("{left} recovery codes left; generate new ones"))
+            }
             _ => None,
         }
     }

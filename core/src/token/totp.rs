@@ -29,8 +29,8 @@ impl TokenRules for Totp {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             supports_otp_lookup: true,
-            listing_limit: Some(&MAX_COUNT_TOTP),
-            is_challenged_by_pin: true,
+            otp_listing_limit: Some(&MAX_COUNT_TOTP),
+            pin_triggers_challenge: true,
             prompt: OTP_PROMPT,
             ..Profile::new("totp", "TOTP", "TOTP", LoginModes::Both)
         };
@@ -71,8 +71,8 @@ impl TokenRules for Totp {
         })
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
-        super::hmac::is_last_code(attempt, attempt.settings.totp_hash())
+    fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+        super::hmac::is_last_used_otp(attempt, attempt.settings.totp_hash())
     }
 
     fn nearby_otps(&self, attempt: &Attempt<'_>, window: u64) -> Result<Vec<SecretText>, TokenError> {
@@ -203,10 +203,10 @@ impl Clock {
     }
 }
 
-/// Handles an OTP outside the window. It is accepted if its time step is shortly after that of the previous such OTP,
-/// regardless of how long ago that one was submitted.
+/// Handles an OTP outside the window. The OTP is accepted if its time step closely follows the time step of the
+/// previous out-of-window OTP, no matter how long ago the previous OTP was submitted.
 fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verification {
-    // The search is centred on the end of the window already searched.
+    // This search is centred on the end of the normal look-ahead window, which has already been searched.
     let centre = clock.current.saturating_add(attempt.token.count_window.into());
     let sync = attempt.token.sync_window.into();
     let Some(step) = hotp.find(attempt.otp, window_around(centre, sync, sync)) else {

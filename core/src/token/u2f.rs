@@ -11,11 +11,11 @@ use super::{
     RestoreWindow, ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
 };
 use crate::algo::u2f::{
-    ExpectedClientData, U2fError, challenge_text, from_webauthn, register, verify_assertion,
+    ExpectedClientData, U2fError, challenge_text, from_webauthn, verify_assertion, verify_registration,
 };
-use crate::context::{Context, PHONES_LEVEL};
+use crate::context::{Context, PHONE_TOKENS_LEVEL};
 use crate::decide::messages::outbox::Trigger;
-use crate::decide::pin::{PinCheck, Split};
+use crate::decide::pin::{PinCheck, PinOtpSplit};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::enrollment::{U2F_APP_ID, U2F_VALID_FACETS};
@@ -31,27 +31,27 @@ use crate::{base64url, token_info};
 pub(super) struct U2f;
 
 /// LinOTP's token info keys.
-const PHASE: &str = "phase";
+const PHASE_KEY: &str = "phase";
 const CHALLENGE: &str = "challenge";
 const APP_ID: &str = "appId";
-const HANDLE: &str = "keyHandle";
+const KEY_HANDLE: &str = "keyHandle";
 const PUBLIC_KEY: &str = "publicKey";
 const COUNTER: &str = "counter";
 const VERSION: &str = "U2F_V2";
 /// The OTP length that LinOTP reports for this type, although it has no OTPs.
 const DIGITS: u32 = 32;
 /// A counter this close to its maximum may wrap around.
-const WRAP_MARGIN: u64 = 1000;
+const COUNTER_WRAP_MARGIN: u64 = 1000;
 
 impl TokenRules for U2f {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             ignores_whitespace: false,
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             binds_transactions: true,
             response_mode: ResponseMode::OptionalPin,
             prompt: "U2F challenge",
-            format_level: PHONES_LEVEL,
+            format_level: PHONE_TOKENS_LEVEL,
             ..Profile::new("u2f", "u2f", "U2F", LoginModes::Challenge)
         };
         &PROFILE
@@ -62,8 +62,8 @@ impl TokenRules for U2f {
         match request.phase.as_deref() {
             Some("registration1") => begin(cx, request, draft),
             Some("registration2") => finish(cx, request, draft),
-            None => Err(Refusal::MissingParameter(PHASE).into()),
-            Some(_) => Err(invalid(PHASE, "expected registration1 or registration2")),
+            None => Err(Refusal::MissingParameter(PHASE_KEY).into()),
+            Some(_) => Err(invalid_param(PHASE_KEY, "expected registration1 or registration2")),
         }
     }
 
@@ -71,7 +71,7 @@ impl TokenRules for U2f {
         request.phase.as_deref() == Some("registration2")
     }
 
-    fn split<'p>(&self, _: &TokenV1, _: OtpPinMode, _: bool, submitted: &'p str) -> Split<'p> {
+    fn split<'p>(&self, _: &TokenV1, _: OtpPinMode, _: bool, submitted: &'p str) -> PinOtpSplit<'p> {
         split_before_json(submitted)
     }
 
@@ -82,7 +82,7 @@ impl TokenRules for U2f {
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let info = &trigger.token.info;
-        let registration = token_info::text(info, HANDLE).zip(token_info::text(info, APP_ID));
+        let registration = token_info::text(info, KEY_HANDLE).zip(token_info::text(info, APP_ID));
         let Some((handle, app_id)) = registration else {
             return Err(Refusal::Other("the security key is not registered yet".to_owned()).into());
         };
@@ -137,14 +137,14 @@ impl TokenRules for U2f {
     fn offline_data(&self, token: &TokenV1, usage: &UsageV1) -> Option<Value> {
         Some(json!({
             "public_key": token_info::text(&token.info, PUBLIC_KEY)?,
-            "key_handle": token_info::text(&token.info, HANDLE)?,
+            "key_handle": token_info::text(&token.info, KEY_HANDLE)?,
             "counter": stored_counter(token, usage).ok()?,
             "app_id": token_info::text(&token.info, APP_ID)?,
         }))
     }
 }
 
-fn invalid(name: &str, problem: &str) -> Stop {
+fn invalid_param(name: &str, problem: &str) -> Stop {
     Refusal::invalid(name, problem).into()
 }
 
@@ -187,14 +187,14 @@ fn app_id(cx: &mut Context<'_>, request: &Init, token: &TokenV1) -> Result<Strin
 }
 
 fn begin(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
-    if draft.token.info.contains_key(HANDLE) {
+    if draft.token.info.contains_key(KEY_HANDLE) {
         let text = format!("token {} already has a key: enroll another token", draft.serial);
         return Err(Refusal::Other(text).into());
     }
     let app_id = app_id(cx, request, &draft.token)?;
     let challenge = challenge_text(&cx.random.bytes());
     let options = json!({ "challenge": challenge, "version": VERSION, "appId": app_id });
-    for (key, text) in [(PHASE, "registration"), (CHALLENGE, &challenge), (APP_ID, &app_id)] {
+    for (key, text) in [(PHASE_KEY, "registration"), (CHALLENGE, &challenge), (APP_ID, &app_id)] {
         set_text(&mut draft.token.info, key, text);
     }
     draft.token.active = false;
@@ -238,10 +238,10 @@ impl ClientResponse {
 fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
     let pin = request.pin.as_ref().map_or("", |pin| pin.expose());
     if !PinCheck::new(OtpPinMode::TokenPin, None).accepts(cx, &draft.serial, &draft.token, pin)? {
-        return Err(invalid("pin", "does not match the PIN from the first step"));
+        return Err(invalid_param("pin", "does not match the PIN from the first step"));
     }
     let answer = request.seed.provided.as_ref().ok_or(Refusal::MissingParameter("otpkey"))?;
-    let sent = ClientResponse::read(answer.expose()).map_err(|problem| invalid("otpkey", problem))?;
+    let sent = ClientResponse::read(answer.expose()).map_err(|problem| invalid_param("otpkey", problem))?;
     let info = &draft.token.info;
     let pending = token_info::text(info, CHALLENGE).zip(token_info::text(info, APP_ID));
     let Some((challenge, app_id)) = pending else {
@@ -250,17 +250,17 @@ fn finish(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Resul
     };
     let (challenge, app_id) = (challenge.to_owned(), app_id.to_owned());
     let facets = facets(cx, draft.token.realms.first())?;
-    let refuse = |error: U2fError| invalid("otpkey", &error.to_string());
+    let refuse = |error: U2fError| invalid_param("otpkey", &error.to_string());
     let client_data = base64url::decode(&sent.client_data).unwrap_or_default();
     let expected = ExpectedClientData { challenge: &challenge, facets: &facets, app_id: &app_id };
     expected.check(&client_data, &["navigator.id.finishEnrollment"]).map_err(refuse)?;
     let message = base64url::decode(&sent.registration_data).unwrap_or_default();
-    let registration = register(&message, &app_id, &client_data).map_err(refuse)?;
+    let registration = verify_registration(&message, &app_id, &client_data).map_err(refuse)?;
     let info = &mut draft.token.info;
-    set_text(info, HANDLE, &base64url::encode(registration.handle));
+    set_text(info, KEY_HANDLE, &base64url::encode(registration.handle));
     set_text(info, PUBLIC_KEY, &data_encoding::BASE64URL.encode(registration.public_key));
     info.insert(COUNTER.into(), InfoValue::Text("0".into()));
-    set_text(info, PHASE, "authentication");
+    set_text(info, PHASE_KEY, "authentication");
     info.remove(CHALLENGE);
     draft.token.active = true;
     Ok(())
@@ -282,7 +282,7 @@ fn verify_response(
         .map_err(|_| TokenError::Unusable("the stored challenge is corrupt"))?;
     let info = &attempt.token.info;
     let app_id = token_info::text(info, APP_ID).unwrap_or_default();
-    let handle = token_info::text(info, HANDLE).and_then(base64url::decode);
+    let handle = token_info::text(info, KEY_HANDLE).and_then(base64url::decode);
     let key = token_info::text(info, PUBLIC_KEY).and_then(base64url::decode);
     let (Some(handle), Some(key)) = (handle, key) else {
         return Err(TokenError::Unusable("the security key is not registered yet"));
@@ -299,7 +299,7 @@ fn verify_response(
         }
     };
     if sent_handle != handle {
-        return Ok(Err(U2fError::Signature));
+        return Ok(Err(U2fError::InvalidSignature));
     }
     let client = ExpectedClientData { challenge: &expected.challenge, facets: &expected.facets, app_id };
     let checked = client.check(&client_data, &["navigator.id.getAssertion", "webauthn.get"]);
@@ -314,8 +314,8 @@ fn check_counter(
     last_counter: u64,
     counter: u32,
 ) -> Verification {
-    let has_wrapped =
-        last_counter >= u64::from(u32::MAX) + 1 - WRAP_MARGIN && u64::from(counter) <= WRAP_MARGIN;
+    let has_wrapped = last_counter >= u64::from(u32::MAX) + 1 - COUNTER_WRAP_MARGIN
+        && u64::from(counter) <= COUNTER_WRAP_MARGIN;
     if u64::from(counter) <= last_counter && !has_wrapped {
         let last = token_info::text(&attempt.usage.info, LAST_AUTH_AT).unwrap_or_default();
         let was_cloned = *format_timestamp(answered.issued_at) > *last;

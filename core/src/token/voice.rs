@@ -2,7 +2,7 @@
 //!
 //! Each call uses a random counter, which is stored in the challenge.
 
-use super::email::sent_counter;
+use super::email::counter_of_sent_otp;
 use super::hmac::hotp_for_token;
 use super::sms::{PHONE, non_blank, sent_challenge};
 use super::{
@@ -30,9 +30,9 @@ const COUNTER: &str = "counter";
 impl TokenRules for Voice {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             binds_transactions: true,
-            response_mode: ResponseMode::WhileOpen,
+            response_mode: ResponseMode::WhileChallengeOpen,
             prompt: "voice call triggered",
             ..Profile::new("voice", "voice", "KIVO", LoginModes::Challenge)
         };
@@ -54,7 +54,8 @@ impl TokenRules for Voice {
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
-        let call_counter = attempt.challenge.and_then(|challenge| sent_counter(challenge.data, COUNTER));
+        let call_counter =
+            attempt.challenge.and_then(|challenge| counter_of_sent_otp(challenge.data, COUNTER));
         Ok(match call_counter {
             Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::NO_COUNTER),
             Some(_) | None => Verification::Refused(ResyncUpdate::Keep),

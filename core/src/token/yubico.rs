@@ -108,7 +108,9 @@ fn urls(settings: &Settings) -> Result<Vec<String>, TokenError> {
 
 /// Returns the base64-encoded API key. An empty key counts as unset, because anyone could sign with it.
 fn secret(attempt: &Attempt<'_>) -> Result<Option<SecretText>, TokenError> {
-    let Some(text) = attempt.settings.decrypted("yubico.secret", attempt.keyring)? else { return Ok(None) };
+    let Some(text) = attempt.settings.decrypted_value("yubico.secret", attempt.keyring)? else {
+        return Ok(None);
+    };
     let text = SecretText::from(text.expose().trim());
     decode_api_key(&text).ok_or(TokenError::Unusable("yubico.secret is not base64"))?;
     Ok((!text.expose().is_empty()).then_some(text))
@@ -171,8 +173,8 @@ mod tests {
         let key = SecretText::from("c2VjcmV0");
         let check = |body: &str| verdict(body, OTP, NONCE, &key);
         assert_eq!(check(&reply("OK", SIGNED_OK)), Some(true));
-        assert_eq!(check(&reply("REPLAYED_OTP", SIGNED_REPLAYED)), Some(false));
-        assert_eq!(check(&reply("OK", SIGNED_REPLAYED)), None, "tampered");
+        assert_eq!(check(&reply("REPLAYED_OTP", REPLAYED_REPLY_SIGNATURE)), Some(false));
+        assert_eq!(check(&reply("OK", REPLAYED_REPLY_SIGNATURE)), None, "tampered");
         assert_eq!(check(&reply("REPLAYED_OTP", SIGNED_OK)), None, "tampered");
         assert_eq!(check(&reply("OK", "")), None);
         assert_eq!(check(&reply("OK", SIGNED_OK).replace("h=", "x=")), None);
@@ -203,5 +205,5 @@ mod tests {
     }
 
     const SIGNED_OK: &str = "wAkSCXBszAsgFYZpZY+zhhviOz4=";
-    const SIGNED_REPLAYED: &str = "Bqq5TFG1M1ZvTSGws54CB7agXRA=";
+    const REPLAYED_REPLY_SIGNATURE: &str = "Bqq5TFG1M1ZvTSGws54CB7agXRA=";
 }

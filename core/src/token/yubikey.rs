@@ -37,7 +37,7 @@ impl TokenRules for Yubikey {
     fn profile(&self) -> &'static Profile {
         const PROFILE: Profile = Profile {
             supports_otp_lookup: true,
-            is_challenged_by_pin: true,
+            pin_triggers_challenge: true,
             ..Profile::new("yubikey", "yubikey", "UBAM", LoginModes::Both)
         };
         &PROFILE
@@ -81,7 +81,7 @@ impl TokenRules for Yubikey {
         Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::at(token.counter) }))
     }
 
-    fn was_accepted_last(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
+    fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
         Ok(decode_otp(attempt, attempt.otp)?
             .is_some_and(|token| token.counter.checked_add(1) == Some(attempt.usage.next_counter)))
     }
@@ -98,7 +98,8 @@ impl TokenRules for Yubikey {
         Ok(consecutive.then(|| Proof::at(second.counter)))
     }
 
-    /// Advances the session counter once per skipped OTP, because the key may have been reinserted before each use.
+    /// Advances the session counter once per skipped OTP, because the YubiKey may have been unplugged and plugged in
+    /// again before each use.
     fn invalidate_after_restore(
         &self,
         _: &TokenV1,
@@ -143,7 +144,7 @@ fn stored_private_id<'a>(attempt: &Attempt<'a>) -> Option<&'a str> {
     text(&attempt.usage.info).or_else(|| text(&attempt.token.info))
 }
 
-/// Returns the OTP length. An empty `public_id` means that the key is known to send no prefix.
+/// Returns the OTP length. An empty `public_id` means that the YubiKey is known to send no prefix.
 fn otp_length(requested: Option<u32>, public_id: Option<&str>) -> Result<u32, Refusal> {
     let Some(id) = public_id.filter(|id| !id.is_empty()) else {
         let default = if public_id.is_some() { LEN_WITHOUT_PUBLIC_ID } else { DEFAULT_OTP_LEN };

@@ -10,7 +10,7 @@ const FLAG_USER_VERIFIED: u8 = 0x04;
 /// The flag for attested credential data.
 const FLAG_ATTESTED_DATA: u8 = 0x40;
 
-/// One credential on a device.
+/// A simulated authenticator that holds one credential.
 pub(crate) struct Authenticator {
     key: Ed25519KeyPair,
     id: Vec<u8>,
@@ -76,7 +76,7 @@ impl Authenticator {
         data.extend([7; 16]);
         data.extend(u16::try_from(self.id.len()).unwrap().to_be_bytes());
         data.extend(&self.id);
-        // {1: 1, 3: -8, -1: 6, -2: key}
+        // The COSE key, as the CBOR map `{1: 1, 3: -8, -1: 6, -2: key}`.
         data.extend([0xa4, 0x01, 0x01, 0x03, 0x27, 0x20, 0x06, 0x21, 0x58, 0x20]);
         data.extend(self.key.public_key().as_ref());
         let mut object = b"\xa3cfmtdnonegattStmt\xa0hauthData".to_vec();

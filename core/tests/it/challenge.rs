@@ -15,14 +15,14 @@ use tessera_core::token::init::Init;
 use crate::state::TestState;
 use crate::tokens::{
     OTPS, RFC_OTPS, RFC_SEED, SEED, answer_request, check, check_request, enroll, init, run, set_pin_policy,
-    some, status_request, transaction_request, with_token,
+    some_string, state_with_token, status_request, transaction_request,
 };
 
 const PASSWORD: &str = "alice-password";
 
 /// Alice owns token `A` and optionally `B`, and her password triggers a challenge.
 fn state(both: bool) -> TestState {
-    let mut state = with_token(&init("A", SEED, "", "alice"));
+    let mut state = state_with_token(&init("A", SEED, "", "alice"));
     if both {
         enroll(&mut state, &init("B", RFC_SEED, "", "alice"));
     }
@@ -30,14 +30,14 @@ fn state(both: bool) -> TestState {
     state
 }
 
-fn trigger(state: &mut TestState) -> ChallengeReply {
+fn trigger_challenge(state: &mut TestState) -> ChallengeReply {
     let verdict = run(state, &check_request("alice", PASSWORD));
     assert!(!verdict.accepted);
     assert_eq!(&*state.last_audit().action_detail, "challenge created");
     verdict.challenge.expect("a challenge")
 }
 
-fn single_id(reply: ChallengeReply) -> String {
+fn single_transaction_id(reply: ChallengeReply) -> String {
     match reply {
         ChallengeReply::One(token) => token.transaction_id.as_str().to_owned(),
         several @ ChallengeReply::Several { .. } => panic!("{several:?}"),
@@ -66,12 +66,12 @@ fn status(state: &mut TestState, transaction: &str) -> Vec<ChallengeStatus> {
 #[test]
 fn password_triggers_a_challenge_answered_by_otp() {
     let mut state = state(false);
-    let reply = trigger(&mut state);
+    let reply = trigger_challenge(&mut state);
     let ChallengeReply::One(token) = &reply else { panic!("{reply:?}") };
     assert_eq!(token.message, "Please enter your otp value: ");
     assert_eq!((token.serial.as_str(), token.token_type), ("A", "HMAC"));
     assert_eq!(state.usage("A").fail_count, 0);
-    let transaction = single_id(reply);
+    let transaction = single_transaction_id(reply);
     assert!(!run(&mut state, &answer_request("alice", "000000", &transaction)).accepted);
     assert!(
         !run(&mut state, &answer_request("alice", &format!("{PASSWORD}{}", OTPS[0]), &transaction)).accepted,
@@ -85,7 +85,7 @@ fn password_triggers_a_challenge_answered_by_otp() {
 #[test]
 fn password_and_otp_together_still_log_in() {
     let mut state = state(false);
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     assert!(check(&mut state, "alice", &format!("{PASSWORD}{}", OTPS[0])));
     assert!(!check(&mut state, "alice", &format!("{PASSWORD}{}", OTPS[0])));
     assert!(
@@ -98,7 +98,7 @@ fn password_and_otp_together_still_log_in() {
 fn prompt_comes_from_the_configuration() {
     let mut state = state(false);
     state.set("HMAC_CHALLENGE_PROMPT", "Your OTP, please");
-    let ChallengeReply::One(token) = trigger(&mut state) else { panic!("several") };
+    let ChallengeReply::One(token) = trigger_challenge(&mut state) else { panic!("several") };
     assert_eq!(token.message, "Your OTP, please");
 }
 
@@ -116,7 +116,9 @@ fn wrong_password_triggers_nothing() {
 #[test]
 fn several_tokens_share_a_root_transaction() {
     let mut state = state(true);
-    let ChallengeReply::Several { transaction_id, challenges } = trigger(&mut state) else { panic!("one") };
+    let ChallengeReply::Several { transaction_id, challenges } = trigger_challenge(&mut state) else {
+        panic!("one")
+    };
     let root = transaction_id.as_str();
     assert_eq!(root.len(), 14);
     let ids: Vec<&str> = challenges.iter().map(|token| token.transaction_id.as_str()).collect();
@@ -137,7 +139,7 @@ fn several_tokens_share_a_root_transaction() {
 #[test]
 fn tokens_of_a_transaction_are_checked_together() {
     let mut state = state(true);
-    let ChallengeReply::Several { transaction_id, .. } = trigger(&mut state) else { panic!("one") };
+    let ChallengeReply::Several { transaction_id, .. } = trigger_challenge(&mut state) else { panic!("one") };
     let root = transaction_id.as_str().to_owned();
     assert_eq!(summary(&check_t(&mut state, &root, "000000")), Some((false, "A", 1)));
     assert_eq!(state.usage("B").fail_count, 1);
@@ -152,9 +154,9 @@ fn tokens_of_a_transaction_are_checked_together() {
 #[test]
 fn type_filter_excludes_other_challenges() {
     let mut state = state(false);
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     let request =
-        CheckTransaction { token_type: some("ocra2"), ..transaction_request(&transaction, OTPS[0]) };
+        CheckTransaction { token_type: some_string("ocra2"), ..transaction_request(&transaction, OTPS[0]) };
     assert_eq!(state.run(&request), Ok(TransactionVerdict::OtherType(None)));
     assert_eq!(state.usage("A").fail_count, 0);
     let matching = CheckTransaction { token_type: Some("HMAC".to_owned()), ..request };
@@ -166,7 +168,7 @@ fn type_filter_excludes_other_challenges() {
 #[test]
 fn unrelated_transaction_id_is_ignored() {
     let mut state = state(false);
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     enroll(&mut state, &init("A", SEED, "pin", "alice"));
     set_pin_policy(&mut state, "otppin=token_pin");
     let stale = "98765432101234567";
@@ -180,7 +182,7 @@ fn unrelated_transaction_id_is_ignored() {
 #[test]
 fn truncated_transaction_ids_do_not_match() {
     let mut state = state(false);
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     for other in [&transaction[..16], &format!("{transaction}.01"), "*", ""] {
         assert!(!run(&mut state, &answer_request("alice", OTPS[0], other)).accepted, "{other}");
     }
@@ -195,7 +197,7 @@ fn id_length_is_configurable() {
         let reply = state.run(&check_request("alice", PASSWORD));
         assert_eq!(reply.is_ok(), is_valid, "{length}");
         if let Ok(verdict) = reply {
-            assert_eq!(single_id(verdict.challenge.unwrap()).len().to_string(), length);
+            assert_eq!(single_transaction_id(verdict.challenge.unwrap()).len().to_string(), length);
         }
     }
 }
@@ -204,7 +206,7 @@ fn id_length_is_configurable() {
 #[test]
 fn status_tracks_challenge_progress() {
     let mut state = state(false);
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     let progress = |state: &mut TestState| {
         let challenge_status = status(state, &transaction);
         assert_eq!(challenge_status.len(), 1);
@@ -231,14 +233,14 @@ fn status_finds_a_token_owned_through_a_mirrored_resolver() {
     let mut state = state(false);
     state.add_realm("corp", &["staff", "mirror"]);
     state.add_user("mirror", "alice", "u1");
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     assert_eq!(status(&mut state, &transaction).len(), 1);
 }
 
 #[test]
 fn status_requires_the_pin() {
     let mut state = state(false);
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     let request = |user: &str, pass: &str, serial: Option<&str>| CheckStatus {
         user: UserParams::login(user),
         serial: serial.map(str::to_owned),
@@ -262,7 +264,7 @@ fn status_requires_the_pin() {
 #[test]
 fn concurrent_answers_conflict() {
     let mut state = state(false);
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     let decisions = [OTPS[0], OTPS[1]].map(|otp| state.decide(&answer_request("alice", otp, &transaction)));
     let [winner, loser] = decisions;
     assert!(winner.reply.unwrap().accepted && loser.reply.unwrap().accepted);
@@ -278,7 +280,7 @@ fn yubikey_otp_identifies_its_token() {
     let key = "9163508031b20d2fbb1868954e041729";
     let request =
         Init { token_type: Some("yubikey".to_owned()), ..init("UBAM01382015_1", key, "pin", "alice") };
-    let mut state = with_token(&request);
+    let mut state = state_with_token(&request);
     let mut check = |pass: &str| {
         let request = CheckYubikey { pass: Some(SecretText::from(pass)), options: BTreeMap::new() };
         let verdict = state.run(&request).unwrap();
@@ -294,13 +296,13 @@ fn yubikey_otp_identifies_its_token() {
 
 /// PAM leaves the realm out of the second request.
 #[test]
-fn answer_without_realm_uses_the_challenged_users_realm() {
+fn answer_without_realm_uses_the_realm_of_the_challenged_user() {
     let mut state = state(false);
     state.add_user("guests", "alice", "g1");
     let lab_user = UserParams { user: "alice".to_owned(), realm: Some("lab".to_owned()), res_conf: None };
     enroll(&mut state, &Init { user: lab_user.clone(), ..init("L", RFC_SEED, "", "") });
     let verdict = run(&mut state, &Check { user: lab_user, ..check_request("", PASSWORD) });
-    let transaction = single_id(verdict.challenge.expect("a challenge"));
+    let transaction = single_transaction_id(verdict.challenge.expect("a challenge"));
     assert!(!run(&mut state, &answer_request("alice", "000000", &transaction)).accepted);
     assert_eq!(
         (state.usage("L").fail_count, state.usage("A").fail_count),
@@ -315,7 +317,7 @@ fn answer_without_realm_uses_the_challenged_users_realm() {
 #[test]
 fn expired_challenge_does_not_count_as_a_failure() {
     let mut state = state(false);
-    let transaction = single_id(trigger(&mut state));
+    let transaction = single_transaction_id(trigger_challenge(&mut state));
     state.now = state.now.plus_seconds(3600);
     assert_eq!(summary(&check_t(&mut state, &transaction, "000000")), None);
     assert_eq!(state.usage("A").fail_count, 0);

@@ -9,7 +9,7 @@ use tessera_core::token::init::{Init, SeedSource};
 use tessera_core::user::Owner;
 
 use crate::state::TestState;
-use crate::tokens::{RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, enroll, init, with_token};
+use crate::tokens::{RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, enroll, init, state_with_token};
 
 fn genkey_request(token_type: &str, hashlib: Option<&str>) -> Init {
     Init {
@@ -61,7 +61,7 @@ fn new_token_has_the_defaults() {
 
 #[test]
 fn seed_is_stored_as_typed_and_sealed_for_its_token() {
-    let state = with_token(&init("A", "31 32-33 aB", "", ""));
+    let state = state_with_token(&init("A", "31 32-33 aB", "", ""));
     let sealed = state.token("A").seed.clone().unwrap();
     assert_eq!(state.keyring.open(Purpose::Seed, "A", &sealed).unwrap().as_slice(), b"313233aB");
     assert!(state.keyring.open(Purpose::Seed, "B", &sealed).is_err());
@@ -292,7 +292,7 @@ fn reenrollment_keeps_unspecified_fields() {
 
 #[test]
 fn pin_is_reversible_on_request_only() {
-    let mut state = with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pin", "") });
+    let mut state = state_with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pin", "") });
     let Pin::Reversible(sealed) = state.token("A").pin.clone() else { panic!("hashed") };
     assert_eq!(state.keyring.open(Purpose::UserPin, "A", &sealed).unwrap().as_slice(), b"pin");
     enroll(&mut state, &Init { pin: None, ..init("B", SEED, "", "") });
@@ -301,14 +301,14 @@ fn pin_is_reversible_on_request_only() {
 
 #[test]
 fn token_may_be_enrolled_disabled() {
-    let mut state = with_token(&Init { enable: Some(false), ..init("A", SEED, "", "alice") });
+    let mut state = state_with_token(&Init { enable: Some(false), ..init("A", SEED, "", "alice") });
     assert!(!check(&mut state, "alice", "870581"));
     assert_eq!(&*state.last_audit().action_detail, "Token inactive");
 }
 
 #[test]
 fn description_is_truncated_to_eighty_characters() {
-    let state = with_token(&Init { description: Some("ü".repeat(81)), ..init("A", SEED, "", "") });
+    let state = state_with_token(&Init { description: Some("ü".repeat(81)), ..init("A", SEED, "", "") });
     assert_eq!(&*state.token("A").description, "ü".repeat(80));
 }
 
@@ -329,7 +329,7 @@ fn scope_is_stored_and_sets_the_default_description() {
             description: description.map(str::to_owned),
             ..init("A", SEED, "", "")
         };
-        let state = with_token(&request);
+        let state = state_with_token(&request);
         let token = state.token("A");
         assert_eq!(token.info.get("scope"), stored.map(|json| InfoValue::Json(json.into())).as_ref());
         assert_eq!(&*token.description, expected, "{scope:?}");

@@ -6,9 +6,9 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
 use crate::state::TestState;
-use crate::tokens::{OTPS, alice_with_token, check, check_request, serial_request, some};
+use crate::tokens::{OTPS, alice_with_token, check, check_request, serial_request, some_string};
 
-fn with_key(key: &str, submitted: &str) -> Check {
+fn check_with_idempotency_key(key: &str, submitted: &str) -> Check {
     Check { idempotency_key: Some(key.to_owned()), ..check_request("alice", submitted) }
 }
 
@@ -20,7 +20,7 @@ fn accepted(state: &mut TestState, request: &Check) -> bool {
 #[test]
 fn retry_gets_the_same_reply_and_consumes_no_otp() {
     let mut state = alice_with_token();
-    let request = with_key("k1", &format!("pin{}", OTPS[0]));
+    let request = check_with_idempotency_key("k1", &format!("pin{}", OTPS[0]));
     assert!(accepted(&mut state, &request));
     assert_eq!(state.usage("A").next_counter, 1);
     assert!(accepted(&mut state, &request));
@@ -30,14 +30,14 @@ fn retry_gets_the_same_reply_and_consumes_no_otp() {
     assert_eq!(&*row.info, "repeated request, answered as before");
     // With no key or a different key, the request is a replay.
     assert!(!check(&mut state, "alice", &format!("pin{}", OTPS[0])));
-    assert!(!accepted(&mut state, &with_key("k2", &format!("pin{}", OTPS[0]))));
-    assert!(accepted(&mut state, &with_key("k3", &format!("pin{}", OTPS[1]))));
+    assert!(!accepted(&mut state, &check_with_idempotency_key("k2", &format!("pin{}", OTPS[0]))));
+    assert!(accepted(&mut state, &check_with_idempotency_key("k3", &format!("pin{}", OTPS[1]))));
 }
 
 #[test]
 fn a_repeated_failure_counts_once() {
     let mut state = alice_with_token();
-    let request = with_key("k1", "pin000000");
+    let request = check_with_idempotency_key("k1", "pin000000");
     assert!(!accepted(&mut state, &request));
     assert_eq!(state.usage("A").fail_count, 1);
     assert!(!accepted(&mut state, &request));
@@ -49,7 +49,7 @@ fn a_repeated_failure_counts_once() {
 fn stored_reply_requires_the_same_request_and_client() {
     let mut state = alice_with_token();
     let submitted = format!("pin{}", OTPS[0]);
-    assert!(accepted(&mut state, &with_key("k1", &submitted)));
+    assert!(accepted(&mut state, &check_with_idempotency_key("k1", &submitted)));
     let reuse_error = Err(Refusal::KeyReused(REPLY_TTL_SECONDS));
     let others = [
         check_request("alice", "pin000000"),
@@ -64,13 +64,14 @@ fn stored_reply_requires_the_same_request_and_client() {
         assert_eq!(answer.map(|verdict| verdict.accepted), reuse_error);
         assert_eq!(*state.usage("A"), *before);
     }
-    let by_serial = CheckSerial(Check { idempotency_key: some("k1"), ..serial_request("A", &submitted).0 });
+    let by_serial =
+        CheckSerial(Check { idempotency_key: some_string("k1"), ..serial_request("A", &submitted).0 });
     let answer = state.run(&by_serial);
     assert_eq!(answer.map(|verdict| verdict.accepted), reuse_error);
 
     state.caller.client = "192.0.2.8".to_owned();
     assert!(
-        !accepted(&mut state, &with_key("k1", &submitted)),
+        !accepted(&mut state, &check_with_idempotency_key("k1", &submitted)),
         "another client must not get the stored reply"
     );
 }
@@ -78,7 +79,7 @@ fn stored_reply_requires_the_same_request_and_client() {
 #[test]
 fn stored_reply_expires() {
     let mut state = alice_with_token();
-    let request = with_key("k1", &format!("pin{}", OTPS[0]));
+    let request = check_with_idempotency_key("k1", &format!("pin{}", OTPS[0]));
     assert!(accepted(&mut state, &request));
     state.now.0 += u64::from(REPLY_TTL_SECONDS) * 1000 - 1;
     assert!(accepted(&mut state, &request));

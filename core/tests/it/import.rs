@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use tessera_core::facts::Random;
-use tessera_core::import::pskc::{Protection, parse_feitian};
+use tessera_core::import::pskc::{KeyProtection, parse_feitian};
 use tessera_core::import::{dpw, etoken, oath_csv, pskc, safenet, yubikey_csv};
 use tessera_core::secret::SecretText;
 
@@ -12,8 +12,8 @@ fn parse_all_formats(text: &str) {
     let _ = yubikey_csv::parse(text, &mut Random::new(&[1; 32]));
     let _ = etoken::parse(text, text);
     let _ = safenet::parse(text, "auto");
-    let key = Protection::Key(SecretText::from("12345678901234567890123456789012"));
-    for protection in [Protection::Plain, key] {
+    let key = KeyProtection::Key(SecretText::from("12345678901234567890123456789012"));
+    for protection in [KeyProtection::Plain, key] {
         let _ = pskc::parse(text, &protection, true);
     }
     let _ = parse_feitian(text);
@@ -87,7 +87,7 @@ fn rejects_malicious_files() {
     // A pairwise check for duplicate attributes would take an hour.
     let attributes = format!("<Tokens><Token {}/></Tokens>", "a=\"\" ".repeat(1_000_000));
     for text in [nested.as_str(), line.as_str(), billion_laughs, attributes.as_str()] {
-        assert!(pskc::parse(text, &Protection::Plain, false).is_err());
+        assert!(pskc::parse(text, &KeyProtection::Plain, false).is_err());
         assert!(safenet::parse(text, "").is_err());
     }
     assert!(

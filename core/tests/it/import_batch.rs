@@ -87,7 +87,7 @@ fn new_seed_replaces_the_token_but_a_new_type_is_rejected() {
 }
 
 /// Imports one row with a PIN for each user, optionally into a realm.
-fn import_for(
+fn import_for_users(
     state: &mut TestState,
     users: &[&str],
     realm: Option<&str>,
@@ -104,7 +104,8 @@ fn import_for(
 #[test]
 fn tokens_are_assigned_to_the_users_in_the_file() {
     let mut state = TestState::with_users();
-    let results = import_for(&mut state, &["alice", "", "bob", "nobody"], Some("corp"), OwnerMode::AsWritten);
+    let results =
+        import_for_users(&mut state, &["alice", "", "bob", "nobody"], Some("corp"), OwnerMode::AsWritten);
     let unknown = ImportOutcome::Failed("user nobody not found in realm corp".into());
     assert_eq!(results, [ImportOutcome::Created, ImportOutcome::Created, ImportOutcome::Created, unknown]);
     assert_eq!(
@@ -125,7 +126,7 @@ fn tokens_are_assigned_to_the_users_in_the_file() {
 
     let mut state = TestState::with_users();
     assert_eq!(
-        import_for(&mut state, &["carol@lab", "alice"], None, OwnerMode::AsWritten),
+        import_for_users(&mut state, &["carol@lab", "alice"], None, OwnerMode::AsWritten),
         [ImportOutcome::Created, ImportOutcome::Created]
     );
     let realms = ["B0", "B1"].map(|serial| state.token(serial).realms[0].to_string());
@@ -136,33 +137,36 @@ fn tokens_are_assigned_to_the_users_in_the_file() {
 fn email_domains_are_stripped_only_on_request() {
     let mut state = TestState::with_users();
     let address = ["alice@example.com"];
-    let results = import_for(&mut state, &address, Some("corp"), OwnerMode::AsWritten);
+    let results = import_for_users(&mut state, &address, Some("corp"), OwnerMode::AsWritten);
     assert!(
         matches!(&results[0], ImportOutcome::Failed(why) if why.to_string().contains("--owners without-domain")),
         "{results:?}"
     );
     assert_eq!(
-        import_for(&mut state, &address, Some("corp"), OwnerMode::WithoutDomain),
+        import_for_users(&mut state, &address, Some("corp"), OwnerMode::WithoutDomain),
         [ImportOutcome::Created]
     );
     assert!(state.token("B0").owner.is_some());
     let mut state = TestState::with_users();
-    assert_eq!(import_for(&mut state, &address, Some("corp"), OwnerMode::Ignored), [ImportOutcome::Created]);
+    assert_eq!(
+        import_for_users(&mut state, &address, Some("corp"), OwnerMode::Ignored),
+        [ImportOutcome::Created]
+    );
     assert!(state.token("B0").owner.is_none() && state.questions.is_empty());
 }
 
 /// The rows must fail because the user lookup is inconclusive. Reimporting after the outage assigns the token.
 #[test]
-fn unavailable_resolver_fails_rows_with_a_user() {
+fn rows_with_a_user_fail_if_the_resolver_is_unavailable() {
     let mut state = TestState::with_users();
-    state.unavailable.insert(TestState::spec("staff"));
-    let results = import_for(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
+    let results = import_for_users(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
     assert!(
         matches!(&results[0], ImportOutcome::Failed(why) if why.to_string().contains("a resolver is unavailable")),
         "{results:?}"
     );
-    state.unavailable.clear();
-    let results = import_for(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
+    state.unavailable_resolvers.clear();
+    let results = import_for_users(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
     assert_eq!(results, [ImportOutcome::Created, ImportOutcome::Unchanged]);
 }
 

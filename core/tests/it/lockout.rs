@@ -10,20 +10,20 @@ use tessera_core::decide::usage::lockout::{LOCK_SECONDS_MAX, TRIES_AFTER_LOCK};
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::Init;
 
-use crate::policies::site::p;
+use crate::policies::site::policy_with_action;
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE_SUCCESS, OTPS, SEED, alice_with_token, check, check_serial, enroll, expect, init, seedless_init,
-    some, with_token,
+    ALICE_SUCCESS, OTPS, SEED, alice_with_token, assert_login_result, check, check_serial, enroll, init,
+    seedless_init, some_string, state_with_token,
 };
 
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 const DAY: u64 = 24 * HOUR;
-const LOCKED: &str = "Failcounter exceeded";
+const LOCKED_MESSAGE: &str = "Failcounter exceeded";
 const WRONG_OTP: &str = "wrong otp value";
 
-/// Sets up Alice's token `A`, whose first lock lasts 15 minutes.
+/// Sets up Alice's token `A`, whose first lockout lasts 15 minutes.
 fn state() -> TestState {
     let mut state = alice_with_token();
     state.set("DefaultLockEnds", "15m");
@@ -40,14 +40,14 @@ fn wait(state: &mut TestState, seconds: u64) {
 
 /// Sends wrong OTPs, asserting that the token is not yet locked.
 #[track_caller]
-fn guess(state: &mut TestState, times: u32) {
+fn submit_wrong_guesses(state: &mut TestState, times: u32) {
     for _ in 0..times {
-        expect(state, "alice", "pin000000", false, WRONG_OTP);
+        assert_login_result(state, "alice", "pin000000", false, WRONG_OTP);
     }
 }
 
 fn policy(state: &mut TestState, name: &str, action: &str, user: &str, realm: &str) {
-    state.run(&p(action).named(name).user(user).realm(realm).request()).unwrap();
+    state.run(&policy_with_action(action).named(name).user(user).realm(realm).request()).unwrap();
 }
 
 fn token_row(state: &mut TestState, serial: &str) -> TokenRow {
@@ -64,72 +64,72 @@ fn remaining_lock_seconds(state: &mut TestState, serial: &str) -> Option<u64> {
 #[test]
 fn login_succeeds_after_the_lock_expires() {
     let mut state = state();
-    guess(&mut state, 10);
-    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    submit_wrong_guesses(&mut state, 10);
+    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
     assert_eq!(state.usage("A").next_counter, 0, "a rejected OTP is not consumed");
     wait(&mut state, 15 * MINUTE - 1);
-    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
     wait(&mut state, 1);
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
     let usage = state.usage("A");
     assert_eq!((usage.fail_count, usage.info.len()), (0, 0), "a success clears the lock state");
 }
 
-/// Locks last 15, 30, 60, … minutes, up to one day.
+/// Lockouts last 15, 30, 60, … minutes, up to one day.
 #[test]
 fn lock_duration_doubles_up_to_a_day() {
     let mut state = state();
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     for minutes in [15, 30, 60, 120, 240, 480, 960, 1440, 1440, 1440] {
         assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(minutes * MINUTE));
         wait(&mut state, minutes * MINUTE);
         assert_eq!(remaining_lock_seconds(&mut state, "A"), None);
-        guess(&mut state, TRIES_AFTER_LOCK);
+        submit_wrong_guesses(&mut state, TRIES_AFTER_LOCK);
     }
     wait(&mut state, DAY);
-    expect(&mut state, "alice", &valid_pass(3), true, ALICE_SUCCESS);
-    guess(&mut state, 10);
+    assert_login_result(&mut state, "alice", &valid_pass(3), true, ALICE_SUCCESS);
+    submit_wrong_guesses(&mut state, 10);
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(15 * MINUTE), "the success reset the backoff");
 }
 
 #[test]
 fn guess_while_locked_does_not_extend_the_lock() {
     let mut state = state();
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     assert!(state.last_audit().info.contains("token A is locked until 2026-11-21 20:45:00 UTC"));
     for _ in 0..14 {
         wait(&mut state, MINUTE);
-        expect(&mut state, "alice", "pin000000", false, LOCKED);
+        assert_login_result(&mut state, "alice", "pin000000", false, LOCKED_MESSAGE);
     }
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(MINUTE));
     wait(&mut state, MINUTE);
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
 }
 
 #[test]
 fn lock_lasts_until_reset_by_default() {
     let mut state = alice_with_token();
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     wait(&mut state, 1000 * DAY);
-    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
     let usage = state.usage("A");
     assert_eq!((usage.fail_count, usage.info.len()), (11, 0), "no lock state is stored");
     assert_eq!(token_row(&mut state, "A").locked_until, None);
     state.run(&Reset { selection: Selection::serial("A") }).unwrap();
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
 }
 
 /// A new lock duration also applies to tokens that are already locked, starting at the next login.
 #[test]
 fn permanent_lock_gets_an_expiry_at_the_next_login() {
     let mut state = alice_with_token();
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     state.set("DefaultLockEnds", "15m");
     wait(&mut state, DAY);
-    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(15 * MINUTE));
     wait(&mut state, 15 * MINUTE);
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
 }
 
 #[test]
@@ -148,21 +148,21 @@ fn lock_duration_is_set_per_realm_and_user() {
         let mut state = alice_with_token();
         state.set("DefaultLockEnds", "5m");
         policy(&mut state, "p", action, user, realm);
-        guess(&mut state, 10);
+        submit_wrong_guesses(&mut state, 10);
         assert_eq!(remaining_lock_seconds(&mut state, "A"), expected, "{action} for {user} in {realm}");
     }
 }
 
 /// The one-day cap does not shorten a lock configured for two days.
 #[test]
-fn first_lock_may_exceed_the_cap() {
+fn first_lockout_may_exceed_the_maximum_duration() {
     let mut state = alice_with_token();
     state.set("DefaultLockEnds", "2d");
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     for _ in 0..3 {
         assert!(remaining_lock_seconds(&mut state, "A") == Some(2 * DAY) && 2 * DAY > LOCK_SECONDS_MAX);
         wait(&mut state, 2 * DAY);
-        guess(&mut state, TRIES_AFTER_LOCK);
+        submit_wrong_guesses(&mut state, TRIES_AFTER_LOCK);
     }
 }
 
@@ -184,12 +184,12 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
     );
     // While the resolver is down, the owner's policy is unknown and might require a permanent lock.
     state.run(&Reset { selection: Selection::serial("A") }).unwrap();
-    state.unavailable.insert(TestState::spec("staff"));
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
     for _ in 0..10 {
         assert_eq!(check_serial(&mut state, "A", "pin000000"), Ok(false));
     }
     assert_eq!((state.usage("A").fail_count, state.usage("A").info.len()), (10, 0));
-    state.unavailable.clear();
+    state.unavailable_resolvers.clear();
     assert_eq!(check_serial(&mut state, "A", "pin000000"), Ok(false));
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(HOUR), "the next attempt repeats the lookup");
 }
@@ -199,18 +199,18 @@ fn check_by_serial_uses_the_owner_or_realm_policy() {
 fn invalid_policy_does_not_allow_unlimited_guesses() {
     let mut state = state();
     policy(&mut state, "p", "lock_ends=soon", "*", "*");
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     assert!(state.last_audit().info.contains("policy p: the value of lock_ends is soon"));
-    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
 }
 
 #[test]
 fn reset_and_new_seed_clear_the_backoff() {
     let again = |state: &mut TestState| {
-        guess(state, 10);
+        submit_wrong_guesses(state, 10);
         assert_eq!(remaining_lock_seconds(state, "A"), Some(15 * MINUTE));
         wait(state, 15 * MINUTE);
-        guess(state, TRIES_AFTER_LOCK);
+        submit_wrong_guesses(state, TRIES_AFTER_LOCK);
         assert_eq!(remaining_lock_seconds(state, "A"), Some(30 * MINUTE));
     };
     let mut state = state();
@@ -224,7 +224,7 @@ fn reset_and_new_seed_clear_the_backoff() {
 #[test]
 fn token_list_shows_the_lock_but_hides_internal_fields() {
     let mut state = state();
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     let row = token_row(&mut state, "A");
     assert_eq!((row.fail_count, row.fail_count_max), (10, 10));
     let text = row.info.text();
@@ -252,9 +252,9 @@ fn changing_the_failure_limit_updates_the_lock() {
         state.run(&SetProperties { selection: Selection::serial("A"), changes }).unwrap();
     };
     let mut state = state();
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     set(&mut state, 12);
-    guess(&mut state, 2);
+    submit_wrong_guesses(&mut state, 2);
     assert_eq!(
         remaining_lock_seconds(&mut state, "A"),
         Some(30 * MINUTE),
@@ -262,11 +262,11 @@ fn changing_the_failure_limit_updates_the_lock() {
     );
     set(&mut state, 0);
     wait(&mut state, DAY);
-    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
     assert_eq!(token_row(&mut state, "A").locked_until, None, "a limit of zero locks permanently");
     set(&mut state, 1);
-    expect(&mut state, "alice", "pin000000", false, WRONG_OTP);
-    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    assert_login_result(&mut state, "alice", "pin000000", false, WRONG_OTP);
+    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
 }
 
 /// During an upgrade, an older node counts failures and clears them after a success, but does not know that locks
@@ -274,32 +274,36 @@ fn changing_the_failure_limit_updates_the_lock() {
 #[test]
 fn older_node_keeps_the_lock_and_grants_no_extra_attempts() {
     let mut state = state();
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     wait(&mut state, 15 * MINUTE);
     // The older node still rejects the login.
     state.change_usage("A", |usage| usage.fail_count += 1);
-    guess(&mut state, 2);
-    // The third try goes to the older node.
+    submit_wrong_guesses(&mut state, 2);
+    // Simulate a third failed attempt that is handled by a node running an older version.
     state.change_usage("A", |usage| usage.fail_count += 1);
     assert_eq!((state.usage("A").fail_count, token_row(&mut state, "A").locked_until), (10, None));
-    expect(&mut state, "alice", &valid_pass(0), false, LOCKED);
+    assert_login_result(&mut state, "alice", &valid_pass(0), false, LOCKED_MESSAGE);
     assert_eq!(remaining_lock_seconds(&mut state, "A"), Some(30 * MINUTE));
 }
 
-/// A forward token's target follows its own owner's policy, no matter who caused the failures.
+/// The target of a forward token is locked according to the policy for the target's owner, no matter who caused the
+/// failures.
 #[test]
 fn forward_target_uses_its_owners_lockout_policy() {
-    let mut state = with_token(&init("B", SEED, "bob-pin", "bob"));
-    enroll(&mut state, &Init { forward_serial: some("B"), ..seedless_init("forward", "A", "pin", "alice") });
+    let mut state = state_with_token(&init("B", SEED, "bob-pin", "bob"));
+    enroll(
+        &mut state,
+        &Init { forward_serial: some_string("B"), ..seedless_init("forward", "A", "pin", "alice") },
+    );
     policy(&mut state, "a", "lock_ends=1h", "alice", "corp");
     policy(&mut state, "b", "lock_ends=2h", "bob", "corp");
-    guess(&mut state, 10);
+    submit_wrong_guesses(&mut state, 10);
     assert_eq!(
         (remaining_lock_seconds(&mut state, "A"), remaining_lock_seconds(&mut state, "B")),
         (Some(HOUR), Some(2 * HOUR))
     );
     wait(&mut state, HOUR);
-    expect(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", &valid_pass(0), true, ALICE_SUCCESS);
     assert_eq!(remaining_lock_seconds(&mut state, "B"), None, "a success clears the target's failures");
     assert!(check(&mut state, "bob", &format!("bob-pin{}", OTPS[1])));
 }
@@ -331,7 +335,8 @@ fn event() -> impl Strategy<Value = Event> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
 
-    /// If the first lock lasts 15 minutes, an attacker gets 10 guesses, plus 3 after each of the first day's six locks.
+    /// If the first lock lasts 15 minutes, an attacker gets 10 initial guesses, plus 3 more each time a lock expires,
+    /// which happens six times on the first day.
     #[test]
     fn guesses_are_bounded_and_locks_expire(
         events in proptest::collection::vec(event(), 1..150),
@@ -344,7 +349,7 @@ proptest! {
                 Event::Guess => {
                     let locked = token_row(&mut state, "A").locked_until.is_some();
                     prop_assert!(!check(&mut state, "alice", "pin000000"));
-                    let refused = &*state.last_audit().action_detail == LOCKED;
+                    let refused = &*state.last_audit().action_detail == LOCKED_MESSAGE;
                     prop_assert_eq!(refused, locked, "lists and logins agree");
                     if !refused {
                         guess_times.push(state.now.seconds());

@@ -6,22 +6,22 @@ use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::token::init::Init;
 
 use crate::state::TestState;
-use crate::tokens::{SEED, add_provider, alice_with_token, check, enroll, init, with_token};
+use crate::tokens::{SEED, add_provider, alice_with_token, check, enroll, init, state_with_token};
 
-fn lost(serial: &str) -> LostToken {
+fn lost_token_request(serial: &str) -> LostToken {
     LostToken { serial: Some(serial.to_owned()), ..LostToken::default() }
 }
 
 #[track_caller]
-fn replace(state: &mut TestState, serial: &str) -> Replacement {
-    state.run(&lost(serial)).unwrap()
+fn replace_lost_token(state: &mut TestState, serial: &str) -> Replacement {
+    state.run(&lost_token_request(serial)).unwrap()
 }
 
-/// The clock is set to 2026-11-21T20:30:00Z.
+/// The test clock is set to 2026-11-21T20:30:00Z.
 #[test]
 fn password_token_replaces_the_lost_token() {
     let mut state = alice_with_token();
-    let replacement = replace(&mut state, "A");
+    let replacement = replace_lost_token(&mut state, "A");
     assert_eq!((replacement.serial.as_str(), replacement.token_type), ("lostA", "pw"));
     assert_eq!((replacement.end_date.as_str(), replacement.copies_pin), ("01/12/26 23:59", true));
     let password = replacement.password.expose().to_owned();
@@ -42,10 +42,10 @@ fn password_token_replaces_the_lost_token() {
 #[test]
 fn second_replacement_gets_a_new_password() {
     let mut state = alice_with_token();
-    let first = replace(&mut state, "A").password;
+    let first = replace_lost_token(&mut state, "A").password;
     state.change_usage("lostA", |usage| usage.fail_count = 10);
     state.change_token("lostA", |token| token.active = false);
-    let second = replace(&mut state, "A").password;
+    let second = replace_lost_token(&mut state, "A").password;
     assert_ne!(first, second);
     assert!(!check(&mut state, "alice", &format!("pin{}", first.expose())));
     assert!(check(&mut state, "alice", &format!("pin{}", second.expose())));
@@ -53,16 +53,16 @@ fn second_replacement_gets_a_new_password() {
 
 #[test]
 fn reversible_pin_is_sealed_for_the_replacement() {
-    let mut state = with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pin", "alice") });
-    let password = replace(&mut state, "A").password;
+    let mut state = state_with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pin", "alice") });
+    let password = replace_lost_token(&mut state, "A").password;
     assert!(check(&mut state, "alice", &format!("pin{}", password.expose())));
 }
 
 #[test]
 fn pin_of_a_spass_token_is_not_copied() {
     let spass = Init { token_type: Some("spass".to_owned()), ..init("A", SEED, "pin", "alice") };
-    let mut state = with_token(&spass);
-    let replacement = replace(&mut state, "A");
+    let mut state = state_with_token(&spass);
+    let replacement = replace_lost_token(&mut state, "A");
     assert!(!replacement.copies_pin);
     assert!(check(&mut state, "alice", replacement.password.expose()));
 }
@@ -71,16 +71,16 @@ fn pin_of_a_spass_token_is_not_copied() {
 fn replacement_requires_an_existing_owner() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("N", SEED, "", ""));
-    assert!(matches!(state.run(&lost("N")), Err(Refusal::Other(_))));
-    assert_eq!(state.run(&lost("X")), Err(Refusal::UnknownSerial("X".to_owned())));
-    assert!(matches!(state.run(&lost("")), Err(Refusal::Other(_))));
+    assert!(matches!(state.run(&lost_token_request("N")), Err(Refusal::Other(_))));
+    assert_eq!(state.run(&lost_token_request("X")), Err(Refusal::UnknownSerial("X".to_owned())));
+    assert!(matches!(state.run(&lost_token_request("")), Err(Refusal::Other(_))));
     enroll(&mut state, &init("lostA", SEED, "", ""));
-    assert!(matches!(state.run(&lost("A")), Err(Refusal::TokenTypeMismatch { .. })));
+    assert!(matches!(state.run(&lost_token_request("A")), Err(Refusal::TokenTypeMismatch { .. })));
     assert!(state.token("A").active);
     assert_eq!(state.token("lostA").token_type, TokenType::Hmac);
     state.directory.clear();
     enroll(&mut TestState::new(), &init("B", SEED, "", ""));
-    assert!(matches!(state.run(&lost("A")), Err(Refusal::Other(_))));
+    assert!(matches!(state.run(&lost_token_request("A")), Err(Refusal::Other(_))));
 }
 
 /// Users with an address or phone number get an email or SMS token. All others get a password.
@@ -96,7 +96,7 @@ fn email_or_sms_token_replaces_the_lost_token() {
     ] {
         let mut state = alice_with_token();
         let (email, mobile) = (email.map(str::to_owned), mobile.map(str::to_owned));
-        let request = LostToken { kind: Some(kind.to_owned()), email, mobile, ..lost("A") };
+        let request = LostToken { kind: Some(kind.to_owned()), email, mobile, ..lost_token_request("A") };
         if expected.1.is_some() {
             let refused = state.run(&request).unwrap_err().to_string();
             assert_eq!(refused, format!("no {kind} provider is configured"));

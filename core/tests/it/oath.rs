@@ -23,7 +23,7 @@ fn values_agree_with_oathtool() {
         ][number % 3];
         let digits = [6, 8][number / 3 % 2];
         let step = [30, 60][number / 6 % 2];
-        let mut seed = vec![0; 1 + usize::try_from(random.below(100)).unwrap()];
+        let mut seed = vec![0; 1 + usize::try_from(random.next_below(100)).unwrap()];
         random.fill(&mut seed);
         // Limit times to the year 2106, because some `oathtool` builds reject later dates.
         let time = u64::from(u32::from_be_bytes(random.bytes()));

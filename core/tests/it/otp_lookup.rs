@@ -69,7 +69,7 @@ fn filters_narrow_the_search_and_ambiguous_matches_fail() {
     assert_eq!(state.run(&SerialByOtp::default()), Err(Refusal::MissingParameter("otp")));
 }
 
-fn lookup(otp: &str, window: Option<&str>) -> TotpLookup {
+fn lookup_request(otp: &str, window: Option<&str>) -> TotpLookup {
     TotpLookup {
         serial: Some("T1".to_owned()),
         otp: Some(SecretText::from(otp)),
@@ -77,7 +77,8 @@ fn lookup(otp: &str, window: Option<&str>) -> TotpLookup {
     }
 }
 
-/// RFC 6238 appendix B: at 1111111109 the value is 07081804, which is step 37037036; at 1111111111 it is 14050471.
+/// From RFC 6238 appendix B: the OTP is 07081804 at Unix time 1111111109 (time step 37037036), and 14050471 at Unix
+/// time 1111111111.
 #[test]
 fn lookup_finds_the_time_of_a_past_otp() {
     let mut state = TestState::with_users();
@@ -87,12 +88,16 @@ fn lookup_finds_the_time_of_a_past_otp() {
     let before = state.usage("T1");
     let expected =
         OtpTimeStep { serial: Serial::from("T1"), counter: 37_037_036, seconds: 37_037_036 * 30, span: 30 };
-    assert_eq!(state.run(&lookup("07081804", None)).unwrap(), Some(expected.clone()));
-    assert_eq!(state.run(&lookup("07081804", Some("2h"))).unwrap(), Some(expected));
-    assert_eq!(state.run(&lookup("07081804", Some("30m"))).unwrap(), None, "outside of the window");
+    assert_eq!(state.run(&lookup_request("07081804", None)).unwrap(), Some(expected.clone()));
+    assert_eq!(state.run(&lookup_request("07081804", Some("2h"))).unwrap(), Some(expected));
+    assert_eq!(state.run(&lookup_request("07081804", Some("30m"))).unwrap(), None, "outside of the window");
     assert_eq!(state.usage("T1"), before);
     state.now = UnixMillis::from_seconds(1_111_111_109);
-    assert_eq!(state.run(&lookup("07081804", None)).unwrap(), None, "the current time step has not ended");
+    assert_eq!(
+        state.run(&lookup_request("07081804", None)).unwrap(),
+        None,
+        "the current time step has not ended"
+    );
 }
 
 #[test]
@@ -100,12 +105,12 @@ fn lookup_requires_a_totp_token_and_a_bounded_window() {
     let mut state = TestState::with_users();
     state.run(&init("totp", "T1", RFC_SEED, "")).unwrap();
     state.run(&init("hmac", "H1", RFC_SEED, "")).unwrap();
-    let hmac = TotpLookup { serial: Some("H1".to_owned()), ..lookup("755224", None) };
+    let hmac = TotpLookup { serial: Some("H1".to_owned()), ..lookup_request("755224", None) };
     assert_eq!(state.run(&hmac).unwrap(), None);
-    let unknown = TotpLookup { serial: Some("T9".to_owned()), ..lookup("755224", None) };
+    let unknown = TotpLookup { serial: Some("T9".to_owned()), ..lookup_request("755224", None) };
     assert_eq!(state.run(&unknown), Err(Refusal::UnknownSerial("T9".to_owned())));
     for window in ["soon", "32d", "P1Y"] {
-        let refused = state.run(&lookup("755224", Some(window)));
+        let refused = state.run(&lookup_request("755224", Some(window)));
         assert!(matches!(refused, Err(Refusal::InvalidParameter { .. })), "{window}");
     }
 }

@@ -10,7 +10,9 @@ use tessera_core::token::init::Init;
 use tessera_core::txn::Outcome;
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, check, check_request, check_serial, enroll, init, resync_request, with_token};
+use crate::tokens::{
+    RFC_SEED, check, check_request, check_serial, enroll, init, resync_request, state_with_token,
+};
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
@@ -25,7 +27,7 @@ enum Event {
     /// A resync with two consecutive OTPs, starting at this offset.
     Resync(i64),
     /// A resync with a previously accepted OTP and the one after it.
-    ResyncWithUsed(usize),
+    ResyncWithUsedOtps(usize),
     ResetFailures,
     Enable,
     Disable,
@@ -41,7 +43,7 @@ fn event() -> impl Strategy<Value = Event> {
         1 => (-5_i64..20).prop_map(Event::LoginBySerial),
         4 => (0_usize..8).prop_map(Event::Replay),
         2 => (-20_i64..60).prop_map(Event::Resync),
-        2 => (0_usize..8).prop_map(Event::ResyncWithUsed),
+        2 => (0_usize..8).prop_map(Event::ResyncWithUsedOtps),
         1 => Just(Event::ResetFailures),
         1 => Just(Event::Enable),
         1 => Just(Event::Disable),
@@ -67,7 +69,7 @@ impl Harness {
             otplen: Some(8),
             ..init("A", RFC_SEED, "pin", "alice")
         };
-        let state = with_token(&request);
+        let state = state_with_token(&request);
         let device = Hotp::new(b"12345678901234567890", HashAlgorithm::Sha1, 8).unwrap();
         Self { state, device, time_based: token_type == "totp", accepted: Vec::new() }
     }
@@ -104,7 +106,7 @@ impl Harness {
             | Event::WrongPin(distance)
             | Event::LoginBySerial(distance)
             | Event::Resync(distance) => counter = Some(self.counter(distance)),
-            Event::Replay(index) | Event::ResyncWithUsed(index) => {
+            Event::Replay(index) | Event::ResyncWithUsedOtps(index) => {
                 counter = self.accepted.get(index).copied();
             }
             Event::ResetFailures => self.state.change_usage("A", |usage| usage.fail_count = 0),
@@ -114,7 +116,7 @@ impl Harness {
             Event::Wait(seconds) => self.state.now = self.state.now.plus_seconds(seconds),
         }
         let Some(counter) = counter else { return Vec::new() };
-        if matches!(event, Event::Resync(_) | Event::ResyncWithUsed(_)) {
+        if matches!(event, Event::Resync(_) | Event::ResyncWithUsedOtps(_)) {
             return if self.resync(counter) { vec![counter, counter + 1] } else { Vec::new() };
         }
         let accepted = if matches!(event, Event::LoginBySerial(_)) {

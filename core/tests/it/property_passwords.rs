@@ -15,7 +15,7 @@ use tessera_core::time::DateTime;
 use tessera_core::token::init::{Init, SeedSource};
 
 use crate::state::TestState;
-use crate::tokens::{check, init, with_token};
+use crate::tokens::{check, init, state_with_token};
 
 const FAILURES_MAX: u32 = 3;
 const DAY: u64 = 86_400;
@@ -38,7 +38,7 @@ enum Event {
     Wrong(u64),
     WrongPin,
     ResetFailures,
-    /// Advances the clock by this many days.
+    /// Advances the clock by the given number of days.
     Wait(u64),
 }
 
@@ -62,7 +62,7 @@ struct Harness {
     seen: Vec<usize>,
 }
 
-fn yubikey(number: usize) -> String {
+fn yubikey_otp_at(number: usize) -> String {
     // A 12-character public id followed by 32 characters.
     format!("vvincredible{}", "cbdefghijklnrtuv".chars().cycle().skip(number).take(32).collect::<String>())
 }
@@ -76,17 +76,17 @@ impl Harness {
             TokenKind::Yubico => ("yubico", ""),
         };
         let provided = (!seed.is_empty()).then(|| SecretText::from(seed));
-        let mut state = with_token(&Init {
+        let mut state = state_with_token(&Init {
             token_type: Some(name.to_owned()),
             seed: SeedSource { provided, generate: false },
-            once: matches!(kind, TokenKind::PwOnce | TokenKind::SpassOnce),
+            single_use: matches!(kind, TokenKind::PwOnce | TokenKind::SpassOnce),
             yubico_id: Some("vvincredible".to_owned()),
             ..init("A", "", "pin", "alice")
         });
         state.change_token("A", |token| token.fail_count_max = FAILURES_MAX);
         state.set("yubico.url", "https://one.example/verify");
         state.set("yubico.id", "87");
-        // base64 of `secret`
+        // The value is the Base64 encoding of `secret`.
         state.set("yubico.secret", "c2VjcmV0");
         Self { state, kind, failures: 0, successes: 0, seen: Vec::new() }
     }
@@ -102,7 +102,7 @@ impl Harness {
             TokenKind::Pw | TokenKind::PwOnce => "geheim".to_owned(),
             TokenKind::Spass | TokenKind::SpassOnce => String::new(),
             TokenKind::Dpw => self.day_password(0),
-            TokenKind::Yubico => yubikey(number),
+            TokenKind::Yubico => yubikey_otp_at(number),
         }
     }
 
@@ -111,13 +111,13 @@ impl Harness {
             TokenKind::Pw | TokenKind::PwOnce => "geheiM".to_owned(),
             TokenKind::Spass | TokenKind::SpassOnce => "x".to_owned(),
             TokenKind::Dpw => self.day_password(days_ago),
-            TokenKind::Yubico => yubikey(0).replace("vvin", "vvni"),
+            TokenKind::Yubico => yubikey_otp_at(0).replace("vvin", "vvni"),
         }
     }
 
     /// Mocks the validation server, which accepts each OTP once.
     fn prepare(&mut self, number: usize) {
-        let otp = yubikey(number);
+        let otp = yubikey_otp_at(number);
         let status = if self.seen.contains(&number) { "REPLAYED_OTP" } else { "OK" };
         let signed = format!("nonce=n0&otp={otp}&status={status}");
         let mac = Hmac::<Sha1>::new_from_slice(b"secret").unwrap().chain_update(&signed).finalize();

@@ -15,7 +15,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, OcraParams};
 
 use crate::state::TestState;
-use crate::tokens::{check, check_request, init, with_token};
+use crate::tokens::{check, check_request, init, state_with_token};
 
 const SUITE: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
 const QUESTION: &str = "12345678";
@@ -29,7 +29,7 @@ enum TokenKind {
 
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    /// A login with the value at this offset from the expected one.
+    /// A login with the OTP at this offset from the expected OTP.
     Login(i64),
     /// Like `Login`, but with a wrong PIN.
     WrongPin(i64),
@@ -75,7 +75,7 @@ impl Harness {
             ocra: OcraParams { suite: Some(SUITE.to_owned()), ..OcraParams::default() },
             ..init("A", seed, "pin", "alice")
         };
-        let mut state = with_token(&request);
+        let mut state = state_with_token(&request);
         state.change_usage("A", |usage| usage.next_counter = 300);
         state.change_token("A", |token| token.fail_count_max = 1000);
         Self { state, kind, accepted: Vec::new() }
@@ -93,7 +93,7 @@ impl Harness {
     fn value(&self, position: u64) -> String {
         match self.kind {
             TokenKind::Motp => Motp::new(b"0123456789abcdef", b"1234", 8).unwrap().code(position),
-            TokenKind::Yubikey => format!("ecebeeejedecebeg{}", yubikey(position)),
+            TokenKind::Yubikey => format!("ecebeeejedecebeg{}", yubikey_otp(position)),
             TokenKind::Ocra2 => {
                 let input = Input { counter: position, question: QUESTION, ..Input::default() };
                 code(&Suite::parse(SUITE).unwrap(), b"12345678901234567890", &input)
@@ -140,7 +140,7 @@ impl Harness {
 }
 
 /// Returns the OTP that a Yubikey with the key above generates at this counter.
-fn yubikey(counter: u64) -> String {
+fn yubikey_otp(counter: u64) -> String {
     let mut block = [0_u8; 16];
     block[..6].copy_from_slice(&[0xad, 0xb0, 0xee, 0x7d, 0xd2, 0x4a]);
     block[6..8].copy_from_slice(&u16::try_from(counter / 256).unwrap().to_le_bytes());

@@ -6,7 +6,7 @@ use std::fs;
 use data_encoding::HEXLOWER;
 use tessera_core::algo::radius::reply_attribute::ReplyAttribute;
 
-const RESERVED: [u8; 12] = [2, 3, 24, 26, 33, 60, 69, 70, 79, 80, 84, 101];
+const RESERVED_ATTRIBUTES: [u8; 12] = [2, 3, 24, 26, 33, 60, 69, 70, 79, 80, 84, 101];
 
 #[track_caller]
 fn encode(name: &str, text: &str) -> (u8, String) {
@@ -42,12 +42,12 @@ fn dictionary_lines(is_selected: fn(&str) -> bool) -> Vec<Vec<String>> {
 #[ignore = "servers: needs the FreeRADIUS dictionaries"]
 fn standard_attributes_and_values_match_freeradius() {
     let (mut attributes, mut values) = (0, 0);
-    // RFC 4679 defines a vendor's attributes.
+    // Skip RFC 4679, because it defines vendor-specific attributes.
     for line in dictionary_lines(|file| file.contains(".rfc") && !file.ends_with("4679")) {
         match line.iter().map(String::as_str).collect::<Vec<_>>()[..] {
             ["ATTRIBUTE", name, digits, data_type, ref flags @ ..] => {
                 let Ok(number @ ..=240) = digits.parse::<u8>() else { continue };
-                if RESERVED.contains(&number) {
+                if RESERVED_ATTRIBUTES.contains(&number) {
                     assert_eq!(ReplyAttribute::find(name), None);
                     continue;
                 }
@@ -115,7 +115,7 @@ fn names_numbers_tags_and_types_are_encoded() {
 
 #[test]
 fn protocol_attributes_are_rejected_in_every_spelling() {
-    let numeric = RESERVED
+    let numeric = RESERVED_ATTRIBUTES
         .into_iter()
         .flat_map(|n| [format!("{n}"), format!("+0{n}:octets"), format!("{n}.1"), format!("26.0.{n}")]);
     let others =

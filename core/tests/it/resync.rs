@@ -8,7 +8,8 @@ use tessera_core::secret::SecretText;
 
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE_SUCCESS, OTPS, OTPS_FROM_35, RFC_SEED, SEED, alice_with_token, check, enroll, expect, init,
+    ALICE_SUCCESS, OTPS, OTPS_FROM_COUNTER_35, RFC_SEED, SEED, alice_with_token, assert_login_result, check,
+    enroll, init,
 };
 
 fn request(selection: Selection, first: &str, second: &str) -> Resync {
@@ -62,9 +63,9 @@ fn invalid_otp_pairs_are_rejected() {
 fn search_is_limited_to_the_resync_window() {
     let mut state = alice_with_token();
     state.change_token("A", |token| token.sync_window = 38);
-    assert!(!resync(&mut state, OTPS_FROM_35[3], OTPS_FROM_35[4]));
+    assert!(!resync(&mut state, OTPS_FROM_COUNTER_35[3], OTPS_FROM_COUNTER_35[4]));
     state.change_token("A", |token| token.sync_window = 39);
-    assert!(resync(&mut state, OTPS_FROM_35[3], OTPS_FROM_35[4]));
+    assert!(resync(&mut state, OTPS_FROM_COUNTER_35[3], OTPS_FROM_COUNTER_35[4]));
     let mut state = alice_with_token();
     assert!(resync(&mut state, OTPS[0], OTPS[1]));
     let mut state = alice_with_token();
@@ -123,16 +124,16 @@ fn maximum_counter_does_not_overflow() {
 }
 
 #[test]
-fn two_consecutive_otps_beyond_the_window_resync() {
+fn two_consecutive_otps_beyond_the_window_trigger_a_resync() {
     let mut state = alice_with_token();
-    expect(&mut state, "alice", "pin732866", false, "wrong otp value");
-    expect(&mut state, "alice", "pin920079", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "pin732866", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "pin920079", false, "wrong otp value");
     assert_eq!(state.usage("A").auto_resync, None, "switched off");
     state.set("AutoResync", "True");
-    expect(&mut state, "alice", "pin732866", false, "wrong otp value");
-    expect(&mut state, "alice", "pin920079", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin732866", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "pin920079", true, ALICE_SUCCESS);
     assert_eq!((state.usage("A").next_counter, state.usage("A").auto_resync), (37, None));
-    expect(&mut state, "alice", "pin920079", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "pin920079", false, "wrong otp value");
 }
 
 #[test]
@@ -140,7 +141,7 @@ fn nonconsecutive_otps_do_not_resync() {
     let mut state = alice_with_token();
     state.set("AutoResync", "True");
     for submitted in ["pin732866", "pin328973"] {
-        expect(&mut state, "alice", submitted, false, "wrong otp value");
+        assert_login_result(&mut state, "alice", submitted, false, "wrong otp value");
     }
     assert_eq!((state.usage("A").next_counter, state.usage("A").auto_resync), (0, None));
 }
@@ -150,9 +151,13 @@ fn second_otp_must_arrive_in_time() {
     for (later, accepted) in [(299, true), (300, false)] {
         let mut state = alice_with_token();
         state.set("AutoResync", "yes");
-        assert!(!check(&mut state, "alice", &format!("pin{}", OTPS_FROM_35[0])));
+        assert!(!check(&mut state, "alice", &format!("pin{}", OTPS_FROM_COUNTER_35[0])));
         state.now = state.now.plus_seconds(later);
-        assert_eq!(check(&mut state, "alice", &format!("pin{}", OTPS_FROM_35[1])), accepted, "{later} s");
+        assert_eq!(
+            check(&mut state, "alice", &format!("pin{}", OTPS_FROM_COUNTER_35[1])),
+            accepted,
+            "{later} s"
+        );
     }
 }
 

@@ -47,7 +47,7 @@ fn state() -> TestState {
 }
 
 #[track_caller]
-fn expect(state: &mut TestState, distance: i32, accepted: bool) {
+fn assert_result_at_distance(state: &mut TestState, distance: i32, accepted: bool) {
     assert_eq!(check(state, "alice", otp(distance)), accepted, "distance {distance}");
 }
 
@@ -55,12 +55,12 @@ fn expect(state: &mut TestState, distance: i32, accepted: bool) {
 fn device_clock_drift_is_tracked() {
     let mut state = state();
     for (distance, shift) in [(0, 0), (1, 30), (4, 120)] {
-        expect(&mut state, distance, true);
+        assert_result_at_distance(&mut state, distance, true);
         assert_eq!(state.usage("T").time_shift, shift);
-        expect(&mut state, distance, false);
+        assert_result_at_distance(&mut state, distance, false);
     }
     for older in [0, 1, 2] {
-        expect(&mut state, older, false);
+        assert_result_at_distance(&mut state, older, false);
     }
     assert_eq!(state.usage("T").next_counter, STEP + 5);
 }
@@ -68,12 +68,12 @@ fn device_clock_drift_is_tracked() {
 #[test]
 fn window_reaches_ten_steps_back_and_nine_ahead() {
     for (distance, accepted) in [(-11, false), (-10, true), (9, true), (10, false)] {
-        expect(&mut state(), distance, accepted);
+        assert_result_at_distance(&mut state(), distance, accepted);
     }
 }
 
 #[test]
-fn near_misses_are_rejected() {
+fn almost_correct_otps_are_rejected() {
     for submitted in ["07081805", "0708180", "070818044", "", "7081804 ", "x07081804"] {
         assert!(!check(&mut state(), "alice", submitted), "{submitted}");
     }
@@ -82,20 +82,20 @@ fn near_misses_are_rejected() {
 #[test]
 fn next_time_step_needs_the_next_otp() {
     let mut state = state();
-    expect(&mut state, 0, true);
+    assert_result_at_distance(&mut state, 0, true);
     state.now = state.now.plus_seconds(30);
-    expect(&mut state, 0, false);
-    expect(&mut state, 1, true);
+    assert_result_at_distance(&mut state, 0, false);
+    assert_result_at_distance(&mut state, 1, true);
     assert_eq!(state.usage("T").time_shift, 0);
 }
 
 #[test]
 fn window_accounts_for_clock_drift() {
     let mut state = state();
-    expect(&mut state, 9, true);
-    expect(&mut state, 20, false);
+    assert_result_at_distance(&mut state, 9, true);
+    assert_result_at_distance(&mut state, 20, false);
     state.change_usage("T", |usage| usage.time_shift = 330);
-    expect(&mut state, 20, true);
+    assert_result_at_distance(&mut state, 20, true);
 }
 
 /// As in LinOTP, `timeWindow` can be set and is shown, but has no effect.
@@ -105,7 +105,7 @@ fn time_window_has_no_effect() {
     state.now = UnixMillis::from_seconds(1_111_111_109);
     enroll(&mut state, &Init { time_window: Some(30), ..init_totp() });
     assert_eq!(state.token("T").info.get("timeWindow"), Some(&InfoValue::Integer(30)));
-    expect(&mut state, 9, true);
+    assert_result_at_distance(&mut state, 9, true);
 }
 
 #[test]
@@ -125,12 +125,12 @@ fn time_step_accepts_any_numeric_representation() {
     for value in [InfoValue::Text("30".into()), InfoValue::Json("30.0".into()), InfoValue::Integer(30)] {
         let mut state = state();
         set_info(&mut state, "T", "timeStep", value);
-        expect(&mut state, 0, true);
+        assert_result_at_distance(&mut state, 0, true);
     }
     for value in [InfoValue::Integer(0), InfoValue::Integer(-30), InfoValue::Text("half a minute".into())] {
         let mut state = state();
         set_info(&mut state, "T", "timeStep", value);
-        expect(&mut state, 0, false);
+        assert_result_at_distance(&mut state, 0, false);
         assert!(state.last_audit().info.contains("timeStep"));
     }
 }
@@ -152,19 +152,19 @@ fn otps_outside_the_window_trigger_a_resync() {
     let resync_state = |state: &TestState| state.usage("T").auto_resync;
     let resync_at = |distance| Some(AutoResync { counter: STEP + distance, due_at: None });
     let mut state = state();
-    expect(&mut state, 20, false);
+    assert_result_at_distance(&mut state, 20, false);
     assert_eq!(resync_state(&state), None, "switched off");
     state.set("AutoResync", "True");
-    expect(&mut state, 20, false);
+    assert_result_at_distance(&mut state, 20, false);
     assert_eq!(resync_state(&state), resync_at(20));
-    expect(&mut state, 20, false);
-    expect(&mut state, 11, false);
+    assert_result_at_distance(&mut state, 20, false);
+    assert_result_at_distance(&mut state, 11, false);
     assert_eq!(resync_state(&state), resync_at(20), "repeated and earlier OTPs are ignored");
-    expect(&mut state, 24, false);
+    assert_result_at_distance(&mut state, 24, false);
     assert_eq!(resync_state(&state), resync_at(24), "more than three steps apart");
     state.now = state.now.plus_seconds(3600);
     state.change_usage("T", |usage| usage.time_shift = -3600);
-    expect(&mut state, 25, true);
+    assert_result_at_distance(&mut state, 25, true);
     assert_eq!(resync_state(&state), None);
     assert_eq!(state.usage("T").next_counter, STEP + 26);
     assert_eq!(state.usage("T").time_shift, 25 * 30 - 3600);
@@ -174,20 +174,20 @@ fn otps_outside_the_window_trigger_a_resync() {
 fn otps_three_steps_apart_still_resync() {
     let mut state = state();
     state.set("AutoResync", "True");
-    expect(&mut state, 20, false);
-    expect(&mut state, 23, true);
+    assert_result_at_distance(&mut state, 20, false);
+    assert_result_at_distance(&mut state, 23, true);
 }
 
 #[test]
-fn used_steps_do_not_resync() {
+fn already_used_time_steps_do_not_trigger_resync() {
     let mut state = state();
     state.set("AutoResync", "True");
     state.change_usage("T", |usage| usage.next_counter = STEP + 22);
     for distance in [20, 21] {
-        expect(&mut state, distance, false);
+        assert_result_at_distance(&mut state, distance, false);
         assert_eq!(state.usage("T").auto_resync, None, "distance {distance}");
     }
-    expect(&mut state, 9, false);
+    assert_result_at_distance(&mut state, 9, false);
     assert_eq!(state.usage("T").auto_resync, None, "found in the window but used");
 }
 
@@ -204,8 +204,8 @@ fn manual_resync_moves_the_clock_to_the_middle_of_the_step() {
     assert_eq!(usage.next_counter, STEP + 22);
     assert_eq!(usage.time_shift, i64::try_from((STEP + 21) * 30 + 15).unwrap() - 1_111_111_109);
     assert_eq!(usage.fail_count, 5, "untouched for this type");
-    expect(&mut state, 21, false);
-    expect(&mut state, 22, true);
+    assert_result_at_distance(&mut state, 21, false);
+    assert_result_at_distance(&mut state, 22, true);
 }
 
 #[test]
@@ -266,7 +266,7 @@ fn extreme_clocks_and_counters_do_not_panic() {
         state.set("AutoResync", "True");
         state.now = UnixMillis::from_seconds(seconds);
         state.change_usage("T", |usage| (usage.time_shift, usage.next_counter) = (shift, next));
-        expect(&mut state, 0, false);
+        assert_result_at_distance(&mut state, 0, false);
         assert!(!resync(&mut state, otp(0), otp(1)));
     }
 }

@@ -26,7 +26,8 @@ pub(crate) const OTPS: [&str; 12] = [
     "341582", "058477",
 ];
 /// OTPs 35 to 40 of the same seed.
-pub(crate) const OTPS_FROM_35: [&str; 6] = ["732866", "920079", "328973", "719818", "204809", "957690"];
+pub(crate) const OTPS_FROM_COUNTER_35: [&str; 6] =
+    ["732866", "920079", "328973", "719818", "204809", "957690"];
 /// The seed of RFC 4226 and its first OTPs.
 pub(crate) const RFC_SEED: &str = "3132333435363738393031323334353637383930";
 pub(crate) const RFC_OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
@@ -59,7 +60,7 @@ pub(crate) fn enroll(state: &mut TestState, request: &Init) -> EnrolledToken {
 
 /// Returns a state with the standard test users and token `A` assigned to alice.
 pub(crate) fn alice_with_token() -> TestState {
-    with_token(&init("A", SEED, "pin", "alice"))
+    state_with_token(&init("A", SEED, "pin", "alice"))
 }
 
 pub(crate) fn check_request(user: &str, submitted: &str) -> Check {
@@ -88,7 +89,13 @@ pub(crate) fn check_serial(state: &mut TestState, serial: &str, submitted: &str)
 
 /// Checks the verdict and the reason in the audit log.
 #[track_caller]
-pub(crate) fn expect(state: &mut TestState, user: &str, submitted: &str, accepted: bool, detail: &str) {
+pub(crate) fn assert_login_result(
+    state: &mut TestState,
+    user: &str,
+    submitted: &str,
+    accepted: bool,
+    detail: &str,
+) {
     let verdict = check(state, user, submitted);
     assert_eq!((verdict, &*state.last_audit().action_detail), (accepted, detail), "{user} {submitted}");
     assert_eq!(state.last_audit().success, accepted);
@@ -99,13 +106,13 @@ pub(crate) fn set_pin_policy(state: &mut TestState, action: &str) {
     add_policy(state, "pins", "authentication", action, "*");
 }
 
-pub(crate) fn some(text: &str) -> Option<String> {
+pub(crate) fn some_string(text: &str) -> Option<String> {
     Some(text.to_owned())
 }
 
 /// Returns a state with the standard test users and one enrolled token.
 #[track_caller]
-pub(crate) fn with_token(request: &Init) -> TestState {
+pub(crate) fn state_with_token(request: &Init) -> TestState {
     let mut state = TestState::with_users();
     enroll(&mut state, request);
     state
@@ -116,7 +123,11 @@ pub(crate) fn set_info(state: &mut TestState, serial: &str, key: &str, value: In
 }
 
 pub(crate) fn transaction_request(id: &str, pass: &str) -> CheckTransaction {
-    CheckTransaction { transaction_id: some(id), pass: Some(pass.into()), ..CheckTransaction::default() }
+    CheckTransaction {
+        transaction_id: some_string(id),
+        pass: Some(pass.into()),
+        ..CheckTransaction::default()
+    }
 }
 
 /// Returns true if `pass` is accepted as the answer to a transaction.
@@ -127,7 +138,7 @@ pub(crate) fn answer_is_accepted(state: &mut TestState, id: &str, pass: &str) ->
 }
 
 pub(crate) fn status_request(id: &str, pin: &str) -> CheckStatus {
-    CheckStatus { transaction_id: some(id), pass: Some(pin.into()), ..CheckStatus::default() }
+    CheckStatus { transaction_id: some_string(id), pass: Some(pin.into()), ..CheckStatus::default() }
 }
 
 pub(crate) fn resync_request(serial: &str, first: &str, second: &str) -> Resync {
@@ -150,22 +161,22 @@ pub(crate) fn pairing_url_of(state: &mut TestState, request: &Init) -> String {
 /// Adds a provider. The first provider of each channel becomes its default.
 #[track_caller]
 pub(crate) fn add_provider(state: &mut TestState, channel: &str, name: &str) {
-    let class = some(match channel {
+    let class = some_string(match channel {
         "sms" => "FileSMSProvider",
         "email" => "SMTPEmailProvider",
         "push" => "DefaultPushProvider",
         _ => "CustomVoiceProvider",
     });
-    let params = ProviderParams { channel: some(channel), name: some(name), managed: None };
-    state.run(&SetProvider { params, class, timeout: some("5"), ..SetProvider::default() }).unwrap();
+    let params = ProviderParams { channel: some_string(channel), name: some_string(name), managed: None };
+    state.run(&SetProvider { params, class, timeout: some_string("5"), ..SetProvider::default() }).unwrap();
 }
 
-/// Builds a check that answers a transaction.
+/// Builds a check request that answers the challenge with the given transaction ID.
 pub(crate) fn answer_request(user: &str, pass: &str, transaction: &str) -> Check {
-    Check { transaction_id: some(transaction), ..check_request(user, pass) }
+    Check { transaction_id: some_string(transaction), ..check_request(user, pass) }
 }
 
 /// Builds an enrollment request without a seed.
 pub(crate) fn seedless_init(token_type: &str, serial: &str, pin: &str, user: &str) -> Init {
-    Init { token_type: some(token_type), seed: SeedSource::default(), ..init(serial, "", pin, user) }
+    Init { token_type: some_string(token_type), seed: SeedSource::default(), ..init(serial, "", pin, user) }
 }

@@ -41,7 +41,7 @@ fn login(state: &mut TestState, submitted: &str, accepted: bool) {
 
 /// Asserts that ten wrong values lock the token, and that a correct one is then rejected until the counter is reset.
 #[track_caller]
-fn assert_locks(state: &mut TestState, wrong: &str, right: &str) {
+fn assert_locks_after_failures(state: &mut TestState, wrong: &str, right: &str) {
     for _ in 0..10 {
         login(state, wrong, false);
     }

@@ -63,7 +63,7 @@ impl U2fKey {
     }
 
     /// Returns the user presence byte and the counter, then increments the counter.
-    fn presence_and_counter(&mut self) -> Vec<u8> {
+    fn user_presence_and_counter_bytes(&mut self) -> Vec<u8> {
         let head = [&[1][..], &self.counter.to_be_bytes()].concat();
         self.counter = self.counter.wrapping_add(1);
         head
@@ -73,7 +73,7 @@ impl U2fKey {
     pub(crate) fn log_in(&mut self, options: &Value) -> String {
         let client = self.client_data(("typ", "navigator.id.getAssertion"), &options["challenge"]);
         let (head, application) =
-            (self.presence_and_counter(), Sha256::digest(options["appId"].as_str().unwrap()));
+            (self.user_presence_and_counter_bytes(), Sha256::digest(options["appId"].as_str().unwrap()));
         let signature = self.sign(&[&application, &head, &Sha256::digest(&client)]);
         json!({
             "keyHandle": options["keyHandle"], "clientData": base64url(&client), "signatureData": base64url(&[head, signature].concat()),
@@ -85,7 +85,7 @@ impl U2fKey {
     pub(crate) fn get(&mut self, options: &Value) -> String {
         let client = self.client_data(("type", "webauthn.get"), &options["challenge"]);
         let app_id_hash = Sha256::digest(options["extensions"]["appid"].as_str().unwrap());
-        let data = [app_id_hash.to_vec(), self.presence_and_counter()].concat();
+        let data = [app_id_hash.to_vec(), self.user_presence_and_counter_bytes()].concat();
         let signature = self.sign(&[&data, &Sha256::digest(&client)]);
         let id = &options["allowCredentials"][0]["id"];
         json!({

@@ -7,8 +7,8 @@ use tessera_core::facts::Question;
 
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE_SUCCESS, OTPS, SEED, alice_with_token, check, check_request, enroll, expect, init, resync_request,
-    run, set_pin_policy, with_token,
+    ALICE_SUCCESS, OTPS, SEED, alice_with_token, assert_login_result, check, check_request, enroll, init,
+    resync_request, run, set_pin_policy, state_with_token,
 };
 
 fn with_spaces(otp: &str) -> String {
@@ -21,9 +21,9 @@ fn spaces_in_and_around_an_otp_are_ignored() {
         ["pin870 581", "pin870581 ", "pin 870581", "pin 870 581\n", "pin870\u{a0}581", "pin8 7 0 5 8 1"]
     {
         let mut state = alice_with_token();
-        expect(&mut state, "alice", submitted, true, ALICE_SUCCESS);
+        assert_login_result(&mut state, "alice", submitted, true, ALICE_SUCCESS);
         for again in [submitted, "pin870581", "pin870 581"] {
-            expect(&mut state, "alice", again, false, "wrong otp value");
+            assert_login_result(&mut state, "alice", again, false, "wrong otp value");
         }
     }
     let mut state = alice_with_token();
@@ -45,7 +45,7 @@ fn spaces_do_not_make_a_wrong_otp_valid() {
 
 #[test]
 fn spaces_in_a_pin_are_significant() {
-    let mut state = with_token(&init("A", SEED, "my pin ", "alice"));
+    let mut state = state_with_token(&init("A", SEED, "my pin ", "alice"));
     for wrong in ["mypin 870581", "my pin870581", "my pin870 581"] {
         assert!(!check(&mut state, "alice", wrong), "{wrong}");
     }
@@ -55,7 +55,7 @@ fn spaces_in_a_pin_are_significant() {
 /// Only the directory knows whether spaces in a password matter, and trying several variants could lock the account.
 #[test]
 fn passwords_are_checked_verbatim() {
-    let mut state = with_token(&init("A", SEED, "", "alice"));
+    let mut state = state_with_token(&init("A", SEED, "", "alice"));
     set_pin_policy(&mut state, "otppin=password, challenge_response=*");
     assert!(!check(&mut state, "alice", "alice-password 870581"));
     let mut passwords = Vec::new();
@@ -72,7 +72,7 @@ fn passwords_are_checked_verbatim() {
 #[test]
 fn challenge_responses_may_contain_spaces() {
     for input in ["870 581", " 870581", "870581 "] {
-        let mut state = with_token(&init("A", SEED, "", "alice"));
+        let mut state = state_with_token(&init("A", SEED, "", "alice"));
         set_pin_policy(&mut state, "otppin=password, challenge_response=*");
         let challenge = run(&mut state, &check_request("alice", "alice-password")).challenge;
         let Some(ChallengeReply::One(token)) = challenge else { panic!("{challenge:?}") };
@@ -84,7 +84,7 @@ fn challenge_responses_may_contain_spaces() {
 }
 
 #[test]
-fn administrators_may_type_otps_in_groups() {
+fn administrators_may_enter_otps_with_spaces() {
     let mut state = alice_with_token();
     let search = SerialByOtp { otp: Some(with_spaces(OTPS[3]).as_str().into()), ..SerialByOtp::default() };
     assert_eq!(state.run(&search).unwrap().unwrap().serial, "A".into());
@@ -95,7 +95,7 @@ fn administrators_may_type_otps_in_groups() {
 #[test]
 fn spaces_around_a_login_name_are_ignored() {
     for user in ["alice ", " alice", "alice @corp", "alice@corp ", "corp\\alice "] {
-        expect(&mut alice_with_token(), user, "pin870581", true, ALICE_SUCCESS);
+        assert_login_result(&mut alice_with_token(), user, "pin870581", true, ALICE_SUCCESS);
     }
 }
 
@@ -137,12 +137,12 @@ fn name_shared_by_two_users_is_rejected() {
     }
 }
 
-/// Some RADIUS modules replace undecodable characters with U+FFFD. Such input is useless for guessing, so it does not
-/// count as a failure.
+/// Some RADIUS modules replace undecodable characters with U+FFFD. Such input cannot be used to guess a password, so it
+/// does not count as a failure.
 #[test]
 fn garbled_password_does_not_count_as_a_failure() {
     let garbled = |otp: &str| format!("h\u{fffd}h\u{fffd}{otp}");
-    let mut state = with_token(&init("A", SEED, "h\u{fc}h\u{fc}", "alice"));
+    let mut state = state_with_token(&init("A", SEED, "h\u{fc}h\u{fc}", "alice"));
     for _ in 0..3 {
         assert!(!check(&mut state, "alice", &garbled("870581")));
         let row = state.last_audit();

@@ -13,8 +13,8 @@ use tessera_core::user::{Owner, Serial, UserId};
 
 use crate::state::TestState;
 use crate::tokens::{
-    ALICE_SUCCESS, OTPS, RFC_OTPS, RFC_SEED, SEED, alice_with_token, check, check_request, check_serial,
-    enroll, expect, init, run, set_info, set_pin_policy, with_token,
+    ALICE_SUCCESS, OTPS, RFC_OTPS, RFC_SEED, SEED, alice_with_token, assert_login_result, check,
+    check_request, check_serial, enroll, init, run, set_info, set_pin_policy, state_with_token,
 };
 
 fn text(value: &str) -> InfoValue {
@@ -24,13 +24,13 @@ fn text(value: &str) -> InfoValue {
 #[test]
 fn pin_and_otp_are_accepted_once() {
     let mut state = alice_with_token();
-    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     let row = state.last_audit().clone();
     assert_eq!((&*row.serial, &*row.token_type, &*row.user, &*row.realm), ("A", "HMAC", "alice", "corp"));
     assert_eq!((&*row.action, &*row.client, &*row.server), ("validate/check", "192.0.2.7", "node1"));
     assert_eq!(state.usage("A").next_counter, 1);
-    expect(&mut state, "alice", "pin870581", false, "wrong otp value");
-    expect(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin870581", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
 }
 
 #[test]
@@ -50,9 +50,9 @@ fn anything_but_pin_and_otp_is_refused() {
         ("pin\0\0\0\0\0\0", "wrong otp value"),
     ] {
         let mut state = alice_with_token();
-        expect(&mut state, "alice", submitted, false, detail);
+        assert_login_result(&mut state, "alice", submitted, false, detail);
         assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (1, 0), "{submitted}");
-        expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
+        assert_login_result(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     }
 }
 
@@ -72,7 +72,7 @@ fn counter_window_is_enforced() {
 #[test]
 fn empty_pin_matches_only_if_no_pin_is_set() {
     for (pin, encrypt_pin) in [(Some("".into()), false), (Some("".into()), true), (None, false)] {
-        let mut state = with_token(&Init { pin, encrypt_pin, ..init("A", SEED, "", "alice") });
+        let mut state = state_with_token(&Init { pin, encrypt_pin, ..init("A", SEED, "", "alice") });
         assert!(!check(&mut state, "alice", "x870581"));
         assert!(check(&mut state, "alice", "870581"));
     }
@@ -80,7 +80,7 @@ fn empty_pin_matches_only_if_no_pin_is_set() {
 
 #[test]
 fn reversibly_stored_pin_is_checked() {
-    let mut state = with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pïn", "alice") });
+    let mut state = state_with_token(&Init { encrypt_pin: true, ..init("A", SEED, "pïn", "alice") });
     assert!(!check(&mut state, "alice", "pin870581"));
     assert!(check(&mut state, "alice", "pïn870581"));
 }
@@ -109,24 +109,24 @@ fn lengths_are_reported_only_on_success_and_if_requested() {
 fn user_must_exist_in_the_realm() {
     for user in ["mallory", "alice@lab", "mallory@nowhere", "carol", "Alice"] {
         let mut state = alice_with_token();
-        expect(&mut state, user, "pin870581", false, "User not found");
+        assert_login_result(&mut state, user, "pin870581", false, "User not found");
         state.set("PassOnUserNotFound", "true");
-        expect(&mut state, user, "anything", true, "authenticated by PassOnUserNotFound");
+        assert_login_result(&mut state, user, "anything", true, "authenticated by PassOnUserNotFound");
     }
     let mut state = alice_with_token();
     state.set("PassOnUserNotFound", "true");
-    expect(&mut state, "alice", "pin000000", false, "wrong otp value");
-    expect(&mut state, "alice@corp", "pin870581", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin000000", false, "wrong otp value");
+    assert_login_result(&mut state, "alice@corp", "pin870581", true, ALICE_SUCCESS);
 }
 
 /// A user who appears unknown or tokenless may have a token in the unavailable resolver.
 #[test]
-fn resolver_outage_does_not_trigger_pass_on_settings() {
+fn resolver_outage_does_not_trigger_pass_through_settings() {
     for setting in ["PassOnUserNotFound", "PassOnUserNoToken"] {
         let mut state = alice_with_token();
         state.set(setting, "True");
         state.add_realm("both", &["staff", "other"]);
-        state.unavailable.insert(TestState::spec("other"));
+        state.unavailable_resolvers.insert(TestState::spec("other"));
         let text = |state: &mut TestState, user: &str| {
             assert!(!check(state, user, "anything"), "{user}");
             state.last_audit().action_detail.to_string()
@@ -139,13 +139,13 @@ fn resolver_outage_does_not_trigger_pass_on_settings() {
 #[test]
 fn tokenless_user_is_rejected_by_default() {
     let mut state = alice_with_token();
-    expect(&mut state, "bob", "x", false, "User has no tokens assigned");
+    assert_login_result(&mut state, "bob", "x", false, "User has no tokens assigned");
     state.set("PassOnUserNoToken", "True");
-    expect(&mut state, "bob", "x", true, "authenticated by PassOnUserNoToken");
-    expect(&mut state, "alice", "x", false, "wrong otp pin -1");
+    assert_login_result(&mut state, "bob", "x", true, "authenticated by PassOnUserNoToken");
+    assert_login_result(&mut state, "alice", "x", false, "wrong otp pin -1");
 }
 
-/// Naming a nonexistent token must not trigger `PassOnUserNoToken` for a user who has another one.
+/// Naming a nonexistent token must not trigger `PassOnUserNoToken` for a user who does have a token.
 #[test]
 fn token_filters_do_not_make_a_user_tokenless() {
     let mut state = alice_with_token();
@@ -174,7 +174,7 @@ fn missing_password_is_treated_as_wrong() {
 #[test]
 fn request_without_user_or_serial_is_rejected() {
     let mut state = alice_with_token();
-    expect(&mut state, "", "pin870581", false, "no token found!");
+    assert_login_result(&mut state, "", "pin870581", false, "no token found!");
 }
 
 #[test]
@@ -184,12 +184,12 @@ fn failure_counts_only_against_tokens_whose_pin_matches() {
         enroll(&mut state, &init(serial, seed, pin, "alice"));
     }
     let counts = |state: &TestState| ["A", "B", "C"].map(|serial| state.usage(serial).fail_count);
-    expect(&mut state, "alice", "b123456", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "b123456", false, "wrong otp value");
     assert_eq!(counts(&state), [0, 1, 1]);
     assert_eq!(&*state.last_audit().serial, "B C");
-    expect(&mut state, "alice", "x123456", false, "wrong otp pin -1");
+    assert_login_result(&mut state, "alice", "x123456", false, "wrong otp pin -1");
     assert_eq!(counts(&state), [1, 2, 2]);
-    expect(&mut state, "alice", "b755224", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "b755224", true, ALICE_SUCCESS);
     assert_eq!(counts(&state), [0, 0, 0], "a success resets all checked tokens");
     assert_eq!(&*state.last_audit().serial, "B");
 }
@@ -221,7 +221,7 @@ fn long_lists_are_truncated_in_the_audit_row() {
     for number in 0..9 {
         enroll(&mut state, &init(&format!("SERIAL-{number}"), SEED, "a", "alice"));
     }
-    expect(&mut state, "alice", "x123456", false, "wrong otp pin -1");
+    assert_login_result(&mut state, "alice", "x123456", false, "wrong otp pin -1");
     assert_eq!(&*state.last_audit().serial, "SERIAL-0 SERIAL-1 SERIAL-2 SE");
     assert_eq!(&*state.last_audit().token_type, "HMAC");
 }
@@ -230,14 +230,14 @@ fn long_lists_are_truncated_in_the_audit_row() {
 fn locked_token_rejects_logins_and_still_counts_failures() {
     let mut state = alice_with_token();
     for _ in 0..10 {
-        expect(&mut state, "alice", "pin000000", false, "wrong otp value");
+        assert_login_result(&mut state, "alice", "pin000000", false, "wrong otp value");
     }
-    expect(&mut state, "alice", "pin870581", false, "Failcounter exceeded");
+    assert_login_result(&mut state, "alice", "pin870581", false, "Failcounter exceeded");
     assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (11, 0));
     state.change_usage("A", |usage| usage.fail_count = 9);
-    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     state.change_usage("A", |usage| usage.fail_count = u32::MAX);
-    expect(&mut state, "alice", "pin793334", false, "Failcounter exceeded");
+    assert_login_result(&mut state, "alice", "pin793334", false, "Failcounter exceeded");
     assert_eq!(state.usage("A").fail_count, u32::MAX);
 }
 
@@ -247,7 +247,7 @@ fn unusable_tokens_are_skipped() {
         let mut state = alice_with_token();
         state.change_usage("A", |usage| (usage.count_auth, usage.count_auth_success) = (Some(1), Some(1)));
         change(&mut state);
-        expect(&mut state, "alice", "pin870581", false, detail);
+        assert_login_result(&mut state, "alice", "pin870581", false, detail);
         assert_eq!((state.usage("A").fail_count, state.usage("A").next_counter), (failures, 0), "{detail}");
     };
     assert_skipped(&|state| state.change_token("A", |token| token.active = false), "Token inactive", 0);
@@ -277,11 +277,11 @@ fn token_works_until_a_limit_is_reached() {
     ] {
         set_info(&mut state, "A", key, value);
     }
-    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     let usage = state.usage("A");
     assert_eq!((usage.count_auth, usage.count_auth_success), (Some(1), Some(1)));
-    expect(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
-    expect(&mut state, "alice", "pin088491", false, "Authentication counter exceeded");
+    assert_login_result(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin088491", false, "Authentication counter exceeded");
 }
 
 #[test]
@@ -290,9 +290,9 @@ fn empty_and_zero_limits_mean_unlimited() {
     for key in ["count_auth_max", "count_auth_success_max", "validity_period_start", "validity_period_end"] {
         set_info(&mut state, "A", key, text(""));
     }
-    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
     set_info(&mut state, "A", "count_auth_max", InfoValue::Integer(0));
-    expect(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin793334", true, ALICE_SUCCESS);
     let usage = state.usage("A");
     assert_eq!(
         (usage.count_auth, usage.count_auth_success),
@@ -305,12 +305,12 @@ fn empty_and_zero_limits_mean_unlimited() {
 #[test]
 fn wrong_answers_are_counted() {
     let mut state = alice_with_token();
-    expect(&mut state, "alice", "pin000000", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "pin000000", false, "wrong otp value");
     assert_eq!(state.usage("A").count_auth, Some(1));
-    expect(&mut state, "alice", "x000000", false, "wrong otp pin -1");
+    assert_login_result(&mut state, "alice", "x000000", false, "wrong otp pin -1");
     assert_eq!(state.usage("A").count_auth, Some(1));
     set_info(&mut state, "A", "count_auth_max", InfoValue::Integer(9));
-    expect(&mut state, "alice", "x000000", false, "wrong otp pin -1");
+    assert_login_result(&mut state, "alice", "x000000", false, "wrong otp pin -1");
     assert_eq!(state.usage("A").count_auth, Some(2));
 }
 
@@ -334,9 +334,9 @@ fn a_serial_picks_one_of_the_users_own_tokens() {
 fn token_in_another_realm_is_ignored() {
     let mut state = alice_with_token();
     state.change_token("A", |token| token.realms = vec!["lab".into()]);
-    expect(&mut state, "alice", "pin870581", false, "User has no tokens assigned");
+    assert_login_result(&mut state, "alice", "pin870581", false, "User has no tokens assigned");
     state.change_token("A", |token| token.realms = Vec::new());
-    expect(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin870581", true, ALICE_SUCCESS);
 }
 
 /// The OTP is consumed on every token it matches, and nothing else changes.
@@ -348,12 +348,12 @@ fn otp_matching_several_tokens_is_rejected_and_consumed() {
     }
     enroll(&mut state, &init("C", RFC_SEED, "pin", "alice"));
     state.change_usage("A", |usage| usage.fail_count = 3);
-    expect(&mut state, "alice", "pin793334", false, "Multiple valid tokens found!");
+    assert_login_result(&mut state, "alice", "pin793334", false, "Multiple valid tokens found!");
     assert_eq!(&*state.last_audit().serial, "A B");
     let usage = ["A", "B", "C"].map(|serial| state.usage(serial));
     assert_eq!(usage.each_ref().map(|usage| usage.next_counter), [2, 2, 0]);
     assert_eq!(usage.each_ref().map(|usage| usage.fail_count), [3, 0, 0]);
-    expect(&mut state, "alice", "pin793334", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "pin793334", false, "wrong otp value");
 }
 
 #[test]
@@ -371,7 +371,7 @@ fn corrupt_token_does_not_block_other_tokens() {
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
     let foreign = state.token("B").seed.clone();
     state.change_token("A", |token| token.seed = foreign);
-    expect(&mut state, "alice", "pin755224", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "pin755224", true, ALICE_SUCCESS);
     let info = state.last_audit().info.clone();
     assert_eq!(&*info, "token A: secret is corrupt or was not encrypted with cluster key 1");
 }
@@ -379,9 +379,15 @@ fn corrupt_token_does_not_block_other_tokens() {
 #[test]
 fn unreachable_resolver_is_noted() {
     let mut state = alice_with_token();
-    state.unavailable.insert(TestState::spec("staff"));
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
     let spec = TestState::spec("staff");
-    expect(&mut state, "alice", "pin870581", false, &format!("Failed to connect to:{spec}, User not found"));
+    assert_login_result(
+        &mut state,
+        "alice",
+        "pin870581",
+        false,
+        &format!("Failed to connect to:{spec}, User not found"),
+    );
 }
 
 #[test]
@@ -415,9 +421,9 @@ fn check_by_serial_rejects_a_user_who_cannot_be_resolved() {
     let named =
         |user| CheckSerial(Check { serial: Some("A".to_owned()), ..check_request(user, "pin870581") });
     assert!(!state.run(&named("mallory")).unwrap().accepted);
-    state.unavailable.insert(TestState::spec("staff"));
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
     assert!(!state.run(&named("bob")).unwrap().accepted);
-    state.unavailable.clear();
+    state.unavailable_resolvers.clear();
     assert!(state.run(&named("alice")).unwrap().accepted);
 }
 
@@ -449,7 +455,7 @@ fn serial_wildcard_may_only_match_one_owners_tokens() {
 
 #[test]
 fn wildcard_does_not_match_several_unassigned_tokens() {
-    let mut state = with_token(&init("N1", SEED, "pin", ""));
+    let mut state = state_with_token(&init("N1", SEED, "pin", ""));
     assert_eq!(check_serial(&mut state, "N*", "pin870581"), Ok(true));
     enroll(&mut state, &init("N2", RFC_SEED, "pin", ""));
     assert_eq!(check_serial(&mut state, "N*", "pin793334"), Ok(false));
@@ -460,12 +466,12 @@ fn resolver_password_can_replace_the_pin() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
     set_pin_policy(&mut state, "otppin=password, challenge_response=*");
-    expect(&mut state, "alice", "pin870581", false, "wrong user password -1");
-    expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
+    assert_login_result(&mut state, "alice", "pin870581", false, "wrong user password -1");
+    assert_login_result(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
     assert_eq!(state.usage("A").fail_count, 2, "the failure counts against every token in this mode");
     assert_eq!(state.usage("A").next_counter, 0, "a wrong password does not consume the OTP");
     state.questions.clear();
-    expect(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
+    assert_login_result(&mut state, "alice", "alice-password000000", false, "wrong user password -1");
     let checked_password = |state: &TestState| {
         state.questions.iter().filter(|question| matches!(question, Question::CheckPassword { .. })).count()
     };
@@ -474,7 +480,7 @@ fn resolver_password_can_replace_the_pin() {
         1,
         "the full input is checked once, as a possible challenge trigger"
     );
-    expect(&mut state, "alice", "alice-password870581", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "alice-password870581", true, ALICE_SUCCESS);
     assert_eq!(checked_password(&state), 2);
     assert_eq!(state.usage("A").fail_count, 0);
 }
@@ -483,9 +489,9 @@ fn resolver_password_can_replace_the_pin() {
 fn a_policy_can_ignore_the_pin() {
     let mut state = alice_with_token();
     set_pin_policy(&mut state, "otppin=ignore_pin");
-    expect(&mut state, "alice", "anything000000", false, "wrong otp value");
-    expect(&mut state, "alice", "anything870581", true, ALICE_SUCCESS);
-    expect(&mut state, "alice", "793334", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "anything000000", false, "wrong otp value");
+    assert_login_result(&mut state, "alice", "anything870581", true, ALICE_SUCCESS);
+    assert_login_result(&mut state, "alice", "793334", true, ALICE_SUCCESS);
 }
 
 #[test]
@@ -505,7 +511,7 @@ fn last_use_is_recorded_if_configured() {
     assert_eq!(times(&state), (at(1_795_219_200), at(1_795_219_200)));
 }
 
-/// Each additional dependency would be another source of conflicts and retries.
+/// Each additional record that a login reads would be another source of transaction conflicts and retries.
 #[test]
 fn login_has_exactly_four_dependencies() {
     let mut state = alice_with_token();
@@ -538,7 +544,7 @@ fn otp_of_one_token_is_invalid_for_another() {
 }
 
 #[test]
-fn ok_and_fail_return_fixed_results() {
+fn ok_and_fail_endpoints_return_fixed_results() {
     let mut state = TestState::new();
     for answer in [true, false] {
         assert_eq!(state.run(&FixedResult(answer)).unwrap().accepted, answer);

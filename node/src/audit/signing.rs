@@ -37,7 +37,7 @@ pub struct PublicKey([u8; 32]);
 impl PublicKey {
     /// Returns true if the signature was made with the matching private key.
     #[must_use]
-    pub fn verifies(&self, seal: &SealV1) -> bool {
+    pub fn has_signed(&self, seal: &SealV1) -> bool {
         let message = SealV1::message(seal.at, seal.number, &seal.hash);
         UnparsedPublicKey::new(&ED25519, self.0).verify(message.as_bytes(), &seal.signature).is_ok()
     }

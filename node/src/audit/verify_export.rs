@@ -25,9 +25,9 @@ pub struct ExportVerifier {
     key: PublicKey,
     last: HistoryHead,
     /// Rows that the next signature may cover.
-    recent: BTreeMap<u64, ChainHash>,
+    recent_hashes: BTreeMap<u64, ChainHash>,
     seals: u64,
-    signed: u64,
+    last_signed_row: u64,
 }
 
 impl ExportVerifier {
@@ -35,7 +35,7 @@ impl ExportVerifier {
     #[must_use]
     pub fn new(start: HistoryHead, key: PublicKey) -> Self {
         let recent = BTreeMap::from([(start.number, start.hash)]);
-        Self { key, last: start, recent, seals: 0, signed: 0 }
+        Self { key, last: start, recent_hashes: recent, seals: 0, last_signed_row: 0 }
     }
 
     /// Verifies the next row against its stated hash.
@@ -48,20 +48,20 @@ impl ExportVerifier {
             return Err(ExportVerifyError::Changed(number));
         }
         if let HistoryRow::Seal(seal) = row {
-            let hash_matches = self.recent.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
+            let hash_matches = self.recent_hashes.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
             // A signature that covers only rows older than the export says nothing about the exported rows.
-            let is_in_export = self.recent.contains_key(&seal.number);
-            if !hash_matches || !self.key.verifies(seal) {
+            let is_in_export = self.recent_hashes.contains_key(&seal.number);
+            if !hash_matches || !self.key.has_signed(seal) {
                 return Err(ExportVerifyError::Seal(number));
             }
             if is_in_export {
                 self.seals += 1;
-                self.signed = seal.number;
-                self.recent = self.recent.split_off(&seal.number);
+                self.last_signed_row = seal.number;
+                self.recent_hashes = self.recent_hashes.split_off(&seal.number);
             }
         }
         self.last = HistoryHead { number, hash: *hash };
-        self.recent.insert(number, *hash);
+        self.recent_hashes.insert(number, *hash);
         Ok(())
     }
 
@@ -73,7 +73,7 @@ impl ExportVerifier {
 
     /// Returns the number of valid signatures and the last row that they cover.
     #[must_use]
-    pub const fn signed(&self) -> (u64, u64) {
-        (self.seals, self.signed)
+    pub const fn signature_coverage(&self) -> (u64, u64) {
+        (self.seals, self.last_signed_row)
     }
 }

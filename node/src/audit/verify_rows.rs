@@ -3,7 +3,7 @@
 use tessera_core::audit::HistoryRow;
 use tessera_core::audit::signature::SealV1;
 use tessera_raft::cluster::{HistoryCheck, HistoryError, HistoryHead};
-use tessera_raft::history::{ChainedRow, HistoryReader, chain};
+use tessera_raft::history::{ChainedRow, HistoryReader, next_chain_hash};
 
 use super::signing::PublicKey;
 use crate::node::Node;
@@ -64,7 +64,8 @@ impl<'a> RowVerifier<'a> {
                 break;
             }
             for row in more {
-                let is_linked = row.number == next && chain(&previous, row.number, &row.bytes) == row.hash;
+                let is_linked =
+                    row.number == next && next_chain_hash(&previous, row.number, &row.bytes) == row.hash;
                 previous = row.hash;
                 next = row.number.saturating_add(1);
                 let seal = parse_seal(&row).filter(|seal| seal.number >= first);
@@ -91,7 +92,8 @@ impl<'a> RowVerifier<'a> {
     /// Returns true if the signature is valid and matches the row that it refers to.
     fn is_valid_seal(&self, seal: &SealV1, rows: &[(ChainedRow, bool)]) -> bool {
         let stored = rows.iter().rev().find(|(row, _)| row.number == seal.number);
-        stored.is_some_and(|(row, _)| row.hash == seal.hash) && self.key.is_some_and(|key| key.verifies(seal))
+        stored.is_some_and(|(row, _)| row.hash == seal.hash)
+            && self.key.is_some_and(|key| key.has_signed(seal))
     }
 }
 
@@ -152,7 +154,7 @@ fn check_seals(
         next = last.number.saturating_add(1);
         for row in &rows {
             let Some(seal) = parse_seal(row) else { continue };
-            if !key.is_some_and(|key| key.verifies(&seal)) {
+            if !key.is_some_and(|key| key.has_signed(&seal)) {
                 check.error = Some(AuditSignatureError::Forged(row.number));
                 return Ok(check);
             }

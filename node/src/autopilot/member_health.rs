@@ -25,8 +25,8 @@ impl HealthTracker {
         for status in answers {
             let id = status.id;
             let close = self.lag.get(&id).copied().flatten().is_some_and(|lag| lag < MAX_PROMOTION_LAG);
-            track(&mut self.healthy_since, id, now, status.is_live() && close);
-            track(&mut self.unreachable_since, id, now, !status.reachable);
+            track_condition_start(&mut self.healthy_since, id, now, status.is_live() && close);
+            track_condition_start(&mut self.unreachable_since, id, now, !status.reachable);
         }
     }
 
@@ -49,7 +49,7 @@ impl HealthTracker {
 }
 
 /// Records when a condition became true, and clears the time when it is false.
-fn track(since: &mut NodeTimestamps, id: u64, now: Instant, condition: bool) {
+fn track_condition_start(since: &mut NodeTimestamps, id: u64, now: Instant, condition: bool) {
     if condition {
         since.entry(id).or_insert(now);
     } else {

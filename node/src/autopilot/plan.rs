@@ -10,8 +10,9 @@ use tessera_core::decide::cluster::node_registry::format_id_list;
 use tessera_core::record::{NodeEntry, NodeMemberV1, NodesV1};
 use tessera_raft::cluster::{MAX_PROMOTION_LAG, Member};
 
-/// How long a voter in the preferred zone must be healthy before it is made leader. Guards against flapping sites.
-const STABLE_BEFORE_TRANSFER: Duration = Duration::from_secs(20);
+/// How long a voter in the preferred zone must be healthy before it is made leader. This keeps leadership from moving
+/// to a site that is only intermittently available.
+const STABLE_TIME_BEFORE_LEADER_TRANSFER: Duration = Duration::from_secs(20);
 /// How long a surplus voter must be unreachable before it is removed.
 const REMOVE_SURPLUS_AFTER: Duration = Duration::from_secs(30);
 
@@ -37,7 +38,7 @@ pub(super) struct ClusterView {
     /// The members in the zone specified by `autopilot.leader_zone`.
     pub preferred_leaders: BTreeSet<u64>,
     /// The members that `cluster.voters_file` does not list.
-    pub surplus: BTreeSet<u64>,
+    pub surplus_nodes: BTreeSet<u64>,
 }
 
 /// The settings that are configured with `tessera config set autopilot.…`.
@@ -131,8 +132,8 @@ fn format_subject(dead: &[u64]) -> String {
 struct Planner<'a> {
     record: &'a NodesV1,
     view: &'a ClusterView,
-    rules: &'a AutopilotSettings,
-    live: BTreeSet<u64>,
+    settings: &'a AutopilotSettings,
+    live_nodes: BTreeSet<u64>,
 }
 
 /// Returns the next step, or `None` if nothing needs doing or nothing can be done safely.
@@ -140,14 +141,14 @@ struct Planner<'a> {
 pub(super) fn next(record: &NodesV1, view: &ClusterView, rules: &AutopilotSettings) -> Option<Step> {
     let id_if_live = |(id, health): (&u64, &Health)| health.unreachable_for.is_none().then_some(*id);
     let live = view.health.iter().filter_map(id_if_live).chain([view.leader]).collect();
-    let planner = Planner { record, view, rules, live };
+    let planner = Planner { record, view, settings: rules, live_nodes: live };
     planner
         .finish_replacement()
         .or_else(|| planner.remove())
-        .or_else(|| planner.admit())
+        .or_else(|| planner.plan_admission())
         .or_else(|| planner.promote())
-        .or_else(|| planner.retire_dead())
-        .or_else(|| planner.move_to_preferred_zone())
+        .or_else(|| planner.retire_dead_node())
+        .or_else(|| planner.move_leader_to_preferred_zone())
 }
 
 impl Planner<'_> {
@@ -166,13 +167,13 @@ impl Planner<'_> {
         self.view.health.get(&id).copied().unwrap_or_default()
     }
 
-    /// Retires a node once its replacement is a voter, or has taken over its address.
+    /// Retires a node once its replacement has become a voter or has taken over the old node's address.
     fn finish_replacement(&self) -> Option<Step> {
         self.recorded_members().find_map(|(new, member)| {
             let old = member.replaces.filter(|old| self.is_member(*old))?;
             let same_address =
                 self.view.members.get(&old).is_some_and(|address| *address.raft_addr == *member.raft_addr);
-            let is_safe = check_removal(&self.view.voters, &self.live, old).is_ok();
+            let is_safe = check_removal(&self.view.voters, &self.live_nodes, old).is_ok();
             (self.view.voters.contains(&new) || (same_address && is_safe)).then_some(Step::Retire(old))
         })
     }
@@ -184,7 +185,7 @@ impl Planner<'_> {
             if !self.view.voters.contains(&id) {
                 return Some(Step::Remove(id));
             }
-            if check_removal(&self.view.voters, &self.live, id).is_err() {
+            if check_removal(&self.view.voters, &self.live_nodes, id).is_err() {
                 continue;
             }
             if id != self.view.leader {
@@ -200,13 +201,13 @@ impl Planner<'_> {
     /// Picks the next leader: the most up-to-date reachable voter that is not being removed.
     fn successor(&self) -> Option<u64> {
         let is_staying =
-            |id: &&u64| **id != self.view.leader && self.is_member(**id) && self.live.contains(*id);
+            |id: &&u64| **id != self.view.leader && self.is_member(**id) && self.live_nodes.contains(*id);
         let candidates = self.view.voters.iter().filter(is_staying).copied();
         candidates.min_by_key(|id| self.health(*id).lag.unwrap_or(u64::MAX))
     }
 
     /// Adds a node from the `Nodes` record to the Raft membership, or updates its address there.
-    fn admit(&self) -> Option<Step> {
+    fn plan_admission(&self) -> Option<Step> {
         self.recorded_members().find_map(|(id, member)| {
             let address =
                 Member { raft_addr: member.raft_addr.to_string(), api_url: member.api_url.to_string() };
@@ -227,7 +228,7 @@ impl Planner<'_> {
         self.recorded_members().find_map(|(id, member)| {
             let waiting = self.view.members.contains_key(&id) && !self.view.voters.contains(&id);
             let health = self.health(id);
-            let wait = if member.first { Duration::ZERO } else { self.rules.promote_after };
+            let wait = if member.first { Duration::ZERO } else { self.settings.promote_after };
             let ready = health.healthy_for.is_some_and(|time| time >= wait)
                 && health.lag.is_some_and(|lag| lag < MAX_PROMOTION_LAG);
             if !waiting || !ready {
@@ -235,7 +236,7 @@ impl Planner<'_> {
             }
             let old = member.replaces.filter(|old| self.view.voters.contains(old) && self.is_member(*old));
             let voters = self.view.voters.iter().copied().filter(|voter| Some(*voter) != old);
-            if !has_quorum(&voters.chain([id]).collect(), &self.live) {
+            if !has_quorum(&voters.chain([id]).collect(), &self.live_nodes) {
                 return None;
             }
             match old {
@@ -247,29 +248,32 @@ impl Planner<'_> {
     }
 
     /// Retires a voter that has been unreachable for too long, if that is safe.
-    fn retire_dead(&self) -> Option<Step> {
-        if self.view.voters.len() <= self.rules.voters_min {
+    fn retire_dead_node(&self) -> Option<Step> {
+        if self.view.voters.len() <= self.settings.voters_min {
             return None;
         }
         let dead = |id: &u64| {
             let Some(time) = self.health(*id).unreachable_for else { return false };
-            self.rules.remove_dead_after.is_some_and(|limit| time >= limit)
-                || (self.view.surplus.contains(id) && time >= REMOVE_SURPLUS_AFTER)
+            self.settings.remove_dead_after.is_some_and(|limit| time >= limit)
+                || (self.view.surplus_nodes.contains(id) && time >= REMOVE_SURPLUS_AFTER)
         };
         let candidates = self.view.voters.iter().copied().filter(|id| self.is_member(*id) && dead(id));
         candidates
             .filter(|id| *id != self.view.leader)
-            .find(|id| check_removal(&self.view.voters, &self.live, *id).is_ok())
+            .find(|id| check_removal(&self.view.voters, &self.live_nodes, *id).is_ok())
             .map(Step::Retire)
     }
 
-    fn move_to_preferred_zone(&self) -> Option<Step> {
+    fn move_leader_to_preferred_zone(&self) -> Option<Step> {
         if self.view.preferred_leaders.contains(&self.view.leader) {
             return None;
         }
         let mut candidates = self.view.preferred_leaders.intersection(&self.view.voters).copied();
         candidates
-            .find(|id| self.is_member(*id) && self.health(*id).healthy_for >= Some(STABLE_BEFORE_TRANSFER))
+            .find(|id| {
+                self.is_member(*id)
+                    && self.health(*id).healthy_for >= Some(STABLE_TIME_BEFORE_LEADER_TRANSFER)
+            })
             .map(Step::TransferLeadership)
     }
 }

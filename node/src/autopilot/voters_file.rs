@@ -1,4 +1,4 @@
-//! Reads `cluster.voters_file`, in which a deployment tool lists the addresses that should have a voter.
+//! Reads `cluster.voters_file`, in which a deployment tool lists the addresses of the nodes that should be voters.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use crate::node::Node;
 
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 
-/// The declared cluster addresses. An empty set declares nothing.
+/// The cluster addresses listed in the voters file. An empty set is treated as if there were no list.
 #[derive(Debug, Default)]
 pub(super) struct DeclaredVoters(BTreeSet<String>);
 
@@ -28,16 +28,17 @@ impl DeclaredVoters {
         Self(text.split(',').flat_map(str::split_whitespace).map(str::to_owned).collect())
     }
 
-    /// Returns the declared addresses that have no voter.
-    pub(super) fn missing(&self, members: &[NodeStatus]) -> Vec<String> {
+    /// Returns the addresses in the voters file that do not belong to any current voter.
+    pub(super) fn missing_voters(&self, members: &[NodeStatus]) -> Vec<String> {
         let has_voter = |address: &str| members.iter().any(|node| node.voter && node.raft_addr == address);
         self.0.iter().filter(|address| !has_voter(address)).cloned().collect()
     }
 
-    /// Returns the members that are not declared. Returns none while a declared voter is missing, so that a mistyped
-    /// address removes nothing and the cluster never shrinks below the declared size.
-    pub(super) fn surplus(&self, members: &[NodeStatus]) -> BTreeSet<u64> {
-        if self.0.is_empty() || !self.missing(members).is_empty() {
+    /// Returns the members that are not listed in the voters file. Returns an empty set while a listed voter is missing
+    /// from the cluster, so that a mistyped address removes nothing and the cluster never shrinks below the declared
+    /// size.
+    pub(super) fn surplus_nodes(&self, members: &[NodeStatus]) -> BTreeSet<u64> {
+        if self.0.is_empty() || !self.missing_voters(members).is_empty() {
             return BTreeSet::new();
         }
         members.iter().filter(|node| !self.0.contains(&node.raft_addr)).map(|node| node.id).collect()
@@ -66,8 +67,8 @@ mod tests {
             ("a:1 b:1 d:1", "d:1", &[]),
         ] {
             let declared = DeclaredVoters::parse(text);
-            assert_eq!(declared.missing(&members).concat(), missing, "{text}");
-            assert_eq!(Vec::from_iter(declared.surplus(&members)), surplus, "{text}");
+            assert_eq!(declared.missing_voters(&members).concat(), missing, "{text}");
+            assert_eq!(Vec::from_iter(declared.surplus_nodes(&members)), surplus, "{text}");
         }
     }
 }

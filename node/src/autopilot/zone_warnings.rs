@@ -45,7 +45,8 @@ pub(super) fn warnings(nodes: &[NodeStatus], leader_zone: Option<&str>) -> Vec<Z
 mod tests {
     use super::*;
 
-    /// One letter per node: its zone, or `-` for none, `?` for an unreachable voter, `A` for a learner in zone `a`.
+    /// Builds node statuses from `layout`, which has one character per node. A lowercase letter is a voter in that
+    /// zone, `-` is a node without a zone, `?` is an unreachable voter, and `A` is a learner in zone `a`.
     fn nodes(layout: &str) -> Vec<NodeStatus> {
         let node = |letter: char| NodeStatus {
             voter: !letter.is_uppercase(),

@@ -40,9 +40,9 @@ const CHUNK_LEN: u32 = 64 * 1024;
 /// Maximum chunk size accepted when reading a file.
 const CHUNK_MAX: u32 = 16 * 1024 * 1024;
 /// RFC 9106 section 4, second recommended option: 64 MiB, 3 passes, 4 lanes.
-const COST: Cost = Cost { memory_kib: 64 * 1024, passes: 3, lanes: 4 };
+const KDF_COST: KdfCost = KdfCost { memory_kib: 64 * 1024, passes: 3, lanes: 4 };
 /// The highest argon2id cost accepted when reading: 1 GiB, 16 passes, 16 lanes.
-const COST_MAX: Cost = Cost { memory_kib: 1024 * 1024, passes: 16, lanes: 16 };
+const COST_MAX: KdfCost = KdfCost { memory_kib: 1024 * 1024, passes: 16, lanes: 16 };
 /// The shortest passphrase accepted for a new backup.
 pub const PASSPHRASE_CHARACTERS_MIN: usize = 12;
 
@@ -63,13 +63,13 @@ impl std::fmt::Debug for BackupKey {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Cost {
+struct KdfCost {
     memory_kib: u32,
     passes: u32,
     lanes: u32,
 }
 
-const NO_COST: Cost = Cost { memory_kib: 0, passes: 0, lanes: 0 };
+const NO_COST: KdfCost = KdfCost { memory_kib: 0, passes: 0, lanes: 0 };
 
 #[derive(Debug, thiserror::Error)]
 pub enum ContainerError {
@@ -127,8 +127,8 @@ fn io_error(action: &'static str) -> impl Fn(io::Error) -> ContainerError {
 struct Header {
     source: u8,
     salt: [u8; 16],
-    cost: Cost,
-    chunk: u32,
+    cost: KdfCost,
+    chunk_size: u32,
 }
 
 const PASSPHRASE: u8 = 1;
@@ -144,7 +144,7 @@ impl Header {
         bytes.extend_from_slice(MAGIC);
         bytes.extend_from_slice(&[VERSION, self.source]);
         bytes.extend_from_slice(&self.salt);
-        for number in [self.cost.memory_kib, self.cost.passes, self.cost.lanes, self.chunk] {
+        for number in [self.cost.memory_kib, self.cost.passes, self.cost.lanes, self.chunk_size] {
             bytes.extend_from_slice(&number.to_le_bytes());
         }
         let crc = crc32fast::hash(&bytes);
@@ -172,7 +172,8 @@ impl Header {
         let [memory_kib, passes, lanes, chunk] = *numbers.as_slice() else {
             return Err(ContainerError::CorruptHeader);
         };
-        let head = Self { source, salt: *salt, cost: Cost { memory_kib, passes, lanes }, chunk };
+        let head =
+            Self { source, salt: *salt, cost: KdfCost { memory_kib, passes, lanes }, chunk_size: chunk };
         if head.is_within_limits() { Ok(head) } else { Err(ContainerError::CorruptHeader) }
     }
 
@@ -186,7 +187,7 @@ impl Header {
             KEY_FILE => self.cost == NO_COST,
             _ => false,
         };
-        cost && (1..=CHUNK_MAX).contains(&self.chunk)
+        cost && (1..=CHUNK_MAX).contains(&self.chunk_size)
     }
 }
 
@@ -204,7 +205,8 @@ impl BackupSecret {
         }
     }
 
-    /// Returns whether the secret is strong enough for a file that contains the cluster key.
+    /// Returns true if the secret is a key file. Only a key file is strong enough to encrypt a backup that contains the
+    /// cluster key.
     #[must_use]
     pub const fn is_key_file(&self) -> bool {
         matches!(self, Self::Key(_))
@@ -215,7 +217,7 @@ impl BackupSecret {
         match self {
             Self::Key(key) => secret.copy_from_slice(&*key.0),
             Self::Passphrase(passphrase) => {
-                let Cost { memory_kib, passes, lanes } = header.cost;
+                let KdfCost { memory_kib, passes, lanes } = header.cost;
                 let params =
                     Params::new(memory_kib, passes, lanes, Some(32)).map_err(ContainerError::Argon2)?;
                 Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
@@ -223,15 +225,15 @@ impl BackupSecret {
                     .map_err(ContainerError::Argon2)?;
             }
         }
-        let data = derive(&secret, b"tessera backup data 1", bytes);
+        let data = derive_subkey(&secret, b"tessera backup data 1", bytes);
         Ok(DerivedKeys {
-            head: derive(&secret, b"tessera backup head 1", bytes),
+            head: derive_subkey(&secret, b"tessera backup head 1", bytes),
             data: Aes256Gcm::new((&*data).into()),
         })
     }
 }
 
-fn derive(secret: &[u8; 32], label: &[u8], head: &[u8]) -> Zeroizing<[u8; 32]> {
+fn derive_subkey(secret: &[u8; 32], label: &[u8], head: &[u8]) -> Zeroizing<[u8; 32]> {
     Zeroizing::new(hmac_sha256(secret, &[label, head]))
 }
 
@@ -262,8 +264,8 @@ impl<W: Write> Encryptor<W> {
         {
             return Err(ContainerError::WeakPassphrase);
         }
-        let cost = if secret.is_key_file() { NO_COST } else { COST };
-        let head = Header { source: secret.source(), salt: entropy::bytes()?, cost, chunk: CHUNK_LEN };
+        let cost = if secret.is_key_file() { NO_COST } else { KDF_COST };
+        let head = Header { source: secret.source(), salt: entropy::bytes()?, cost, chunk_size: CHUNK_LEN };
         let bytes = head.encode();
         let keys = secret.keys(&head, &bytes)?;
         let tag = hmac_sha256(&*keys.head, &[&bytes]);
@@ -351,7 +353,7 @@ impl<R: Read> Decryptor<R> {
         if !mac_matches(&keys) {
             return Err(ContainerError::WrongSecret(given));
         }
-        let stored_len = usize::try_from(head.chunk).unwrap_or(usize::MAX).saturating_add(TAG_LEN);
+        let stored_len = usize::try_from(head.chunk_size).unwrap_or(usize::MAX).saturating_add(TAG_LEN);
         let next = read_up_to(&mut input, stored_len).map_err(io_error("read"))?;
         let chunk = Zeroizing::new(Vec::new());
         Ok(Self { input, cipher: keys.data, stored_len, next, chunk, offset: 0, number: 0, ended: false })

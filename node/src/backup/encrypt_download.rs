@@ -12,7 +12,7 @@ struct EncryptingTee<W> {
     stream: BackupStream,
     chunk: Vec<u8>,
     offset: usize,
-    sealer: Encryptor<W>,
+    encryptor: Encryptor<W>,
 }
 
 impl<W: Write> Read for EncryptingTee<W> {
@@ -20,7 +20,7 @@ impl<W: Write> Read for EncryptingTee<W> {
         if self.offset == self.chunk.len() {
             let Some(chunk) = self.stream.blocking_recv() else { return Ok(0) };
             self.chunk = chunk?;
-            self.sealer.write_all(&self.chunk)?;
+            self.encryptor.write_all(&self.chunk)?;
             self.offset = 0;
         }
         let mut rest = self.chunk.get(self.offset..).unwrap_or_default();
@@ -38,9 +38,9 @@ pub fn seal(stream: BackupStream, secret: &BackupSecret, out: impl Write) -> io:
     let mut sealer = Encryptor::begin(out, secret)?;
     // Write 0 as the length of the cluster key file, because this backup does not include one.
     sealer.write_all(&0_u32.to_le_bytes())?;
-    let mut tee = EncryptingTee { stream, chunk: Vec::new(), offset: 0, sealer };
+    let mut tee = EncryptingTee { stream, chunk: Vec::new(), offset: 0, encryptor: sealer };
     let mut archive = ArchiveReader::open(&mut tee).map_err(io::Error::other)?;
     while archive.next_record().map_err(io::Error::other)?.is_some() {}
-    tee.sealer.finish()?;
+    tee.encryptor.finish()?;
     Ok(())
 }

@@ -35,10 +35,10 @@ impl BackupContents {
                     key.id.0
                 )));
             }
-            if key.unreadable > 0 {
+            if key.unreadable_count > 0 {
                 return Err(BackupError::WrongKeys(format!(
                     "failed to decrypt {} secrets in the backup with key {}",
-                    key.unreadable, key.id.0
+                    key.unreadable_count, key.id.0
                 )));
             }
         }
@@ -53,13 +53,13 @@ pub struct KeyReport {
     /// Number of secrets encrypted with this key.
     pub sealed: u64,
     /// Number of PIN hashes that use this key.
-    pub pins: u64,
+    pub pin_count: u64,
     /// The key's hex check value, as printed by `tessera key status` and `tessera key show`.
     pub check: String,
     /// Whether the key was supplied by the caller or included in the backup.
     pub is_available: bool,
     /// Number of corrupt secrets, which fail to decrypt although the key is available.
-    pub unreadable: u64,
+    pub unreadable_count: u64,
 }
 
 /// Reads a whole backup. Decrypts every secret if `keys` is given or the file includes keys.
@@ -90,10 +90,10 @@ pub fn inspect(
         KeyReport {
             id,
             sealed: key.sealed,
-            pins: key.pins,
+            pin_count: key.pins,
             check: hex(&key.check),
             is_available: ring.as_ref().is_some_and(|ring| ring.check_value(id).is_some()),
-            unreadable: unreadable.get(&id).copied().unwrap_or_default(),
+            unreadable_count: unreadable.get(&id).copied().unwrap_or_default(),
         }
     };
     let included_keys = backup.keys.as_ref().map(|keys| keys.ids().collect());

@@ -24,7 +24,7 @@ pub enum BackupKeyError {
     #[error(
         "{0} is not a backup key file: expected 'tessera-backup-key 1' and a line of 64 hexadecimal digits"
     )]
-    Content(String),
+    InvalidContent(String),
     #[error(transparent)]
     NoEntropy(#[from] NoEntropy),
 }
@@ -39,7 +39,7 @@ impl BackupKey {
             let (first, key, rest) = (lines.next()?, lines.next()?, lines.next());
             (first == FIRST_LINE && rest.is_none()).then(|| from_hex(key))?
         });
-        key.map(Self).ok_or_else(|| BackupKeyError::Content(path.display().to_string()))
+        key.map(Self).ok_or_else(|| BackupKeyError::InvalidContent(path.display().to_string()))
     }
 
     /// Writes a file with a new random key and mode 0600; an existing file is never overwritten.
@@ -54,7 +54,7 @@ impl BackupKey {
             let _ = write!(text, "{byte:02x}");
         }
         text.push('\n');
-        Ok(file::create_secret(path, text.as_bytes())?)
+        Ok(file::create_secret_file(path, text.as_bytes())?)
     }
 }
 
@@ -93,9 +93,9 @@ mod tests {
         .enumerate()
         {
             let path = dir.path().join(number.to_string());
-            file::create_secret(&path, text.as_bytes()).unwrap();
+            file::create_secret_file(&path, text.as_bytes()).unwrap();
             let error = BackupKey::load(&path).unwrap_err();
-            assert!(matches!(error, BackupKeyError::Content(_)), "{text}");
+            assert!(matches!(error, BackupKeyError::InvalidContent(_)), "{text}");
             assert!(!format!("{error} {error:?}").contains("abab"));
         }
     }

@@ -25,7 +25,7 @@ use crate::keys::{ClusterKeys, hex, is_missing};
 pub struct RestoreOptions {
     pub now: UnixMillis,
     /// Number of OTPs to skip per token; TOTP tokens advance to the current time. `None` leaves counters unchanged.
-    pub advance: Option<u64>,
+    pub otps_to_skip: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -37,8 +37,8 @@ pub struct RestoreReport {
     pub wrote_key_file: bool,
 }
 
-/// Creates the data directory of a new cluster's first node from its configuration. The backup is read twice: nothing
-/// is written before all of it has been verified.
+/// Restores a backup into the configured data directory of a new cluster's first node. The backup is read twice:
+/// nothing is written before all of it has been verified.
 ///
 /// # Errors
 /// Fails if the backup or the keys are invalid, the directory is not empty, or the cluster ID is unchanged.
@@ -79,7 +79,10 @@ fn target(config: &NodeConfig) -> RestoreTarget {
         data_dir: config.node.data_dir.clone(),
         cluster_id: config.cluster.id.clone(),
         node_id: config.node.id,
-        advertised: Member { raft_addr: config.cluster.advertise.clone(), api_url: config.http.url.clone() },
+        advertised_member: Member {
+            raft_addr: config.cluster.advertised_address.clone(),
+            api_url: config.http.url.clone(),
+        },
     }
 }
 
@@ -101,7 +104,7 @@ fn decide_restore(
         "restored from revision {} of cluster {}, whose audit trail had {} rows with the chain hash {history}",
         header.revision, header.cluster, header.history_number
     );
-    let request = Restore { origin, advance: options.advance };
+    let request = Restore { origin, otps_to_skip: options.otps_to_skip };
     match decide(state, Arc::new(Configuration::load(state)), facts, &request) {
         Step::Done(decision) => Ok((decision.reply.map_err(|refusal| refusal.to_string())?, decision.txn)),
         Step::Defect(defect) => Err(defect.to_string()),

@@ -19,7 +19,7 @@ use crate::run::RunError;
 const CHUNK_BYTES: usize = 64 * 1024;
 /// Chunks buffered for the receiver. Together with the chunk being filled, this bounds a backup's memory use.
 const BUFFERED_CHUNKS: usize = 4;
-/// A receiver that stalls for this long is dropped, to release the pinned state.
+/// If the receiver stalls for this long, it is dropped so that the state snapshot held for the backup can be released.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A stream of archive chunks. If the stream is cut short, the reader sees an error or finds no trailer.
@@ -34,7 +34,8 @@ pub enum StartBackupError {
 }
 
 impl Node {
-    /// Starts sending the whole state, with everything committed before this call. Only one backup is sent at a time.
+    /// Starts streaming a backup of the whole state, including everything committed before this call. Only one backup
+    /// is streamed at a time.
     pub async fn backup(&self, caller: Caller) -> Result<BackupStream, StartBackupError> {
         let Ok(permit) = self.backup_permits().try_acquire_owned() else {
             let text = "a backup of this node is already in progress: wait for it to finish";
@@ -62,14 +63,14 @@ impl Node {
 /// Lists the cluster keys needed to decrypt `state`, including a check value for each key that this node has.
 fn required_keys(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
     let found = ClusterKeyUsage::of(state);
-    let mut ids: Vec<KeyId> = found.sealed.keys().chain(found.pins.keys()).copied().collect();
+    let mut ids: Vec<KeyId> = found.sealed.keys().chain(found.pin_counts_by_key.keys()).copied().collect();
     ids.sort_unstable();
     ids.dedup();
     let key = |id: KeyId| ArchiveKey {
         id: id.0,
         check: keyring.check_value(id).map(|check| check.to_vec()).unwrap_or_default(),
         sealed: found.sealed.get(&id).copied().unwrap_or_default(),
-        pins: found.pins.get(&id).copied().unwrap_or_default(),
+        pins: found.pin_counts_by_key.get(&id).copied().unwrap_or_default(),
     };
     ids.into_iter().map(key).collect()
 }

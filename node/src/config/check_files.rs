@@ -25,7 +25,7 @@ pub(super) fn password(path: &Path) -> Result<SecretText, String> {
 }
 
 /// Reads a file that contains only the node ID.
-pub(super) fn node_id(path: &Path) -> Result<u64, String> {
+pub(super) fn read_node_id_file(path: &Path) -> Result<u64, String> {
     let content = file::read(path, NODE_ID_BYTES_MAX).map_err(|error| {
         let missing = error.kind() == std::io::ErrorKind::NotFound;
         let hint = if missing { "; create it with `tessera cluster provision`" } else { "" };
@@ -43,7 +43,8 @@ impl NodeConfig {
         if let Err(error) = ClusterKeys::load(&self.cluster.key_file) {
             problems.push(format!("cluster.key_file: {}", error_chain(&error)));
         }
-        // A node with the CA's key replaces its certificate at startup, so that may be missing or expired.
+        // A node that has the CA's private key renews its own certificate at startup, so the certificate is allowed to
+        // be missing or expired here.
         let cluster_tls = match &self.cluster.renewal {
             Some(renewal) => tls::load_ca(&self.cluster.tls.ca, &renewal.ca_key_file).map(drop),
             None => tls::load(&self.cluster.tls, &self.cluster.id, self.node.id).map(drop),

@@ -1,4 +1,4 @@
-//! The settings with which a node issues its own certificate.
+//! Settings that a node uses to issue its own certificate.
 
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -19,7 +19,8 @@ pub struct Renewal {
 
 impl Renewal {
     pub const DEFAULT_LIFETIME_SECONDS: u64 = 365 * DAY;
-    /// Apple's clients reject certificates that are valid for more than 825 days, and ours are backdated by one.
+    /// Apple's clients reject certificates that are valid for more than 825 days, and our certificates are backdated by
+    /// one day.
     pub const LIFETIME_SECONDS: RangeInclusive<u64> = 20..=824 * DAY;
 
     pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
@@ -32,7 +33,7 @@ impl Renewal {
         Some(Self { ca_key_file: reader.take_path("cluster.ca_key_file")?, aliases, lifetime })
     }
 
-    /// Returns the certificate's hosts for a node with this `host:port`.
+    /// Returns the host names and addresses to include in the certificate of a node that advertises this `host:port`.
     pub(crate) fn hosts(&self, advertise: &str) -> Vec<String> {
         let host = advertise.rsplit_once(':').map_or(advertise, |(host, _)| host).trim_matches(['[', ']']);
         std::iter::once(host.to_owned()).chain(self.aliases.iter().cloned()).collect()

@@ -33,13 +33,14 @@ pub struct ClusterSection {
     /// Listen address for cluster traffic.
     pub listen: SocketAddr,
     /// The address that other nodes connect to.
-    pub advertise: String,
+    pub advertised_address: String,
     /// Whether this node creates the cluster if there is none yet. True on exactly one node.
     pub bootstrap: bool,
     /// Peers to contact on the first start, in addition to `members`.
     pub join: Vec<String>,
     pub join_token: Option<JoinToken>,
-    /// Lists the addresses that should have a voter. It may change while the node runs.
+    /// A file that lists the addresses of the nodes that should be voters. The file may change while the node is
+    /// running.
     pub voters_file: Option<PathBuf>,
     pub key_file: PathBuf,
     /// CA, certificate and private key.
@@ -102,7 +103,7 @@ pub struct HttpSection {
     /// Number of HTTP worker threads; 0 means one per CPU.
     pub threads: usize,
     /// How long the node drains after SIGTERM before it stops accepting connections.
-    pub drain: Duration,
+    pub drain_duration: Duration,
     /// Disabled parts of the web interface, identified by their first URL path segment.
     pub disabled_controllers: Vec<String>,
     /// Compatibility endpoints for clients written for other servers: `getsession`, `privacyidea`.
@@ -115,8 +116,8 @@ pub struct HttpSection {
 
 /// The default clients for `/metrics`: loopback and private networks.
 ///
-/// These networks are not reachable from the Internet (RFC 1918, 6598, 4193, 3927 and 4291, 2.5.6), and are where a
-/// Prometheus server next to the cluster would be.
+/// These networks are not reachable from the Internet (RFC 1918, 6598, 4193, 3927 and 4291, 2.5.6), and a Prometheus
+/// server deployed alongside the cluster is typically on one of them.
 pub(super) const PRIVATE_NETWORKS: [&str; 9] = [
     "127.0.0.0/8",
     "::1",
@@ -143,7 +144,8 @@ pub struct SessionSection {
     pub lifetime_seconds: u64,
     /// Maximum session lifetime from sign-in, regardless of renewals.
     pub max_lifetime_seconds: u64,
-    /// Tokens with less than this many seconds left are refreshed; 0 disables refresh (`JWT_ACCESS_TOKEN_REFRESH`).
+    /// Session tokens with less than this many seconds left are refreshed; 0 disables refresh
+    /// (`JWT_ACCESS_TOKEN_REFRESH`).
     pub refresh_seconds: u64,
     /// Whether cookies have the `Secure` attribute (`SESSION_COOKIE_SECURE`).
     pub cookie_secure: bool,
@@ -165,7 +167,7 @@ impl Default for SessionSection {
 pub struct LimitsSection {
     /// Failed logins per minute from one client address; 0 for no limit.
     pub client_refusals: u64,
-    /// Failed logins per minute for one user; 0 for no limit.
+    /// Maximum number of failed logins per minute for one user; 0 means no limit.
     pub user_refusals: u64,
     /// Client addresses and networks that are exempt from the limits.
     pub trusted_clients: Vec<String>,

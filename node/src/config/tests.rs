@@ -2,7 +2,7 @@ use super::*;
 
 const EXAMPLE: &str = include_str!("../../../deploy/node.example.toml");
 
-const MINIMAL: &str = r#"
+const MINIMAL_CONFIG: &str = r#"
 [node]
 id = 1
 data_dir = "data"
@@ -39,7 +39,7 @@ fn full_example() -> String {
 
 #[test]
 fn minimal_config_uses_defaults() {
-    let config = parse(MINIMAL, &[]).unwrap();
+    let config = parse(MINIMAL_CONFIG, &[]).unwrap();
     assert_eq!(config.node.data_dir, Path::new("/etc/tessera/data"));
     assert_eq!(config.cluster.tls.ca, Path::new("/etc/tessera/ca.pem"));
     assert_eq!(config.cluster.commit_timeout, Duration::from_secs(5));
@@ -65,7 +65,7 @@ fn minimal_config_uses_defaults() {
 /// The default address is dual-stack if IPv6 is available. An explicitly configured address is used as is.
 #[test]
 fn listens_on_ipv4_and_ipv6_by_default() {
-    let config = parse(MINIMAL, &[]).unwrap();
+    let config = parse(MINIMAL_CONFIG, &[]).unwrap();
     let (cluster, http) = (config.cluster.listen, config.http.listen);
     assert_eq!((cluster.port(), http.port()), (7580, 7480));
     let both = Path::new("/proc/net/if_inet6").exists();
@@ -77,7 +77,7 @@ fn listens_on_ipv4_and_ipv6_by_default() {
         std::net::TcpStream::connect(("127.0.0.1", port)).unwrap();
     }
     let written = [("TESSERA_HTTP_LISTEN", "0.0.0.0:1"), ("TESSERA_CLUSTER_LISTEN", "0.0.0.0:2")];
-    let config = parse(MINIMAL, &written).unwrap();
+    let config = parse(MINIMAL_CONFIG, &written).unwrap();
     assert_eq!(config.http.listen, "0.0.0.0:1".parse().unwrap());
     assert_eq!(config.cluster.listen, "0.0.0.0:2".parse().unwrap());
 }
@@ -102,7 +102,7 @@ fn join_addresses_are_read_from_incomplete_config() {
 fn node_id_is_read_from_file() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("node-id");
-    let text = MINIMAL.replace("id = 1\n", &format!("id_file = {:?}\n", file.to_str().unwrap()));
+    let text = MINIMAL_CONFIG.replace("id = 1\n", &format!("id_file = {:?}\n", file.to_str().unwrap()));
     let problems = parse(&text, &[]).unwrap_err();
     assert!(
         problems[0].starts_with("line 3: node.id_file: cannot read") && problems[0].contains("provision")
@@ -156,7 +156,7 @@ fn environment_overrides_file() {
         ("TESSERA_PORT_7480_TCP", "tcp://10.0.0.1:7480"),
         ("TESSERA_URL", "http://127.0.0.1"),
     ];
-    let config = parse(MINIMAL, &environment).unwrap();
+    let config = parse(MINIMAL_CONFIG, &environment).unwrap();
     assert_eq!(config.node.id, 7);
     assert_eq!(config.http.listen, "127.0.0.1:1234".parse().unwrap());
     assert_eq!(config.http.trusted_proxies, ["127.0.0.1", "10.0.0.0/8"]);
@@ -169,7 +169,7 @@ fn environment_overrides_file() {
 #[test]
 fn problems_in_the_environment_name_the_variable() {
     let problems =
-        parse(MINIMAL, &[("TESSERA_NODE_ID", "one"), ("TESSERA_MEMBERS", "[{id = 1}]")]).unwrap_err();
+        parse(MINIMAL_CONFIG, &[("TESSERA_NODE_ID", "one"), ("TESSERA_MEMBERS", "[{id = 1}]")]).unwrap_err();
     for expected in [
         "environment variable TESSERA_NODE_ID: node.id: expected a non-negative number",
         "environment variable TESSERA_MEMBERS: members[0].cluster: is missing",
@@ -183,12 +183,12 @@ fn problems_in_the_environment_name_the_variable() {
 fn values_never_appear_in_errors_or_debug_output() {
     let secret = "Tr0mbone";
     let texts = [
-        format!("{MINIMAL}\n[admin]\nuser = \"a\"\npassword = {secret}\n"),
-        format!("{MINIMAL}\n[admin]\nuser = \"a\"\npassword = \"{secret}\n"),
-        format!("{MINIMAL}\n[admin]\nuser = \"a\"\npassword = [\"{secret}\"]\n"),
-        format!("{MINIMAL}\n[admin]\nuser = \"a\"\npasswort = \"{secret}\"\n"),
-        format!("{MINIMAL}\n[admin]\npassword = \"{secret}\"\npassword = \"{secret}\"\n"),
-        format!("{MINIMAL}\n[log]\nlevel = \"{secret}\"\nformat = \"{secret}\"\n"),
+        format!("{MINIMAL_CONFIG}\n[admin]\nuser = \"a\"\npassword = {secret}\n"),
+        format!("{MINIMAL_CONFIG}\n[admin]\nuser = \"a\"\npassword = \"{secret}\n"),
+        format!("{MINIMAL_CONFIG}\n[admin]\nuser = \"a\"\npassword = [\"{secret}\"]\n"),
+        format!("{MINIMAL_CONFIG}\n[admin]\nuser = \"a\"\npasswort = \"{secret}\"\n"),
+        format!("{MINIMAL_CONFIG}\n[admin]\npassword = \"{secret}\"\npassword = \"{secret}\"\n"),
+        format!("{MINIMAL_CONFIG}\n[log]\nlevel = \"{secret}\"\nformat = \"{secret}\"\n"),
         format!("[cluster]\nid = \"{secret}\"\ntiming = \"{secret}\"\nadvertise = \"{secret}\"\n"),
     ];
     for text in texts {
@@ -196,7 +196,7 @@ fn values_never_appear_in_errors_or_debug_output() {
         assert!(!problems.is_empty());
         assert!(!format!("{problems:?}").contains(secret), "{problems:?}");
     }
-    let config = parse(MINIMAL, &[("TESSERA_ADMIN_PASSWORD", secret)]).unwrap();
+    let config = parse(MINIMAL_CONFIG, &[("TESSERA_ADMIN_PASSWORD", secret)]).unwrap();
     assert_eq!(config.admin.first, Some(("admin".to_owned(), secret.into())));
     assert!(!format!("{config:?}").contains(secret));
 }
@@ -213,7 +213,7 @@ fn members_must_contain_the_node_and_be_distinct() {
         format!("[[members]]\nid = {id}\ncluster = \"{host}:7580\"\nhttp = \"http://{host}:7480\"\n")
     };
     let three = [member(1, "otp1.example.com"), member(2, "otp2"), member(3, "otp3")].concat();
-    assert_eq!(parse(&format!("{MINIMAL}{three}"), &[]).unwrap().members.len(), 3);
+    assert_eq!(parse(&format!("{MINIMAL_CONFIG}{three}"), &[]).unwrap().members.len(), 3);
     let cases = [
         ([member(2, "otp2"), member(3, "otp3")].concat(), "must include this node"),
         ([member(1, "otp9"), member(2, "otp2")].concat(), "differs from cluster.advertise"),
@@ -222,7 +222,7 @@ fn members_must_contain_the_node_and_be_distinct() {
         ([three, "[[members]]\nid = 4\nweight = 1\n".to_owned()].concat(), "members[3].weight: unknown key"),
     ];
     for (members, expected) in cases {
-        let problems = parse(&format!("{MINIMAL}{members}"), &[]).unwrap_err();
+        let problems = parse(&format!("{MINIMAL_CONFIG}{members}"), &[]).unwrap_err();
         assert!(problems.iter().any(|problem| problem.contains(expected)), "{expected}\n{problems:#?}");
     }
 }
@@ -231,25 +231,25 @@ fn members_must_contain_the_node_and_be_distinct() {
 fn parses_join_addresses_and_token() {
     let join =
         [("TESSERA_CLUSTER_JOIN", "otp1:7580, [2001:db8::1]:7580"), ("TESSERA_CLUSTER_JOIN_TOKEN", "4-abc")];
-    let config = parse(MINIMAL, &join).unwrap();
+    let config = parse(MINIMAL_CONFIG, &join).unwrap();
     assert_eq!(config.cluster.join, ["otp1:7580", "[2001:db8::1]:7580"]);
     assert_eq!(config.cluster.join_token, Some(JoinToken::Text("4-abc".into())));
     assert!(!format!("{config:?}").contains("4-abc"));
     let file = ("TESSERA_CLUSTER_JOIN_TOKEN_FILE", "gone");
-    let config = parse(MINIMAL, &[file]).unwrap();
+    let config = parse(MINIMAL_CONFIG, &[file]).unwrap();
     assert_eq!(config.cluster.join_token, Some(JoinToken::File("/etc/tessera/gone".into())));
-    let problems = parse(MINIMAL, &[join[1], file]).unwrap_err();
+    let problems = parse(MINIMAL_CONFIG, &[join[1], file]).unwrap_err();
     assert!(
         problems.iter().any(|problem| problem.contains("conflicts with cluster.join_token")),
         "{problems:?}"
     );
-    let problems = parse(MINIMAL, &[("TESSERA_CLUSTER_JOIN", "otp1")]).unwrap_err();
+    let problems = parse(MINIMAL_CONFIG, &[("TESSERA_CLUSTER_JOIN", "otp1")]).unwrap_err();
     assert!(problems.iter().any(|problem| problem.contains("cluster.join: expected a list of host names")));
 }
 
 #[test]
 fn https_needs_both_files_and_plain_http_is_opt_in() {
-    let base = MINIMAL.replace("plain = true", "");
+    let base = MINIMAL_CONFIG.replace("plain = true", "");
     let cases = [
         (base.clone(), "http.certificate_file: is missing"),
         (format!("{base}certificate_file = \"a.pem\"\n"), "http.private_key_file is missing"),
@@ -268,14 +268,14 @@ fn rejects_unroutable_advertise_address() {
     for advertise in
         ["0.0.0.0:7580", "[::]:7580", "otp1", "otp1:0", "otp1:70000", ":7580", "a b:1", "::1:7580"]
     {
-        let problems = parse(&MINIMAL.replace("otp1.example.com:7580", advertise), &[]).unwrap_err();
+        let problems = parse(&MINIMAL_CONFIG.replace("otp1.example.com:7580", advertise), &[]).unwrap_err();
         assert!(
             problems.iter().any(|problem| problem.contains("cluster.advertise")),
             "{advertise}: {problems:?}"
         );
     }
     for advertise in ["10.0.0.1:7580", "[2001:db8::1]:7580", "otp-1:7580"] {
-        parse(&MINIMAL.replace("otp1.example.com:7580", advertise), &[]).unwrap();
+        parse(&MINIMAL_CONFIG.replace("otp1.example.com:7580", advertise), &[]).unwrap();
     }
 }
 
@@ -302,7 +302,7 @@ fn example_config_is_valid() {
 fn every_key_is_read() {
     // A key that is listed in `KEYS` but never read by the parser would be reported as unknown.
     for (key, _) in KEYS {
-        let problems = parse(MINIMAL, &[(&env_var_name(key), "?")]).err().unwrap_or_default();
+        let problems = parse(MINIMAL_CONFIG, &[(&env_var_name(key), "?")]).err().unwrap_or_default();
         assert!(!problems.iter().any(|problem| problem.contains("unknown key")), "{key}: {problems:?}");
     }
 }

@@ -77,7 +77,7 @@ pub(super) struct LocatedValue {
 
 /// Conversion from a raw configuration value.
 pub(super) trait FromValue: Sized {
-    /// Describes the expected value in error messages.
+    /// A description of the expected value, for use in error messages.
     const EXPECTED: &'static str;
     fn from_value(value: &Value) -> Option<Self>;
 }
@@ -227,7 +227,7 @@ impl<'a> Reader<'a> {
 
     /// Overrides the file with environment variables, e.g. `TESSERA_HTTP_LISTEN` for `http.listen`. Unknown variables
     /// are ignored.
-    pub(super) fn overlay(
+    pub(super) fn overlay_environment(
         &mut self,
         keys: &[(&str, ValueType)],
         environment: impl IntoIterator<Item = (String, String)>,
@@ -345,7 +345,8 @@ fn from_environment(kind: ValueType, text: String, origin: &Origin) -> Value {
     }
 }
 
-/// Sets the origin of nested values to the environment variable, where line numbers are meaningless.
+/// Sets the origin of all nested values to the environment variable they came from, because line numbers are
+/// meaningless for an environment variable.
 fn with_origin(value: Value, origin: &Origin) -> Value {
     let moved = |inner: LocatedValue| LocatedValue {
         value: with_origin(inner.value, origin),

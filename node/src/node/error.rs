@@ -65,10 +65,10 @@ pub enum NotReady {
     DiskStalled,
     /// The node's state is too far behind the leader's.
     #[error("the node is catching up with the leader")]
-    Behind,
+    BehindLeader,
     /// The node has just started, or the nodes' clocks disagree after a cold start.
     #[error("the cluster's time is not known yet")]
-    NoTime,
+    NoClusterTime,
     /// The cluster is not bootstrapped yet, or this node has not applied the bootstrap.
     #[error("cluster bootstrap is not complete on this node")]
     Bootstrapping,

@@ -1,4 +1,4 @@
-//! Long lists that are streamed in batches from one pinned state.
+//! Streams long lists in batches. All batches are read from the same pinned snapshot of the state.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::Node;
 use crate::list_permits::ListPermits;
 use crate::run::RunError;
 
-/// The pinned state and the permits needed to produce the rest of a list.
+/// The state snapshot and the permits that are held while the rest of a list is produced.
 pub struct PinnedList {
     pub(super) node: Node,
     pub(super) caller: Caller,
@@ -27,7 +27,7 @@ impl fmt::Debug for PinnedList {
 }
 
 impl PinnedList {
-    /// Releases the `users` permit. Token lists do not keep resolver results, so they no longer need it.
+    /// Releases the `users` permit. Token lists do not keep resolver results, so they no longer need the permit.
     #[must_use]
     pub fn without_users(mut self) -> Self {
         self.permits.users = None;
@@ -40,7 +40,7 @@ impl PinnedList {
         self.permits
     }
 
-    /// Answers a read-only request on the pinned state.
+    /// Answers a read-only request using the pinned version of the state.
     pub async fn reply<R: Request>(&self, request: &R) -> Result<Result<R::Reply, Refusal>, RunError> {
         self.node.checked_runner()?.reply_from_state(&self.state, request, &self.caller).await
     }

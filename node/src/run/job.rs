@@ -1,19 +1,19 @@
 //! A type-erased request.
 //!
-//! There are over a hundred request types. Monomorphizing the loop for each would add megabytes of code and minutes of
-//! compile time, and the loop's large future would be embedded in the future of every caller.
+//! There are over a hundred request types. Monomorphizing the request-processing loop for each type would add megabytes
+//! of code and minutes of compile time, and the loop's large future would be embedded in the future of every caller.
 
 use tessera_core::context::Request;
 use tessera_core::decide::{RequestHandler, RequestMeta};
 use tessera_core::user::TransactionId;
 
-/// The parts of a request that the loop needs. The typed reply stays with the caller.
+/// The parts of a request that the request loop needs. The typed reply is not included; the caller keeps it.
 pub(super) struct Job<'a> {
-    pub(super) rules: &'a mut RequestHandler<'a>,
+    pub(super) request_handler: &'a mut RequestHandler<'a>,
     pub(super) meta: RequestMeta,
     pub(super) queue_key: Option<String>,
     pub(super) needs_read_barrier: bool,
-    pub(super) slow: bool,
+    pub(super) is_slow: bool,
     pub(super) questions_max: usize,
     /// Collects the challenges whose messages could not be delivered.
     pub(super) undelivered: Vec<TransactionId>,
@@ -22,11 +22,11 @@ pub(super) struct Job<'a> {
 impl<'a> Job<'a> {
     pub(super) fn new<R: Request>(request: &R, rules: &'a mut RequestHandler<'a>) -> Self {
         Self {
-            rules,
+            request_handler: rules,
             meta: RequestMeta::of::<R>(),
             queue_key: request.queue_key(),
             needs_read_barrier: R::NEEDS_READ_BARRIER,
-            slow: R::SLOW,
+            is_slow: R::NEEDS_LONG_TIMEOUT,
             questions_max: R::QUESTIONS_MAX,
             undelivered: Vec::new(),
         }

@@ -88,7 +88,7 @@ impl Replica for MockStore {
 struct MockConnectors {
     calls: AtomicUsize,
     unresponsive: bool,
-    /// If set, answers are held back until this many questions are pending.
+    /// If set, answers are held back until enough pending questions have reached this barrier.
     barrier: Option<Barrier>,
 }
 
@@ -200,7 +200,7 @@ async fn every_attempt_gets_its_own_entropy() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn conflict_with_deleted_record_uses_a_barrier() {
+async fn conflict_with_deleted_record_uses_a_read_barrier() {
     let runner = runner(MockStore::new([conflict(0), committed()]));
     runner.run(&Probe, Caller::default()).await.unwrap().unwrap();
     assert_eq!(runner.store.barriers.load(Ordering::SeqCst), 1);
@@ -295,9 +295,9 @@ async fn resolver_timeout_is_audited_as_unavailable() {
 }
 
 /// A request that needs an answer from either of two servers, the first of which is down.
-struct EitherServer;
+struct FailoverRequest;
 
-impl Request for EitherServer {
+impl Request for FailoverRequest {
     type Reply = usize;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<usize, Stop> {
@@ -320,11 +320,11 @@ impl Request for EitherServer {
 #[tokio::test(start_paused = true)]
 async fn decisive_answer_does_not_wait_for_other_servers() {
     let runner = runner(MockStore::new([committed()]));
-    assert_eq!(runner.run(&EitherServer, Caller::default()).await.unwrap(), Ok(1));
+    assert_eq!(runner.run(&FailoverRequest, Caller::default()).await.unwrap(), Ok(1));
     assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 2);
 }
 
-/// Asks three questions at the same time, two of which are the same.
+/// A test request that issues three `Question`s concurrently, two of which are identical.
 struct ConcurrentQuestions;
 
 impl Request for ConcurrentQuestions {
@@ -344,10 +344,10 @@ async fn batched_questions_run_concurrently() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn endless_questions_hit_the_limit() {
+async fn endless_question_loop_is_stopped_by_the_limit() {
     let runner = runner(MockStore::new([]));
     let result = runner.run(&EndlessQuestions, Caller::default()).await;
-    assert!(matches!(result, Err(RunError::Defect(RunDefect::Questions))));
+    assert!(matches!(result, Err(RunError::Defect(RunDefect::TooManyQuestions))));
     assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), EndlessQuestions::QUESTIONS_MAX);
 }
 

@@ -1,7 +1,7 @@
 //! Hides the warnings and errors that openraft logs for failed requests to a peer, leader changes and shutdowns.
 //!
 //! `peer_monitor` reports an unreachable peer once instead. openraft logs storage failures from the same modules, so
-//! only the message tells them apart. Any message that is not listed here is kept.
+//! they can be distinguished from routine messages only by their text. Any message that is not listed here is kept.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ use tracing::level_filters::LevelFilter;
 use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::layer::{Context, Layer};
 
-/// Fragments of routine warnings.
+/// Substrings that identify routine Raft warnings.
 const WARNINGS: [&str; 10] = [
     "error replication to target",
     "backoff mode: drain events",
@@ -23,15 +23,16 @@ const WARNINGS: [&str; 10] = [
     "leader has removed target",
     "OneshotConsumer.tx.send",
 ];
-/// Complete messages of routine errors.
-const ERRORS: [&str; 5] = [
+/// The full message texts of errors that occur during normal operation.
+const ROUTINE_ERRORS: [&str; 5] = [
     "RPCError",
     "fail to send HigherVote to RaftCore",
     "timeout",
     "while requesting vote",
     "timeout while confirming leadership for read request",
 ];
-/// Fragments of errors that only say that Raft has stopped. If it failed, the cause is logged separately.
+/// Substrings of error messages that merely report that Raft has stopped. If Raft stopped because of a failure, the
+/// cause is logged separately.
 const SHUTDOWN_ERRORS: [&str; 7] = [
     "error when ",
     "to-Raft tx send error",
@@ -63,7 +64,7 @@ impl<S: Subscriber> Layer<S> for HideRaftNoise {
 
 fn is_routine(level: Level, message: &str) -> bool {
     (level == Level::WARN && WARNINGS.iter().any(|fragment| message.contains(fragment)))
-        || (level == Level::ERROR && ERRORS.contains(&message))
+        || (level == Level::ERROR && ROUTINE_ERRORS.contains(&message))
         || (level == Level::ERROR && SHUTDOWN_ERRORS.iter().any(|fragment| message.contains(fragment)))
 }
 
@@ -72,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn storage_failures_are_kept() {
+    fn storage_failures_are_not_filtered_out() {
         assert!(is_routine(Level::WARN, "error replication to target=2"));
         assert!(is_routine(Level::ERROR, "timeout"));
         assert!(!is_routine(Level::ERROR, "error replication to target=2"));

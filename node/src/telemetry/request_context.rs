@@ -44,9 +44,9 @@ fn new_span() -> Span {
 }
 
 /// An event formatter that writes each line inside its request's span.
-pub(super) struct WithRequest<F>(pub(super) F);
+pub(super) struct WithRequestContext<F>(pub(super) F);
 
-impl<S, N, F> FormatEvent<S, N> for WithRequest<F>
+impl<S, N, F> FormatEvent<S, N> for WithRequestContext<F>
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
     N: for<'a> FormatFields<'a> + 'static,

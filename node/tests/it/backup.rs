@@ -14,7 +14,7 @@ use tessera_node::backup::{
     BackupError, BackupKey, BackupSecret, RestoreOptions, RestoreReport, inspect, restore, seal,
 };
 use tessera_node::keys::ClusterKeys;
-use tessera_node::testing::single;
+use tessera_node::testing::single_node_config;
 use tessera_node::{Node, NodeConfig};
 
 use crate::start::start_and_wait;
@@ -29,7 +29,7 @@ struct GoldenBackup {
     path: &'static str,
     key: &'static str,
     token: &'static str,
-    secrets: u64,
+    secret_count: u64,
     counts: &'static [(&'static str, u64)],
 }
 
@@ -40,7 +40,7 @@ const LEVEL_1: GoldenBackup = GoldenBackup {
     path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-1.backup"),
     key: "dd4ae99e252fea37f7cfc8b0b89b854dcc9ea722f8265a5ecccfb900066880ce",
     token: "GOLDH1",
-    secrets: 6,
+    secret_count: 6,
     counts: &[
         ("administrators", 1),
         ("cluster secrets", 2),
@@ -59,7 +59,7 @@ const LEVEL_3: GoldenBackup = GoldenBackup {
     path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-3.backup"),
     key: "49bd6919593e45bc1bc6f11e854ae65e7d81ed83239d1955f19c12e1a5e21852",
     token: "GOLDH3",
-    secrets: 6,
+    secret_count: 6,
     counts: &[
         ("administrators", 1),
         ("cluster secrets", 3),
@@ -82,7 +82,7 @@ const LEVEL_4: GoldenBackup = GoldenBackup {
     path: concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-4.backup"),
     key: "48ae2919a980271a83394ea448f5c442e888359f37d33edce719def21e188b10",
     token: "GOLDH4",
-    secrets: 7,
+    secret_count: 7,
     counts: &[
         ("RADIUS clients", 1),
         ("administrators", 1),
@@ -107,7 +107,7 @@ fn backup_secret(dir: &Path, backup: &GoldenBackup) -> BackupSecret {
 
 /// Returns a bootstrap node's configuration, without a key file.
 fn config_without_key_file(dir: &Path) -> NodeConfig {
-    let config = single(dir).unwrap();
+    let config = single_node_config(dir).unwrap();
     std::fs::remove_file(&config.cluster.key_file).unwrap();
     config
 }
@@ -117,7 +117,7 @@ fn restore_golden(
     config: &NodeConfig,
     dir: &Path,
 ) -> Result<RestoreReport, BackupError> {
-    let options = RestoreOptions { now: UnixMillis::from_seconds(1_900_000_000), advance: None };
+    let options = RestoreOptions { now: UnixMillis::from_seconds(1_900_000_000), otps_to_skip: None };
     restore(Path::new(backup.path), &backup_secret(dir, backup), config, options)
 }
 
@@ -135,7 +135,7 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
     assert_eq!(content.counts, backup.counts.iter().copied().collect::<BTreeMap<_, _>>());
     assert_eq!(content.included_keys, Some(vec![KeyId(1)]));
     let [key] = content.keys.as_slice() else { panic!("{:?}", content.keys) };
-    assert_eq!((key.sealed, key.unreadable), (backup.secrets, 0));
+    assert_eq!((key.sealed, key.unreadable_count), (backup.secret_count, 0));
 
     let config = config_without_key_file(dir.path());
     assert!(restore_golden(backup, &config, dir.path()).unwrap().wrote_key_file);
@@ -147,7 +147,7 @@ async fn restore_and_verify(backup: &GoldenBackup) -> (Node, tempfile::TempDir) 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn restores_level_1_backup() {
+async fn restores_format_level_1_backup() {
     let (node, _dir) = restore_and_verify(&LEVEL_1).await;
     let restore_row = node.store().history().range(1, 1, 1).unwrap();
     let text = String::from_utf8_lossy(&restore_row[0].bytes).into_owned();
@@ -177,7 +177,7 @@ async fn restores_level_4_backup_with_its_defaults() {
 #[test]
 fn nothing_is_written_if_keys_do_not_match() {
     let dir = tempfile::tempdir().unwrap();
-    let config = single(dir.path()).unwrap();
+    let config = single_node_config(dir.path()).unwrap();
     let error = restore_golden(&LEVEL_1, &config, dir.path()).unwrap_err();
     assert!(
         matches!(&error, BackupError::WrongKeys(text) if text.contains("does not match the backup")),
@@ -216,7 +216,7 @@ fn restore_rejects_old_cluster_id_and_existing_data_directory() {
 #[tokio::test(flavor = "multi_thread")]
 async fn backup_encrypted_by_the_node_is_complete() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start_and_wait(single(dir.path()).unwrap()).await;
+    let node = start_and_wait(single_node_config(dir.path()).unwrap()).await;
     let path = dir.path().join("downloaded.backup");
     let secret = || BackupSecret::Passphrase("correct horse battery".into());
     let stream = node.backup(Caller::default()).await.unwrap();

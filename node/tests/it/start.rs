@@ -6,7 +6,7 @@ use std::time::Duration;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::facts::Caller;
 use tessera_node::keys::ClusterKeys;
-use tessera_node::testing::{ADMIN, PASSWORD, configuration, single};
+use tessera_node::testing::{ADMIN, PASSWORD, configuration, single_node_config};
 use tessera_node::{Fatal, Node, NodeConfig, NotReady, StartError};
 
 /// A generous timeout for all waits and requests, so that a broken test fails instead of hanging.
@@ -48,7 +48,7 @@ fn replace_keys(dir: &Path) {
 #[tokio::test(flavor = "multi_thread")]
 async fn initial_admin_survives_restart() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start_and_wait(single(dir.path()).unwrap()).await;
+    let node = start_and_wait(single_node_config(dir.path()).unwrap()).await;
     assert!(can_log_in(&node, PASSWORD).await);
     assert!(!can_log_in(&node, "wrong").await);
     node.announce_shutdown();
@@ -64,16 +64,17 @@ async fn initial_admin_survives_restart() {
 #[tokio::test(flavor = "multi_thread")]
 async fn node_with_wrong_keys_does_not_serve() {
     let dir = tempfile::tempdir().unwrap();
-    let node = start_and_wait(single(dir.path()).unwrap()).await;
+    let node = start_and_wait(single_node_config(dir.path()).unwrap()).await;
     node.shutdown().await;
     drop(node);
     replace_keys(dir.path());
     match start(configuration(dir.path()).unwrap()).await {
         Err(StartError::WrongKeys(fatal)) => assert_eq!(fatal, Fatal::WrongKeys),
         Err(error) => panic!("{error}"),
-        // If the node must replay the log first, it starts, but stops once it applies the key check value.
+        // If the node has to replay its log first, startup succeeds, but the node stops as soon as it applies the
+        // record with the key check value.
         Ok(node) => {
-            let fatal = tokio::time::timeout(TEST_TIMEOUT, node.failure()).await.unwrap();
+            let fatal = tokio::time::timeout(TEST_TIMEOUT, node.wait_for_fatal_error()).await.unwrap();
             assert_eq!(fatal, Fatal::WrongKeys);
             assert_eq!(node.readiness(), Err(NotReady::Failed(Fatal::WrongKeys)));
             node.shutdown().await;
@@ -84,7 +85,7 @@ async fn node_with_wrong_keys_does_not_serve() {
 #[tokio::test(flavor = "multi_thread")]
 async fn unusable_files_are_refused_before_anything_is_written() {
     let dir = tempfile::tempdir().unwrap();
-    let config = single(dir.path()).unwrap();
+    let config = single_node_config(dir.path()).unwrap();
     std::fs::remove_file(dir.path().join("node-key.pem")).unwrap();
     assert!(matches!(start(config.clone()).await, Err(StartError::Tls(_))));
     std::fs::remove_file(dir.path().join("cluster.key")).unwrap();

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_core::context::UPGRADES_LEVEL;
-use tessera_core::decide::cluster::upgrade::{ALL, is_done};
+use tessera_core::decide::cluster::upgrade::{ALL, is_migration_done};
 use tessera_core::record::{Key, Record, TokenV1};
 use tessera_core::state::StateRead;
 use tessera_node::Node;
-use tessera_node::testing::{configuration, single};
+use tessera_node::testing::{configuration, single_node_config};
 
 use crate::start::{TEST_TIMEOUT, start, wait_until_ready};
 
@@ -28,13 +28,13 @@ use crate::start::{TEST_TIMEOUT, start, wait_until_ready};
 /// | `REMOTE` | `admin/init type=remote` with a password in `remote.server` | none |
 ///
 /// The policy `elsewhere` has the same password in its `forward_server`.
-const LEVEL_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-1.tar.gz");
+const LEVEL_1_ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/level-1.tar.gz");
 
 const URL_PASSWORD: &str = "rot13";
 
 fn unpack(dir: &Path) {
-    single(dir).unwrap();
-    let status = Command::new("tar").arg("-xzf").arg(LEVEL_1).arg("-C").arg(dir).status();
+    single_node_config(dir).unwrap();
+    let status = Command::new("tar").arg("-xzf").arg(LEVEL_1_ARCHIVE).arg("-C").arg(dir).status();
     assert!(
         status.is_ok_and(|status| status.success()),
         "this test needs tar and gzip: run `./test servers`"
@@ -74,7 +74,7 @@ async fn migrates_version_0_1_data_without_other_changes() {
     assert!(urls(&node).iter().all(|url| url.contains(URL_PASSWORD)), "{:?}", urls(&node));
     wait_until_ready(&node).await;
     let migration_done = async {
-        while !ALL.iter().all(|name| is_done(&*node.store().view(), name)) {
+        while !ALL.iter().all(|name| is_migration_done(&*node.store().view(), name)) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };

@@ -13,7 +13,7 @@ pub(super) struct Separators {
     keys: Vec<Separator>,
     common_prefix: Box<[u8]>,
     /// The first eight bytes after the common prefix of each key.
-    abbreviated: Box<[u64]>,
+    abbreviated_keys: Box<[u64]>,
 }
 
 impl Separators {
@@ -25,7 +25,7 @@ impl Separators {
             .iter()
             .map(|separator| abbreviate(separator.get(common_prefix.len()..).unwrap_or_default()))
             .collect();
-        Self { keys, common_prefix, abbreviated }
+        Self { keys, common_prefix, abbreviated_keys: abbreviated }
     }
 
     /// Modifies the keys, which must remain sorted.
@@ -41,9 +41,9 @@ impl Separators {
             return if *key < *self.common_prefix { 0 } else { self.keys.len() };
         };
         let target = abbreviate(rest);
-        let end = self.abbreviated.partition_point(|number| *number <= target);
-        let start =
-            end - self.abbreviated.iter().take(end).rev().take_while(|number| **number == target).count();
+        let end = self.abbreviated_keys.partition_point(|number| *number <= target);
+        let start = end
+            - self.abbreviated_keys.iter().take(end).rev().take_while(|number| **number == target).count();
         start
             + self
                 .keys

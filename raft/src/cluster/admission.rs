@@ -63,8 +63,8 @@ impl Store {
 
     /// Returns the addresses that this node advertises.
     #[must_use]
-    pub fn advertised(&self) -> &Member {
-        &self.inner.advertised
+    pub fn advertised_member(&self) -> &Member {
+        &self.inner.advertised_member
     }
 
     /// Creates a single-node cluster. The caller must ensure that no cluster exists yet.
@@ -73,7 +73,7 @@ impl Store {
             return Err(ClusterError::AlreadyInitialized);
         }
         self.admit_as(random_id()?, true).await?;
-        self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.advertised.clone())])).await
+        self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.advertised_member.clone())])).await
     }
 
     /// Completes cluster creation if it was interrupted between admission and bootstrap.
@@ -81,7 +81,7 @@ impl Store {
         if !self.is_founder() || self.is_initialized() {
             return Ok(());
         }
-        self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.advertised.clone())])).await
+        self.bootstrap(BTreeMap::from([(self.inner.node, self.inner.advertised_member.clone())])).await
     }
 
     /// Persists this node's admission to the cluster, which lets it participate in Raft.
@@ -97,7 +97,7 @@ impl Store {
 
     /// Sends a join request to the node at `address`.
     pub async fn request_join(&self, address: &str, token: Option<SecretText>) -> JoinResponse {
-        let (peers, advertised) = (self.inner.peers.clone(), self.inner.advertised.clone());
+        let (peers, advertised) = (self.inner.peers.clone(), self.inner.advertised_member.clone());
         let address = address.to_owned();
         let request = self.runtime.handle.spawn(async move {
             timeout(JOIN_TIMEOUT, peers.join(&address, token.as_ref(), &advertised)).await

@@ -20,11 +20,12 @@ use crate::type_config::TypeConfig;
 use crate::{divergence_check, fault_injection, history_repair};
 
 /// Interval between clock synchronization rounds.
-const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
+const CLOCK_SYNC_INTERVAL: Duration = Duration::from_secs(1);
 /// Shorter interval used until the cluster time is known, because requests are blocked until then.
 const INITIAL_CLOCK_INTERVAL: Duration = Duration::from_millis(20);
-/// The replicated time is rewound if it leads the cluster time by more than this. A smaller gap closes on its own.
-const MAX_AHEAD_MS: u64 = 2000;
+/// The replicated time is rewound if it is ahead of the cluster time by more than this. A smaller gap closes on its
+/// own.
+const MAX_CLOCK_LEAD_MS: u64 = 2000;
 const MEMBERSHIP_RETRY_DELAY: Duration = Duration::from_secs(1);
 const SNAPSHOT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Upper bound on the per-node snapshot delay, which keeps nodes from all building snapshots at the same time.
@@ -42,7 +43,10 @@ pub(super) fn start(context: &Arc<NodeContext>) {
     spawn_job(context, "membership change", complete_membership_changes);
     spawn_job(context, "checkpoints", checkpoint_loop);
     spawn_job(context, "digests", |context| {
-        divergence_check::compute_digests(context.published.clone(), context.divergence.checkpoints.clone())
+        divergence_check::compute_digests(
+            context.published_state.clone(),
+            context.divergence.checkpoints.clone(),
+        )
     });
     spawn_job(context, "digest comparison", |context| context.divergence.clone().run());
 }
@@ -66,21 +70,22 @@ async fn clock_loop(context: Arc<NodeContext>, no_rewind_until: Instant) {
             Leader::Local => {
                 context.forwarder.leader_changed(None);
                 let voters = current.membership_config.membership().voter_ids().collect();
-                if context.clock.leader_tick(&voters, StateRead::time(&*context.published.state())) {
+                if context.clock.leader_tick(&voters, StateRead::time(&*context.published_state.state())) {
                     rewind_state_time(&context, no_rewind_until).await;
                 }
             }
             Leader::Remote(id, info) => {
                 context.forwarder.leader_changed(Some(*id));
                 let sent_at = monotonic_ms();
-                let answer = timeout(CLOCK_INTERVAL, context.forwarder.clock(*id, info)).await;
+                let answer =
+                    timeout(CLOCK_SYNC_INTERVAL, context.forwarder.fetch_leader_time(*id, info)).await;
                 if let Ok(Some(leader_ms)) = answer {
                     context.clock.record_leader_time(*id, sent_at, monotonic_ms(), leader_ms);
                 }
             }
             Leader::Unknown => context.forwarder.leader_changed(None),
         }
-        let interval = if context.clock.is_synced() { CLOCK_INTERVAL } else { INITIAL_CLOCK_INTERVAL };
+        let interval = if context.clock.is_synced() { CLOCK_SYNC_INTERVAL } else { INITIAL_CLOCK_INTERVAL };
         let changed = wait_until(&mut metrics, |metrics| current_leader(metrics) != leader);
         if timeout(interval, changed).await == Ok(false) {
             return;
@@ -91,10 +96,10 @@ async fn clock_loop(context: Arc<NodeContext>, no_rewind_until: Instant) {
 /// Rewinds the state's time if it is in the future. This can happen if an older version trusted the leader's clock,
 /// or if a majority of the clocks were wrong.
 async fn rewind_state_time(context: &NodeContext, no_rewind_until: Instant) {
-    let (time, state_time) = (context.clock.now(), StateRead::time(&*context.published.state()));
+    let (time, state_time) = (context.clock.now(), StateRead::time(&*context.published_state.state()));
     if Instant::now() < no_rewind_until
-        || state_time.0 <= time.0.saturating_add(MAX_AHEAD_MS)
-        || context.published.format_level() < TIME_REWIND_LEVEL
+        || state_time.0 <= time.0.saturating_add(MAX_CLOCK_LEAD_MS)
+        || context.published_state.format_level() < TIME_REWIND_LEVEL
     {
         return;
     }
@@ -111,7 +116,7 @@ async fn rewind_state_time(context: &NodeContext, no_rewind_until: Instant) {
 /// Triggers snapshots according to the policy. Also purges the log when it exceeds the byte limit, because the whole
 /// log is kept in memory and read at startup.
 async fn snapshot_loop(context: Arc<NodeContext>) {
-    let NodeContext { node, raft, config, published, wal, log, .. } = &*context;
+    let NodeContext { node, raft, config, published_state: published, wal_metrics: wal, log, .. } = &*context;
     let policy = config.snapshot;
     let mut ticks = interval(SNAPSHOT_CHECK_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -135,7 +140,7 @@ async fn snapshot_loop(context: Arc<NodeContext>) {
         // Snapshot sooner during bulk writes such as imports, to bound memory use.
         let speedup = if written >= policy.log_bytes.saturating_mul(2) { 4 } else { 1 };
         let due = written >= policy.log_bytes
-            || revision_now.saturating_sub(revision) >= policy.transactions
+            || revision_now.saturating_sub(revision) >= policy.transaction_threshold
             || (last_snapshot.elapsed() >= policy.interval && revision_now > revision);
         let trigger = fault_injection::current().snapshot;
         if trigger != last_trigger
@@ -163,7 +168,7 @@ async fn next_tick_as_leader(raft: &Raft<TypeConfig>, ticks: &mut Interval) -> b
 
 /// Periodically commits a checkpoint on the leader, if anything was applied since the last one.
 async fn checkpoint_loop(context: Arc<NodeContext>) {
-    let NodeContext { config, published, raft, divergence, .. } = &*context;
+    let NodeContext { config, published_state: published, raft, divergence, .. } = &*context;
     let mut ticks = interval(config.checkpoint_interval);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while next_tick_as_leader(raft, &mut ticks).await {
@@ -180,8 +185,8 @@ async fn checkpoint_loop(context: Arc<NodeContext>) {
 
 /// Expires idle sessions on the leader. Proposes nothing if no session is idle.
 async fn expire_sessions(context: Arc<NodeContext>) {
-    let NodeContext { raft, config, clock, published, proposer, .. } = &*context;
-    let idle = config.session_idle;
+    let NodeContext { raft, config, clock, published_state: published, proposer, .. } = &*context;
+    let idle = config.session_idle_timeout;
     let mut ticks = interval((idle / 10).clamp(Duration::from_millis(100), Duration::from_secs(60)));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let idle_ms = u64::try_from(idle.as_millis()).unwrap_or(u64::MAX);

@@ -11,12 +11,12 @@ impl Store {
         let inner = &self.inner;
         let to_u64 = |number: usize| u64::try_from(number).unwrap_or(u64::MAX);
         let read = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
-        let (batches, syncs) = (&inner.batcher.counters, &inner.wal.syncs);
+        let (batches, syncs) = (&inner.batcher.counters, &inner.wal_metrics.syncs);
         let sizes = batches.sizes.read();
         let state = self.view();
         let log = inner.log.stats();
         let checkpoints = &inner.divergence.checkpoints;
-        let (snapshots, history) = (&inner.published.snapshots, inner.history.reader().status());
+        let (snapshots, history) = (&inner.published_state.snapshots, inner.history.reader().status());
         let data = inner.raft.data_metrics().borrow().clone();
         StoreMetrics {
             batches: sizes.count,
@@ -24,16 +24,16 @@ impl Store {
             batch_bytes: read(&batches.bytes),
             queued: to_u64(inner.batcher.queued()),
             refused: read(&batches.refused),
-            unknown: read(&batches.unknown),
-            batch_last_micros: read(&batches.latency.last),
+            unknown_outcomes: read(&batches.unknown_outcomes),
+            last_batch_micros: read(&batches.latency.last),
             batch_max_micros: batches.latency.max.swap(0, Ordering::Relaxed),
             commits: read(&inner.counters.commits),
             conflicts: read(&inner.counters.conflicts),
             commit_failures: read(&inner.counters.failures),
-            sync_last_micros: read(&syncs.last),
+            last_sync_micros: read(&syncs.last),
             sync_max_micros: syncs.max.swap(0, Ordering::Relaxed),
-            syncs: inner.wal.syncs(),
-            log_bytes_written: inner.wal.bytes_written(),
+            syncs: inner.wal_metrics.syncs(),
+            log_bytes_written: inner.wal_metrics.bytes_written(),
             log_entries: to_u64(log.entries),
             log_bytes: to_u64(log.bytes),
             applied_index: data.last_applied.map_or(0, |id| id.index),
@@ -43,13 +43,13 @@ impl Store {
             duplicates: read(&inner.counters.duplicates),
             forwarded: read(&inner.forwarder.counters.answered),
             forward_refused: read(&inner.forwarder.counters.refused),
-            forward_unknown: read(&inner.forwarder.counters.unknown),
+            forward_outcome_unknown: read(&inner.forwarder.counters.unknown_outcomes),
             snapshots_built: read(&snapshots.built),
             snapshots_received: read(&snapshots.received),
-            snapshot_micros: read(&snapshots.last_micros),
+            snapshot_micros: read(&snapshots.last_duration_micros),
             snapshot_bytes: read(&snapshots.last_bytes),
             history_anchor: state.history_anchor().number,
-            history_complete: history.contiguous,
+            history_complete: history.contiguous_up_to,
             history_chain_mismatches: history.chain_mismatches,
             history_failures: history.failures,
             checkpoint_index: checkpoints.newest().map_or(0, |checkpoint| checkpoint.index),
@@ -66,7 +66,7 @@ impl Store {
             commit_micros: self.inner.counters.latency.read(),
             batch_micros: batches.latency.histogram.read(),
             batch_commands: batches.sizes.read(),
-            sync_micros: self.inner.wal.syncs.histogram.read(),
+            sync_micros: self.inner.wal_metrics.syncs.histogram.read(),
         }
     }
 }

@@ -51,10 +51,10 @@ pub enum OpenError {
     Listen { address: SocketAddr, source: io::Error },
     /// The disk is too full to start: the node would stop at its first write.
     #[error(
-        "the disk holding {} is full ({free} bytes free); no data was lost; free up space and \
+        "the disk holding {} is full ({free_bytes} bytes free); no data was lost; free up space and \
          restart the node", path.display()
     )]
-    DiskFull { path: PathBuf, free: u64 },
+    DiskFull { path: PathBuf, free_bytes: u64 },
     #[error(transparent)]
     Log(#[from] LogOpenError),
     /// The data directory is incomplete or belongs to another node.
@@ -66,13 +66,13 @@ pub enum OpenError {
     History(#[from] HistoryError),
     /// Entries between the newest readable snapshot and the log are missing.
     #[error(
-        "the log begins after entry {purged}, but the newest readable snapshot ends at entry {snapshot}: entries are \
+        "the log begins after entry {purged_index}, but the newest readable snapshot ends at entry {snapshot}: entries are \
          missing; wipe the data directory and join again under a new node id"
     )]
     Gap {
         /// Last log index in the snapshot, or 0 if there is no snapshot.
         snapshot: u64,
-        purged: u64,
+        purged_index: u64,
     },
     #[error("failed to start Raft: {0}")]
     Raft(String),
@@ -93,9 +93,9 @@ struct Storage {
 
 fn open_storage(config: &StoreConfig, cluster: ClusterId) -> Result<Storage, OpenError> {
     if let Some(space) =
-        DiskSpace::for_path(&config.data_dir).ok().filter(|space| space.free < MIN_FREE_BYTES)
+        DiskSpace::for_path(&config.data_dir).ok().filter(|space| space.free_bytes < MIN_FREE_BYTES)
     {
-        return Err(OpenError::DiskFull { path: config.data_dir.clone(), free: space.free });
+        return Err(OpenError::DiskFull { path: config.data_dir.clone(), free_bytes: space.free_bytes });
     }
     let identity = NodeIdentity::open(&config.data_dir, cluster, config.node_id)?;
     let log = LogStore::open(WalConfig::new(&config.data_dir, cluster, config.node_id))?;
@@ -110,7 +110,7 @@ async fn check_continuity(storage: &mut Storage) -> Result<(), OpenError> {
     let log = storage.log.get_log_state().await.map_err(raft_error)?;
     match (log.last_purged_log_id, storage.state.last_applied()) {
         (Some(purged), snapshot) if snapshot.is_none_or(|snapshot| snapshot.index < purged.index) => {
-            Err(OpenError::Gap { snapshot: snapshot.map_or(0, |id| id.index), purged: purged.index })
+            Err(OpenError::Gap { snapshot: snapshot.map_or(0, |id| id.index), purged_index: purged.index })
         }
         _ => Ok(()),
     }
@@ -118,7 +118,8 @@ async fn check_continuity(storage: &mut Storage) -> Result<(), OpenError> {
 
 fn history_sink(history: Arc<History>) -> HistorySink {
     Box::new(move |rows| {
-        // Rows are numbered, so the repair task will detect the gap and fetch them from a peer.
+        // If the append fails, the repair task detects the gap in the row numbers and fetches the missing rows from a
+        // peer.
         if let Err(error) = history.append(rows) {
             tracing::error!(error = %error, "failed to write to the audit log");
         }
@@ -133,7 +134,8 @@ fn raft_config(config: &StoreConfig) -> Result<Arc<Config>, OpenError> {
         election_timeout_max: config.timing.election_max_ms,
         install_snapshot_timeout: 60_000,
         snapshot_policy: SnapshotPolicy::Never,
-        max_in_snapshot_log_to_keep: fault_injection::keep_entries().unwrap_or(config.snapshot.keep_entries),
+        max_in_snapshot_log_to_keep: fault_injection::log_entries_to_keep()
+            .unwrap_or(config.snapshot.keep_entries),
         replication_lag_threshold: config.snapshot.keep_entries.max(1),
         // Disable openraft's election timer. `ElectionDriver` starts elections after a successful pre-vote.
         enable_elect: false,
@@ -174,7 +176,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
     let listener = TcpListener::bind(address).await.map_err(listen_error)?;
     let listen_addr = listener.local_addr().map_err(listen_error)?;
 
-    let (log, wal, published) = (disk.log.reader(), disk.log.metrics(), disk.state.published());
+    let (log, wal, published) = (disk.log.reader(), disk.log.metrics(), disk.state.published_state());
     let clock = Arc::new(Clock::new(node));
     let health = Arc::new(Health::new(&config, wal.clone(), published.clone()));
     let peers =
@@ -202,7 +204,7 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
     );
     let (join_queue, join_requests) = JoinQueue::new();
     let context = Arc::new(NodeContext {
-        advertised: Member { raft_addr: config.advertise.clone(), api_url: config.api_url.clone() },
+        advertised_member: Member { raft_addr: config.advertise.clone(), api_url: config.api_url.clone() },
         read_indexes: ReadIndexBatcher::via_leader(&raft, local_read_indexes.clone(), forwarder.clone()),
         sessions: Sessions::new(node, proposer.clone()),
         membership: Arc::new(membership),
@@ -221,9 +223,9 @@ async fn start(config: StoreConfig, cluster: ClusterId) -> Result<Arc<NodeContex
         join_queue,
         raft,
         peers,
-        published,
+        published_state: published,
         log,
-        wal,
+        wal_metrics: wal,
         health,
         clock,
         batcher,
@@ -244,7 +246,7 @@ fn start_tasks(context: &Arc<NodeContext>) {
         peers: peers.clone(),
         timers: context.timers.clone(),
         clock: context.clock.clone(),
-        published: context.published.clone(),
+        published_state: context.published_state.clone(),
         health: health.clone(),
         timing: config.timing,
         node: context.node,

@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::de::{self, DeserializeSeed, Deserializer, IntoDeserializer as _, Visitor};
 use serde::forward_to_deserialize_any;
-use tessera_core::encoding::OCTETS;
+use tessera_core::encoding::FIXED_BYTES_MARKER;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid encoding for the expected type")]
@@ -53,7 +53,7 @@ impl<'de> Reader<'de> {
     }
 
     #[inline]
-    fn byte(&mut self) -> Result<u8, MalformedInput> {
+    fn read_byte(&mut self) -> Result<u8, MalformedInput> {
         let (byte, rest) = self.0.split_first().ok_or(MalformedInput)?;
         self.0 = rest;
         Ok(*byte)
@@ -69,7 +69,7 @@ impl<'de> Reader<'de> {
     /// Reads a varint. Values below 251 take one byte; otherwise the first byte gives the width.
     #[inline]
     fn varint(&mut self) -> Result<u64, MalformedInput> {
-        Ok(match self.byte()? {
+        Ok(match self.read_byte()? {
             251 => u16::from_le_bytes(self.array()?).into(),
             252 => u32::from_le_bytes(self.array()?).into(),
             253 => u64::from_le_bytes(self.array()?),
@@ -113,7 +113,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
     type Error = MalformedInput;
 
     integers! {
-        deserialize_u8: byte as u8 => visit_u8;
+        deserialize_u8: read_byte as u8 => visit_u8;
         deserialize_u16: varint as u16 => visit_u16;
         deserialize_u32: varint as u32 => visit_u32;
         deserialize_u64: varint as u64 => visit_u64;
@@ -131,7 +131,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
 
     #[inline]
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, MalformedInput> {
-        match self.byte()? {
+        match self.read_byte()? {
             0 => visitor.visit_bool(false),
             1 => visitor.visit_bool(true),
             _ => Err(MalformedInput),
@@ -160,7 +160,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
 
     #[inline]
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, MalformedInput> {
-        match self.byte()? {
+        match self.read_byte()? {
             0 => visitor.visit_none(),
             1 => visitor.visit_some(self),
             _ => Err(MalformedInput),
@@ -208,7 +208,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         left: usize,
         visitor: V,
     ) -> Result<V::Value, MalformedInput> {
-        if name != OCTETS {
+        if name != FIXED_BYTES_MARKER {
             return self.deserialize_tuple(left, visitor);
         }
         let (octets, rest) = self.0.split_at_checked(left).ok_or(MalformedInput)?;
@@ -363,7 +363,7 @@ mod tests {
         Map(BTreeMap<String, [u8; 3]>),
     }
 
-    fn any_sample() -> impl Strategy<Value = Sample> {
+    fn arbitrary_sample() -> impl Strategy<Value = Sample> {
         prop_oneof![
             Just(Sample::Unit),
             any::<(u8, u16, u32, u64)>().prop_map(|(a, b, c, d)| Sample::Numbers(a, b, c, d)),
@@ -381,7 +381,7 @@ mod tests {
     proptest! {
         #[test]
         fn matches_general_decoder(
-            samples in proptest::collection::vec(any_sample(), 0..5)
+            samples in proptest::collection::vec(arbitrary_sample(), 0..5)
         ) {
             let bytes = encode_plain(&samples).unwrap();
             let mut reader = Reader::new(&bytes);

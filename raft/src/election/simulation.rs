@@ -39,7 +39,7 @@ enum Step {
     Crash(Target),
     Start(NodeId),
     /// Drops the messages from the first node to the second.
-    Cut(Target, NodeId),
+    CutLink(Target, NodeId),
     Isolate(Target),
     Heal,
     Write,
@@ -54,7 +54,7 @@ fn step() -> impl Strategy<Value = (Step, u64)> {
     let step = prop_oneof![
         2 => target().prop_map(Step::Crash),
         2 => node().prop_map(Step::Start),
-        2 => (target(), node()).prop_map(|(from, to)| Step::Cut(from, to)),
+        2 => (target(), node()).prop_map(|(from, to)| Step::CutLink(from, to)),
         1 => target().prop_map(Step::Isolate),
         1 => Just(Step::Heal),
         1 => Just(Step::Write),
@@ -103,7 +103,7 @@ impl Cluster {
             ..Config::default()
         };
         let state = StateMachine::open(self.snapshots.clone(), Box::new(drop), FORMAT_LEVEL).unwrap();
-        let (published, log) = (state.published(), self.logs[&node].reopened());
+        let (published, log) = (state.published_state(), self.logs[&node].reopened());
         let endpoint = Endpoint::new(&self.network, node, log.reader.clone());
         let raft = Raft::new(node, Arc::new(raft_config), endpoint.clone(), log, state).await.unwrap();
         let health = Arc::new(Health::new(&config, Arc::default(), published.clone()));
@@ -115,7 +115,7 @@ impl Cluster {
             peers: Arc::new(endpoint),
             timers,
             clock: Arc::new(Clock::new(node)),
-            published,
+            published_state: published,
             health,
             timing,
             node,
@@ -148,7 +148,7 @@ impl Cluster {
         match (step, leader.clone()) {
             (Step::Crash(target), _) => self.crash(node(target)).await,
             (Step::Start(id), _) => self.start(id).await,
-            (Step::Cut(from, to), _) => self.network.cut(node(from), to),
+            (Step::CutLink(from, to), _) => self.network.cut_link(node(from), to),
             (Step::Isolate(target), _) => self.network.partition(&[node(target)].into(), &NODES),
             (Step::Heal, _) => self.network.heal(),
             (Step::Write, Some((_, raft))) => drop(raft.client_write_ff(empty_batch()).await),

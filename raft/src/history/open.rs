@@ -13,14 +13,14 @@ use super::{
     catch_sled_panic, key, read_anchor, row_number,
 };
 use crate::disk::{DiskSpace, io_error};
-use crate::error_chain::with_source;
+use crate::error_chain::format_with_source;
 use crate::wal::sync_dir;
 
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
 /// How long to wait for the lock. A database that was just closed holds it until sled's threads have exited.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
 const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// Meta tree key for the anchor's row number at the last compaction.
+/// The key in the `meta` tree that stores the anchor's row number as of the last compaction.
 const COMPACTED_KEY: &[u8] = b"rewritten";
 /// Minimum number of removed rows that justifies a compaction.
 const COMPACTION_MIN_ROWS: u64 = if cfg!(test) { 1000 } else { 100_000 };
@@ -39,13 +39,13 @@ pub(super) fn open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         return Ok(opened);
     }
     if let Err(error) = compact(dir, &opened) {
-        tracing::warn!(error = %with_source(&error), "failed to compact the audit log");
+        tracing::warn!(error = %format_with_source(&error), "failed to compact the audit log");
         remove(&compaction_paths(dir).0)?;
         return Ok(opened);
     }
     let tail = opened.reader.tail()?;
     drop(opened);
-    replace(dir, tail)
+    switch_to_compacted(dir, tail)
 }
 
 fn open_or_recover(dir: &Path) -> Result<OpenDatabase, HistoryError> {
@@ -59,13 +59,13 @@ fn open_or_recover(dir: &Path) -> Result<OpenDatabase, HistoryError> {
     if remove_files(dir, |name| name.starts_with("snap."))?
         && let Ok(opened) = open_when_unlocked(dir)
     {
-        tracing::warn!(path = %dir.display(), error = %with_source(&error), "discarded a corrupt audit log snapshot");
+        tracing::warn!(path = %dir.display(), error = %format_with_source(&error), "discarded a corrupt audit log snapshot");
         return Ok(opened);
     }
     let moved_to = move_aside(dir)?;
     tracing::error!(
         path = %moved_to.display(),
-        error = %with_source(&error),
+        error = %format_with_source(&error),
         "moved the corrupt audit log aside; its rows will be fetched from other nodes"
     );
     try_open(dir)
@@ -94,7 +94,8 @@ fn open_when_unlocked(dir: &Path) -> Result<OpenDatabase, HistoryError> {
     let started = Instant::now();
     loop {
         match try_open(dir) {
-            // sled reports a held lock as `Other`. Unrelated `Other` errors are still returned, after the timeout.
+            // sled reports a database lock that is already held as `ErrorKind::Other`. Unrelated errors of that kind
+            // are also retried, and are returned once the timeout expires.
             Err(HistoryError::Store(sled::Error::Io(error)))
                 if error.kind() == io::ErrorKind::Other && started.elapsed() < LOCK_TIMEOUT =>
             {
@@ -105,13 +106,13 @@ fn open_when_unlocked(dir: &Path) -> Result<OpenDatabase, HistoryError> {
     }
 }
 
-fn database(dir: &Path) -> Result<sled::Db, sled::Error> {
+fn open_sled_database(dir: &Path) -> Result<sled::Db, sled::Error> {
     sled::Config::new().path(dir).flush_every_ms(None).cache_capacity(CACHE_BYTES).open()
 }
 
 fn try_open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
     catch_sled_panic(|| {
-        let db = database(dir)?;
+        let db = open_sled_database(dir)?;
         let rows = db.open_tree("rows")?;
         let meta = db.open_tree("meta")?;
         let stored = meta.get(CONTIGUOUS_KEY)?.and_then(|value| row_number(&value)).unwrap_or(0);
@@ -122,7 +123,7 @@ fn try_open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         // If the most recent rows were lost, the stored row number is too high, so restart from the anchor.
         let known = if reader.hash(stored)?.is_some() { stored } else { anchor.number };
         let complete = reader.last_contiguous_after(known)?;
-        reader.counters.contiguous.store(complete, Ordering::Release);
+        reader.counters.last_contiguous_row.store(complete, Ordering::Release);
         Ok(OpenDatabase { db, reader, meta })
     })
 }
@@ -208,11 +209,11 @@ fn rename(from: &Path, to: &Path) -> Result<(), HistoryError> {
 fn compact(dir: &Path, opened: &OpenDatabase) -> Result<(), HistoryError> {
     let (new, _) = compaction_paths(dir);
     let size = opened.db.size_on_disk()?;
-    if DiskSpace::for_path(dir).is_ok_and(|space| space.free < size) {
+    if DiskSpace::for_path(dir).is_ok_and(|space| space.free_bytes < size) {
         return Err(io_error("compact", dir)(io::ErrorKind::StorageFull.into()).into());
     }
     catch_sled_panic(|| {
-        let target = database(&new)?;
+        let target = open_sled_database(&new)?;
         let (rows, meta) = (target.open_tree("rows")?, target.open_tree("meta")?);
         // The first live row may be in the middle of a block.
         let first = key(opened.reader.anchor().number.saturating_add(1), u16::MAX);
@@ -250,7 +251,7 @@ fn sync(path: &Path) -> io::Result<()> {
 }
 
 /// Switches to the compacted database. Rolls back if it cannot be opened or its last row does not match `tail`.
-fn replace(dir: &Path, tail: HistoryHead) -> Result<OpenDatabase, HistoryError> {
+fn switch_to_compacted(dir: &Path, tail: HistoryHead) -> Result<OpenDatabase, HistoryError> {
     let (new, old) = compaction_paths(dir);
     rename(dir, &old)?;
     rename(&new, dir)?;

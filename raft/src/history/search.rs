@@ -19,7 +19,7 @@ pub struct SearchResult {
     /// Total number of matching rows.
     pub total: u64,
     /// Row numbers of the requested page, in sort order.
-    pub numbers: Vec<u64>,
+    pub row_numbers: Vec<u64>,
 }
 
 /// A condition compiled for one segment.
@@ -78,7 +78,7 @@ impl<'a> CompiledCondition<'a> {
 
 /// A filter compiled for one segment.
 enum CompiledFilter<'a> {
-    Is(CompiledCondition<'a>),
+    Single(CompiledCondition<'a>),
     Not(Box<Self>),
     All(Vec<Self>),
     Any(Vec<Self>),
@@ -89,7 +89,7 @@ impl<'a> CompiledFilter<'a> {
         let compile =
             |filters: &'a [Filter]| filters.iter().map(|filter| Self::new(filter, segment)).collect();
         match filter {
-            Filter::Is(condition) => Self::Is(CompiledCondition::new(condition, segment)),
+            Filter::Is(condition) => Self::Single(CompiledCondition::new(condition, segment)),
             Filter::Not(filter) => Self::Not(Box::new(Self::new(filter, segment))),
             Filter::All(filters) => Self::All(compile(filters)),
             Filter::Any(filters) => Self::Any(compile(filters)),
@@ -98,7 +98,7 @@ impl<'a> CompiledFilter<'a> {
 
     fn matches(&mut self, offset: usize, number: u64, at: u64) -> bool {
         match self {
-            Self::Is(test) => test.matches(offset, number, at),
+            Self::Single(test) => test.matches(offset, number, at),
             Self::Not(filter) => !filter.matches(offset, number, at),
             Self::All(filters) => filters.iter_mut().all(|filter| filter.matches(offset, number, at)),
             Self::Any(filters) => filters.iter_mut().any(|filter| filter.matches(offset, number, at)),
@@ -121,7 +121,7 @@ fn select(segment: &Segment, query: &Query, numbers: &RangeInclusive<u64>) -> Ve
             continue;
         }
         let mut is_match = |test: &mut CompiledCondition<'_>| test.matches(offset, number, *at);
-        let matches = if query.any && !matchers.is_empty() {
+        let matches = if query.match_any && !matchers.is_empty() {
             matchers.iter_mut().any(&mut is_match)
         } else {
             matchers.iter_mut().all(&mut is_match)
@@ -137,7 +137,7 @@ impl HistoryReader {
     /// Searches the rows up to `head`, which must all be stored.
     pub fn search(&self, query: &Query, head: u64) -> Result<SearchResult, HistoryError> {
         self.index.catch_up(self)?;
-        let numbers = self.anchor().number.saturating_add(1)..=head.min(self.status().contiguous);
+        let numbers = self.anchor().number.saturating_add(1)..=head.min(self.status().contiguous_up_to);
         if numbers.is_empty() {
             return Ok(SearchResult::default());
         }
@@ -158,7 +158,7 @@ impl HistoryReader {
             .iter()
             .flat_map(|(first, offsets)| offsets.iter().map(move |offset| *first + u64::from(*offset)));
         let numbers = if query.descending { page(all.rev(), query) } else { page(all, query) };
-        Ok(SearchResult { total, numbers })
+        Ok(SearchResult { total, row_numbers: numbers })
     }
 
     /// Searches with a text sort key, keeping only the top `skip + take` rows.
@@ -185,7 +185,7 @@ impl HistoryReader {
             keep_top(&mut best, query, limit);
         }
         best.sort_unstable_by(|one, other| compare_rows(query, one, other));
-        Ok(SearchResult { total, numbers: page(best.into_iter().map(|(_, number)| number), query) })
+        Ok(SearchResult { total, row_numbers: page(best.into_iter().map(|(_, number)| number), query) })
     }
 }
 

@@ -180,17 +180,17 @@ struct Segments {
     /// The segment being filled, or `None` before indexing starts.
     active: Option<SegmentBuilder>,
     /// Cache of full segments.
-    full: BTreeMap<u64, Arc<Segment>>,
+    full_segments: BTreeMap<u64, Arc<Segment>>,
 }
 
 impl Segments {
     /// Caches a segment and evicts the oldest ones if the cache is over budget.
     fn cache(&mut self, number: u64, segment: &Arc<Segment>) {
-        self.full.insert(number, segment.clone());
-        let mut bytes: usize = self.full.values().map(|cached| cached.bytes()).sum();
+        self.full_segments.insert(number, segment.clone());
+        let mut bytes: usize = self.full_segments.values().map(|cached| cached.bytes()).sum();
         while bytes > CACHE_BYTES
-            && self.full.len() > 1
-            && let Some((_, oldest)) = self.full.pop_first()
+            && self.full_segments.len() > 1
+            && let Some((_, oldest)) = self.full_segments.pop_first()
         {
             bytes -= oldest.bytes();
         }
@@ -230,7 +230,7 @@ impl Index {
     pub(super) fn catch_up(&self, history: &HistoryReader) -> Result<(), HistoryError> {
         loop {
             self.check_stopped()?;
-            let complete = history.status().contiguous;
+            let complete = history.status().contiguous_up_to;
             let first_kept = history.anchor().number.saturating_add(1);
             let mut segments = self.lock();
             let next = segments.active.as_ref().map(|active| active.segment.next_row());
@@ -273,7 +273,7 @@ impl Index {
         for path in files.filter_map(Result::ok).map(|file| file.path()) {
             let number = path.file_name().and_then(|name| u64::from_str_radix(name.to_str()?, 16).ok());
             if number.is_some_and(|number| number < first) {
-                self.lock().full.retain(|known, _| *known >= first);
+                self.lock().full_segments.retain(|known, _| *known >= first);
                 if let Err(error) = fs::remove_file(&path) {
                     tracing::debug!(path = %path.display(), error = %error, "failed to delete an index segment");
                 }
@@ -301,7 +301,7 @@ impl Index {
 
     /// Returns a full segment from the cache or its file, or rebuilds it from the rows.
     fn full_segment(&self, number: u64, history: &HistoryReader) -> Result<Arc<Segment>, HistoryError> {
-        if let Some(cached) = self.lock().full.get(&number) {
+        if let Some(cached) = self.lock().full_segments.get(&number) {
             return Ok(cached.clone());
         }
         let segment = match self.read(number, history) {
@@ -390,8 +390,8 @@ mod tests {
         let half = Arc::new(Segment { times: vec![0; CACHE_BYTES / 18], ..Segment::default() });
         let mut segments = Segments::default();
         segments.cache(0, &half);
-        segments.full.clear();
+        segments.full_segments.clear();
         (1..=3).for_each(|number| segments.cache(number, &half));
-        assert!(segments.full.keys().eq(&[2, 3]));
+        assert!(segments.full_segments.keys().eq(&[2, 3]));
     }
 }

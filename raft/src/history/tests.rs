@@ -10,7 +10,7 @@ fn rows(count: u64) -> Vec<ChainedRow> {
     (1..=count)
         .map(|number| {
             let bytes = format!("row {number}").into_bytes();
-            previous = chain(&previous, number, &bytes);
+            previous = next_chain_hash(&previous, number, &bytes);
             ChainedRow { number, bytes, hash: previous }
         })
         .collect()
@@ -45,7 +45,7 @@ fn rows_survive_reopening_and_are_appended_once() {
     assert_eq!(reader.verify(1, 99, 99).unwrap().last, head_at(25));
     assert_eq!(reader.first_gap(25).unwrap(), None);
     assert_eq!(reader.first_gap(30).unwrap(), Some(26..=30));
-    assert_eq!(reader.status(), HistoryStatus { contiguous: 25, ..HistoryStatus::default() });
+    assert_eq!(reader.status(), HistoryStatus { contiguous_up_to: 25, ..HistoryStatus::default() });
 }
 
 #[test]
@@ -78,10 +78,11 @@ fn gaps_are_filled_only_with_valid_rows() {
     let error = history.insert_verified(all[12..15].to_vec()).unwrap_err();
     assert!(matches!(error, HistoryError::Unverifiable(13)), "{error}");
 
-    // A forged row with a recomputed hash matches its predecessor but not its successor.
+    // A forged row with a recomputed hash still chains correctly to the previous row, but the next row no longer chains
+    // to it.
     let mut forged = all[10..15].to_vec();
     forged[4].bytes = b"forged".to_vec();
-    forged[4].hash = chain(&forged[3].hash, 15, &forged[4].bytes);
+    forged[4].hash = next_chain_hash(&forged[3].hash, 15, &forged[4].bytes);
     let error = history.insert_verified(forged).unwrap_err();
     assert!(matches!(error, HistoryError::ChainMismatch(15)), "{error}");
     assert_eq!(reader.first_gap(30).unwrap(), Some(11..=15), "no row of a rejected batch may be stored");
@@ -103,7 +104,7 @@ fn long_rows_are_split_to_avoid_blob_files() {
         .map(|number| {
             let length = 1 + 1024 * usize::try_from(number).unwrap();
             let bytes = vec![u8::try_from(number).unwrap(); length];
-            previous = chain(&previous, number, &bytes);
+            previous = next_chain_hash(&previous, number, &bytes);
             ChainedRow { number, bytes, hash: previous }
         })
         .collect();
@@ -181,12 +182,12 @@ fn truncated_sled_snapshot_loses_no_rows() {
     }
 }
 
-fn size(path: &Path) -> u64 {
+fn size_on_disk(path: &Path) -> u64 {
     let metadata = fs::metadata(path).unwrap();
     if metadata.is_file() {
         return metadata.len();
     }
-    fs::read_dir(path).unwrap().map(|entry| size(&entry.unwrap().path())).sum()
+    fs::read_dir(path).unwrap().map(|entry| size_on_disk(&entry.unwrap().path())).sum()
 }
 
 #[test]
@@ -197,7 +198,7 @@ fn restart_reclaims_space_of_removed_rows() {
     let (mut all, mut hash) = (Vec::new(), ChainHash::default());
     for number in 1..=6000 {
         let bytes = Sha256::digest(hash).repeat(64);
-        hash = chain(&hash, number, &bytes);
+        hash = next_chain_hash(&hash, number, &bytes);
         all.push(ChainedRow { number, bytes, hash });
     }
     for rows in all.chunks(1000) {
@@ -207,13 +208,13 @@ fn restart_reclaims_space_of_removed_rows() {
     history.trim(HistoryHead { number: last.number, hash: last.hash }).unwrap();
     history.flush().unwrap();
     drop(history);
-    let before = size(&path);
+    let before = size_on_disk(&path);
     let history = History::open(&path).unwrap();
     let left = history.reader().range(1, u64::MAX, 6000).unwrap();
     assert_eq!(left, all[5500..]);
     assert_eq!(history.reader().verify(1, 6000, 9000).unwrap().error, None);
     drop(history);
-    assert!(size(&path) < before / 2, "{} of {before} bytes", size(&path));
+    assert!(size_on_disk(&path) < before / 2, "{} of {before} bytes", size_on_disk(&path));
     assert!(!dir.path().join("history.new").exists() && !dir.path().join("history.old").exists());
     // Simulate a crash during the swap.
     fs::rename(&path, dir.path().join("history.old")).unwrap();
@@ -250,14 +251,14 @@ fn trimmed_history_verifies_from_anchor() {
     // Simulate log replay: removed rows stay removed, and the rest are skipped as duplicates.
     history.append(all).unwrap();
     history.append(rows(2001)[2000..].to_vec()).unwrap();
-    // An older anchor changes nothing.
+    // Trimming the history to an earlier position than before has no effect.
     history.trim(head_at(50)).unwrap();
     drop((history, reader));
     let history = History::open(&dir.path().join("history")).unwrap();
     let reader = history.reader();
     assert_eq!((reader.anchor(), reader.tail().unwrap()), (head_at(1234), head_at(2001)));
     assert_eq!(reader.range(1, u64::MAX, 3000).unwrap(), rows(2001)[1234..]);
-    assert_eq!(reader.status(), HistoryStatus { contiguous: 2001, ..HistoryStatus::default() });
+    assert_eq!(reader.status(), HistoryStatus { contiguous_up_to: 2001, ..HistoryStatus::default() });
 }
 
 #[test]

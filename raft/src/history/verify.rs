@@ -1,6 +1,6 @@
 //! Hash chain verification.
 
-use super::{BATCH_ROWS, HistoryError, HistoryHead, HistoryReader, chain};
+use super::{BATCH_ROWS, HistoryError, HistoryHead, HistoryReader, next_chain_hash};
 
 /// A verification failure and the row at which it occurred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -80,7 +80,7 @@ impl HistoryReader {
                 if row.number != next {
                     return failed_at(last, ChainError::Missing(next));
                 }
-                if chain(&last.hash, row.number, &row.bytes) != row.hash {
+                if next_chain_hash(&last.hash, row.number, &row.bytes) != row.hash {
                     return failed_at(last, ChainError::Modified(row.number));
                 }
                 last = HistoryHead { number: row.number, hash: row.hash };

@@ -9,7 +9,7 @@ use std::time::Instant;
 use super::block::{key, put_blocks};
 use super::{
     ANCHOR_KEY, BATCH_ROWS, CONTIGUOUS_KEY, ChainHash, ChainedRow, FLUSH_INTERVAL, HistoryError, HistoryHead,
-    HistoryReader, LINGER, Request, catch_sled_panic, chain,
+    HistoryReader, LINGER, Request, catch_sled_panic, next_chain_hash,
 };
 use crate::mutex::locked;
 
@@ -21,13 +21,13 @@ pub(super) struct Writer {
     pub(super) meta: sled::Tree,
     pub(super) reader: HistoryReader,
     pub(super) requests: Receiver<Request>,
-    pub(super) unflushed: bool,
+    pub(super) has_unflushed_writes: bool,
     pub(super) flushed_at: Instant,
     /// The last stored row. A row that directly follows it can be appended without any database lookups.
     pub(super) tail: HistoryHead,
     /// Blocks that start before this row are pending deletion.
     pub(super) remove_below: u64,
-    /// The last mismatched anchor, kept so that it is reported only once.
+    /// The most recent anchor that did not match the hash chain. Stored so that the mismatch is reported only once.
     pub(super) rejected_anchor: u64,
 }
 
@@ -44,16 +44,16 @@ impl Writer {
                 break;
             }
             if self.remove_below > 0 {
-                self.report_failure(Self::delete_batch);
+                self.run_and_report_failure(Self::delete_batch);
             }
             if self.flushed_at.elapsed() >= FLUSH_INTERVAL {
-                self.report_failure(Self::flush);
+                self.run_and_report_failure(Self::flush);
             }
         }
-        self.report_failure(Self::flush);
+        self.run_and_report_failure(Self::flush);
     }
 
-    fn report_failure(&mut self, action: impl FnOnce(&mut Self) -> Result<(), HistoryError>) {
+    fn run_and_report_failure(&mut self, action: impl FnOnce(&mut Self) -> Result<(), HistoryError>) {
         if let Err(error) = action(self) {
             self.reader.counters.failures.fetch_add(1, Ordering::Relaxed);
             tracing::error!(error = %error, "failed to write to the audit log; the rows will be fetched from a peer");
@@ -95,7 +95,7 @@ impl Writer {
                 Err(_) => break,
             }
         }
-        self.report_failure(|writer| writer.store(rows, false));
+        self.run_and_report_failure(|writer| writer.store(rows, false));
         deferred
     }
 
@@ -124,8 +124,8 @@ impl Writer {
         }
         put_blocks(&mut batch, accepted)?;
         catch_sled_panic(|| Ok(self.reader.rows.apply_batch(batch)?))?;
-        self.unflushed = true;
-        let complete = self.reader.counters.contiguous.load(Ordering::Acquire);
+        self.has_unflushed_writes = true;
+        let complete = self.reader.counters.last_contiguous_row.load(Ordering::Acquire);
         let first_new = hashes.first_key_value().map_or(0, |(number, _)| *number);
         let before = self.tail;
         if let Some((number, hash)) = hashes.last_key_value()
@@ -140,7 +140,7 @@ impl Writer {
             && before.number.saturating_add(count) == self.tail.number;
         let complete =
             if is_contiguous { self.tail.number } else { self.reader.last_contiguous_after(complete)? };
-        self.reader.counters.contiguous.store(complete, Ordering::Release);
+        self.reader.counters.last_contiguous_row.store(complete, Ordering::Release);
         Ok(())
     }
 
@@ -173,7 +173,7 @@ impl Writer {
             return Ok(RowStatus::Stored);
         }
         if let Some(previous) = self.follows_tail(row, pending) {
-            return if chain(&previous, number, &row.bytes) == row.hash {
+            return if next_chain_hash(&previous, number, &row.bytes) == row.hash {
                 Ok(RowStatus::New)
             } else {
                 Err(mismatch())
@@ -181,7 +181,9 @@ impl Writer {
         }
         let previous = hash_of(number - 1)?;
         match previous {
-            Some(previous) if chain(&previous, number, &row.bytes) != row.hash => return Err(mismatch()),
+            Some(previous) if next_chain_hash(&previous, number, &row.bytes) != row.hash => {
+                return Err(mismatch());
+            }
             None if strict => return Err(HistoryError::Unverifiable(number)),
             _ => {}
         }
@@ -190,14 +192,15 @@ impl Writer {
         }
         let next = number.saturating_add(1);
         if let Some(successor) = self.reader.range(next, next, 1)?.first()
-            && chain(&row.hash, next, &successor.bytes) != successor.hash
+            && next_chain_hash(&row.hash, next, &successor.bytes) != successor.hash
         {
             return Err(mismatch());
         }
         Ok(RowStatus::New)
     }
 
-    /// Advances the anchor. The rows up to it are deleted later.
+    /// Advances the anchor, which marks the end of the trimmed part of the history. The rows up to the anchor are
+    /// deleted later.
     fn trim(&mut self, anchor: HistoryHead) -> Result<(), HistoryError> {
         if anchor.number <= self.reader.anchor().number {
             return Ok(());
@@ -227,9 +230,9 @@ impl Writer {
         if self.tail.number <= anchor.number {
             self.tail = anchor;
         }
-        if counters.contiguous.load(Ordering::Acquire) < anchor.number {
+        if counters.last_contiguous_row.load(Ordering::Acquire) < anchor.number {
             let complete = self.reader.last_contiguous_after(anchor.number)?;
-            counters.contiguous.store(complete, Ordering::Release);
+            counters.last_contiguous_row.store(complete, Ordering::Release);
         }
         Ok(())
     }
@@ -258,7 +261,7 @@ impl Writer {
             self.reader.rows.apply_batch(batch)?;
             Ok(count)
         })?;
-        self.unflushed |= removed > 0;
+        self.has_unflushed_writes |= removed > 0;
         if removed < DELETE_BATCH_KEYS {
             self.remove_below = 0;
         }
@@ -267,16 +270,16 @@ impl Writer {
 
     fn flush(&mut self) -> Result<(), HistoryError> {
         self.flushed_at = Instant::now();
-        if !self.unflushed {
+        if !self.has_unflushed_writes {
             return Ok(());
         }
-        let complete = self.reader.counters.contiguous.load(Ordering::Acquire).to_be_bytes();
+        let complete = self.reader.counters.last_contiguous_row.load(Ordering::Acquire).to_be_bytes();
         catch_sled_panic(|| {
             self.meta.insert(CONTIGUOUS_KEY, &complete)?;
             self.db.flush()?;
             Ok(())
         })?;
-        self.unflushed = false;
+        self.has_unflushed_writes = false;
         Ok(())
     }
 }

@@ -20,7 +20,7 @@ use crate::transport::forward_client::{MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES};
 const REPLY_QUEUE_CAPACITY: usize = 16 * 1024;
 
 /// Handles `first` and all later requests, and returns a stream of batched responses.
-pub(super) fn replies(
+pub(super) fn reply_stream(
     context: Arc<NodeContext>,
     first: Vec<proto::ForwardRequest>,
     mut incoming: Streaming<proto::ForwardRequests>,
@@ -75,7 +75,7 @@ fn handle(context: &NodeContext, request: proto::ForwardRequest, replies: mpsc::
             let read_indexes = context.local_read_indexes.clone();
             tokio::spawn(async move {
                 let reply = read_indexes.index().await.map_or(NOT_LEADER, Reply::ReadIndex);
-                // The peer may be gone.
+                // Ignore send errors, because the peer may have disconnected.
                 let _ = replies.send(proto::ForwardReply { id, reply: Some(reply) }).await;
             });
             return;

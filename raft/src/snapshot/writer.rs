@@ -18,7 +18,7 @@ pub struct SnapshotWriter {
     dir: SnapshotDir,
     header: SnapshotHeader,
     file: BufWriter<File>,
-    temporary: TempFile,
+    temp_file: TempFile,
     compressor: zstd::bulk::Compressor<'static>,
     section: u8,
     block: Vec<u8>,
@@ -32,7 +32,7 @@ pub struct SnapshotWriter {
 
 impl std::fmt::Debug for SnapshotWriter {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("SnapshotWriter").field("temporary", &self.temporary).finish_non_exhaustive()
+        f.debug_struct("SnapshotWriter").field("temporary", &self.temp_file).finish_non_exhaustive()
     }
 }
 
@@ -49,7 +49,7 @@ impl SnapshotDir {
             dir: self.clone(),
             header,
             file,
-            temporary,
+            temp_file: temporary,
             compressor,
             section: 0,
             block: Vec::new(),
@@ -81,7 +81,7 @@ impl SnapshotWriter {
     }
 
     fn write_block(&mut self) -> Result<(), SnapshotError> {
-        let path = &self.temporary.0;
+        let path = &self.temp_file.0;
         let too_long = || SnapshotError::RecordTooLong(self.block.len());
         let stored = self.compressor.compress(&self.block).map_err(io_error("compress", path))?;
         let raw_len = u32::try_from(self.block.len()).map_err(|_| too_long())?;
@@ -117,7 +117,7 @@ impl SnapshotWriter {
         self.counter.check(&self.header.counts)?;
         let footer =
             Footer { blocks: self.blocks, records: self.counter.total(), crc_of_crcs: self.crcs.finalize() };
-        let path = &self.temporary.0;
+        let path = &self.temp_file.0;
         let unreadable = |source| SnapshotError::Envelope { path: path.clone(), part: "footer", source };
         let bytes = codec::encode(EnvelopeKind::SnapshotFooter, &footer).map_err(unreadable)?;
         let length = u32::try_from(bytes.len()).map_err(|_| corrupt(path, "the footer is too long"))?;
@@ -126,6 +126,6 @@ impl SnapshotWriter {
         }
         let file = self.file.into_inner().map_err(|error| io_error("write", path)(error.into_error()))?;
         file.sync_all().map_err(io_error("sync", path))?;
-        self.dir.publish(&self.temporary, self.header)
+        self.dir.publish(&self.temp_file, self.header)
     }
 }

@@ -45,8 +45,8 @@ impl Session {
         let (Ok(at) | Err(at)) = position;
         outcomes.insert(at, (sequence, outcome));
         self.last_used = time;
-        // Discard acknowledged outcomes and those over the limit. Raise the floor so that their retries are rejected
-        // rather than applied twice.
+        // Discard outcomes that are acknowledged or exceed the cache limit. Raise `floor` so that retries of the
+        // corresponding transactions are rejected rather than applied twice.
         self.floor = self.floor.max(acked_below);
         while let Some(&(oldest, _)) = outcomes.front()
             && (oldest < self.floor || outcomes.len() > MAX_OUTCOMES)

@@ -93,7 +93,7 @@ fn encode_slot(revision: Revision, created: u64, record: &Record) -> Vec<u8> {
 }
 
 fn key(ordered: &[u8]) -> Key {
-    expect_intact(Key::from_ordered(ordered).ok_or("failed to decode a key"))
+    expect_intact(Key::from_ordered_bytes(ordered).ok_or("failed to decode a key"))
 }
 
 thread_local! {
@@ -329,7 +329,7 @@ impl Records {
                 codec::write_plain(&head, to)
             })?;
         }
-        // Members are ordered by index.
+        // Index members are sorted by the index that they belong to.
         let mut heads = self.index_meta.iter();
         let (mut prefix, mut index): (&[u8], &[u8]) = (&[], &[]);
         for (member, _) in self.members.iter() {

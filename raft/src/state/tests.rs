@@ -79,7 +79,7 @@ fn any_write() -> impl Strategy<Value = (Key, Option<Record>)> {
 pub(crate) struct Decision {
     session: u64,
     sequence: u64,
-    /// How many commands behind the current state the transaction's reads are.
+    /// How stale the transaction's reads are, measured in commands applied since the reads.
     staleness: usize,
     reads: Vec<Key>,
     indexes: Vec<IndexKey>,
@@ -408,7 +408,7 @@ fn token_listing_matches_decoded_records() {
         let slot = state.record(&Key::Token(serial.into())).unwrap();
         let Record::Token(token) = &slot.record else { panic!("no token {serial}") };
         assert_eq!((created, head), (slot.created, TokenHead::from(&**token)));
-        // T0 has no usage record. T1's is left unread to check that the iterator skips it.
+        // T0 has no usage record. The usage record of T1 is left unread to check that the iterator skips it.
         if serial != "T1" {
             assert_eq!(usage(), UsageV1::clone(&state.usage(&serial.into())));
         }

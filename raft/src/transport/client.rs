@@ -50,7 +50,7 @@ pub(crate) struct Peers {
     cluster_name: String,
     node: NodeId,
     supported_level: u32,
-    published: Arc<PublishedState>,
+    published_state: Arc<PublishedState>,
     /// The last rejection from each peer, used to suppress repeated log messages.
     last_rejections: Mutex<BTreeMap<NodeId, String>>,
     pub(crate) tls: Arc<ArcSwap<PeerTls>>,
@@ -88,7 +88,7 @@ impl Peers {
             cluster_name: config.cluster_id.clone(),
             node: config.node_id,
             supported_level: config.format_level,
-            published,
+            published_state: published,
             last_rejections: Mutex::default(),
             tls: Arc::new(ArcSwap::from_pointee(PeerTls::new(&config.tls)?)),
             backlog: OnceLock::new(),
@@ -100,7 +100,7 @@ impl Peers {
 
     /// Gives the transport a view of the proposal queue, so that it knows when more entries will follow.
     pub(crate) fn set_backlog(&self, backlog: Backlog) {
-        // Called only once per node.
+        // Setting the backlog cannot fail, because this method is called only once per node.
         let _ = self.backlog.set(backlog);
     }
 
@@ -112,7 +112,7 @@ impl Peers {
     /// Replicates an entry in parallel with the leader's local write.
     pub(crate) fn send_ahead(&self, request: AppendEntriesRequest<TypeConfig>) {
         if !*self.paused.borrow() {
-            let request = protobuf::append_to_proto(request);
+            let request = protobuf::append_request_to_proto(request);
             self.pipelines.send_ahead(&request, |member, request| self.with_metadata(member, request));
         }
     }
@@ -173,23 +173,24 @@ impl Peers {
             to,
             genesis: self.node_identity.genesis().map(|genesis| genesis.to_vec().into()).unwrap_or_default(),
             level: self.supported_level,
-            active_level: self.published.format_level(),
+            active_level: self.published_state.format_level(),
             version: VERSION.to_owned(),
         }
     }
 
-    /// Marks outgoing vote requests as part of a leadership transfer, given the old leader's vote. `None` ends this.
+    /// Marks outgoing vote requests as part of a leadership transfer, given the old leader's vote. Pass `None` to stop
+    /// marking them.
     pub(crate) fn set_transfer_source(&self, previous_vote: Option<Vote>) {
         *locked(&self.transfer_source) = previous_vote;
     }
 
-    /// Pauses or resumes entries and heartbeats. Pending requests wait while paused.
+    /// Pauses or resumes sending log entries and heartbeats. Pending requests wait while sending is paused.
     pub(crate) fn set_paused(&self, paused: bool) {
         self.paused.send_replace(paused);
     }
 
     pub(super) async fn wait_until_resumed(&self) {
-        // The sender lives as long as `self`.
+        // The wait cannot fail, because the channel's sender lives as long as `self`.
         let _ = wait_until(&mut self.paused.subscribe(), |paused| !*paused).await;
     }
 
@@ -228,7 +229,8 @@ impl Peers {
     fn open(&self, target: Option<NodeId>, address: &str) -> Result<Channel, Status> {
         let (cluster, last_ips, tls) = (&self.cluster_name, self.last_ips.clone(), self.tls.clone());
         let name = target.map_or_else(|| member_name(cluster), |id| node_name(id, cluster));
-        // The connector adds TLS. With `https`, tonic would add its own.
+        // Use `http://` because our connector already provides TLS. With `https://`, tonic would add a second TLS
+        // layer.
         let endpoint = Endpoint::from_shared(format!("http://{address}"))
             .map_err(|error| Status::from_error(error.into()))?
             .initial_stream_window_size(STREAM_WINDOW)
@@ -243,7 +245,7 @@ impl Peers {
         })))
     }
 
-    pub(crate) fn raft(&self, target: NodeId, address: &str) -> Result<RaftClient<Channel>, Status> {
+    pub(crate) fn raft_client(&self, target: NodeId, address: &str) -> Result<RaftClient<Channel>, Status> {
         Ok(self.channels(target, address)?.raft)
     }
 
@@ -255,7 +257,7 @@ impl Peers {
     pub(crate) async fn timeout_now(&self, target: NodeId, address: &str) -> Result<(), Status> {
         let clock = if self.clock.is_synced() { self.clock.now().0 } else { 0 };
         let request = proto::TimeoutNowRequest { header: Some(self.header(target)), clock };
-        self.raft(target, address)?.timeout_now(request).await.map(drop)
+        self.raft_client(target, address)?.timeout_now(request).await.map(drop)
     }
 
     /// Sends a join request to any cluster member at `address`. Must be called on the Raft runtime.
@@ -286,7 +288,8 @@ impl Peers {
     }
 }
 
-/// Falls back to `last_ip` if a host name fails, because DNS may be stale. TLS verifies the peer either way.
+/// Falls back to `last_ip` if connecting by host name fails, because DNS may be stale. TLS verifies the peer either
+/// way.
 async fn connect(uri: Uri, last_ip: Option<IpAddr>) -> Result<TokioIo<TcpStream>, BoxError> {
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
@@ -323,7 +326,7 @@ impl VoteTransport for Peers {
         let request =
             proto::PreVoteRequest { header: Some(self.header(target)), last_log: last.map(Into::into) };
         let sent_at = monotonic_ms();
-        let reply = self.raft(target, address)?.pre_vote(request).await;
+        let reply = self.raft_client(target, address)?.pre_vote(request).await;
         let reply = reply.inspect_err(|status| self.log_rejection(target, status))?.into_inner();
         self.clock.record_wall_clock(target, sent_at, monotonic_ms(), reply.wall_clock);
         Ok(reply.granted)
@@ -341,7 +344,7 @@ impl VoteTransport for Peers {
             last_log: rpc.last_log_id.map(Into::into),
             hand_over: locked(&self.transfer_source).map(Into::into),
         };
-        let reply = self.raft(target, address)?.vote(request).await?.into_inner();
+        let reply = self.raft_client(target, address)?.vote(request).await?.into_inner();
         let vote = required(reply.vote, "vote")?.into();
         if reply.granted {
             self.health.record_vote_from(target);

@@ -66,14 +66,14 @@ impl LeaderLink {
         match self.requests.push(proto::ForwardRequest { id, request: Some(request) }) {
             Ok(wake_guard) => wake_guard.wake_after_yield().await,
             Err(error) => {
-                self.take(id);
+                self.take_reply_sender(id);
                 return if matches!(error, PushError::Full(_)) { Reply::Busy(true) } else { NOT_LEADER };
             }
         }
         receiver.await.unwrap_or(Reply::Unknown(true))
     }
 
-    fn take(&self, id: u64) -> Option<oneshot::Sender<Reply>> {
+    fn take_reply_sender(&self, id: u64) -> Option<oneshot::Sender<Reply>> {
         locked(&self.pending).as_mut()?.remove(&id)
     }
 
@@ -89,7 +89,7 @@ impl LeaderLink {
     async fn read_replies(self: Arc<Self>, mut replies: Streaming<proto::ForwardReplies>) {
         while let Ok(Some(message)) = replies.message().await {
             for reply in message.replies {
-                if let Some(sender) = self.take(reply.id) {
+                if let Some(sender) = self.take_reply_sender(reply.id) {
                     // The caller may have gone away.
                     let _ = sender.send(reply.reply.unwrap_or(Reply::Unknown(true)));
                 }
@@ -116,7 +116,7 @@ pub(crate) struct Forwarder {
 pub(crate) struct ForwardCounters {
     pub(crate) answered: AtomicU64,
     pub(crate) refused: AtomicU64,
-    pub(crate) unknown: AtomicU64,
+    pub(crate) unknown_outcomes: AtomicU64,
 }
 
 impl Forwarder {
@@ -142,7 +142,7 @@ impl Forwarder {
             Reply::NotLeader(_) => (&self.counters.refused, BatchOutcome::NotLeader),
             Reply::Busy(_) => (&self.counters.refused, BatchOutcome::Busy),
             Reply::Unknown(_) | Reply::ReadIndex(_) | Reply::Clock(_) => {
-                (&self.counters.unknown, BatchOutcome::Unknown)
+                (&self.counters.unknown_outcomes, BatchOutcome::Unknown)
             }
         };
         counter.fetch_add(1, Ordering::Relaxed);
@@ -156,7 +156,7 @@ impl Forwarder {
     }
 
     /// Asks the leader for the cluster time, in milliseconds since the Unix epoch.
-    pub(crate) async fn clock(&self, leader: NodeId, info: &Member) -> Option<u64> {
+    pub(crate) async fn fetch_leader_time(&self, leader: NodeId, info: &Member) -> Option<u64> {
         let reply = self.request(leader, info, Request::Clock(true)).await;
         if let Reply::Clock(time) = reply { Some(time) } else { None }
     }

@@ -35,7 +35,7 @@ pub enum JoinDecision {
     Admitted,
     /// Rejected, with a message for the operator.
     Refused(String),
-    /// No decision is possible right now.
+    /// The join request cannot be decided right now and should be retried.
     TryAgain,
 }
 

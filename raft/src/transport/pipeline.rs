@@ -2,8 +2,8 @@
 //!
 //! openraft 0.9 keeps one request in flight per follower and sends it only after the leader's fsync, so a commit would
 //! take two sequential fsyncs and up to two round trips. Instead, the log passes each entry to the pipeline while
-//! writing it, and openraft's request is answered from the streamed responses. Acknowledgements count only once
-//! openraft asks, which is after the leader's fsync.
+//! writing it, and openraft's request is answered from the streamed responses. A follower's acknowledgement is counted
+//! only when openraft makes its own request for that entry, which happens after the leader's fsync.
 //!
 //! A pipeline starts once the follower accepts a request and ends at the first unsuccessful response. The caller then
 //! repeats its request as a unary RPC to learn the reason.
@@ -72,7 +72,7 @@ struct SendState {
     requests: mpsc::UnboundedSender<proto::AppendRequest>,
     vote: Option<proto::VoteValue>,
     /// The latest request that asked for a reply.
-    latest: SentRequest,
+    latest_request: SentRequest,
     /// The highest commit index that was sent.
     committed: Option<u64>,
     in_flight: VecDeque<SentRequest>,
@@ -87,20 +87,20 @@ impl SendState {
     fn send(&mut self, request: proto::AppendRequest) {
         self.committed = self.committed.max(index(request.committed));
         if !request.is_notice {
-            self.latest = SentRequest::now(&request);
-            self.in_flight.push_back(self.latest);
+            self.latest_request = SentRequest::now(&request);
+            self.in_flight.push_back(self.latest_request);
         }
-        // If the stream has closed, the response reader reports it.
+        // Ignore send errors: if the stream has closed, the response reader reports the failure.
         let _ = self.requests.send(request);
     }
 
     /// Sends the part of `request` that has not been sent yet: entries, a commit update or a heartbeat.
     fn send_remaining(&mut self, mut request: proto::AppendRequest, has_more: bool) {
-        request.entries.retain(|entry| index(entry.log_id) > index(self.latest.last));
-        request.previous = self.latest.last;
+        request.entries.retain(|entry| index(entry.log_id) > index(self.latest_request.last));
+        request.previous = self.latest_request.last;
         if !request.entries.is_empty() {
             self.send(request);
-        } else if self.latest.at.elapsed() >= COMMIT_NOTICE_WINDOW {
+        } else if self.latest_request.at.elapsed() >= COMMIT_NOTICE_WINDOW {
             if self.has_room() {
                 self.send(request);
             }
@@ -147,8 +147,13 @@ impl Pipeline {
         Replies: Stream<Item = Result<proto::AppendReply, Status>> + Send + 'static,
     {
         let (requests, queue) = mpsc::unbounded_channel();
-        let outgoing =
-            SendState { requests, vote, latest: accepted, committed: None, in_flight: VecDeque::new() };
+        let outgoing = SendState {
+            requests,
+            vote,
+            latest_request: accepted,
+            committed: None,
+            in_flight: VecDeque::new(),
+        };
         let outgoing = Arc::new(Mutex::new(outgoing));
         let (confirm, matched) = watch::channel(accepted.last);
         let (replies, window) = (open(UnboundedReceiverStream::new(queue)), outgoing.clone());
@@ -167,15 +172,17 @@ impl Pipeline {
 
     /// Sends any part of `request` not yet sent, and waits until the follower acknowledges at least the first entry.
     ///
-    /// Returns `None` if the stream has closed or the request does not continue it. If `more_follows` is set, the
-    /// commit update is piggybacked on the next entry. Cancel safe: a repeated request waits for the same responses.
+    /// Returns `None` if the stream has closed or the request does not follow on from the entries already sent. If
+    /// `has_more` is set, the commit update is piggybacked on the next entry. Cancel safe: a repeated request waits for
+    /// the same responses.
     pub(super) async fn append(&mut self, request: proto::AppendRequest, has_more: bool) -> Option<Ack> {
         self.matched.has_changed().ok()?;
         let first = index(request.entries.first().map_or(request.previous, |entry| entry.log_id));
         let last = index(request.entries.last().map_or(request.previous, |entry| entry.log_id));
         {
             let mut outgoing = locked(&self.outgoing);
-            if request.vote != outgoing.vote || index(request.previous) > index(outgoing.latest.last) {
+            if request.vote != outgoing.vote || index(request.previous) > index(outgoing.latest_request.last)
+            {
                 return None;
             }
             outgoing.send_remaining(request, has_more);
@@ -207,7 +214,7 @@ impl Pipelines {
             let Some(outgoing) = outgoing.upgrade() else { continue };
             let mut outgoing = locked(&outgoing);
             if outgoing.vote == request.vote
-                && outgoing.latest.last == request.previous
+                && outgoing.latest_request.last == request.previous
                 && outgoing.has_room()
             {
                 outgoing.send(with_metadata(*member, request.clone()));

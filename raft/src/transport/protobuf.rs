@@ -56,7 +56,7 @@ fn entry_from_proto(entry: proto::Entry) -> Result<Entry, Status> {
     Ok(Entry { log_id: required(entry.log_id, "entry log id")?.into(), payload })
 }
 
-pub(crate) fn append_to_proto(request: AppendEntriesRequest<TypeConfig>) -> proto::AppendRequest {
+pub(crate) fn append_request_to_proto(request: AppendEntriesRequest<TypeConfig>) -> proto::AppendRequest {
     proto::AppendRequest {
         vote: Some(request.vote.into()),
         previous: request.prev_log_id.map(Into::into),
@@ -150,7 +150,7 @@ mod tests {
     fn round_trip(
         original: AppendEntriesRequest<TypeConfig>,
     ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
-        append_from_proto(append_to_proto(original))
+        append_from_proto(append_request_to_proto(original))
     }
 
     #[test]

@@ -30,7 +30,8 @@ use crate::type_config::{Entry, Member, NodeId, TypeConfig, Vote};
 /// Backoff for unreachable peers.
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
 const BACKOFF_MAX: Duration = Duration::from_secs(1);
-/// Delay while an entry is withheld, because openraft would otherwise retry in a busy loop.
+/// How long to sleep while a log entry is being withheld from a peer. Without this delay, openraft would retry in a
+/// busy loop.
 const WITHHOLD_DELAY: Duration = Duration::from_millis(10);
 /// How long openraft waits for an `AppendEntries` response before retrying.
 pub(crate) const APPEND_TIMEOUT: Duration = Duration::from_secs(10);
@@ -73,13 +74,14 @@ pub(crate) struct Connection {
 /// How the next append request is sent.
 enum SendMode {
     Unary,
-    /// The peer accepted a unary request, so a pipeline can be opened. Read index connections never open one.
+    /// The peer accepted a unary request, so a pipeline can be opened. Connections that are used for read-index
+    /// requests never open a pipeline.
     Accepted(SentRequest),
     Pipelined(Pipeline),
 }
 
 impl Connection {
-    fn unreachable(&self, status: &Status) -> Unreachable {
+    fn unreachable_error(&self, status: &Status) -> Unreachable {
         self.peers.log_rejection(self.target, status);
         Unreachable::new(status)
     }
@@ -91,7 +93,7 @@ impl Connection {
     /// Sends a request through the pipeline if possible, otherwise as a unary RPC.
     async fn append(&mut self, rpc: AppendEntriesRequest<TypeConfig>) -> Result<AppendReply, RpcError> {
         let (target, vote) = (self.target, rpc.vote);
-        let request = self.peers.with_metadata(target, protobuf::append_to_proto(rpc));
+        let request = self.peers.with_metadata(target, protobuf::append_request_to_proto(rpc));
         if let SendMode::Accepted(accepted) = self.mode {
             self.mode = SendMode::Pipelined(self.peers.pipeline(target, self.peer()?.raft, vote, accepted));
         }
@@ -108,8 +110,9 @@ impl Connection {
         let limit = if sent.has_entries { APPEND_TIMEOUT } else { self.peers.heartbeat_timeout() };
         let reply =
             timeout(limit, client.append(request)).await.map_err(|error| NetworkError::new(&error))?;
-        let reply = reply.map_err(|status| self.unreachable(&status))?.into_inner();
-        let result = protobuf::append_reply_from_proto(&reply).map_err(|status| self.unreachable(&status))?;
+        let reply = reply.map_err(|status| self.unreachable_error(&status))?.into_inner();
+        let result =
+            protobuf::append_reply_from_proto(&reply).map_err(|status| self.unreachable_error(&status))?;
         self.peers.observe(target, sent, &reply);
         if result == AppendReply::Success && reply.takes_streams {
             self.mode = SendMode::Accepted(sent);
@@ -118,8 +121,8 @@ impl Connection {
     }
 }
 
-/// Withholds an uncommitted membership entry, and all later entries, if it does not list the target as a voter. In
-/// that case, returns the response to give openraft instead of `Success`.
+/// Withholds an uncommitted membership entry, and all later entries, if that entry does not list the target node as a
+/// voter. In that case, returns the response to give openraft instead of `Success`.
 ///
 /// If only the voter being removed received the entry, it would have the longest log and refuse to vote for the others.
 /// But openraft would not let it campaign either (Ongaro, "Consensus: Bridging Theory and Practice", 4.2.2). The entry
@@ -155,9 +158,9 @@ impl RaftNetwork<TypeConfig> for Connection {
             tokio::time::sleep(WITHHOLD_DELAY).await;
         }
         self.peers.wait_until_resumed().await;
-        // openraft does not stop a deposed leader's replication tasks. They may read the new leader's entries, and a
-        // follower still in the old term would append those after entries that the new leader never had. `HigherVote`
-        // ends the task.
+        // openraft does not stop a deposed leader's replication tasks. Such a task may read the new leader's entries
+        // from the log and send them to a follower that is still in the old term. That follower would then append them
+        // after stale entries that the new leader never had. Returning `HigherVote` stops the task.
         if let Some(higher) = self.log.higher_vote(rpc.vote) {
             return Ok(AppendEntriesResponse::HigherVote(higher));
         }
@@ -171,7 +174,7 @@ impl RaftNetwork<TypeConfig> for Connection {
         _option: RPCOption,
     ) -> Result<VoteResponse<NodeId>, RpcError> {
         let reply = self.peers.vote(self.target, &self.address, &rpc).await;
-        Ok(reply.map_err(|status| self.unreachable(&status))?)
+        Ok(reply.map_err(|status| self.unreachable_error(&status))?)
     }
 
     async fn full_snapshot(
@@ -201,7 +204,7 @@ impl RaftNetwork<TypeConfig> for Connection {
         if let Ok(Err(error)) = reader.await {
             return Err(snapshot_read_error(&error));
         }
-        let reply = sent.map_err(|status| self.unreachable(&status))?.into_inner();
+        let reply = sent.map_err(|status| self.unreachable_error(&status))?.into_inner();
         let vote = required(reply.vote, "vote").map_err(|status| NetworkError::new(&status))?;
         Ok(SnapshotResponse::new(vote.into()))
     }

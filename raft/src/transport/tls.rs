@@ -1,4 +1,5 @@
-//! Mutual TLS between nodes. tonic's own TLS cannot replace the certificate of a running node.
+//! Mutual TLS between nodes. The TLS support built into `tonic` is not used, because it cannot replace the certificate
+//! of a running node.
 
 use std::io;
 use std::sync::Arc;

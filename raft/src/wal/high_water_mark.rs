@@ -24,7 +24,7 @@ const MAGIC: [u8; 4] = *b"TSM1";
 pub(super) struct HighWaterMark {
     /// The node the log belongs to.
     pub(super) node: u64,
-    /// Sequence number of the last record; 0 before the first.
+    /// Sequence number of the last record, or 0 if no record has been written yet.
     pub(super) sequence: u64,
     /// Term and index of the last entry, even if it has been purged.
     pub(super) last: Option<(u64, u64)>,
@@ -78,9 +78,9 @@ impl HighWaterMark {
 }
 
 #[derive(Debug)]
-pub(super) struct MarkFile(File);
+pub(super) struct HighWaterMarkFile(File);
 
-impl MarkFile {
+impl HighWaterMarkFile {
     /// Creates the file and syncs it and its directory.
     pub(super) fn create(path: &Path, mark: &HighWaterMark) -> io::Result<Self> {
         let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;

@@ -63,7 +63,7 @@ pub enum Record {
     Entry(EntryRecord),
     /// The vote was changed.
     Vote(VoteRecord),
-    /// Entries up to here are known to be committed.
+    /// Log entries up to this position are known to be committed.
     Committed(LogPosition),
     /// Entries from this index on were deleted.
     Truncate { from: u64 },
@@ -86,7 +86,7 @@ pub enum RecordError {
     #[error("truncated record")]
     Truncated,
     #[error("invalid record length {0}")]
-    Length(u32),
+    InvalidLength(u32),
     #[error("expected record checksum {expected:08x}, found {found:08x}")]
     Checksum { expected: u32, found: u32 },
     /// The record kind is unknown but the checksum is valid, so a newer version must have written it.
@@ -94,7 +94,7 @@ pub enum RecordError {
     UnknownKind(u8),
     /// The checksum is valid, but the body does not match the kind.
     #[error("invalid body of {len} bytes for record kind {kind}")]
-    Body { kind: u8, len: usize },
+    InvalidBody { kind: u8, len: usize },
 }
 
 /// A body longer than [`MAX_RECORD_BODY`].
@@ -103,8 +103,8 @@ pub enum RecordError {
 pub struct RecordTooLong(pub usize);
 
 const BLANK: u8 = 1;
-const NORMAL: u8 = 2;
-const MEMBERSHIP: u8 = 3;
+const NORMAL_ENTRY: u8 = 2;
+const MEMBERSHIP_ENTRY: u8 = 3;
 const VOTE: u8 = 4;
 const COMMITTED: u8 = 5;
 const TRUNCATE: u8 = 6;
@@ -116,8 +116,8 @@ impl Record {
             Self::Entry(entry) => {
                 let kind = match entry.kind {
                     EntryKind::Blank => BLANK,
-                    EntryKind::Normal => NORMAL,
-                    EntryKind::Membership => MEMBERSHIP,
+                    EntryKind::Normal => NORMAL_ENTRY,
+                    EntryKind::Membership => MEMBERSHIP_ENTRY,
                 };
                 (kind, entry.position, &entry.body)
             }
@@ -168,16 +168,16 @@ impl Record {
         let (len_bytes, rest) = bytes.split_first_chunk::<4>().ok_or(RecordError::Truncated)?;
         let (crc_bytes, rest) = rest.split_first_chunk::<4>().ok_or(RecordError::Truncated)?;
         let stored_len = u32::from_le_bytes(*len_bytes);
-        let len = usize::try_from(stored_len).map_err(|_| RecordError::Length(stored_len))?;
+        let len = usize::try_from(stored_len).map_err(|_| RecordError::InvalidLength(stored_len))?;
         if len > MAX_RECORD_BODY {
-            return Err(RecordError::Length(stored_len));
+            return Err(RecordError::InvalidLength(stored_len));
         }
         let covered = rest.get(..RECORD_HEADER_LEN - 8 + len).ok_or(RecordError::Truncated)?;
         let (expected, found) = (u32::from_le_bytes(*crc_bytes), checksum(len_bytes, covered));
         if expected != found {
             return Err(RecordError::Checksum { expected, found });
         }
-        // `covered` is at least as long as these fields.
+        // `covered` is long enough to contain all of the fields read below.
         let mut fields = covered;
         let sequence = fields.get_u64_le();
         let index_in_write = fields.get_u32_le();
@@ -195,8 +195,8 @@ impl Record {
         };
         let record = match (kind, body) {
             (BLANK, []) => entry(EntryKind::Blank),
-            (NORMAL, _) => entry(EntryKind::Normal),
-            (MEMBERSHIP, _) => entry(EntryKind::Membership),
+            (NORMAL_ENTRY, _) => entry(EntryKind::Normal),
+            (MEMBERSHIP_ENTRY, _) => entry(EntryKind::Membership),
             (VOTE, [committed @ (0 | 1)]) => Self::Vote(VoteRecord {
                 term: position.term,
                 node: position.node,
@@ -206,7 +206,7 @@ impl Record {
             (TRUNCATE, []) => Self::Truncate { from: position.index },
             (PURGE, []) => Self::Purge(position),
             (BLANK | VOTE | COMMITTED | TRUNCATE | PURGE, _) => {
-                return Err(RecordError::Body { kind, len: body.len() });
+                return Err(RecordError::InvalidBody { kind, len: body.len() });
             }
             _ => return Err(RecordError::UnknownKind(kind)),
         };

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use thiserror::Error;
 
 use super::WalConfig;
-use super::high_water_mark::{HighWaterMark, MarkFile};
+use super::high_water_mark::{HighWaterMark, HighWaterMarkFile};
 use super::record::{EntryRecord, LogPosition, Record, RecordError, VoteRecord, peek_sequence};
 use super::segment::{HeaderError, SEGMENT_HEADER_LEN, SealedSegment, SegmentHeader, list_segments};
 use crate::disk::{FileError, io_error};
@@ -37,8 +37,8 @@ pub enum OpenError {
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum Corruption {
     /// An invalid record that cannot be explained by a torn write.
-    #[error("{error} (not a torn write: record {later} was written afterwards)")]
-    BadRecord { error: RecordError, later: u64 },
+    #[error("{error} (not a torn write: record {later_record} was written afterwards)")]
+    BadRecord { error: RecordError, later_record: u64 },
     #[error("{0} (not a torn write: a newer segment exists)")]
     BadRecordInSealedSegment(RecordError),
     /// A record this version cannot read.
@@ -54,16 +54,16 @@ pub enum Corruption {
     #[error("all segments are missing, but the high-water mark is at record {0}")]
     SegmentsMissing(u64),
     #[error("the log ends with record {found}, but record {acknowledged} had been acknowledged")]
-    BelowMark { found: u64, acknowledged: u64 },
+    BelowHighWaterMark { found: u64, acknowledged: u64 },
     /// The log ends at the high-water mark's sequence number, but its last entry is not the one in the mark.
     #[error("the last entry is {found:?} (term, index), but {acknowledged:?} had been acknowledged")]
-    MarkMismatch { found: Option<(u64, u64)>, acknowledged: Option<(u64, u64)> },
+    HighWaterMarkMismatch { found: Option<(u64, u64)>, acknowledged: Option<(u64, u64)> },
     /// The vote is older than one that was already acknowledged.
     #[error("the vote is {found:?}, but {acknowledged:?} had been acknowledged")]
     VoteRolledBack { found: Option<VoteRecord>, acknowledged: VoteRecord },
     /// The high-water mark is absent although segments exist.
     #[error("the high-water mark is missing")]
-    MarkMissing,
+    HighWaterMarkMissing,
     #[error("the high-water mark is unreadable")]
     MarkUnreadable,
     /// There is a gap in the log entries.
@@ -103,19 +103,19 @@ pub(super) struct RecoveredLog {
     pub(super) contents: LogContents,
     pub(super) sealed: VecDeque<SealedSegment>,
     /// Path, number, used bytes and highest index of the newest segment.
-    pub(super) newest: Option<(PathBuf, u64, u64, Option<u64>)>,
+    pub(super) newest_segment: Option<(PathBuf, u64, u64, Option<u64>)>,
     pub(super) next_sequence: u64,
 }
 
 #[derive(Default)]
-struct Replay {
+struct ReplayState {
     contents: LogContents,
     /// Index the next entry must have; unknown until the first entry or truncation, because earlier segments may have
     /// been deleted.
     expected: Option<u64>,
 }
 
-impl Replay {
+impl ReplayState {
     fn apply(&mut self, record: Record) -> Result<(), Corruption> {
         match record {
             Record::Entry(entry) => {
@@ -177,8 +177,8 @@ impl Replay {
 pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
     let dir = config.segment_dir();
     let segments = list_segments(&dir).map_err(io_error("list", &dir))?;
-    let mark = read_mark(config, !segments.is_empty())?;
-    let mut replay = Replay::default();
+    let mark = read_high_water_mark(config, !segments.is_empty())?;
+    let mut replay = ReplayState::default();
     let mut sealed = VecDeque::new();
     let mut newest = None;
     let mut next_sequence = None;
@@ -208,7 +208,7 @@ pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
         next_number = Some(number.saturating_add(1));
         torn_bytes = read.torn_bytes;
         if is_newest {
-            newest = Some((path, number, read.used, read.last_index));
+            newest = Some((path, number, read.used_bytes, read.last_index));
         } else {
             sealed.push_back(SealedSegment { path, last_index: read.last_index });
         }
@@ -217,17 +217,17 @@ pub(super) fn recover(config: &WalConfig) -> Result<RecoveredLog, OpenError> {
     let mut contents = replay.finish(first_segment).map_err(corrupt)?;
     contents.torn_bytes = torn_bytes;
     let next_sequence = next_sequence.unwrap_or(1);
-    check_mark(&mark, next_sequence.saturating_sub(1), &contents).map_err(corrupt)?;
-    Ok(RecoveredLog { contents, sealed, newest, next_sequence })
+    check_high_water_mark(&mark, next_sequence.saturating_sub(1), &contents).map_err(corrupt)?;
+    Ok(RecoveredLog { contents, sealed, newest_segment: newest, next_sequence })
 }
 
-fn read_mark(config: &WalConfig, segments_exist: bool) -> Result<HighWaterMark, OpenError> {
+fn read_high_water_mark(config: &WalConfig, segments_exist: bool) -> Result<HighWaterMark, OpenError> {
     let path = config.mark_path();
     let corrupt = |corruption| OpenError::Corrupt { path: path.clone(), offset: 0, corruption };
-    let bytes = MarkFile::read(&path).map_err(io_error("read", &path))?;
+    let bytes = HighWaterMarkFile::read(&path).map_err(io_error("read", &path))?;
     let mark = match bytes {
         Some(bytes) => HighWaterMark::decode(&bytes).ok_or_else(|| corrupt(Corruption::MarkUnreadable))?,
-        None if segments_exist => return Err(corrupt(Corruption::MarkMissing)),
+        None if segments_exist => return Err(corrupt(Corruption::HighWaterMarkMissing)),
         None => return Ok(HighWaterMark { node: config.node, ..HighWaterMark::default() }),
     };
     config.check_owner(&path, config.cluster, mark.node)?;
@@ -237,9 +237,13 @@ fn read_mark(config: &WalConfig, segments_exist: bool) -> Result<HighWaterMark, 
     Ok(mark)
 }
 
-fn check_mark(mark: &HighWaterMark, last_sequence: u64, contents: &LogContents) -> Result<(), Corruption> {
+fn check_high_water_mark(
+    mark: &HighWaterMark,
+    last_sequence: u64,
+    contents: &LogContents,
+) -> Result<(), Corruption> {
     if last_sequence < mark.sequence {
-        return Err(Corruption::BelowMark { found: last_sequence, acknowledged: mark.sequence });
+        return Err(Corruption::BelowHighWaterMark { found: last_sequence, acknowledged: mark.sequence });
     }
     if let Some(acknowledged) = mark.vote
         && contents.vote < Some(acknowledged)
@@ -248,7 +252,7 @@ fn check_mark(mark: &HighWaterMark, last_sequence: u64, contents: &LogContents) 
     }
     let found = contents.last().map(|position| (position.term, position.index));
     if last_sequence == mark.sequence && found != mark.last {
-        return Err(Corruption::MarkMismatch { found, acknowledged: mark.last });
+        return Err(Corruption::HighWaterMarkMismatch { found, acknowledged: mark.last });
     }
     Ok(())
 }
@@ -256,7 +260,7 @@ fn check_mark(mark: &HighWaterMark, last_sequence: u64, contents: &LogContents) 
 struct SegmentSummary {
     next_sequence: u64,
     /// End offset of the last valid record.
-    used: u64,
+    used_bytes: u64,
     last_index: Option<u64>,
     torn_bytes: u64,
 }
@@ -266,7 +270,7 @@ fn read_segment(
     bytes: &[u8],
     first_sequence: u64,
     is_newest: bool,
-    replay: &mut Replay,
+    replay: &mut ReplayState,
 ) -> Result<SegmentSummary, (u64, Corruption)> {
     let mut at = SEGMENT_HEADER_LEN;
     let mut sequence = first_sequence;
@@ -291,13 +295,13 @@ fn read_segment(
                 sequence = sequence.saturating_add(1);
                 at += decoded.len;
             }
-            Err(error @ (RecordError::UnknownKind(_) | RecordError::Body { .. })) => {
+            Err(error @ (RecordError::UnknownKind(_) | RecordError::InvalidBody { .. })) => {
                 return Err((offset, Corruption::Unreadable(error)));
             }
             Err(error) if !is_newest => return Err((offset, Corruption::BadRecordInSealedSegment(error))),
             Err(error) => {
                 if let Some(later) = find_later_write(rest, sequence) {
-                    return Err((offset, Corruption::BadRecord { error, later }));
+                    return Err((offset, Corruption::BadRecord { error, later_record: later }));
                 }
                 let torn_len = rest.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
                 torn_bytes = byte_offset(torn_len);
@@ -305,7 +309,7 @@ fn read_segment(
             }
         }
     }
-    Ok(SegmentSummary { next_sequence: sequence, used: byte_offset(at), last_index, torn_bytes })
+    Ok(SegmentSummary { next_sequence: sequence, used_bytes: byte_offset(at), last_index, torn_bytes })
 }
 
 /// Scans byte by byte past an invalid record for a valid record from a later write.

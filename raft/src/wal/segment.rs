@@ -2,7 +2,7 @@
 //!
 //! A segment is a 64-byte header followed by records. The file is zero-filled ahead of the records, so that `fdatasync`
 //! normally only flushes overwritten blocks and need not wait for the file system journal. On an idle ext4 disk, this
-//! cuts the median for 4 KiB appends from 113 µs to 61 µs, and halves it for a single record. Trailing zeros are
+//! cuts the median latency of 4 KiB appends from 113 µs to 61 µs, and halves it for a single record. Trailing zeros are
 //! therefore normal in the newest segment, and are removed when it is sealed.
 
 use std::ffi::OsStr;
@@ -132,7 +132,7 @@ impl PendingSegment {
             used: SEGMENT_HEADER_BYTES,
             filled: SEGMENT_HEADER_BYTES,
         };
-        segment.fill(SEGMENT_HEADER_BYTES)?;
+        segment.zero_fill(SEGMENT_HEADER_BYTES)?;
         segment.file.sync_all()?;
         fs::rename(segment.path.with_extension("tmp"), &segment.path)?;
         dir.sync_all()?;
@@ -150,13 +150,13 @@ impl ActiveSegment {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
         file.set_len(used)?;
         let mut segment = Self { path: path.to_owned(), number, last_index, file, used, filled: used };
-        segment.fill(used)?;
+        segment.zero_fill(used)?;
         // Recovered data may exist only in the page cache, so sync it before relying on it.
         segment.file.sync_all()?;
         Ok(segment)
     }
 
-    pub(super) fn used(&self) -> u64 {
+    pub(super) fn used_bytes(&self) -> u64 {
         self.used
     }
 
@@ -167,7 +167,7 @@ impl ActiveSegment {
         self.file.write_all_at(records, self.used)?;
         self.used = end;
         if end > self.filled {
-            self.fill(end)?;
+            self.zero_fill(end)?;
         }
         Ok(())
     }
@@ -184,7 +184,7 @@ impl ActiveSegment {
     }
 
     /// Writes zeros from offset `from` to the next multiple of [`ZERO_FILL_BYTES`].
-    fn fill(&mut self, from: u64) -> io::Result<()> {
+    fn zero_fill(&mut self, from: u64) -> io::Result<()> {
         let end = from.saturating_add(1).next_multiple_of(ZERO_FILL_BYTES);
         let mut at = from;
         while at < end {

@@ -20,7 +20,8 @@ fn entry(kind: EntryKind, body: &'static [u8]) -> Record {
     Record::Entry(EntryRecord { position: POSITION, kind, body: Bytes::from_static(body) })
 }
 
-/// Each record has sequence number 7 and is second in its write. Expected bytes were computed independently in Python.
+/// Each record has sequence number 7 and is the second record of its write batch. Expected bytes were computed
+/// independently in Python.
 #[test]
 fn records_match_golden_bytes() {
     let golden = [
@@ -206,7 +207,7 @@ fn queued_writes_share_one_sync() {
     let (block, blocked) = (Mutex::new(None), channel());
     let (release, released) = channel::<()>();
     *block.lock().unwrap() = Some((blocked.0, released));
-    // The first sync waits until the test has queued the rest.
+    // The first sync waits until the test has queued the remaining writes.
     let hook = SyncHook(Arc::new(move || {
         if let Some((entered, released)) = block.lock().unwrap().take() {
             entered.send(()).unwrap();
@@ -323,8 +324,8 @@ fn expect_corruption(dir: &Path) -> Corruption {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
-    /// Truncates the last write. If it was never acknowledged, recovery must keep its intact entries. If it was,
-    /// recovery must fail. Trailing zeros make no difference.
+    /// Truncates the last write. If it was never acknowledged, recovery must keep its intact entries. If the write was
+    /// acknowledged, recovery must fail. Trailing zeros make no difference.
     #[test]
     fn any_prefix_of_the_last_write_is_a_torn_tail(cut_at in any::<prop::sample::Index>(), zeros in any::<bool>()) {
         let dir = tempfile::tempdir().unwrap();
@@ -335,7 +336,7 @@ proptest! {
             torn.resize(bytes.len() + 5000, 0);
         }
         fs::write(&path, &torn).unwrap();
-        let below_mark = matches!(expect_corruption(dir.path()), Corruption::BelowMark { acknowledged: 5, .. });
+        let below_mark = matches!(expect_corruption(dir.path()), Corruption::BelowHighWaterMark { acknowledged: 5, .. });
         prop_assert!(below_mark);
         rewind_mark(dir.path(), &normal_entry(1, 1, 0), 2);
         let contents = reopen(dir.path()).unwrap();
@@ -353,13 +354,16 @@ proptest! {
 }
 
 #[test]
-fn pages_of_the_last_write_may_arrive_in_any_order() {
+fn pages_of_the_last_write_may_reach_the_disk_in_any_order() {
     let dir = tempfile::tempdir().unwrap();
     let (path, bytes, before) = log_with_three_writes(dir.path());
     let mut torn = bytes;
     torn[before..before + 100].fill(0);
     fs::write(&path, &torn).unwrap();
-    assert!(matches!(expect_corruption(dir.path()), Corruption::BelowMark { found: 2, acknowledged: 5 }));
+    assert!(matches!(
+        expect_corruption(dir.path()),
+        Corruption::BelowHighWaterMark { found: 2, acknowledged: 5 }
+    ));
     rewind_mark(dir.path(), &normal_entry(1, 1, 0), 2);
     let contents = reopen(dir.path()).unwrap();
     assert_eq!(indexes(&contents), [0, 1]);
@@ -377,7 +381,7 @@ fn corruption_before_later_write_is_rejected() {
     fs::write(&path, &corrupted).unwrap();
     rewind_mark(dir.path(), &normal_entry(1, 0, 0), 1);
     let found = expect_corruption(dir.path());
-    assert!(matches!(found, Corruption::BadRecord { later: 3..=5, .. }), "{found}");
+    assert!(matches!(found, Corruption::BadRecord { later_record: 3..=5, .. }), "{found}");
     let text = reopen(dir.path()).unwrap_err().to_string();
     assert!(text.contains("tessera cluster join") && text.contains("wipe its data directory"), "{text}");
 }

@@ -10,7 +10,7 @@ use crate::mutex::locked;
 /// A new leader writes three times before contacting its followers: its vote, the committed vote and its first entry.
 const WRITES_PER_ELECTION: u32 = 3;
 /// Maximum extra timeout for disk latency, so that one very slow write cannot effectively disable the timeouts.
-const ALLOWANCE_MAX: Duration = Duration::from_secs(4);
+const EXTRA_TIMEOUT_MAX: Duration = Duration::from_secs(4);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct WriteTiming {
@@ -44,11 +44,12 @@ impl DiskActivity {
     }
 
     /// Returns the extra timeout to allow for disk latency, assuming that peers' disks are as slow as the local one.
-    pub(crate) fn allowance(&self) -> Duration {
+    pub(crate) fn timeout_allowance(&self) -> Duration {
         latency_allowance(self.last_write_duration())
     }
 
-    /// Estimates when the leader or candidate that caused this node's last write will have finished writing too.
+    /// This node's last log write was triggered by a leader or candidate. Estimates when that node will have finished
+    /// its own writes.
     pub(crate) fn busy_until(&self) -> Option<Instant> {
         let writes = *locked(&self.0);
         match writes.running_since {
@@ -60,5 +61,5 @@ impl DiskActivity {
 
 /// Returns the extra timeout for a node with the given write latency.
 pub(crate) fn latency_allowance(write: Duration) -> Duration {
-    write.saturating_mul(WRITES_PER_ELECTION).min(ALLOWANCE_MAX)
+    write.saturating_mul(WRITES_PER_ELECTION).min(EXTRA_TIMEOUT_MAX)
 }

@@ -13,14 +13,14 @@ use std::sync::mpsc::Receiver;
 use std::time::Instant;
 use std::{fs, io};
 
-use super::high_water_mark::{HighWaterMark, MarkFile};
+use super::high_water_mark::{HighWaterMark, HighWaterMarkFile};
 use super::record::{EntryRecord, LogPosition, Record, RecordTooLong, VoteRecord};
 use super::segment::{ActiveSegment, PendingSegment, SealedSegment, SegmentHeader};
 use super::{Completion, Shared, WalConfig, WalFailure};
 use crate::disk::is_fd_exhaustion;
 use crate::fault_injection;
 
-/// A pass stops taking requests once it has buffered this many bytes.
+/// The writer stops adding requests to a batch once it has buffered this many bytes.
 const MAX_BATCH_BYTES: usize = 4 * 1024 * 1024;
 /// The buffer is freed if it grows beyond this capacity.
 const MAX_RETAINED_BUFFER: usize = 2 * MAX_BATCH_BYTES;
@@ -51,7 +51,7 @@ pub(super) struct WriterState {
     pub(super) next_sequence: u64,
     pub(super) last: Option<LogPosition>,
     pub(super) vote: Option<VoteRecord>,
-    pub(super) purged: Option<LogPosition>,
+    pub(super) last_purged: Option<LogPosition>,
     pub(super) committed: Option<LogPosition>,
 }
 
@@ -62,7 +62,7 @@ pub(super) struct Writer {
     pub(super) sealed: VecDeque<SealedSegment>,
     /// `None` only during segment rollover.
     pub(super) active: Option<ActiveSegment>,
-    pub(super) mark: MarkFile,
+    pub(super) mark_file: HighWaterMarkFile,
     pub(super) position: WriterState,
     pub(super) buffer: Vec<u8>,
     pub(super) staged_records: u32,
@@ -83,7 +83,7 @@ impl Writer {
                 .or_else(|| self.delete_purged().err().map(|error| WalFailure(Arc::from(error.to_string()))));
             if let Some(failure) = failed {
                 tracing::error!(error = %failure, "the write-ahead log failed; rejecting all further writes");
-                // After `Close`, the handle is waiting for this thread and sends nothing more.
+                // After sending `Close`, the WAL handle waits for this thread to exit and sends no more requests.
                 while !close && let Ok(request) = self.requests.recv() {
                     close = matches!(request, Request::Close);
                     request.fail(failure.clone());
@@ -161,7 +161,7 @@ impl Writer {
     }
 
     fn stage_purge(&mut self, upto: LogPosition) -> Result<(), RecordTooLong> {
-        self.position.purged = Some(upto);
+        self.position.last_purged = Some(upto);
         if self.position.last.is_none_or(|last| last.index <= upto.index) {
             self.position.last = Some(upto);
         }
@@ -202,12 +202,18 @@ impl Writer {
 
     pub(super) fn write_mark(&self) -> io::Result<()> {
         let WriterState { next_sequence, last, vote, .. } = self.position;
-        self.mark.write(&HighWaterMark::new(self.config.node, next_sequence.saturating_sub(1), last, vote))
+        self.mark_file.write(&HighWaterMark::new(
+            self.config.node,
+            next_sequence.saturating_sub(1),
+            last,
+            vote,
+        ))
     }
 
     /// Starts a new segment if the current one is full, carrying over the vote and the purged and committed positions.
     fn roll_if_full(&mut self) -> io::Result<()> {
-        let Some(full) = self.active.as_ref().filter(|active| active.used() >= self.config.segment_bytes)
+        let Some(full) =
+            self.active.as_ref().filter(|active| active.used_bytes() >= self.config.segment_bytes)
         else {
             return Ok(());
         };
@@ -225,7 +231,7 @@ impl Writer {
             first_sequence: self.position.next_sequence,
         };
         self.active = Some(pending.complete(&header)?);
-        let WriterState { vote, purged, committed, .. } = self.position;
+        let WriterState { vote, last_purged: purged, committed, .. } = self.position;
         let carried_over =
             [vote.map(Record::Vote), purged.map(Record::Purge), committed.map(Record::Committed)];
         for record in carried_over.into_iter().flatten() {
@@ -237,7 +243,7 @@ impl Writer {
     /// Deletes the oldest segments whose entries are all purged. Each deletion is made durable before the next, so that
     /// no crash leaves a gap between segments.
     fn delete_purged(&mut self) -> io::Result<()> {
-        let Some(purged) = self.position.purged else {
+        let Some(purged) = self.position.last_purged else {
             return Ok(());
         };
         while let Some(oldest) = self.sealed.front()

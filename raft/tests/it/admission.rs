@@ -1,4 +1,4 @@
-//! A node cannot participate in the cluster until its data directory is admitted.
+//! A node cannot participate in the cluster until the cluster has admitted it with its current data directory.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::support::{
     TEST_TIMEOUT, TestCluster, assert_committed, assert_stays_true, counter, open, set, wait_until,
 };
 
-/// Opens a node's store without admitting it.
+/// Opens a node's store without admitting the node to the cluster.
 async fn open_unadmitted(nodes: &TestCluster, node: u64) -> Store {
     open(nodes.config(node)).await.unwrap()
 }

@@ -22,7 +22,7 @@ use crate::support::{TestCluster, commit_with_retry, quick_elections, set, wait_
 #[derive(Default)]
 struct ClientResults {
     acknowledged: BTreeSet<String>,
-    unknown: BTreeSet<String>,
+    unknown_outcomes: BTreeSet<String>,
 }
 
 /// Commits in a loop. Each transaction writes a uniquely named history row.
@@ -35,12 +35,12 @@ async fn write(store: Store, client: u64, stop: Arc<AtomicBool>, done: Arc<Atomi
         let row = format!("{name}={number}");
         match store.commit(set(&name, number)).await {
             Ok(outcome) => {
-                assert!(matches!(outcome.settled(), Outcome::Committed(_)));
+                assert!(matches!(outcome.unwrap_duplicate(), Outcome::Committed(_)));
                 results.acknowledged.insert(row);
                 done.fetch_add(1, Ordering::SeqCst);
             }
             Err(CommitError::OutcomeUnknown | CommitError::Stopping) => {
-                results.unknown.insert(row);
+                results.unknown_outcomes.insert(row);
             }
             // The transaction was not applied; the test verifies this against the history.
             Err(CommitError::Unavailable | CommitError::Busy) => {}
@@ -75,12 +75,12 @@ async fn transactions_are_applied_once_while_leaders_are_killed() {
     for client in clients {
         let more = client.await.unwrap();
         results.acknowledged.extend(more.acknowledged);
-        results.unknown.extend(more.unknown);
+        results.unknown_outcomes.extend(more.unknown_outcomes);
     }
     let state = nodes.converged_state().await;
     let head = state.history().number;
     for store in nodes.all() {
-        wait_until("the history is complete", || store.history().status().contiguous >= head).await;
+        wait_until("the history is complete", || store.history().status().contiguous_up_to >= head).await;
         let mut applied: BTreeMap<String, u32> = BTreeMap::new();
         for row in store.history().range(1, head, usize::MAX).unwrap() {
             let HistoryRow::Audit(row) = codec::decode_plain(&row.bytes).unwrap() else { panic!() };
@@ -89,7 +89,7 @@ async fn transactions_are_applied_once_while_leaders_are_killed() {
         assert!(applied.values().all(|times| *times == 1), "a transaction was applied twice");
         let names: BTreeSet<String> = applied.into_keys().collect();
         assert!(results.acknowledged.is_subset(&names), "an acknowledged transaction is lost");
-        let maybe_applied = &results.acknowledged | &results.unknown;
+        let maybe_applied = &results.acknowledged | &results.unknown_outcomes;
         assert!(names.is_subset(&maybe_applied), "an unexpected transaction was applied");
     }
 }
@@ -98,7 +98,7 @@ async fn transactions_are_applied_once_while_leaders_are_killed() {
 async fn idle_session_expires_and_is_replaced() {
     let nodes = TestCluster::bootstrap(3, |config| {
         config.commit_timeout = Duration::from_millis(500);
-        config.session_idle = Duration::from_secs(5);
+        config.session_idle_timeout = Duration::from_secs(5);
     })
     .await;
     let store = nodes.get(2);

@@ -9,10 +9,10 @@ use tessera_core::{
 };
 use tessera_raft::{
     cluster::{ChainError, HistoryHead, Store},
-    history::chain,
+    history::next_chain_hash,
 };
 
-use crate::support::{TestCluster, assert_committed, commit_each, set, short_log, wait_until};
+use crate::support::{TestCluster, assert_committed, commit_each, set, short_log_policy, wait_until};
 
 /// Size of a row's hash and length. A block starts with a `u16` part count, followed by the rows.
 const ROW_HEADER_LEN: usize = 36;
@@ -51,7 +51,7 @@ fn for_each_row(first: u64, block: &mut [u8], mut change: impl FnMut(u64, &mut [
 }
 
 async fn cluster_with_rows(count: u64) -> TestCluster {
-    let nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
+    let nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log_policy()).await;
     commit_each(&nodes.get(1), "t", 1..=count).await;
     nodes.converged_state().await;
     for store in nodes.all() {
@@ -86,7 +86,8 @@ async fn modified_row_is_reported() {
     let history = nodes.data_dir(victim).join("history");
     std::fs::rename(&history, history.with_file_name("history.bad")).unwrap();
     let store = nodes.start(victim).await;
-    wait_until("the rows are fetched from the others", || store.history().status().contiguous == 30).await;
+    wait_until("the rows are fetched from the others", || store.history().status().contiguous_up_to == 30)
+        .await;
     assert_eq!(chain_error(&store).await, None);
 }
 
@@ -104,7 +105,7 @@ async fn rewritten_chain_does_not_match_replicated_head() {
             if number == 17 {
                 bytes[end - 1] ^= 1;
             }
-            previous = chain(&previous, number, &bytes[at + ROW_HEADER_LEN..end]);
+            previous = next_chain_hash(&previous, number, &bytes[at + ROW_HEADER_LEN..end]);
             bytes[at..at + 32].copy_from_slice(&previous);
         });
     });
@@ -145,8 +146,10 @@ async fn retention_applies_to_all_nodes_including_offline_ones() {
     wait_until("the log is purged", || leader.metrics().log_entries < 20).await;
     let restarted = nodes.start(offline).await;
     nodes.converged_state().await;
-    wait_until("the rows are fetched from the others", || restarted.history().status().contiguous == 41)
-        .await;
+    wait_until("the rows are fetched from the others", || {
+        restarted.history().status().contiguous_up_to == 41
+    })
+    .await;
     let check = restarted.verify_history(1, 1000).await.unwrap();
     assert_eq!((check.error, check.anchor, check.verified), (None, anchor, restarted.view().history()));
     assert_eq!(restarted.history().range(1, 99, 99).unwrap()[0].number, 21);

@@ -24,7 +24,7 @@ mod soak {
 async fn assert_catches_up(transactions: u64, concurrency: u64) {
     let mut nodes = TestCluster::bootstrap(3, move |config| {
         config.snapshot = SnapshotPolicy {
-            transactions: transactions / 4,
+            transaction_threshold: transactions / 4,
             keep_entries: 10,
             min_interval: Duration::ZERO,
             ..SnapshotPolicy::default()

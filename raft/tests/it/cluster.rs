@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use crate::support::{
     CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, counter, increment, quick_elections, set,
-    short_log, usage_key, wait_all_reachable, wait_until,
+    short_log_policy, usage_key, wait_all_reachable, wait_until,
 };
 
 #[tokio::test]
@@ -43,7 +43,7 @@ async fn increment_repeatedly(store: Store, times: usize) -> Vec<Revision> {
     let mut revisions = Vec::new();
     while revisions.len() < times {
         let state = store.view();
-        match store.commit(increment(&*state, "shared")).await.unwrap().settled() {
+        match store.commit(increment(&*state, "shared")).await.unwrap().unwrap_duplicate() {
             Outcome::Committed(revision) => revisions.push(revision),
             Outcome::Conflict(dependency, revision) => {
                 assert_eq!(dependency, Dependency::Record(usage_key("shared")));
@@ -105,7 +105,7 @@ async fn single_node_cluster_works() {
     let state = store.barrier().await.unwrap();
     assert_eq!(counter(&*state, "t"), 1);
     assert_committed(store.commit(increment(&*state, "t")).await);
-    assert!(store.status().quorum);
+    assert!(store.status().has_quorum);
 }
 
 #[tokio::test]
@@ -155,7 +155,7 @@ async fn node_from_another_cluster_is_rejected() {
 
 #[tokio::test]
 async fn lagging_node_receives_snapshot_and_history() {
-    let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
+    let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log_policy()).await;
     assert_committed(nodes.get(1).commit(set("t", 0)).await);
     nodes.converged_state().await;
     let offline = nodes.kill_follower().await;
@@ -163,7 +163,7 @@ async fn lagging_node_receives_snapshot_and_history() {
     for value in 1..=50 {
         last = assert_committed(nodes.all()[0].commit(set("t", value)).await);
     }
-    // Snapshot both nodes, because either may be the leader when the third returns.
+    // Take a snapshot on both running nodes, because either may be the leader when the third node comes back.
     for store in nodes.all() {
         store.wait_applied(last, Instant::now() + TEST_TIMEOUT).await.unwrap();
         store.snapshot().await.unwrap();
@@ -176,7 +176,7 @@ async fn lagging_node_receives_snapshot_and_history() {
     let state = nodes.converged_state().await;
     assert_eq!(counter(&*state, "t"), 50);
     wait_until("the node has installed a snapshot", || restarted.status().snapshot_index >= 50).await;
-    wait_until("the history is complete", || restarted.history().status().contiguous == 51).await;
+    wait_until("the history is complete", || restarted.history().status().contiguous_up_to == 51).await;
     assert_eq!(restarted.history().verify(1, u64::MAX, usize::MAX).unwrap().last, state.history());
     assert_eq!(state.history().number, 51);
 }
@@ -199,8 +199,10 @@ async fn node_is_added_promoted_and_removed() {
     assert_eq!(counter(&*new_node.barrier().await.unwrap(), "t"), 1);
     assert_committed(new_node.commit(set("t", 2)).await);
     leader.promote(4).await.unwrap();
-    wait_until("node 4 is a voter", || new_node.status().voters == [1, 2, 3, 4] && !new_node.status().joint)
-        .await;
+    wait_until("node 4 is a voter", || {
+        new_node.status().voters == [1, 2, 3, 4] && !new_node.status().in_joint_consensus
+    })
+    .await;
     assert!(matches!(leader.remove(leader_id).await, Err(ClusterError::IsLeader(id)) if id == leader_id));
     let rejection = new_node.remove(1).await;
     assert!(matches!(rejection, Err(ClusterError::NotLeader { leader: Some(id) }) if id == leader_id));

@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use crate::support::{
-    TestCluster, assert_committed, assert_stays_true, commit_each, counter, quick_elections, set, short_log,
-    wait_until,
+    TestCluster, assert_committed, assert_stays_true, commit_each, counter, quick_elections, set,
+    short_log_policy, wait_until,
 };
 
 /// The replication backoff is capped at one second.
@@ -36,7 +36,7 @@ async fn transfer_with_lagging_follower(nodes: &mut TestCluster) -> Roles {
 
 #[tokio::test]
 async fn deposed_leader_survives_purge_of_unreplicated_entries() {
-    let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log()).await;
+    let mut nodes = TestCluster::bootstrap(3, |config| config.snapshot = short_log_policy()).await;
     let roles = transfer_with_lagging_follower(&mut nodes).await;
     let old_leader = nodes.get(roles.old_leader);
     old_leader.snapshot().await.unwrap();
@@ -48,8 +48,8 @@ async fn deposed_leader_survives_purge_of_unreplicated_entries() {
     assert_eq!(counter(&*nodes.converged_state().await, "t"), 11);
 }
 
-/// The old leader's log may now contain the new leader's entries. If it sent them, the follower could append them after
-/// entries that the new leader never had.
+/// The old leader's log may now contain the new leader's entries. If the old leader sent those entries, the follower
+/// could append them after stale entries that the new leader never had.
 #[tokio::test]
 async fn deposed_leader_sends_nothing_to_follower_in_old_term() {
     let mut nodes = TestCluster::bootstrap(3, quick_elections).await;

@@ -21,8 +21,8 @@ use tessera_raft::{
 use tokio::time::Instant;
 
 use crate::support::{
-    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, commit_each, counter, set, short_log, usage_key,
-    wait_all_reachable, wait_until,
+    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, commit_each, counter, set, short_log_policy,
+    usage_key, wait_all_reachable, wait_until,
 };
 
 /// ID of the records section in a snapshot file.
@@ -94,7 +94,7 @@ fn alter_snapshot(data_dir: &Path, name: &str, value: u64) {
 }
 
 /// Compares states until `running` nodes respond. Retries are needed because members time out after two seconds.
-async fn states(store: &Store, running: usize) -> Vec<ComparedState> {
+async fn compared_node_states(store: &Store, running: usize) -> Vec<ComparedState> {
     let deadline = Instant::now() + TEST_TIMEOUT;
     loop {
         let states = store.compare_states(TEST_TIMEOUT).await.unwrap();
@@ -117,7 +117,7 @@ async fn identical_states_match_at_every_checkpoint() {
     let follower = nodes.get(nodes.any_follower().await);
     for value in 2..5 {
         assert_committed(nodes.get(1).commit(set("t", value)).await);
-        let states = states(&follower, 3).await;
+        let states = compared_node_states(&follower, 3).await;
         assert_eq!(states.iter().map(|state| state.node).collect::<Vec<_>>(), [1, 2, 3]);
         assert!(states.iter().all(|state| state.equal && state.checkpoint.is_some()), "{states:?}");
     }
@@ -134,7 +134,7 @@ async fn unreachable_node_is_not_reported_as_equal() {
     let mut nodes = TestCluster::bootstrap(3, |_| {}).await;
     let offline = nodes.kill_follower().await;
     let leader = nodes.get(nodes.leader().await);
-    for state in states(&leader, 2).await {
+    for state in compared_node_states(&leader, 2).await {
         assert_eq!((state.equal, state.checkpoint.is_some()), (state.node != offline, state.node != offline));
     }
     assert!(leader.status().diverged_from.is_empty(), "an unreachable node has not diverged");
@@ -144,7 +144,7 @@ async fn unreachable_node_is_not_reported_as_equal() {
 async fn altered_node_is_detected_and_reported() {
     log();
     let mut nodes = TestCluster::bootstrap(3, |config| {
-        config.snapshot = short_log();
+        config.snapshot = short_log_policy();
         config.checkpoint_interval = Duration::from_secs(3600);
     })
     .await;
@@ -163,7 +163,7 @@ async fn altered_node_is_detected_and_reported() {
     assert_eq!(counter(&*store.barrier().await.unwrap(), "other"), 8);
     assert_eq!(counter(&*nodes.get(leader).barrier().await.unwrap(), "other"), 7);
 
-    let compared = states(&nodes.get(leader), 3).await;
+    let compared = compared_node_states(&nodes.get(leader), 3).await;
     for state in compared {
         assert_eq!(state.equal, state.node != victim, "{state:?}");
         assert!(state.checkpoint.is_some());

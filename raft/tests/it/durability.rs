@@ -21,7 +21,7 @@ use tessera_raft::{
 use crate::file_handles::wait_durable;
 
 const CHILD_DIR: &str = "TESSERA_KILL_CHILD";
-const CHILD_SEED: &str = "TESSERA_KILL_SEED";
+const CHILD_SEED_ENV_VAR: &str = "TESSERA_KILL_SEED";
 const ROUNDS: &str = "TESSERA_KILL_ROUNDS";
 /// Maximum number of requests that the child has in flight.
 const IN_FLIGHT: usize = 4;
@@ -39,7 +39,7 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    fn below(&mut self, limit: u64) -> u64 {
+    fn next_below(&mut self, limit: u64) -> u64 {
         self.next() % limit
     }
 }
@@ -75,24 +75,28 @@ impl Model {
         let count = u64::try_from(self.entries.len()).unwrap();
         let first = self.entries.keys().next().copied().unwrap_or(0);
         let vote = self.vote.unwrap_or_default();
-        match random.below(12) {
-            0 => Operation::Vote(VoteRecord { term: vote.term + 1, node: random.below(5), committed: false }),
+        match random.next_below(12) {
+            0 => Operation::Vote(VoteRecord {
+                term: vote.term + 1,
+                node: random.next_below(5),
+                committed: false,
+            }),
             1 if count > 2 => {
-                let from = first + count - 1 - random.below(count.min(20) - 1);
+                let from = first + count - 1 - random.next_below(count.min(20) - 1);
                 let last =
                     self.entries.range(..from).next_back().map(|(_, entry)| entry.position).or(self.purged);
                 Operation::Truncate { from, last }
             }
             2 if count > 60 => {
-                let upto = first + random.below(count - 10);
+                let upto = first + random.next_below(count - 10);
                 Operation::Purge(self.entries[&upto].position)
             }
             _ => {
                 let next = self.last().map_or(0, |last| last.index + 1);
-                let entries = (0..=random.below(8)).map(|offset| {
+                let entries = (0..=random.next_below(8)).map(|offset| {
                     let position = LogPosition { term: vote.term, node: 1, index: next + offset };
                     let word = random.next().to_le_bytes();
-                    let length = usize::try_from(random.below(600)).unwrap();
+                    let length = usize::try_from(random.next_below(600)).unwrap();
                     let body: Bytes = word.iter().copied().cycle().take(length).collect();
                     EntryRecord { position, kind: EntryKind::Normal, body }
                 });
@@ -139,8 +143,8 @@ fn request(wal: &Wal, operation: Operation, done: Completion) {
 
 /// Not a real test: this is the child process that [`acknowledged_writes_survive_sigkill`] kills.
 #[test]
-fn child_that_is_killed() {
-    let (Ok(dir), Ok(seed)) = (std::env::var(CHILD_DIR), std::env::var(CHILD_SEED)) else {
+fn child_process_for_kill_test() {
+    let (Ok(dir), Ok(seed)) = (std::env::var(CHILD_DIR), std::env::var(CHILD_SEED_ENV_VAR)) else {
         return;
     };
     let (wal, contents) = Wal::open(config(Path::new(&dir))).unwrap();
@@ -167,9 +171,9 @@ fn child_that_is_killed() {
 /// Starts the child, kills it after some acknowledgements and returns how many operations it had acknowledged.
 fn run_child(dir: &Path, seed: u64, kill_after: u64) -> u64 {
     let mut child = Command::new(std::env::current_exe().unwrap())
-        .args(["durability::child_that_is_killed", "--exact", "--nocapture", "--test-threads=1"])
+        .args(["durability::child_process_for_kill_test", "--exact", "--nocapture", "--test-threads=1"])
         .env(CHILD_DIR, dir)
-        .env(CHILD_SEED, seed.to_string())
+        .env(CHILD_SEED_ENV_VAR, seed.to_string())
         .stdout(Stdio::piped())
         .stderr(Stdio::inherit())
         .spawn()
@@ -190,11 +194,11 @@ fn run_child(dir: &Path, seed: u64, kill_after: u64) -> u64 {
     acknowledged
 }
 
-/// Runs one round and checks that the log contains everything acknowledged: it must match the state after the
-/// acknowledged operations, or after some more records that were in flight.
+/// Runs one round and checks that no acknowledged operation was lost. The log must contain all acknowledged operations,
+/// optionally followed by records that were still in flight.
 fn run_kill_round(dir: &Path, model: &mut Model, seed: u64) -> u64 {
     let mut random = Random(seed);
-    let acknowledged = run_child(dir, seed, 1 + Random(!seed).below(120));
+    let acknowledged = run_child(dir, seed, 1 + Random(!seed).next_below(120));
     for _ in 0..acknowledged {
         let operation = model.next(&mut random);
         model.apply(&operation);
@@ -225,8 +229,8 @@ fn acknowledged_writes_survive_sigkill() {
     assert!(model.purged.is_some() && model.vote.is_some() && !model.entries.is_empty());
 }
 
-/// Builds a log by killing the writer several times, and returns its expected contents. The newest segment is large
-/// enough that random corruption hits the records rather than the header.
+/// Builds a log with a writer that is killed several times, and returns the log's expected contents. The newest segment
+/// is large enough that random corruption hits the records rather than the header.
 fn crashed_log(dir: &Path) -> Model {
     let mut model = Model::default();
     for seed in 100.. {
@@ -258,7 +262,7 @@ fn segments(dir: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Returns the end of the records in a segment, ignoring trailing zeros in the last body.
+/// Returns the offset at which a segment's records end, ignoring trailing zeros in the body of the last record.
 fn used_len(path: &Path) -> u64 {
     let bytes = fs::read(path).unwrap();
     u64::try_from(bytes.iter().rposition(|byte| *byte != 0).unwrap() + 1).unwrap()
@@ -271,7 +275,8 @@ struct RecoveryCounts {
     rejected: u64,
 }
 
-/// Corrupts copies of a log. Each must either recover all acknowledged data or fail with recovery instructions.
+/// Corrupts copies of a log. Opening each copy must either recover all acknowledged data or fail with recovery
+/// instructions.
 fn check_corruption(corrupt: impl Fn(&Path, &mut Random)) -> RecoveryCounts {
     let original = tempfile::tempdir().unwrap();
     let model = crashed_log(original.path());
@@ -302,7 +307,7 @@ fn overwrite(path: &Path, from: u64, length: u64, random: Option<&mut Random>) {
     if let Some(random) = random {
         file.read_exact_at(&mut bytes, from).unwrap();
         for byte in &mut bytes {
-            *byte ^= u8::try_from(1 + random.below(255)).unwrap();
+            *byte ^= u8::try_from(1 + random.next_below(255)).unwrap();
         }
     }
     file.write_all_at(&bytes, from).unwrap();
@@ -313,10 +318,10 @@ fn newest_segment(dir: &Path) -> PathBuf {
 }
 
 #[test]
-fn zeroed_or_garbled_acknowledged_tail_is_rejected() {
+fn wal_with_corrupt_acknowledged_tail_is_rejected() {
     for garbled in [false, true] {
         let counts = check_corruption(|dir, random| {
-            let (path, length) = (newest_segment(dir), 16 + random.below(4080));
+            let (path, length) = (newest_segment(dir), 16 + random.next_below(4080));
             overwrite(&path, used_len(&path) - length, length, garbled.then_some(random));
         });
         assert_eq!(counts.rejected, COPIES, "garbled: {garbled}, {counts:?}");
@@ -338,8 +343,8 @@ fn single_corrupt_byte_is_rejected() {
     let counts = check_corruption(|dir, random| {
         let paths = segments(dir);
         let count = u64::try_from(paths.len()).unwrap();
-        let path = &paths[usize::try_from(random.below(count)).unwrap()];
-        let offset = random.below(used_len(path));
+        let path = &paths[usize::try_from(random.next_below(count)).unwrap()];
+        let offset = random.next_below(used_len(path));
         overwrite(path, offset, 1, Some(random));
     });
     assert_eq!(counts.rejected, COPIES, "{counts:?}");
@@ -350,7 +355,7 @@ fn truncation_by_4_kib_is_rejected() {
     let counts = check_corruption(|dir, random| {
         let path = newest_segment(dir);
         let end = used_len(&path);
-        let length = end - 4096 - random.below(512);
+        let length = end - 4096 - random.next_below(512);
         OpenOptions::new().write(true).open(&path).unwrap().set_len(length).unwrap();
     });
     assert_eq!(counts.rejected, COPIES, "{counts:?}");
@@ -360,7 +365,7 @@ fn truncation_by_4_kib_is_rejected() {
 fn truncation_at_block_boundary_is_rejected() {
     let counts = check_corruption(|dir, random| {
         let path = newest_segment(dir);
-        let boundary = ((used_len(&path) - 1) / 4096 - random.below(2)) * 4096;
+        let boundary = ((used_len(&path) - 1) / 4096 - random.next_below(2)) * 4096;
         OpenOptions::new().write(true).open(&path).unwrap().set_len(boundary).unwrap();
     });
     assert_eq!(counts.rejected, COPIES, "{counts:?}");
@@ -371,7 +376,7 @@ fn missing_segment_is_rejected() {
     let counts = check_corruption(|dir, random| {
         let paths = segments(dir);
         let count = u64::try_from(paths.len()).unwrap();
-        fs::remove_file(&paths[usize::try_from(random.below(count)).unwrap()]).unwrap();
+        fs::remove_file(&paths[usize::try_from(random.next_below(count)).unwrap()]).unwrap();
     });
     // The deleted segment may have contained only purged entries, which is harmless.
     assert!(counts.rejected > 0, "{counts:?}");

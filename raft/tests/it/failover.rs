@@ -6,8 +6,9 @@ use tessera_raft::cluster::{CommitError, Role};
 use tokio::time::Instant;
 
 use crate::support::{
-    FrozenRuntime, PAST_ELECTION_TIMEOUT, TEST_TIMEOUT, TestCluster, assert_committed, assert_stays_true,
-    barrier_with_retry, commit_each, commit_with_retry, counter, quick_elections, set, wait_until,
+    FrozenRuntime, LONGER_THAN_ELECTION_TIMEOUT, TEST_TIMEOUT, TestCluster, assert_committed,
+    assert_stays_true, barrier_with_retry, commit_each, commit_with_retry, counter, quick_elections, set,
+    wait_until,
 };
 
 #[tokio::test]
@@ -61,7 +62,8 @@ async fn shutdown_transfers_leadership() {
     let other = nodes.get(nodes.any_follower().await);
     nodes.converged_state().await;
     nodes.get(first).shutdown().await;
-    // A stopped node receives no updates, so the new leader must have been elected before shutdown.
+    // A stopped node receives no updates, so if its status names the new leader, that leader was elected before the
+    // shutdown.
     let last = nodes.get(first).status();
     assert!(last.term > term && last.leader.is_some_and(|leader| leader != first), "no transfer: {last:?}");
     wait_until("the others know the new leader", || other.status().leader == last.leader).await;
@@ -76,7 +78,7 @@ async fn follower_that_was_frozen_does_not_depose_the_leader() {
     let frozen = nodes.get(nodes.any_follower().await);
     let term = leader.status().term;
     let freeze = FrozenRuntime::freeze(&frozen).await;
-    let deadline = Instant::now() + PAST_ELECTION_TIMEOUT;
+    let deadline = Instant::now() + LONGER_THAN_ELECTION_TIMEOUT;
     let mut value = 0;
     while Instant::now() < deadline {
         value += 1;
@@ -105,9 +107,9 @@ async fn isolated_node_does_not_increment_term() {
     let others = nodes.kill_all_but(isolated).await;
     let store = nodes.get(isolated);
     let term = store.status().term;
-    wait_until("the node detects quorum loss", || !store.status().quorum).await;
+    wait_until("the node detects quorum loss", || !store.status().has_quorum).await;
     let isolated_store = store.clone();
-    assert_stays_true("the term is unchanged", PAST_ELECTION_TIMEOUT, move || {
+    assert_stays_true("the term is unchanged", LONGER_THAN_ELECTION_TIMEOUT, move || {
         isolated_store.status().term == term
     })
     .await;
@@ -125,7 +127,7 @@ async fn isolated_node_does_not_increment_term() {
 async fn commit_respects_request_deadline() {
     let mut nodes = TestCluster::bootstrap(3, |config| {
         config.commit_timeout = TEST_TIMEOUT * 60;
-        config.session_idle = TEST_TIMEOUT * 600;
+        config.session_idle_timeout = TEST_TIMEOUT * 600;
     })
     .await;
     let follower = nodes.any_follower().await;
@@ -146,7 +148,7 @@ async fn leader_without_quorum_reports_it_and_commits_nothing() {
     let leader = nodes.get(leader_id);
     commit_with_retry(&leader, &set("t", 1)).await;
     let others = nodes.kill_all_but(leader_id).await;
-    wait_until("the leader detects quorum loss", || !leader.status().quorum).await;
+    wait_until("the leader detects quorum loss", || !leader.status().has_quorum).await;
     // The commit must not succeed. Its outcome may be unknown, if the entry was proposed before the leader noticed
     // the loss of quorum.
     let result = leader.commit(set("t", 2)).await;

@@ -30,10 +30,10 @@ fn append(wal: &Wal, index: u64) {
 }
 
 #[test]
-fn the_log_is_written_while_no_file_can_be_opened() {
+fn log_writes_succeed_when_file_descriptors_are_exhausted() {
     // Run in a child process, because the limit would also affect other tests.
     if env::var_os(CHILD_ENV_VAR).is_none() {
-        let name = "file_handles::the_log_is_written_while_no_file_can_be_opened";
+        let name = "file_handles::log_writes_succeed_when_file_descriptors_are_exhausted";
         let child = Command::new(env::current_exe().unwrap())
             .args(["--exact", name])
             .env(CHILD_ENV_VAR, "1")

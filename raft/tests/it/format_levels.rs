@@ -14,14 +14,14 @@ use tokio::time::Instant;
 
 use crate::support::{
     TEST_TIMEOUT, TestCluster, assert_committed, assert_stays_true, counter, open, quick_elections, set,
-    short_log, wait_all_reachable, wait_until,
+    short_log_policy, wait_all_reachable, wait_until,
 };
 
-/// A version that is one format level ahead.
+/// The format level of a simulated newer version that is one level ahead.
 const NEXT_LEVEL: u32 = FIRST_LEVEL + 1;
 
 /// Builds the transaction that raises the format level.
-pub(crate) fn raise_level(state: &State, level: u32) -> Txn {
+pub(crate) fn raise_format_level(state: &State, level: u32) -> Txn {
     let revision = state.record(&Key::FormatLevel).map(|slot| slot.revision).unwrap_or_default();
     Txn {
         expects: vec![Expectation { dependency: Dependency::Record(Key::FormatLevel), revision }],
@@ -30,7 +30,7 @@ pub(crate) fn raise_level(state: &State, level: u32) -> Txn {
     }
 }
 
-fn with_next_level(mut config: StoreConfig) -> StoreConfig {
+fn with_next_format_level(mut config: StoreConfig) -> StoreConfig {
     config.format_level = NEXT_LEVEL;
     config
 }
@@ -39,13 +39,13 @@ fn with_next_level(mut config: StoreConfig) -> StoreConfig {
 async fn upgraded_cluster() -> TestCluster {
     let nodes = TestCluster::bootstrap(3, |config| {
         config.format_level = NEXT_LEVEL;
-        config.snapshot = short_log();
+        config.snapshot = short_log_policy();
     })
     .await;
     let store = nodes.get(1);
     wait_until("a leader is elected", || store.status().leader.is_some()).await;
     assert_eq!(wait_for_upgrade(&store).await, NEXT_LEVEL);
-    assert_committed(store.commit(raise_level(&store.view(), NEXT_LEVEL)).await);
+    assert_committed(store.commit(raise_format_level(&store.view(), NEXT_LEVEL)).await);
     nodes.converged_state().await;
     nodes
 }
@@ -55,7 +55,7 @@ async fn available_upgrade(store: &Store) -> Option<u32> {
     store.available_format_upgrade().await
 }
 
-/// Waits until the level can be raised, which requires every member to respond in time.
+/// Waits until the format level can be raised, which requires every member to respond in time.
 async fn wait_for_upgrade(store: &Store) -> u32 {
     let deadline = Instant::now() + TEST_TIMEOUT;
     loop {
@@ -73,7 +73,7 @@ fn error_chain(error: &dyn std::error::Error) -> String {
 }
 
 #[tokio::test]
-async fn level_stays_low_until_all_nodes_are_upgraded() {
+async fn format_level_is_not_raised_until_all_nodes_are_upgraded() {
     let mut nodes = TestCluster::bootstrap(3, |config| {
         quick_elections(config);
         config.format_level = FIRST_LEVEL;
@@ -87,14 +87,14 @@ async fn level_stays_low_until_all_nodes_are_upgraded() {
         assert_eq!(available_upgrade(&any).await, None, "node {node} and later ones are still old");
         nodes.kill(node).await;
         nodes.leader().await;
-        let config = with_next_level(nodes.config(node));
+        let config = with_next_format_level(nodes.config(node));
         nodes.start_with(node, config).await;
         nodes.leader().await;
         assert_committed(nodes.get(node).commit(set("t", 10 + node)).await);
     }
     let store = nodes.get(2);
     assert_eq!(wait_for_upgrade(&store).await, NEXT_LEVEL);
-    assert_committed(store.commit(raise_level(&store.view(), NEXT_LEVEL)).await);
+    assert_committed(store.commit(raise_format_level(&store.view(), NEXT_LEVEL)).await);
     let state = nodes.converged_state().await;
     assert_eq!((state.format_level(), counter(&*state, "t")), (NEXT_LEVEL, 13));
     assert_eq!(available_upgrade(&store).await, None, "already at the highest level");
@@ -114,7 +114,8 @@ async fn downgraded_node_stops_with_clear_error() {
     let victim = nodes.kill_follower().await;
     let mut old = nodes.config(victim);
     old.format_level = FIRST_LEVEL;
-    // Without a snapshot, the node stops at the entry that raised the level, or at the first message from a peer.
+    // Without a snapshot, the node running the old version stops when it reaches the log entry that raised the format
+    // level, or when it first receives a message from a peer.
     match open(old.clone()).await {
         Err(error) => {
             let text = error_chain(&error);

@@ -11,11 +11,11 @@ use std::{collections::BTreeMap, fmt::Debug, path::Path, sync::Arc};
 
 use serde::{Serialize, de::DeserializeOwned};
 use tessera_core::record::{
-    AdminV1, ApiKeyV1, AutoResync, CachedLoginV1, ChallengeAttributeV1, ChallengeV1, ChallengedV1, Channel,
-    ClusterSecretV1, HistoryAnchorV1, IndexKey, InfoValue, InvitationV1, Key, MessageV1, NodeEntry,
-    NodeMemberV1, NodesV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RealmV1,
-    Record, ReplyV1, ReportFloorsV1, ResolverKind, ResolverV1, RevocationV1, SessionStage, SessionV1,
-    SettingV1, SettingValue, TokenType, TokenV1, UpgradesV1, UsageV1,
+    AdminV1, ApiKeyV1, AutoResync, CachedLoginV1, ChallengeAttributeV1, ChallengeV1, Channel,
+    ClusterSecretV1, HistoryAnchorV1, IndexKey, InfoValue, InvitationV1, IssuedChallengeV1, Key, MessageV1,
+    NodeEntry, NodeMemberV1, NodesV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential,
+    RealmV1, Record, ReplyV1, ReportFloorsV1, ResolverKind, ResolverV1, RevocationV1, SessionStage,
+    SessionV1, SettingV1, SettingValue, TokenType, TokenV1, UpgradesV1, UsageV1,
 };
 use tessera_core::secret::{KeyId, PinHash, Sealed};
 use tessera_core::time::UnixMillis;
@@ -29,7 +29,7 @@ use tessera_raft::{
 
 const NOW: UnixMillis = UnixMillis(1_795_293_000_000);
 
-fn golden(name: &str) -> BTreeMap<String, Vec<u8>> {
+fn read_golden_file(name: &str) -> BTreeMap<String, Vec<u8>> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(format!("{name}.hex"));
     let unhex = |text: &str| {
         (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
@@ -47,7 +47,7 @@ fn check<T>(file: &str, examples: Vec<(&str, T)>)
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {
-    let golden = golden(file);
+    let golden = read_golden_file(file);
     let names: Vec<&str> = golden.keys().map(String::as_str).collect();
     let mut known: Vec<&str> = examples.iter().map(|(name, _)| *name).collect();
     known.sort_unstable();
@@ -59,13 +59,14 @@ where
     }
 }
 
-/// Like [`check`], for an enum: every variant must have an example, and there are no others.
+/// Like [`check`], but for an enum. Also checks that the examples cover every variant.
 #[track_caller]
 fn check_enum<T>(file: &str, examples: Vec<(&str, T)>)
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {
-    let numbers: std::collections::BTreeSet<u8> = golden(file).values().map(|bytes| bytes[0]).collect();
+    let numbers: std::collections::BTreeSet<u8> =
+        read_golden_file(file).values().map(|bytes| bytes[0]).collect();
     check(file, examples);
     // Extract the variant count from the decoder's error: "expected variant index 0 <= i < 9".
     let error = codec::decode_plain::<T>(&[250]).unwrap_err();
@@ -97,7 +98,7 @@ fn reply() -> ReplyV1 {
         accepted: true,
         auth_info: Some(vec![("pin_length".into(), 4), ("otp_length".into(), 6)]),
         root: Some("77".into()),
-        challenges: vec![ChallengedV1 {
+        challenges: vec![IssuedChallengeV1 {
             transaction_id: "77.01".into(),
             message: "Please enter".into(),
             serial: "HOTP1".into(),
@@ -361,7 +362,7 @@ fn records_match_golden_bytes() {
             ("cached_login", Record::CachedLogin(Arc::new(cached_login()))),
             ("challenge_origin", level_5::challenge_origin()),
             ("quota", level_5::quota()),
-            ("signed_out", level_5::signed_out()),
+            ("signed_out", level_5::signed_out_record()),
             ("gateway_with_options", level_5::radius_client_with_options()),
             ("password_hint", level_5::password_hint()),
             ("last_backup", Record::LastBackup(UnixMillis(300))),

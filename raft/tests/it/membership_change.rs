@@ -54,11 +54,11 @@ async fn node_elected_during_its_removal_transfers_leadership() {
     nodes.kill(4).await;
     let (leader, leaving) = (nodes.get(1), nodes.get(2));
     let replace_task = tokio::spawn(async move { leader.replace(2, 4).await });
-    wait_until("node 2 has the joint configuration", || leaving.status().joint).await;
+    wait_until("node 2 has the joint configuration", || leaving.status().in_joint_consensus).await;
     nodes.kill(1).await;
     assert!(replace_task.await.unwrap().is_err());
 
-    // Node 2 has the longest log, so it wins.
+    // Node 2 has the longest log, so it wins the election.
     let remaining = nodes.start(3).await;
     nodes.start(4).await;
     wait_until("the change is complete", || remaining.status().voters == [1, 3, 4]).await;

@@ -94,7 +94,7 @@ async fn invalid_target_is_rejected_and_left_untouched() {
         data_dir: temp_dir.path().join(dir),
         cluster_id: cluster.to_owned(),
         node_id: 1,
-        advertised: Member { raft_addr: "a:1".into(), api_url: String::new() },
+        advertised_member: Member { raft_addr: "a:1".into(), api_url: String::new() },
     };
     assert!(matches!(restore(&target(OLD_CLUSTER, "a"), &bytes), Err(RestoreError::SameCluster(_))));
     assert!(matches!(restore(&target("x", "a"), &bytes), Err(RestoreError::InvalidTarget(_))));

@@ -33,10 +33,11 @@ pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Default timing. The long election timeout avoids spurious elections on a busy machine, while still allowing a retry
 /// within [`TEST_TIMEOUT`].
 const STABLE_TIMING: Timing = Timing { heartbeat_ms: 500, election_min_ms: 2000, election_max_ms: 20_000 };
-/// For tests that wait for an election timeout, see [`quick_elections`].
+/// Timing for tests that wait for an election timeout. See [`quick_elections`].
 const QUICK_TIMING: Timing = Timing { election_max_ms: 3000, ..STABLE_TIMING };
 /// Long enough for the election timeout to expire with [`quick_elections`].
-pub(crate) const PAST_ELECTION_TIMEOUT: Duration = Duration::from_millis(QUICK_TIMING.election_max_ms + 500);
+pub(crate) const LONGER_THAN_ELECTION_TIMEOUT: Duration =
+    Duration::from_millis(QUICK_TIMING.election_max_ms + 500);
 
 /// Shortens the election timeout, so that a failed leader is replaced within seconds.
 pub(crate) fn quick_elections(config: &mut StoreConfig) {
@@ -183,7 +184,7 @@ impl TestCluster {
             data_dir: self.data_dir(1),
             cluster_id: CLUSTER.to_owned(),
             node_id: 1,
-            advertised: self.member(1),
+            advertised_member: self.member(1),
         }
     }
 
@@ -256,7 +257,7 @@ impl TestCluster {
 }
 
 /// Returns a snapshot policy that retains almost no log entries.
-pub(crate) fn short_log() -> SnapshotPolicy {
+pub(crate) fn short_log_policy() -> SnapshotPolicy {
     SnapshotPolicy { keep_entries: 2, min_interval: Duration::ZERO, ..SnapshotPolicy::default() }
 }
 
@@ -327,7 +328,7 @@ pub(crate) fn increment(state: &dyn StateRead, name: &str) -> Txn {
 /// Asserts that a commit succeeded and returns its revision.
 #[track_caller]
 pub(crate) fn assert_committed(outcome: Result<Outcome, CommitError>) -> Revision {
-    match outcome.map(Outcome::settled) {
+    match outcome.map(Outcome::unwrap_duplicate) {
         Ok(Outcome::Committed(revision)) => revision,
         other => panic!("not committed: {other:?}"),
     }

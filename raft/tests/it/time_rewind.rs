@@ -11,7 +11,7 @@ use tessera_raft::{
 };
 
 use crate::{
-    format_levels::raise_level,
+    format_levels::raise_format_level,
     support::{TestCluster, assert_committed, set, wait_until},
 };
 
@@ -53,7 +53,7 @@ async fn future_state_time_is_rewound_after_upgrade() {
     config.format_level = FORMAT_LEVEL;
     let store = nodes.start_with(1, config).await;
     nodes.leader().await;
-    assert_committed(store.commit(raise_level(&store.view(), FORMAT_LEVEL)).await);
+    assert_committed(store.commit(raise_format_level(&store.view(), FORMAT_LEVEL)).await);
     wait_until("the state's time is rewound", || store.time_ahead_ms() == 0).await;
     let time = StateRead::time(&*store.view()).0;
     assert!((upgraded_at - 60_000..now() + 60_000).contains(&time), "{time}");

@@ -42,7 +42,7 @@ pub(crate) const COLUMNS: [(Column, &str, &str); 15] = [
 ];
 
 /// Quotes the administrator's name, even if it is empty, as LinOTP does.
-fn quoted(administrator: &str) -> String {
+fn quote_administrator(administrator: &str) -> String {
     format!("'{administrator}'")
 }
 

@@ -8,7 +8,8 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decision::Refusal;
 
-/// Sets `id` 0 on a refusal and, unless it is a policy denial, prefixes the message with the endpoint name.
+/// Sets the reply `id` of a refusal to 0. Also prefixes the message with the endpoint name, unless the refusal is a
+/// policy denial.
 fn map_failure(method: &str, failure: Failure) -> Failure {
     match failure {
         Failure::Refused { refusal: refusal @ Refusal::NotAllowed(_), .. } => {

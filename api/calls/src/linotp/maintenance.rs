@@ -6,21 +6,23 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, Text, optional, value, value_with_detail};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::system::maintenance::SetLogLevel;
 
 pub(crate) const SET_LOG_LEVEL: Doc = Doc::new("Sets the log level of all nodes.", &[value::<bool>()])
     .notes("Uses Python's levels: 10 debug, 20 info, 30 warning, 40 error, 50 off. 0 clears the setting.")
-    .takes(&[&[
+    .with_params(&[&[
         optional("loggerName", Text, "log target, such as `tessera_raft`; all targets if omitted"),
         optional("level", Number, "the level (default: 0)"),
     ]]);
 
 pub(crate) async fn set_log_level(call: Call) -> Result<Reply, Failure> {
     let logger = call.params.text("loggerName").unwrap_or_default().to_owned();
-    let level =
-        call.params.number::<u32>("level").map_err(|_| invalid("level", "expected a non-negative number"))?;
+    let level = call
+        .params
+        .number::<u32>("level")
+        .map_err(|_| invalid_param("level", "expected a non-negative number"))?;
     call.run(SetLogLevel { logger, level: level.unwrap_or(0) }).await?;
     Ok(reply::value(true))
 }

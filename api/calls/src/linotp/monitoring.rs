@@ -45,7 +45,7 @@ struct Tokens {
     realms: Members<Members<u64>>,
 }
 
-pub(crate) const TOKENS: Doc = Doc::new("Counts tokens by state and realm.", &[value::<Tokens>()]).takes(&[
+pub(crate) const TOKENS: Doc = Doc::new("Counts tokens by state and realm.", &[value::<Tokens>()]).with_params(&[
     REALMS,
     &[optional(
         "status",
@@ -103,8 +103,8 @@ pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
         now,
         total: found.total,
         ldapresolver: found.ldap,
-        sqlresolver: found.sql,
-        passwdresolver: found.passwd,
+        sqlresolver: found.sql_resolvers,
+        passwdresolver: found.passwd_resolvers,
         policies: found.policies,
         realms: found.realms,
         netto: found.settings,
@@ -161,15 +161,16 @@ struct Users {
     realms: Members<BTreeMap<String, u64>>,
 }
 
-fn by_realm(counts: UserCounts) -> Members<BTreeMap<String, u64>> {
+fn user_counts_by_realm(counts: UserCounts) -> Members<BTreeMap<String, u64>> {
     Members(counts.into_iter().map(|(realm, resolvers)| (realm.to_string(), resolvers)).collect())
 }
 
-pub(crate) const USERINFO: Doc = Doc::new("Counts users per resolver.", &[value::<Users>()]).takes(&[REALMS]);
+pub(crate) const USERINFO: Doc =
+    Doc::new("Counts users per resolver.", &[value::<Users>()]).with_params(&[REALMS]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
     let counts = call.run(CountUsers { realms: realms(&call) }).await?;
-    Ok(reply::value(Users { realms: by_realm(counts) }))
+    Ok(reply::value(Users { realms: user_counts_by_realm(counts) }))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -182,9 +183,9 @@ struct ActiveUsers {
 }
 
 pub(crate) const ACTIVE_USERS: Doc =
-    Doc::new("Counts the users who have an active token.", &[value::<ActiveUsers>()]).takes(&[REALMS]);
+    Doc::new("Counts the users who have an active token.", &[value::<ActiveUsers>()]).with_params(&[REALMS]);
 
 pub(crate) async fn active_users(call: Call) -> Result<Reply, Failure> {
     let (numbers, total) = call.run(CountActiveUsers { realms: realms(&call) }).await?;
-    Ok(reply::value(ActiveUsers { realms: by_realm(numbers), total }))
+    Ok(reply::value(ActiveUsers { realms: user_counts_by_realm(numbers), total }))
 }

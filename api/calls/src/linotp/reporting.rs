@@ -9,7 +9,7 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Param, Text, optional, required, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_api_ops::reporting::{DAY_MS, date_param, remove, visible_reports};
 use tessera_core::audit::ReportRowV1;
@@ -52,7 +52,7 @@ fn update_peak(counts: &mut TokenCounts, report: ReportRowV1) {
 pub(crate) const MAXIMUM_DOC: Doc =
     Doc::new("Shows the highest number of tokens ever reported.", &[value::<Members<Members<i64>>>()])
         .notes("The count is -1 if there are no reports.")
-        .takes(&[&[REALMS, STATUS]]);
+        .with_params(&[&[REALMS, STATUS]]);
 
 pub(crate) async fn maximum(call: Call) -> Result<Reply, Failure> {
     let statuses = requested_statuses(&call.params, "total")?;
@@ -89,7 +89,7 @@ struct DateRange {
 }
 
 pub(crate) const PERIOD_DOC: Doc =
-    Doc::new("Shows the highest number of tokens in a period.", &[value::<Period>()]).takes(&[&[
+    Doc::new("Shows the highest number of tokens in a period.", &[value::<Period>()]).with_params(&[&[
         REALMS,
         STATUS,
         optional("from", Text, "first day, `YYYY-MM-DD` (default: 1970-01-01)"),
@@ -126,24 +126,24 @@ pub(crate) async fn period(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DELETE_ALL_DOC: Doc =
-    Doc::new("Deletes reports.", &[value::<u64>()]).takes(&[&[REALMS, STATUS]]);
+    Doc::new("Deletes reports.", &[value::<u64>()]).with_params(&[&[REALMS, STATUS]]);
 
 pub(crate) async fn delete_all(call: Call) -> Result<Reply, Failure> {
     delete(&call, &DELETE_ALL, UnixMillis(u64::MAX)).await
 }
 
 pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports older than a date.", &[value::<u64>()])
-    .takes(&[&[required("date", Text, "earliest date to keep, `YYYY-MM-DD`"), REALMS, STATUS]]);
+    .with_params(&[&[required("date", Text, "earliest date to keep, `YYYY-MM-DD`"), REALMS, STATUS]]);
 
 pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {
     let before = date_param(&call.params, "date")?
-        .ok_or_else(|| invalid("date", "expected a date such as 2026-11-21"))?;
+        .ok_or_else(|| invalid_param("date", "expected a date such as 2026-11-21"))?;
     delete(&call, &DELETE_BEFORE, before).await
 }
 
 pub(crate) const GET_REPORTED_STATUSES: Doc =
     Doc::new("Lists the token states reported for each realm.", &[value::<Members<Vec<&'static str>>>()])
-        .takes(&[&[REALMS]]);
+        .with_params(&[&[REALMS]]);
 
 pub(crate) async fn get_reported_statuses(call: Call) -> Result<Reply, Failure> {
     let realms = call.params.text("realms").unwrap_or_default().to_owned();
@@ -170,7 +170,7 @@ mod tests {
     #[test]
     fn dates_must_be_iso_8601() {
         let read = |text: &str| date_param(&decode(Some(text), BodyKind::None, b"").unwrap(), "d");
-        // date -u -d 2026-11-21 +%s
+        // The expected timestamp was computed with `date -u -d 2026-11-21 +%s`.
         assert_eq!(read("d=2026-11-21"), Ok(Some(UnixMillis::from_seconds(1_795_219_200))));
         assert_eq!(read("d="), Ok(None));
         for bad in ["d=21.11.2026", "d=2026-13-01", "d=2026-11", "d=2026-11-21T10", "d=today"] {

@@ -1,7 +1,7 @@
 //! The routes of the LinOTP API.
 
-use tessera_api_http::endpoint::Access::{AdminLocal, Open};
-use tessera_api_http::endpoint::{IN_HANDLER, SESSION, needs};
+use tessera_api_http::endpoint::Access::{AdminWithoutQuorum, Open};
+use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, SESSION, requires_action};
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::decide::rights::Right;
@@ -27,13 +27,13 @@ use super::{maintenance, monitoring, ttype, userservice};
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     [
         tokens,
-        token_utilities,
-        logins,
-        system,
-        policies,
-        radius_clients,
-        api_v2,
-        manage,
+        add_token_utility_routes,
+        add_login_routes,
+        add_system_routes,
+        add_policy_routes,
+        add_radius_client_routes,
+        add_api_v2_routes,
+        add_manage_routes,
         monitoring,
         userservice::routes::routes,
     ]
@@ -41,12 +41,12 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
     .fold(table, |table, add| add(table))
 }
 
-fn radius_clients(table: RouteTable) -> RouteTable {
+fn add_radius_client_routes(table: RouteTable) -> RouteTable {
     routes! { table;
-        Any "/system/getRadiusClients", needs(&access::READ) => radius_clients::{list, LIST};
-        Post "/system/setRadiusClient", needs(&access::WRITE) => radius_clients::{set, SET};
-        Post "/system/delRadiusClient", needs(&access::WRITE) => radius_clients::{remove, REMOVE};
-        Post "/system/testRadiusClient", needs(&access::WRITE) => radius_clients::{test, TEST};
+        Any "/system/getRadiusClients", requires_action(&access::READ) => radius_clients::{list, LIST};
+        Post "/system/setRadiusClient", requires_action(&access::WRITE) => radius_clients::{set, SET_RADIUS_CLIENT};
+        Post "/system/delRadiusClient", requires_action(&access::WRITE) => radius_clients::{remove, REMOVE};
+        Post "/system/testRadiusClient", requires_action(&access::WRITE) => radius_clients::{test_radius_client, TEST};
     }
 }
 
@@ -56,32 +56,32 @@ fn tokens(table: RouteTable) -> RouteTable {
         Any "/admin/getsession", Open => getsession::{getsession, GETSESSION};
         Post "/admin/login", Open => login::{login, LOGIN};
         Any "/admin/logout", SESSION => logout::{logout, LOGOUT};
-        Post "/admin/init", IN_HANDLER => init::{init, INIT};
-        Post "/admin/loadtokens", IN_HANDLER => loadtokens::{loadtokens, LOADTOKENS};
-        Any "/admin/show", IN_HANDLER => show::{show, SHOW};
-        Post "/admin/remove", IN_HANDLER => lifecycle::{remove, REMOVE};
-        Post "/admin/enable", IN_HANDLER => lifecycle::{enable, ENABLE};
-        Post "/admin/disable", IN_HANDLER => lifecycle::{disable, DISABLE};
-        Post "/admin/assign", IN_HANDLER => lifecycle::{assign, ASSIGN};
-        Post "/admin/unassign", IN_HANDLER => lifecycle::{unassign, UNASSIGN};
-        Post "/admin/reset", IN_HANDLER => lifecycle::{reset, RESET};
-        Post "/admin/losttoken", IN_HANDLER => losttoken::{losttoken, LOSTTOKEN};
-        Post "/admin/set", IN_HANDLER => set::{set, SET};
-        Post "/admin/setPin", IN_HANDLER => set::{set_pin, SET_PIN};
-        Post "/admin/resync", IN_HANDLER => resync::{resync, RESYNC};
-        Any "/admin/userlist", IN_HANDLER => userlist::{userlist, USERLIST};
-        Post "/admin/testresolver", needs(&access::READ) => testresolver::{testresolver, TESTRESOLVER};
-        Post "/tools/import_users", needs(&access::IMPORT_USERS)
+        Post "/admin/init", ADMIN_CHECKED_IN_HANDLER => init::{init, INIT};
+        Post "/admin/loadtokens", ADMIN_CHECKED_IN_HANDLER => loadtokens::{loadtokens, LOADTOKENS};
+        Any "/admin/show", ADMIN_CHECKED_IN_HANDLER => show::{show, SHOW};
+        Post "/admin/remove", ADMIN_CHECKED_IN_HANDLER => lifecycle::{remove, REMOVE};
+        Post "/admin/enable", ADMIN_CHECKED_IN_HANDLER => lifecycle::{enable, ENABLE};
+        Post "/admin/disable", ADMIN_CHECKED_IN_HANDLER => lifecycle::{disable, DISABLE};
+        Post "/admin/assign", ADMIN_CHECKED_IN_HANDLER => lifecycle::{assign, ASSIGN};
+        Post "/admin/unassign", ADMIN_CHECKED_IN_HANDLER => lifecycle::{unassign, UNASSIGN};
+        Post "/admin/reset", ADMIN_CHECKED_IN_HANDLER => lifecycle::{reset, RESET};
+        Post "/admin/losttoken", ADMIN_CHECKED_IN_HANDLER => losttoken::{losttoken, LOSTTOKEN};
+        Post "/admin/set", ADMIN_CHECKED_IN_HANDLER => set::{set, SET};
+        Post "/admin/setPin", ADMIN_CHECKED_IN_HANDLER => set::{set_pin, SET_PIN};
+        Post "/admin/resync", ADMIN_CHECKED_IN_HANDLER => resync::{resync, RESYNC};
+        Any "/admin/userlist", ADMIN_CHECKED_IN_HANDLER => userlist::{userlist, USERLIST};
+        Post "/admin/testresolver", requires_action(&access::READ) => testresolver::{testresolver, TESTRESOLVER};
+        Post "/tools/import_users", requires_action(&access::IMPORT_USERS)
             => import_users::{import_users, IMPORT_USERS};
-        Post "/tools/migrate_resolver", needs(&access::MIGRATE_RESOLVER)
+        Post "/tools/migrate_resolver", requires_action(&access::MIGRATE_RESOLVER)
             => migrate_resolver::{migrate_resolver, MIGRATE_RESOLVER};
-        Any "/gettoken/getotp", IN_HANDLER => getotp::{getotp, GETOTP};
-        Any "/gettoken/getmultiotp", IN_HANDLER => getmultiotp::{getmultiotp, GETMULTIOTP};
+        Any "/gettoken/getotp", ADMIN_CHECKED_IN_HANDLER => getotp::{getotp, GETOTP};
+        Any "/gettoken/getmultiotp", ADMIN_CHECKED_IN_HANDLER => getmultiotp::{getmultiotp, GETMULTIOTP};
     }
 }
 
 /// Adds the routes for user authentication and callbacks from phone apps.
-fn logins(table: RouteTable) -> RouteTable {
+fn add_login_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/validate/check", Open => check::{check, CHECK};
         Any "/validate/check_s", Open => check_s::{check_s, CHECK_S};
@@ -92,7 +92,7 @@ fn logins(table: RouteTable) -> RouteTable {
         Any "/validate/samlcheck", Open => samlcheck::{samlcheck, SAMLCHECK};
         Any "/validate/smspin", Open => smspin::{smspin, SMSPIN};
         Any "/validate/pair", Open => phone::{pair, PAIR};
-        Any "/validate/accept_transaction", Open => phone::{accept, ACCEPT};
+        Any "/validate/accept_transaction", Open => phone::{accept, ACCEPT_TRANSACTION};
         Any "/validate/reject_transaction", Open => phone::{reject, REJECT};
         Any "/ttype/push", Open => ttype::{push, PUSH};
         Any "/validate/initialize", Open => passkey::{initialize, INITIALIZE};
@@ -105,50 +105,50 @@ fn logins(table: RouteTable) -> RouteTable {
 }
 
 /// Adds the routes for looking up tokens, copying between tokens and setting validity limits.
-fn token_utilities(table: RouteTable) -> RouteTable {
+fn add_token_utility_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Post "/tools/setPassword", SESSION => set_password::{set_password, SET_PASSWORD};
-        Post "/admin/setValidity", IN_HANDLER => set_validity::{set_validity, SET_VALIDITY};
-        Post "/admin/tokenrealm", IN_HANDLER => owner::{token_realm, TOKEN_REALM};
-        Post "/admin/unpair", IN_HANDLER => unpair::{unpair, UNPAIR};
-        Post "/admin/endsessions", IN_HANDLER => endsessions::{end_sessions, END_SESSIONS};
-        Any "/admin/getTokenOwner", IN_HANDLER => owner::{get_token_owner, GET_TOKEN_OWNER};
-        Any "/admin/checkstatus", IN_HANDLER => admin::check_status::{check_status, CHECK_STATUS};
-        Post "/admin/verify", IN_HANDLER => init::{verify, VERIFY};
-        Post "/admin/invite", IN_HANDLER => invite::{invite, INVITE};
-        Any "/admin/why", IN_HANDLER => why::{why, WHY};
-        Post "/admin/copyTokenPin", IN_HANDLER => copy::{copy_token_pin, COPY_TOKEN_PIN};
-        Post "/admin/copyTokenUser", IN_HANDLER => copy::{copy_token_user, COPY_TOKEN_USER};
+        Post "/admin/setValidity", ADMIN_CHECKED_IN_HANDLER => set_validity::{set_validity, SET_VALIDITY};
+        Post "/admin/tokenrealm", ADMIN_CHECKED_IN_HANDLER => owner::{token_realm, TOKEN_REALM};
+        Post "/admin/unpair", ADMIN_CHECKED_IN_HANDLER => unpair::{unpair, UNPAIR};
+        Post "/admin/endsessions", ADMIN_CHECKED_IN_HANDLER => endsessions::{end_sessions, END_SESSIONS};
+        Any "/admin/getTokenOwner", ADMIN_CHECKED_IN_HANDLER => owner::{get_token_owner, GET_TOKEN_OWNER};
+        Any "/admin/checkstatus", ADMIN_CHECKED_IN_HANDLER => admin::check_status::{check_status, CHECK_STATUS};
+        Post "/admin/verify", ADMIN_CHECKED_IN_HANDLER => init::{verify, VERIFY};
+        Post "/admin/invite", ADMIN_CHECKED_IN_HANDLER => invite::{invite, INVITE};
+        Any "/admin/why", ADMIN_CHECKED_IN_HANDLER => why::{why, WHY};
+        Post "/admin/copyTokenPin", ADMIN_CHECKED_IN_HANDLER => copy::{copy_token_pin, COPY_TOKEN_PIN};
+        Post "/admin/copyTokenUser", ADMIN_CHECKED_IN_HANDLER => copy::{copy_token_user, COPY_TOKEN_USER};
         Any "/admin/check_serial", SESSION => find::{check_serial, CHECK_SERIAL};
-        Any "/admin/getSerialByOtp", IN_HANDLER => find::{get_serial_by_otp, GET_SERIAL_BY_OTP};
-        Any "/admin/totp_lookup", IN_HANDLER => find::{totp_lookup, TOTP_LOOKUP};
+        Any "/admin/getSerialByOtp", ADMIN_CHECKED_IN_HANDLER => find::{get_serial_by_otp, GET_SERIAL_BY_OTP};
+        Any "/admin/totp_lookup", ADMIN_CHECKED_IN_HANDLER => find::{totp_lookup, TOTP_LOOKUP};
     }
 }
 
-fn system(table: RouteTable) -> RouteTable {
+fn add_system_routes(table: RouteTable) -> RouteTable {
     routes! { table;
-        Post "/system/setResolver", needs(&access::WRITE) => resolver::{set_resolver, SET_RESOLVER};
-        Any "/system/getResolvers", needs(&access::READ) => resolver::{get_resolvers, GET_RESOLVERS};
-        Any "/system/getResolver", needs(&access::READ) => resolver::{get_resolver, GET_RESOLVER};
-        Post "/system/delResolver", needs(&access::WRITE) => resolver::{del_resolver, DEL_RESOLVER};
-        Post "/system/setRealm", needs(&access::WRITE) => realm::{set_realm, SET_REALM};
-        Any "/system/getRealms", needs(&access::READ) => realm::{get_realms, GET_REALMS};
-        Post "/system/delRealm", needs(&access::WRITE) => realm::{del_realm, DEL_REALM};
-        Post "/system/changeRealmAliases", needs(&access::WRITE) => realm::{change_aliases, CHANGE_ALIASES};
-        Post "/system/setDefaultRealm", needs(&access::WRITE)
+        Post "/system/setResolver", requires_action(&access::WRITE) => resolver::{set_resolver, SET_RESOLVER};
+        Any "/system/getResolvers", requires_action(&access::READ) => resolver::{get_resolvers, GET_RESOLVERS};
+        Any "/system/getResolver", requires_action(&access::READ) => resolver::{get_resolver, GET_RESOLVER};
+        Post "/system/delResolver", requires_action(&access::WRITE) => resolver::{del_resolver, DEL_RESOLVER};
+        Post "/system/setRealm", requires_action(&access::WRITE) => realm::{set_realm, SET_REALM};
+        Any "/system/getRealms", requires_action(&access::READ) => realm::{get_realms, GET_REALMS};
+        Post "/system/delRealm", requires_action(&access::WRITE) => realm::{del_realm, DEL_REALM};
+        Post "/system/changeRealmAliases", requires_action(&access::WRITE) => realm::{change_aliases, CHANGE_ALIASES};
+        Post "/system/setDefaultRealm", requires_action(&access::WRITE)
             => realm::{set_default_realm, SET_DEFAULT_REALM};
-        Any "/system/getDefaultRealm", needs(&access::READ) => realm::{get_default_realm, GET_DEFAULT_REALM};
-        Post "/system/setConfig", needs(&access::WRITE) => config::{set_config, SET_CONFIG};
-        Post "/system/setDefault", needs(&access::WRITE) => config::{set_default, SET_DEFAULT};
-        Any "/system/getConfig", needs(&access::READ) => config::{get_config, GET_CONFIG};
-        Post "/system/delConfig", needs(&access::WRITE) => config::{del_config, DEL_CONFIG};
-        Post "/system/setProvider", needs(&access::WRITE) => provider::{set_provider, SET_PROVIDER};
-        Any "/system/getProvider", needs(&access::READ) => provider::{get_provider, GET_PROVIDER};
-        Post "/system/delProvider", needs(&access::WRITE) => provider::{del_provider, DEL_PROVIDER};
-        Post "/system/testProvider", needs(&access::READ) => provider::{test_provider, TEST_PROVIDER};
-        Post "/system/setDefaultProvider", needs(&access::WRITE)
+        Any "/system/getDefaultRealm", requires_action(&access::READ) => realm::{get_default_realm, GET_DEFAULT_REALM};
+        Post "/system/setConfig", requires_action(&access::WRITE) => config::{set_config, SET_CONFIG};
+        Post "/system/setDefault", requires_action(&access::WRITE) => config::{set_default, SET_DEFAULT};
+        Any "/system/getConfig", requires_action(&access::READ) => config::{get_config, GET_CONFIG};
+        Post "/system/delConfig", requires_action(&access::WRITE) => config::{del_config, DEL_CONFIG};
+        Post "/system/setProvider", requires_action(&access::WRITE) => provider::{set_provider, SET_PROVIDER};
+        Any "/system/getProvider", requires_action(&access::READ) => provider::{get_provider, GET_PROVIDER};
+        Post "/system/delProvider", requires_action(&access::WRITE) => provider::{del_provider, DEL_PROVIDER};
+        Post "/system/testProvider", requires_action(&access::READ) => provider::{test_provider, TEST_PROVIDER};
+        Post "/system/setDefaultProvider", requires_action(&access::WRITE)
             => provider::{set_default_provider, SET_DEFAULT_PROVIDER};
-        Post "/system/setSupport", IN_HANDLER => support::{set_support, SET_SUPPORT};
+        Post "/system/setSupport", ADMIN_CHECKED_IN_HANDLER => support::{set_support, SET_SUPPORT};
         Any "/system/getSupportInfo", SESSION => support::{get_support_info, GET_SUPPORT_INFO};
         Any "/system/isSupportValid", SESSION => support::{is_support_valid, IS_SUPPORT_VALID};
         Post "/system/setupSecurityModule", SESSION
@@ -156,66 +156,66 @@ fn system(table: RouteTable) -> RouteTable {
     }
 }
 
-fn policies(table: RouteTable) -> RouteTable {
+fn add_policy_routes(table: RouteTable) -> RouteTable {
     routes! { table;
-        Post "/system/setPolicy", needs(&access::WRITE) => policy::{set_policy, SET_POLICY};
-        Any "/system/getPolicy", needs(&access::READ) => policy::{get_policy, GET_POLICY};
+        Post "/system/setPolicy", requires_action(&access::WRITE) => policy::{set_policy, SET_POLICY};
+        Any "/system/getPolicy", requires_action(&access::READ) => policy::{get_policy, GET_POLICY};
         // Old clients append a file name when exporting.
-        Any "/system/getPolicy/{file}", needs(&access::READ) => policy::{get_policy, GET_POLICY_FILE};
-        Post "/system/delPolicy", needs(&access::WRITE) => policy::{del_policy, DEL_POLICY};
-        Post "/system/importPolicy", IN_HANDLER => policy::{import_policy, IMPORT_POLICY};
-        Any "/system/checkPolicy", needs(&access::READ) => policy::{check_policy, CHECK_POLICY};
-        Any "/system/explainPolicy", needs(&access::READ) => policy::{explain_policy, EXPLAIN_POLICY};
-        Any "/system/getPolicyDef", needs(&access::READ) => policy::{get_policy_def, GET_POLICY_DEF};
-        Any "/system/policies_flexi", needs(&access::READ) => policy::{policies_flexi, POLICIES_FLEXI};
+        Any "/system/getPolicy/{file}", requires_action(&access::READ) => policy::{get_policy, GET_POLICY_FILE};
+        Post "/system/delPolicy", requires_action(&access::WRITE) => policy::{del_policy, DEL_POLICY};
+        Post "/system/importPolicy", ADMIN_CHECKED_IN_HANDLER => policy::{import_policy, IMPORT_POLICY};
+        Any "/system/checkPolicy", requires_action(&access::READ) => policy::{check_policy, CHECK_POLICY};
+        Any "/system/explainPolicy", requires_action(&access::READ) => policy::{explain_policy, EXPLAIN_POLICY};
+        Any "/system/getPolicyDef", requires_action(&access::READ) => policy::{get_policy_def, GET_POLICY_DEF};
+        Any "/system/policies_flexi", requires_action(&access::READ) => policy::{policies_flexi, POLICIES_FLEXI};
     }
 }
 
-fn api_v2(table: RouteTable) -> RouteTable {
+fn add_api_v2_routes(table: RouteTable) -> RouteTable {
     routes! { table;
-        Get "/api/v2/tokens/", IN_HANDLER => tokens::{list, LIST};
-        Get "/api/v2/tokens/{serial}", IN_HANDLER => tokens::{get, GET};
-        Get "/api/v2/realms/", needs(&access::READ) => realms::{list, LIST};
-        Get "/api/v2/realms/{realm}/users", IN_HANDLER => realms::{users, USERS};
-        Get "/api/v2/resolvers/", needs(&access::READ) => resolvers::{list, LIST};
-        Get "/api/v2/resolvers/{resolver}/users", IN_HANDLER => resolvers::{users, USERS};
-        Get "/api/v2/resolvers/{resolver}/users/{user}", IN_HANDLER => resolvers::{user, USER};
+        Get "/api/v2/tokens/", ADMIN_CHECKED_IN_HANDLER => tokens::{list, LIST_TOKENS};
+        Get "/api/v2/tokens/{serial}", ADMIN_CHECKED_IN_HANDLER => tokens::{get, GET};
+        Get "/api/v2/realms/", requires_action(&access::READ) => realms::{list, LIST};
+        Get "/api/v2/realms/{realm}/users", ADMIN_CHECKED_IN_HANDLER => realms::{users, USERS};
+        Get "/api/v2/resolvers/", requires_action(&access::READ) => resolvers::{list, LIST};
+        Get "/api/v2/resolvers/{resolver}/users", ADMIN_CHECKED_IN_HANDLER => resolvers::{users, USERS};
+        Get "/api/v2/resolvers/{resolver}/users/{user}", ADMIN_CHECKED_IN_HANDLER => resolvers::{user, USER};
     }
 }
 
-fn manage(table: RouteTable) -> RouteTable {
+fn add_manage_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Get "/manage/context", SESSION => context::{context, CONTEXT};
-        Any "/manage/tokenview_flexi", IN_HANDLER => manage::tokens::{token_view, TOKEN_VIEW};
-        Any "/manage/tokeninfo", IN_HANDLER => manage::tokens::{token_info, TOKEN_INFO};
-        Any "/manage/userview_flexi", IN_HANDLER => users::{user_view, USER_VIEW};
+        Any "/manage/tokenview_flexi", ADMIN_CHECKED_IN_HANDLER => manage::tokens::{token_view, TOKEN_VIEW};
+        Any "/manage/tokeninfo", ADMIN_CHECKED_IN_HANDLER => manage::tokens::{token_info, TOKEN_INFO};
+        Any "/manage/userview_flexi", ADMIN_CHECKED_IN_HANDLER => users::{user_view, USER_VIEW};
     }
 }
 
 /// Adds the audit, monitoring, reporting and maintenance routes.
 fn monitoring(table: RouteTable) -> RouteTable {
     routes! { table;
-        Any "/audit/search", needs(&access::VIEW) => search::{search, SEARCH};
-        Get "/audit/trail", needs(&access::VIEW) => export::{export, EXPORT};
-        Get "/audit/key", needs(&access::VIEW) => key::{key, KEY};
-        Get "/api/v2/auditlog/", needs(&access::VIEW) => auditlog::{auditlog, AUDITLOG};
-        Any "/monitoring/tokens", IN_HANDLER => monitoring::{tokens, TOKENS};
-        Any "/monitoring/config", needs(&access::CONFIG) => monitoring::{config, CONFIG};
-        Any "/monitoring/storageEncryption", needs(&access::STORAGE_ENCRYPTION)
+        Any "/audit/search", requires_action(&access::VIEW) => search::{search, SEARCH};
+        Get "/audit/trail", requires_action(&access::VIEW) => export::{export, EXPORT};
+        Get "/audit/key", requires_action(&access::VIEW) => key::{key, KEY};
+        Get "/api/v2/auditlog/", requires_action(&access::VIEW) => auditlog::{auditlog, AUDITLOG};
+        Any "/monitoring/tokens", ADMIN_CHECKED_IN_HANDLER => monitoring::{tokens, TOKENS};
+        Any "/monitoring/config", requires_action(&access::CONFIG) => monitoring::{config, CONFIG};
+        Any "/monitoring/storageEncryption", requires_action(&access::STORAGE_ENCRYPTION)
             => monitoring::{storage_encryption, STORAGE_ENCRYPTION};
-        Any "/monitoring/license", needs(&access::LICENSE) => monitoring::{license, LICENSE};
-        Any "/monitoring/userinfo", IN_HANDLER => monitoring::{userinfo, USERINFO};
-        Any "/monitoring/activeUsers", IN_HANDLER => monitoring::{active_users, ACTIVE_USERS};
-        Any "/system/getReportedStatuses", IN_HANDLER
+        Any "/monitoring/license", requires_action(&access::LICENSE) => monitoring::{license, LICENSE};
+        Any "/monitoring/userinfo", ADMIN_CHECKED_IN_HANDLER => monitoring::{userinfo, USERINFO};
+        Any "/monitoring/activeUsers", ADMIN_CHECKED_IN_HANDLER => monitoring::{active_users, ACTIVE_USERS};
+        Any "/system/getReportedStatuses", ADMIN_CHECKED_IN_HANDLER
             => reporting::{get_reported_statuses, GET_REPORTED_STATUSES};
-        Any "/reporting/maximum", IN_HANDLER => reporting::{maximum, MAXIMUM_DOC};
-        Any "/reporting/period", IN_HANDLER => reporting::{period, PERIOD_DOC};
-        Any "/reporting/show", IN_HANDLER => list::{show, SHOW_DOC};
-        Post "/reporting/delete_all", IN_HANDLER => reporting::{delete_all, DELETE_ALL_DOC};
-        Post "/reporting/delete_before", IN_HANDLER => reporting::{delete_before, DELETE_BEFORE_DOC};
-        Post "/maintenance/setLogLevel", needs(&cluster::MAINTENANCE)
+        Any "/reporting/maximum", ADMIN_CHECKED_IN_HANDLER => reporting::{maximum, MAXIMUM_DOC};
+        Any "/reporting/period", ADMIN_CHECKED_IN_HANDLER => reporting::{period, PERIOD_DOC};
+        Any "/reporting/show", ADMIN_CHECKED_IN_HANDLER => list::{show, SHOW_DOC};
+        Post "/reporting/delete_all", ADMIN_CHECKED_IN_HANDLER => reporting::{delete_all, DELETE_ALL_DOC};
+        Post "/reporting/delete_before", ADMIN_CHECKED_IN_HANDLER => reporting::{delete_before, DELETE_BEFORE_DOC};
+        Post "/maintenance/setLogLevel", requires_action(&cluster::MAINTENANCE)
             => maintenance::{set_log_level, SET_LOG_LEVEL};
-        Any "/maintenance/check_status", AdminLocal(Right::Session)
+        Any "/maintenance/check_status", AdminWithoutQuorum(Right::Session)
             => maintenance::{check_status, CHECK_STATUS};
     }
 }

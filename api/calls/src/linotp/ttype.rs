@@ -35,7 +35,7 @@ pub(crate) const PUSH: Doc = Doc::new(
 )
 .statuses(&[(400, "The app's request is invalid.")])
 .notes("GET lists a phone's pending requests. The phone signs every request, so no session is required.")
-.takes(&[PARAMS]);
+.with_params(&[PARAMS]);
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Paired")]
@@ -85,9 +85,9 @@ pub(crate) async fn push(mut call: Call) -> Result<Reply, Failure> {
             serial: param("serial"),
             nonce: param("nonce"),
             signature: param("signature"),
-            answer: call.params.owned("presence_answer"),
-            declines: has("decline"),
-            reason: call.params.owned("decline_reason"),
+            answer: call.params.get_owned("presence_answer"),
+            is_declined: has("decline"),
+            reason: call.params.get_owned("decline_reason"),
         })
         .await
         .map_err(bad_request)?;

@@ -5,7 +5,7 @@ use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
 use serde_json::json;
 use tessera_api_http::admin_auth::identify_service_account;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Flag, Param, Secret, TRANSACTION, Text, USER, optional};
+use tessera_api_http::endpoint_doc::{Doc, Flag, Param, Secret, TRANSACTION_PARAMS, Text, USER, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
@@ -22,7 +22,7 @@ use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::push_wait::{self, PhoneConfirmation};
 
-pub(super) const TOKEN: &[Param] = &[
+pub(super) const TOKEN_FILTER_PARAMS: &[Param] = &[
     optional("serial", Text, "restrict to this serial number"),
     optional("type", Text, "filter by token type"),
     CALLING_STATION_ID,
@@ -35,7 +35,7 @@ const CREDENTIAL: &[Param] = &[
 
 pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDEA's format.", ENVELOPE)
     .notes("With the `detail_on_fail` policy, `detail.reason` is a stable code for `detail.message`.")
-    .takes(&[USER, TOKEN, TRANSACTION, CREDENTIAL])
+    .with_params(&[USER, TOKEN_FILTER_PARAMS, TRANSACTION_PARAMS, CREDENTIAL])
     .extra_params("a field of the passkey assertion");
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
@@ -49,7 +49,7 @@ pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     if login.verdict.accepted {
         check_reply::accepted(&call, plugin, login, is_passkey).await
     } else {
-        Ok(check_reply::not_accepted(&call, plugin, &login.verdict, is_probe))
+        Ok(check_reply::not_accepted_reply(&call, plugin, &login.verdict, is_probe))
     }
 }
 
@@ -83,11 +83,11 @@ async fn run(call: &Call, request: PrivacyideaCheck) -> Result<PrivacyideaVerdic
     }
 }
 
-/// Builds a check for the user and tokens that the request selects.
-pub(super) fn base_check(call: &Call) -> Check {
+/// Builds a `Check` request for the user and tokens specified in the call.
+pub(super) fn base_check_request(call: &Call) -> Check {
     Check {
         user: call.user(),
-        serial: call.params.owned("serial"),
+        serial: call.params.get_owned("serial"),
         token_type: requested_type(call),
         source: source(call),
         ..Check::default()
@@ -96,22 +96,22 @@ pub(super) fn base_check(call: &Call) -> Check {
 
 async fn read_credential(call: &mut Call) -> Result<Credential, Failure> {
     let is_otp_only = call.params.is_set("otponly") && call.params.non_empty("serial").is_some();
-    // Any other caller gets an ordinary check, which needs the PIN.
+    // Only a service account may check an OTP without the PIN. Any other caller gets an ordinary check.
     if is_otp_only && Box::pin(identify_service_account(call)).await? {
         let pass = call.params.take_secret("pass");
-        return Ok(Credential::OtpOnly(Check { pass, ..base_check(call) }));
+        return Ok(Credential::OtpOnly(Check { pass, ..base_check_request(call) }));
     }
     let transaction_id = call.params.transaction().map(str::to_owned);
     // Challenges from `initialize` are not stored. They can be recognised by their non-numeric transaction ID.
     let is_stored = transaction_id.iter().flat_map(|id| id.chars()).all(|c| c.is_ascii_digit() || c == '.');
     Ok(match read_assertion(&call.params) {
         Some(answer) if !is_stored => {
-            let Check { user, serial, .. } = base_check(call);
+            let Check { user, serial, .. } = base_check_request(call);
             Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signs_text: true })
         }
         answer => {
             let pass = answer.or_else(|| call.params.take_secret("pass")).unwrap_or_default();
-            Credential::UserOrSerial(Check { pass: Some(pass), transaction_id, ..base_check(call) })
+            Credential::UserOrSerial(Check { pass: Some(pass), transaction_id, ..base_check_request(call) })
         }
     })
 }
@@ -140,7 +140,7 @@ pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const POLL: Doc =
-    Doc::new("Checks whether a phone has answered a challenge.", ENVELOPE).takes(&[TRANSACTION]);
+    Doc::new("Checks whether a phone has answered a challenge.", ENVELOPE).with_params(&[TRANSACTION_PARAMS]);
 
 pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
     let confirmed =

@@ -13,10 +13,11 @@ use super::plugin::Plugin;
 use super::{answer, challenge, envelope, merge, offline, privacyidea_type, result};
 
 /// Renders a challenge or a rejection. `is_probe` means that the request had an empty `pass` and no transaction.
-pub(super) fn not_accepted(call: &Call, plugin: Plugin, verdict: &Verdict, is_probe: bool) -> Reply {
+pub(super) fn not_accepted_reply(call: &Call, plugin: Plugin, verdict: &Verdict, is_probe: bool) -> Reply {
     let entries = challenge::entries(verdict);
     let (authentication, detail) = match (entries.is_empty(), plugin == Plugin::Pam) {
-        // With `sendEmptyPass`, any message would replace the prompt with which the module asks for the OTP.
+        // With `sendEmptyPass`, the message must be empty, because it would otherwise replace the module's own OTP
+        // prompt.
         (true, true) if is_probe => ("REJECT", json!({ "message": "" })),
         (true, _) => ("REJECT", failure_detail(verdict)),
         (false, true) => ("CHALLENGE", challenge::detail_for_pam(verdict, entries)),
@@ -62,10 +63,11 @@ pub(super) async fn accepted(
             json!({ "username": username, "user-realm": user.realm, "user-resolver": resolver }),
         );
         if let Some((offline, token)) = offline.zip(token) {
-            // PAM looks offline data up by the name that it sent, Windows by the name without the domain.
+            // The PAM plugin looks up offline data by the username that it sent. The Windows plugin uses the name
+            // without the domain.
             let name = if plugin == Plugin::Windows { user.login.as_str() } else { username };
             let owner = json!({ "user": name, "username": name, "serial": token.serial });
-            merge(&mut members, offline::items(offline, owner, is_passkey).await?);
+            merge(&mut members, offline::build_auth_items(offline, owner, is_passkey).await?);
         }
     }
     merge(&mut members, json!({ "detail": detail }));

@@ -1,15 +1,17 @@
 //! Undoes the double encoding that some plugins apply to parameters.
 //!
-//! The Java client does so under any name, so values from an unknown caller are decoded again if they look like the
-//! output of an encoder. Only one reading is checked: trying both would give a caller two guesses.
+//! The Java client double-encodes and can send any user agent, so values from an unknown caller are decoded a second
+//! time if they still look encoded. Only one interpretation of a value is checked, because trying both would give a
+//! caller two guesses.
 
 use data_encoding::HEXUPPER;
 use tessera_api_http::params::Params;
 
 use super::plugin::Plugin;
 
-/// Parameters that people choose. WebAuthn parameters say nothing about the encoding: the Java client exempts them.
-const FREE_TEXT: [&str; 6] = ["user", "pass", "username", "password", "pin", "realm"];
+/// Parameters that contain user-entered text. WebAuthn parameters are not listed: the Java client exempts them from its
+/// encoding, so they cannot be used to detect it.
+const FREE_TEXT_PARAMS: [&str; 6] = ["user", "pass", "username", "password", "pin", "realm"];
 
 pub(super) fn decode(params: &mut Params, plugin: Plugin) {
     match plugin {
@@ -17,7 +19,7 @@ pub(super) fn decode(params: &mut Params, plugin: Plugin) {
         Plugin::FreeRadius => params.undo_double_encoding(|_| true, false),
         Plugin::LegacyJava | Plugin::Unknown => {
             let values =
-                || params.iter().filter(|(name, _)| FREE_TEXT.contains(name)).map(|(_, value)| value);
+                || params.iter().filter(|(name, _)| FREE_TEXT_PARAMS.contains(name)).map(|(_, value)| value);
             let is_encoded_twice = plugin == Plugin::LegacyJava || values().any(|value| value.contains('%'));
             let plus_is_space = is_encoded_twice && values().all(is_form_encoded);
             params.undo_double_encoding(is_percent_encoded, plus_is_space);

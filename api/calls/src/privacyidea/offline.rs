@@ -20,7 +20,7 @@ use super::{ENVELOPE, envelope, error, merge, normalize};
 const ROUNDS: u32 = 6549;
 
 pub(crate) const REFILL: Doc = Doc::new("Refills a device's supply of offline codes.", ENVELOPE)
-    .takes(&[
+    .with_params(&[
         ONE_SERIAL,
         &[
             required("refilltoken", Secret, "refill token from the previous offline data"),
@@ -39,7 +39,7 @@ pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
     let item = json!({ "serial": request.serial });
     let refused = match call.run(request).await {
         Ok(Some(supply)) => {
-            let mut members = items(supply, item, false).await?;
+            let mut members = build_auth_items(supply, item, false).await?;
             merge(&mut members, json!({ "result": { "status": true, "value": true } }));
             return Ok(envelope(&call, members));
         }
@@ -51,7 +51,7 @@ pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
 }
 
 /// Builds the `auth_items` field. `item` identifies the owner.
-pub(super) async fn items(
+pub(super) async fn build_auth_items(
     offline: OfflineCredentials,
     mut item: Value,
     is_passkey: bool,

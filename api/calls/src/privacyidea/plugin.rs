@@ -5,7 +5,8 @@
 use http::header::USER_AGENT;
 use tessera_api_http::call::Call;
 
-/// The default names of HTTP tools and libraries, which encode once. PowerShell calls itself Mozilla.
+/// The default `User-Agent` names of generic HTTP tools and libraries. These clients URL-encode parameters only once.
+/// PowerShell identifies itself as Mozilla.
 const HTTP_CLIENTS: [&str; 22] = [
     "apache-httpclient",
     "axios",
@@ -72,8 +73,8 @@ impl Plugin {
         }
     }
 
-    /// Returns true if the plugin stores offline data for this kind of login. Sending it to any other plugin would
-    /// waste 100 OTPs.
+    /// Returns true if the plugin stores offline data for this kind of login. Sending offline data to any other plugin
+    /// would waste 100 OTPs.
     pub(super) fn supports_offline(self, uses_webauthn: bool) -> bool {
         matches!(self, Self::Windows | Self::Pam) || (self == Self::PamPasskey && uses_webauthn)
     }

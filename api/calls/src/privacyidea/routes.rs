@@ -1,7 +1,7 @@
 //! The routes of the privacyIDEA API.
 
+use tessera_api_http::endpoint::ADMIN_CHECKED_IN_HANDLER;
 use tessera_api_http::endpoint::Access::Open;
-use tessera_api_http::endpoint::IN_HANDLER;
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 
@@ -16,8 +16,8 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Get "/privacyidea/validate/polltransaction", Open => check::{poll, POLL};
         Post "/privacyidea/validate/offlinerefill", Open => offline::{refill, REFILL};
         Post "/privacyidea/auth", Open => service_account::{auth, AUTH};
-        AnyAsPost "/privacyidea/validate/triggerchallenge", IN_HANDLER => service_account::{trigger, TRIGGER};
-        Get "/privacyidea/token/", IN_HANDLER => service_account::{list, LIST};
-        Post "/privacyidea/token/init", IN_HANDLER => service_account::{init, INIT};
+        AnyAsPost "/privacyidea/validate/triggerchallenge", ADMIN_CHECKED_IN_HANDLER => service_account::{trigger, TRIGGER};
+        Get "/privacyidea/token/", ADMIN_CHECKED_IN_HANDLER => service_account::{list, LIST};
+        Post "/privacyidea/token/init", ADMIN_CHECKED_IN_HANDLER => service_account::{init, INIT};
     }
 }

@@ -12,7 +12,7 @@ use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::resolver_name::name_of;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::check::{TOKEN, base_check};
+use super::check::{TOKEN_FILTER_PARAMS, base_check_request};
 use super::{
     ENVELOPE, answer, challenge, envelope, error, merge, normalize, privacyidea_type, requested_type,
 };
@@ -23,13 +23,13 @@ use crate::linotp::token_rows::list_tokens;
 /// One page of this size is enough, because plugins list only one user's tokens at a time.
 const PAGE_SIZE: u32 = 100;
 
-fn success(call: &Call, value: &Value, detail: &Value) -> Reply {
+fn success_reply(call: &Call, value: &Value, detail: &Value) -> Reply {
     envelope(call, json!({ "result": { "status": true, "value": value }, "detail": detail }))
 }
 
 pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's service account.", ENVELOPE)
     .notes("Send the token in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
-    .takes(&[&[
+    .with_params(&[&[
         required("username", Text, "administrator username"),
         required("password", Secret, "password"),
     ]])
@@ -56,17 +56,21 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const TRIGGER: Doc =
     Doc::new("Triggers challenges for a user's tokens without a PIN and returns the count.", ENVELOPE)
-        .takes(&[USER, TOKEN]);
+        .with_params(&[USER, TOKEN_FILTER_PARAMS]);
 
 pub(crate) async fn trigger(call: Call) -> Result<Reply, Failure> {
     let call = normalize(call, "validate/triggerchallenge");
-    let entries = challenge::entries(&call.run(TriggerChallenge(base_check(&call))).await?);
+    let entries = challenge::entries(&call.run(TriggerChallenge(base_check_request(&call))).await?);
     let authentication = if entries.is_empty() { "REJECT" } else { "CHALLENGE" };
     Ok(answer(&call, entries.len(), authentication, &challenge::detail(&entries)))
 }
 
 pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE)
-    .takes(&[USER, SERIAL, &[optional("page", Number, "page number, starting at 1; 100 tokens per page")]])
+    .with_params(&[
+        USER,
+        SERIAL,
+        &[optional("page", Number, "page number, starting at 1; 100 tokens per page")],
+    ])
     .listing();
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
@@ -74,14 +78,14 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let page = call.params.number("page")?.unwrap_or(1_u32);
     let show = ShowTokens {
         user: call.user(),
-        serial: call.params.owned("serial"),
+        serial: call.params.get_owned("serial"),
         page: Some(page.to_string()),
         page_size: Some(PAGE_SIZE.to_string()),
         strict: true,
         ..ShowTokens::default()
     };
     let found = list_tokens(&call, show).await?;
-    Ok(success(
+    Ok(success_reply(
         &call,
         &json!({ "count": found.tokens, "current": page, "tokens": found.rows.map_lazily(|row| token_json(&row)) }),
         &json!({}),
@@ -105,14 +109,15 @@ fn token_json(row: &TokenRow) -> Value {
         "resolver": row.owner.as_ref().map_or("", |owner| name_of(&owner.resolver)),
         "count_window": row.count_window,
         "sync_window": row.sync_window,
-        // In privacyIDEA both mean that a token was permanently revoked, a state that Tessera does not have.
+        // In privacyIDEA, both `locked` and `revoked` mean that a token was permanently revoked, a state that Tessera
+        // does not have.
         "locked": false,
         "revoked": false,
         "info": {},
     })
 }
 
-pub(crate) const INIT: Doc = Doc::new("Enrolls a token with a new seed.", ENVELOPE).takes(&[
+pub(crate) const INIT: Doc = Doc::new("Enrolls a token with a new seed.", ENVELOPE).with_params(&[
     USER,
     &[
         optional("type", Text, "token type (default: `hotp`)"),
@@ -129,7 +134,7 @@ pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
         token_type: requested_type(&call),
         user: call.user(),
         seed: SeedSource { generate: supplied_seed.is_none(), provided: supplied_seed },
-        description: call.params.owned("description"),
+        description: call.params.get_owned("description"),
         pin: call.params.take_secret("pin"),
         ..Init::default()
     };
@@ -150,5 +155,5 @@ pub(crate) async fn init(call: Call) -> Result<Reply, Failure> {
             merge(&mut detail, json!({ "otpkey": key }));
         }
     }
-    Ok(success(&call, &json!(true), &detail))
+    Ok(success_reply(&call, &json!(true), &detail))
 }

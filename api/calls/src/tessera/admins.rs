@@ -12,7 +12,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::local_accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
 
-const LOGIN: Param = required("username", Text, "username");
+const USERNAME_PARAM: Param = required("username", Text, "username");
 const PASSWORD: Param = required("password", Secret, "new password, at least 8 characters");
 
 #[derive(Serialize, JsonSchema)]
@@ -28,22 +28,22 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(admins))
 }
 
-pub(crate) const ADD: Doc =
-    Doc::new("Creates a local administrator.", &[value::<bool>()]).takes(&[&[LOGIN, PASSWORD]]);
+pub(crate) const ADD: Doc = Doc::new("Creates a local administrator.", &[value::<bool>()])
+    .with_params(&[&[USERNAME_PARAM, PASSWORD]]);
 
 pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password");
-    call.run(AddAdmin { login: call.params.owned("username"), password }).await?;
+    call.run(AddAdmin { login: call.params.get_owned("username"), password }).await?;
     Ok(reply::value(true))
 }
 
 pub(crate) const SET_PASSWORD: Doc =
     Doc::new("Sets a local administrator's password and ends their sessions.", &[value::<bool>()])
-        .takes(&[&[LOGIN, PASSWORD]]);
+        .with_params(&[&[USERNAME_PARAM, PASSWORD]]);
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password");
-    call.run(SetAdminPassword { login: call.params.owned("username"), password }).await?;
+    call.run(SetAdminPassword { login: call.params.get_owned("username"), password }).await?;
     Ok(reply::value(true))
 }
 
@@ -51,9 +51,9 @@ pub(crate) const REMOVE: Doc = Doc::new(
     "Removes a local administrator and ends their sessions. The last one cannot be removed.",
     &[value::<bool>()],
 )
-.takes(&[&[LOGIN]]);
+.with_params(&[&[USERNAME_PARAM]]);
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
-    call.run(RemoveAdmin { login: call.params.owned("username") }).await?;
+    call.run(RemoveAdmin { login: call.params.get_owned("username") }).await?;
     Ok(reply::value(true))
 }

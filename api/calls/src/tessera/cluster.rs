@@ -1,7 +1,7 @@
 //! `/cluster`: cluster management. Tessera extension.
 //!
-//! All endpoints require an administrator. None waits for a membership change to complete: the leader carries it out,
-//! and `/cluster/status` shows the progress.
+//! All endpoints require an administrator. No endpoint waits for a membership change to complete: the leader carries
+//! out the change, and `/cluster/status` shows the progress.
 
 pub(crate) mod backup;
 pub(crate) mod join_token;

@@ -9,7 +9,7 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
@@ -18,7 +18,7 @@ use tessera_node::audit::signing::SignAuditError;
 /// The allowed timeouts for a state comparison, in seconds. The maximum is below the request timeout.
 const TIMEOUT_RANGE: std::ops::RangeInclusive<u64> = 1..=15;
 /// Default timeout in seconds.
-const DEFAULT_TIMEOUT: u64 = 8;
+const DEFAULT_TIMEOUT_SECS: u64 = 8;
 /// Audit log rows verified per request.
 const BATCH_ROWS: usize = 20_000;
 
@@ -43,7 +43,7 @@ pub(crate) const STATES: Doc =
     Doc::new("Shows the digests of this node's state.", &[value::<StateDigests>()]);
 
 /// Returns the digests of this node's state at its latest checkpoints. Works without quorum.
-pub(crate) async fn states(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn get_state_digests(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
     let status = store.status();
     let checkpoints = store.checkpoints().into_iter().map(|checkpoint| Checkpoint {
@@ -78,12 +78,12 @@ struct Comparison {
 }
 
 pub(crate) const COMPARE: Doc = Doc::new("Compares state across all nodes.", &[value::<Comparison>()])
-    .takes(&[&[optional("limit", Number, "seconds to wait for slow nodes")]]);
+    .with_params(&[&[optional("limit", Number, "seconds to wait for slow nodes")]]);
 
 /// Creates a checkpoint and compares the state of all nodes at that point. Waits up to `limit` seconds.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();
-    let limit = number_param(&call, "limit")?.unwrap_or(DEFAULT_TIMEOUT);
+    let limit = number_param(&call, "limit")?.unwrap_or(DEFAULT_TIMEOUT_SECS);
     let limit = Duration::from_secs(limit.clamp(*TIMEOUT_RANGE.start(), *TIMEOUT_RANGE.end()));
     let states = store.compare_states(limit).await.map_err(RunError::from)?;
     let nodes: Vec<NodeComparison> = states
@@ -111,7 +111,7 @@ struct ChainPosition {
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Fault")]
-struct ChainFault {
+struct ChainErrorReport {
     row: u64,
     text: String,
 }
@@ -129,7 +129,7 @@ struct History {
     signatures: u64,
     /// The last row covered by a signature; 0 if there is none.
     signed: u64,
-    fault: Option<ChainFault>,
+    fault: Option<ChainErrorReport>,
     /// Whether verification is finished. If not, call again from the row after `verified`.
     complete: bool,
 }
@@ -143,7 +143,7 @@ struct Row {
 
 pub(crate) const HISTORY: Doc =
     Doc::new("Verifies a batch of rows in this node's audit log.", &[value::<History>(), value::<Row>()])
-        .takes(&[&[
+        .with_params(&[&[
             optional("from", Number, "first row to verify"),
             optional("row", Number, "only return the hash of this row"),
         ]]);
@@ -161,8 +161,9 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let audit =
         call.shared.node.verify_audit(from, BATCH_ROWS).await.map_err(|error| read_failure(&error))?;
     let check = audit.chain;
-    let broken = check.error.map(|cause| ChainFault { row: cause.row(), text: cause.to_string() });
-    let signature_error = audit.error.map(|cause| ChainFault { row: cause.row(), text: cause.to_string() });
+    let broken = check.error.map(|cause| ChainErrorReport { row: cause.row(), text: cause.to_string() });
+    let signature_error =
+        audit.error.map(|cause| ChainErrorReport { row: cause.row(), text: cause.to_string() });
     let complete = check.is_complete() || signature_error.is_some();
     Ok(reply::value(History {
         node,
@@ -171,7 +172,8 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
         verified: position(check.verified.number, &check.verified.hash),
         signatures: audit.seals,
         signed: audit.signed,
-        // A hash chain error takes precedence, because signatures follow the rows that they cover.
+        // A hash chain error takes precedence over a signature error, because a signature comes later in the log than
+        // the rows that it covers.
         fault: broken.or(signature_error),
         complete,
     }))
@@ -179,10 +181,11 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit log.", &[value::<bool>()]);
 
-/// Signs the audit log now, which the leader otherwise does within a minute. Returns once this node has the signature.
+/// Signs the audit log immediately, instead of waiting up to a minute for the leader to sign it. Returns once this node
+/// has the signature.
 ///
 /// Read permission is enough, because nothing is written unless there are unsigned rows.
-pub(crate) async fn sign(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn sign_audit_log(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;
     match node.seal_audit().await {
         Ok(_) => {}
@@ -207,6 +210,6 @@ fn number_param(call: &Call, name: &str) -> Result<Option<u64>, Failure> {
     let Some(text) = call.params.text(name) else { return Ok(None) };
     match text.parse() {
         Ok(number) if number > 0 => Ok(Some(number)),
-        _ => Err(invalid(name, "expected a positive integer").into()),
+        _ => Err(invalid_param(name, "expected a positive integer").into()),
     }
 }

@@ -1,7 +1,7 @@
 //! The routes of Tessera's own API.
 
 use tessera_api_http::endpoint::Access::Open;
-use tessera_api_http::endpoint::{needs, needs_local};
+use tessera_api_http::endpoint::{needs_local, requires_action};
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::policy::catalogue::{access, cluster};
@@ -13,41 +13,41 @@ use super::{consistency, doctor};
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     let table = admins(cluster(table));
     routes! { table;
-        Any "/system/doctor", needs(&access::READ) => doctor::{doctor, DOCTOR};
+        Any "/system/doctor", requires_action(&access::READ) => doctor::{doctor, DOCTOR};
     }
 }
 
 fn admins(table: RouteTable) -> RouteTable {
     routes! { table;
-        Get "/admins/list", needs(&access::READ) => admins::{list, LIST};
-        Post "/admins/add", needs(&access::WRITE) => admins::{add, ADD};
-        Post "/admins/password", needs(&access::WRITE) => admins::{set_password, SET_PASSWORD};
-        Post "/admins/remove", needs(&access::WRITE) => admins::{remove, REMOVE};
-        Get "/admins/keys", needs(&access::READ) => api_keys::{list, LIST};
-        Post "/admins/keys/create", needs(&access::WRITE) => api_keys::{create, CREATE};
-        Post "/admins/keys/revoke", needs(&access::WRITE) => api_keys::{revoke, REVOKE};
-        // Not under /cluster, so that no API key covers it.
-        Post "/admins/setup-token", needs(&access::WRITE) => setup::{token, TOKEN};
+        Get "/admins/list", requires_action(&access::READ) => admins::{list, LIST};
+        Post "/admins/add", requires_action(&access::WRITE) => admins::{add, ADD};
+        Post "/admins/password", requires_action(&access::WRITE) => admins::{set_password, SET_PASSWORD};
+        Post "/admins/remove", requires_action(&access::WRITE) => admins::{remove, REMOVE};
+        Get "/admins/keys", requires_action(&access::READ) => api_keys::{list, LIST};
+        Post "/admins/keys/create", requires_action(&access::WRITE) => api_keys::{create, CREATE};
+        Post "/admins/keys/revoke", requires_action(&access::WRITE) => api_keys::{revoke, REVOKE};
+        // This route is deliberately outside `/cluster`, so that no API key scope grants access to it.
+        Post "/admins/setup-token", requires_action(&access::WRITE) => setup::{token, TOKEN};
     }
 }
 
 fn cluster(table: RouteTable) -> RouteTable {
     routes! { table;
         Get "/cluster/status", needs_local(&cluster::READ) => status::{status, STATUS};
-        Post "/cluster/token", needs(&cluster::MEMBERS) => join_token::{token, TOKEN};
+        Post "/cluster/token", requires_action(&cluster::MEMBERS) => join_token::{token, ISSUE_JOIN_TOKEN};
         Get "/cluster/setup", Open => setup::{info, INFO};
         Post "/cluster/setup/redeem", Open => setup::{redeem, REDEEM};
-        Post "/cluster/remove", needs(&cluster::MEMBERS) => remove::{remove, REMOVE};
-        Post "/cluster/leave", needs(&cluster::MEMBERS) => remove::{leave, LEAVE};
-        Post "/cluster/transfer", needs(&cluster::MEMBERS) => transfer_leader::{transfer, TRANSFER};
-        Post "/cluster/snapshot", needs(&cluster::MAINTENANCE) => snapshot::{snapshot, SNAPSHOT};
-        Get "/cluster/states", needs_local(&cluster::READ) => consistency::{states, STATES};
-        Post "/cluster/compare", needs(&cluster::MAINTENANCE) => consistency::{compare, COMPARE};
+        Post "/cluster/remove", requires_action(&cluster::MEMBERS) => remove::{remove, REMOVE};
+        Post "/cluster/leave", requires_action(&cluster::MEMBERS) => remove::{leave, LEAVE};
+        Post "/cluster/transfer", requires_action(&cluster::MEMBERS) => transfer_leader::{transfer, TRANSFER};
+        Post "/cluster/snapshot", requires_action(&cluster::MAINTENANCE) => snapshot::{snapshot, SNAPSHOT};
+        Get "/cluster/states", needs_local(&cluster::READ) => consistency::{get_state_digests, STATES};
+        Post "/cluster/compare", requires_action(&cluster::MAINTENANCE) => consistency::{compare, COMPARE};
         Get "/cluster/history", needs_local(&cluster::READ) => consistency::{history, HISTORY};
-        Post "/cluster/history/sign", needs(&cluster::READ) => consistency::{sign, SIGN};
-        Post "/cluster/backup", needs(&cluster::BACKUP) => backup::{backup, BACKUP};
-        Post "/cluster/backup/verified", needs(&cluster::BACKUP) => backup::{verified, VERIFIED};
-        Get "/cluster/keys", needs(&cluster::READ) => super::cluster::keys::{status, STATUS};
-        Post "/cluster/keys/rotate", needs(&cluster::KEYS) => super::cluster::keys::{rotate, ROTATE};
+        Post "/cluster/history/sign", requires_action(&cluster::READ) => consistency::{sign_audit_log, SIGN};
+        Post "/cluster/backup", requires_action(&cluster::BACKUP) => backup::{backup, BACKUP};
+        Post "/cluster/backup/verified", requires_action(&cluster::BACKUP) => backup::{mark_verified, MARK_VERIFIED_DOC};
+        Get "/cluster/keys", requires_action(&cluster::READ) => super::cluster::keys::{status, STATUS};
+        Post "/cluster/keys/rotate", requires_action(&cluster::KEYS) => super::cluster::keys::{rotate, ROTATE};
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use tessera_core::decide::admins::session::{AdminStatus, RevalidateAdmin};
 use tessera_core::facts::Caller;
-use tessera_core::resolver_name::is_local_admins;
+use tessera_core::resolver_name::is_local_admin_resolver;
 use tessera_node::Node;
 
 use super::jwt::{Claims, Subject};
@@ -25,7 +25,8 @@ pub struct RevalidationCache {
     entries: Mutex<HashMap<String, CacheEntry>>,
 }
 
-/// A session's claims at its last revalidation. An older cookie that lacks some of them is revalidated again.
+/// A session's claims at its last revalidation. An older cookie that lacks some of these claims triggers another
+/// revalidation.
 #[derive(Debug)]
 struct CacheEntry {
     at: Instant,
@@ -42,11 +43,11 @@ impl RevalidationCache {
     /// unreachable, because the session was started with a password.
     pub(crate) async fn allows(&self, node: &Node, claims: &mut Claims) -> bool {
         let administrator = claims.administrator();
-        if is_local_admins(&administrator.resolver) || self.is_fresh(claims, Instant::now()) {
+        if is_local_admin_resolver(&administrator.resolver) || self.is_fresh(claims, Instant::now()) {
             return true;
         }
         let allowed = match node.run(RevalidateAdmin(administrator), Caller::default()).await {
-            Ok(Ok(AdminStatus::Gone)) => false,
+            Ok(Ok(AdminStatus::Inactive)) => false,
             Ok(Ok(AdminStatus::Active(now))) => {
                 revalidate(&*node.store().view(), &node.keyring(), claims, &now)
             }

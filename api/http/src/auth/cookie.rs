@@ -31,34 +31,35 @@ pub struct CookieNames {
     /// Distinguishes this cluster's cookies from those of others.
     cluster: String,
     /// Whether to also set the cookies under LinOTP's names. False if another cluster's session is using those.
-    pub(crate) common: bool,
+    pub(crate) sets_linotp_names: bool,
 }
 
 impl CookieNames {
     /// Derives the cluster's cookie names from its session signing key.
     pub fn new(key: &[u8]) -> Self {
         let [a, b, c, d, ..] = hmac_sha256(key, &[b"cookies"]);
-        Self { cluster: format!("{:08x}", u32::from_be_bytes([a, b, c, d])), common: true }
+        Self { cluster: format!("{:08x}", u32::from_be_bytes([a, b, c, d])), sets_linotp_names: true }
     }
 
     /// Returns the cluster-specific names of the session and CSRF cookies.
-    pub(super) fn cluster_specific(&self) -> [String; 2] {
+    pub(super) fn cluster_specific_names(&self) -> [String; 2] {
         [SESSION_COOKIE_NAME, CSRF].map(|name| format!("{name}_{}", self.cluster))
     }
 
     fn name_pairs(&self) -> Vec<[String; 2]> {
-        let common = self.common.then(|| [SESSION_COOKIE_NAME, CSRF].map(str::to_owned));
-        common.into_iter().chain([self.cluster_specific()]).collect()
+        let common = self.sets_linotp_names.then(|| [SESSION_COOKIE_NAME, CSRF].map(str::to_owned));
+        common.into_iter().chain([self.cluster_specific_names()]).collect()
     }
 
-    /// Returns the request's session tokens under the cluster-specific and the common name.
+    /// Returns the session tokens from two cookies: the one with the cluster-specific name, and the one with the name
+    /// that all clusters share.
     pub fn tokens<'a>(&self, headers: &'a HeaderMap) -> [Option<&'a str>; 2] {
-        let [own, _] = self.cluster_specific();
+        let [own, _] = self.cluster_specific_names();
         [read(headers, &own), read(headers, SESSION_COOKIE_NAME)]
     }
 }
 
-/// Returns the CSRF token stored under the common name.
+/// Returns the CSRF token stored under LinOTP's cookie name, rather than the cluster-specific name.
 pub(crate) fn common_csrf(headers: &HeaderMap) -> Option<&str> {
     read(headers, CSRF)
 }
@@ -81,8 +82,8 @@ impl CookieOptions {
         format!("{name}={value};{age}{secure}{http_only} Path=/; SameSite=Lax")
     }
 
-    /// Adds the cookie whose value `/admin/getsession` clients echo in later calls.
-    pub fn set_legacy(self, reply: Reply, id: &str) -> Reply {
+    /// Adds the legacy session cookie. Clients of `/admin/getsession` send its value back in later calls.
+    pub fn set_legacy_cookie(self, reply: Reply, id: &str) -> Reply {
         with_cookie(reply, &self.format("admin_session", id, true))
     }
 
@@ -97,7 +98,7 @@ impl CookieOptions {
 
 /// Clears all cookies of a session.
 pub fn clear(reply: Reply, names: &CookieNames) -> Reply {
-    let legacy_names = LEGACY_NAMES.iter().filter(|_| names.common).map(|name| (*name).to_owned());
+    let legacy_names = LEGACY_NAMES.iter().filter(|_| names.sets_linotp_names).map(|name| (*name).to_owned());
     names.name_pairs().into_iter().flatten().chain(legacy_names).fold(reply, |reply, name| {
         let expiry = "Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=0; Path=/; SameSite=Lax";
         with_cookie(reply, &format!("{name}=; {expiry}"))
@@ -122,7 +123,7 @@ mod tests {
     }
 
     fn names(common: bool) -> CookieNames {
-        CookieNames { cluster: "00c0ffee".to_owned(), common }
+        CookieNames { cluster: "00c0ffee".to_owned(), sets_linotp_names: common }
     }
 
     #[test]
@@ -150,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn logout_keeps_common_cookies_of_another_cluster() {
+    fn logout_keeps_shared_cookies_set_by_another_cluster() {
         for (common, count) in [(true, 6), (false, 2)] {
             let reply = clear(reply::value(true), &names(common));
             assert_eq!(set_cookie_headers(&reply).len(), count);
@@ -172,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn clusters_with_different_keys_have_different_names() {
+    fn clusters_with_different_keys_have_different_cookie_names() {
         assert_eq!(CookieNames::new(&[1; 32]), CookieNames::new(&[1; 32]));
         assert_ne!(CookieNames::new(&[1; 32]), CookieNames::new(&[2; 32]));
     }

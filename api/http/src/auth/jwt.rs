@@ -27,8 +27,8 @@ pub struct Subject {
     /// Whether the resolver treats usernames as case-insensitive.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) ignores_case: bool,
-    /// The user's ID in the resolver. Empty for local administrators, whose ID is their username, and in tokens from
-    /// earlier versions.
+    /// The user's ID in the resolver. Empty for local administrators, whose ID is their username, and in session tokens
+    /// issued by earlier versions.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub user_id: String,
 }
@@ -45,14 +45,14 @@ pub struct Claims {
     pub(crate) began_at: Option<u64>,
     /// The session ID. It survives renewals, so logging out invalidates both old and renewed tokens.
     pub jti: String,
-    /// [`ACCESS`], [`PASSWORD`] or [`PRIVACYIDEA`].
+    /// [`ACCESS_TOKEN_TYPE`], [`PASSWORD`] or [`PRIVACYIDEA`].
     #[serde(rename = "type")]
     pub kind: String,
     pub(crate) sub: Subject,
-    /// Not valid before.
+    /// The time before which the token is not valid.
     pub(crate) nbf: u64,
     pub csrf: String,
-    /// A fingerprint of the account state. The session ends when it changes.
+    /// A fingerprint of the account state. The session ends when the fingerprint changes.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub standing: String,
     /// A fingerprint of the credential that the administrator's resolver reported at login, or empty if there was none.
@@ -102,34 +102,39 @@ fn verified_payload(token: &str, key: &[u8]) -> Result<Vec<u8>, InvalidToken> {
 }
 
 /// Returns true if a token was signed with this key, even if it has expired.
-pub(crate) fn is_signed(token: &str, key: &[u8]) -> bool {
+pub(crate) fn is_signed_with_key(token: &str, key: &[u8]) -> bool {
     verified_payload(token, key).is_ok()
 }
 
 /// Token type for sessions.
-pub(crate) const ACCESS: &str = "access";
+pub(crate) const ACCESS_TOKEN_TYPE: &str = "access";
 /// Token type that proves a correct password while the second factor is pending.
 pub(crate) const PASSWORD: &str = "password";
 /// Token type for a plugin's service account.
-pub(crate) const PRIVACYIDEA: &str = "plugin";
+pub(crate) const PRIVACYIDEA_PLUGIN: &str = "plugin";
 
 /// Verifies a session token's signature, type and validity period.
 pub(crate) fn verify(token: &str, key: &[u8], now: u64) -> Result<Claims, InvalidToken> {
-    verify_kind(token, key, now, ACCESS)
+    verify_token_of_kind(token, key, now, ACCESS_TOKEN_TYPE)
 }
 
 /// Like [`verify`], for any token type.
-pub(crate) fn verify_kind(token: &str, key: &[u8], now: u64, kind: &str) -> Result<Claims, InvalidToken> {
+pub(crate) fn verify_token_of_kind(
+    token: &str,
+    key: &[u8],
+    now: u64,
+    kind: &str,
+) -> Result<Claims, InvalidToken> {
     let claims: Claims = serde_json::from_slice(&verified_payload(token, key)?).map_err(|_| InvalidToken)?;
-    // Cluster time may step back by the clock skew between nodes when the leader changes, so tolerate tokens issued
-    // that far in the future.
-    let early = claims.nbf > now.saturating_add(MAX_CLOCK_SKEW);
+    // When the leader changes, cluster time may jump backwards by as much as the clock skew between nodes. Therefore
+    // accept tokens whose `nbf` is up to `MAX_CLOCK_SKEW` in the future.
+    let early = claims.nbf > now.saturating_add(MAX_CLOCK_SKEW_SECS);
     let late = claims.exp.is_some_and(|end| end <= now);
     if early || late || claims.kind != kind { Err(InvalidToken) } else { Ok(claims) }
 }
 
 /// The largest tolerated backward step of cluster time, in seconds.
-const MAX_CLOCK_SKEW: u64 = 5;
+const MAX_CLOCK_SKEW_SECS: u64 = 5;
 
 #[cfg(test)]
 mod tests {
@@ -200,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn other_algorithms_and_kinds_are_refused() {
+    fn other_algorithms_and_token_kinds_are_rejected() {
         let payload = TEST_VECTOR.trim().split('.').nth(1).unwrap();
         // {"alg":"none","typ":"JWT"} without a signature (RFC 7519 section 6.1).
         let unsigned = format!("eyJhbGciOiJub25lIiwidHlwIjoiSldUIn0.{payload}.");

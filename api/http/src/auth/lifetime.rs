@@ -4,8 +4,8 @@ use tessera_core::time::UnixMillis;
 
 use super::jwt::Claims;
 
-/// The minimum time to keep a revocation, in seconds. During a configuration rollout, other nodes may issue longer
-/// sessions than this one.
+/// The minimum time to keep a revocation, in seconds. During a configuration rollout, other nodes may issue sessions
+/// with a longer lifetime than this node does.
 const MIN_REVOCATION_SECONDS: u64 = 24 * 3600;
 
 /// Lifetimes of sessions, in seconds.
@@ -42,8 +42,8 @@ impl Claims {
         lifetime.deadline(self.started_at()) <= now.seconds()
     }
 
-    /// Returns the latest possible expiry of any token of this session. Another node, possibly configured with a
-    /// longer session lifetime, may have just renewed it.
+    /// Returns the latest time at which any token for this session could expire. Another node, possibly configured with
+    /// a longer session lifetime, may have just renewed the session.
     pub fn latest_expiry(&self, now: UnixMillis, lifetime: Lifetime) -> UnixMillis {
         match self.exp {
             Some(end) if lifetime.expires > 0 => {

@@ -9,7 +9,7 @@ use tessera_core::decide::admins::session::{
     AuthenticatedAdmin, is_revoked, session_fingerprint, signing_key,
 };
 use tessera_core::facts::{AdminSession, Administrator};
-use tessera_core::resolver_name::is_local_admins;
+use tessera_core::resolver_name::is_local_admin_resolver;
 use tessera_core::secret::{Keyring, SecretText, constant_time_eq, hmac_sha256};
 use tessera_core::state::StateRead;
 use tessera_core::time::UnixMillis;
@@ -111,7 +111,11 @@ fn new_identity(
 
 /// Returns the value of [`Subject::user_id`].
 fn user_id_claim(admin: &AuthenticatedAdmin) -> String {
-    if is_local_admins(&admin.administrator.resolver) { String::new() } else { admin.user_id.to_string() }
+    if is_local_admin_resolver(&admin.administrator.resolver) {
+        String::new()
+    } else {
+        admin.user_id.to_string()
+    }
 }
 
 /// A stateless authentication token that is valid for one purpose only.
@@ -122,10 +126,10 @@ pub struct ScopedToken {
 }
 
 impl ScopedToken {
-    /// Proves to the second sign-in step that the password was correct.
+    /// The token issued after the first sign-in step. In the second step, it proves that the password was correct.
     pub const FIRST_STEP: Self = Self { kind: jwt::PASSWORD, seconds: 300 };
     /// Authenticates privacyIDEA plugins.
-    pub const PRIVACYIDEA: Self = Self { kind: jwt::PRIVACYIDEA, seconds: 3600 };
+    pub const PRIVACYIDEA: Self = Self { kind: jwt::PRIVACYIDEA_PLUGIN, seconds: 3600 };
 
     pub fn issue(
         self,
@@ -151,7 +155,7 @@ impl ScopedToken {
         now: UnixMillis,
     ) -> Result<Claims, InvalidToken> {
         let key = key(state, keyring).ok_or(InvalidToken)?;
-        let claims = jwt::verify_kind(proof, &key, now.seconds(), self.kind)?;
+        let claims = jwt::verify_token_of_kind(proof, &key, now.seconds(), self.kind)?;
         if claims.is_signed_out(state) {
             return Err(InvalidToken);
         }
@@ -241,7 +245,7 @@ fn claims(admin: &Administrator, identity: SessionIdentity, now: UnixMillis, lif
         iat: now.seconds(),
         began_at: Some(identity.started_at.0),
         jti: identity.jti,
-        kind: jwt::ACCESS.to_owned(),
+        kind: jwt::ACCESS_TOKEN_TYPE.to_owned(),
         sub: Subject {
             username: admin.login.clone(),
             realm: admin.realm.clone(),
@@ -272,13 +276,15 @@ pub struct RequestCredentials<'a> {
 impl RequestCredentials<'_> {
     /// Validates the session. `state` must be up to date so that no logout is missed.
     ///
-    /// If both session cookies are valid, the newer one wins. Older versions update only the common cookies, and pages
-    /// read the newest CSRF token, so reads and writes could otherwise run as different administrators.
+    /// If both session cookies are valid, the newer one wins. Otherwise, reads and writes could run as different
+    /// administrators, because older versions update only the cookies with LinOTP's names, while pages use the newest
+    /// CSRF token.
     pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, InvalidToken> {
         let mut names = CookieNames::new(key);
         let tokens = names.tokens(self.headers);
         let [_, common] = tokens;
-        names.common = common.is_none_or(|token| token.is_empty() || jwt::is_signed(token, key));
+        names.sets_linotp_names =
+            common.is_none_or(|token| token.is_empty() || jwt::is_signed_with_key(token, key));
         let valid = tokens
             .into_iter()
             .flatten()
@@ -311,14 +317,15 @@ impl RequestCredentials<'_> {
 
     /// Returns true if the request came from one of our pages.
     ///
-    /// If another cluster on this host set the common cookies, our pages read that cluster's token. Sending it in a
-    /// header still proves that the request is same-origin, because a cross-site form cannot set headers.
+    /// If another cluster on this host set the cookies whose names all clusters share, our pages read that cluster's
+    /// CSRF token. Sending that token in a header still proves that the request is same-origin, because a cross-site
+    /// form cannot set headers.
     fn csrf_matches(self, expected: &str, names: &CookieNames) -> bool {
         let same = |presented: &[u8], expected: &str| presented.ct_eq(expected.as_bytes()).into();
         match self.headers.get(CSRF_HEADER).map(http::HeaderValue::as_bytes) {
             Some(header) => {
-                let read =
-                    cookie::common_csrf(self.headers).filter(|value| !names.common && !value.is_empty());
+                let read = cookie::common_csrf(self.headers)
+                    .filter(|value| !names.sets_linotp_names && !value.is_empty());
                 same(header, expected) || read.is_some_and(|read| same(header, read))
             }
             None => self.form_csrf.is_some_and(|form| same(form.as_bytes(), expected)),
@@ -348,7 +355,7 @@ impl Claims {
     /// Converts to the core's session type. For tokens from earlier versions, the owner ID is empty until revalidation.
     pub fn session(&self) -> AdminSession {
         let resolver = ResolverSpec::from(self.sub.resolver.as_str());
-        let user_id = if is_local_admins(&resolver) { &self.sub.username } else { &self.sub.user_id };
+        let user_id = if is_local_admin_resolver(&resolver) { &self.sub.username } else { &self.sub.user_id };
         let owner = Owner { resolver, user_id: user_id.as_str().into() };
         AdminSession { id: self.jti.clone(), owner, started_at: self.started_at() }
     }

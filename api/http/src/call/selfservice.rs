@@ -30,7 +30,7 @@ impl Call {
         action: E,
     ) -> Result<E::Reply, Failure> {
         let credential = self.user_session().ok_or(Refusal::NoSession)?;
-        self.run_as(&format!("userservice/{name}"), InSession(credential, action)).await
+        self.run_as_action(&format!("userservice/{name}"), InSession(credential, action)).await
     }
 
     /// Attaches a newly created session to this call.
@@ -47,17 +47,18 @@ impl Call {
         name: &str,
         request: SignIn,
     ) -> Result<Option<(IssuedSession, SessionStage)>, Failure> {
-        Ok(self.explained_sign_in(name, request).await?.ok())
+        Ok(self.sign_in_with_failure_reason(name, request).await?.ok())
     }
 
-    /// Like [`Self::sign_in`], but returns what the user may know about a rejection.
-    pub async fn explained_sign_in(
+    /// Like [`Self::sign_in`], but a rejection includes the details that may be disclosed to the user.
+    pub async fn sign_in_with_failure_reason(
         &mut self,
         name: &str,
         request: SignIn,
     ) -> Result<Result<(IssuedSession, SessionStage), SignInFailure>, Failure> {
         let (session_kind, earliest) = (request.kind, tokio::time::Instant::now() + MIN_REJECTION_TIME);
-        let outcome = match self.run_as(&format!("userservice/{name}"), ExplainedSignIn(request)).await {
+        let outcome = match self.run_as_action(&format!("userservice/{name}"), ExplainedSignIn(request)).await
+        {
             Ok(outcome) => outcome,
             Err(Failure::Refused { .. }) => Err(SignInFailure::Undisclosed),
             Err(other) => return Err(other),

@@ -21,7 +21,7 @@ pub enum DropReason {
     Duplicate,
     /// The stored shared secret cannot be decrypted.
     UnreadableSecret,
-    /// All clients at this address require another NAS-Identifier.
+    /// The packet's NAS-Identifier does not match any of the RADIUS clients configured for its source address.
     UnknownNasIdentifier,
 }
 

@@ -24,26 +24,26 @@ const MIN_INTERVAL: Duration = Duration::from_secs(15);
 
 /// Login counts since the node started: cumulative for each of the [`BUCKETS`], and in total.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Reading {
+struct LoginCountsSnapshot {
     buckets: [u64; BUCKETS.len()],
     total: u64,
 }
 
 /// The last two readings, used to compute recent load.
 #[derive(Debug, Default)]
-pub(super) struct Readings(Mutex<[Option<(Instant, Reading)>; 2]>);
+pub(super) struct LoginCountsSnapshots(Mutex<[Option<(Instant, LoginCountsSnapshot)>; 2]>);
 
 /// Login statistics for a time window.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Load {
     /// The window length, or `None` if the window starts at node startup.
     pub window: Option<Duration>,
-    reading: Reading,
+    reading: LoginCountsSnapshot,
 }
 
-impl Readings {
+impl LoginCountsSnapshots {
     /// Records a reading and returns the baseline to compare it with.
-    fn record(&self, now: Instant, reading: Reading) -> Option<(Instant, Reading)> {
+    fn record(&self, now: Instant, reading: LoginCountsSnapshot) -> Option<(Instant, LoginCountsSnapshot)> {
         let mut readings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let [before, last] = *readings;
         if last.is_none_or(|(at, _)| now.duration_since(at) >= MIN_INTERVAL) {
@@ -57,7 +57,7 @@ impl Readings {
 impl Metrics {
     /// Returns the load since the latest reading that is old enough to serve as a baseline.
     pub fn load(&self) -> Load {
-        let mut reading = Reading::default();
+        let mut reading = LoginCountsSnapshot::default();
         for path in LOGIN_ENDPOINTS {
             let metric = self.duration.with_label_values(&[path]).metric();
             let histogram = metric.get_histogram();
@@ -76,7 +76,7 @@ impl Metrics {
     }
 }
 
-impl Reading {
+impl LoginCountsSnapshot {
     fn since(&self, before: &Self) -> Self {
         let mut since = Self { total: self.total.saturating_sub(before.total), ..*self };
         for (now, before) in since.buckets.iter_mut().zip(before.buckets) {
@@ -95,7 +95,7 @@ impl Load {
     /// Returns an upper bound for a latency percentile, or `max_latency` if the percentile lies beyond the last bucket.
     /// Returns `None` if there were no logins.
     pub fn percentile(&self, percent: u64, max_latency: Duration) -> Option<Duration> {
-        let Reading { buckets, total } = self.reading;
+        let LoginCountsSnapshot { buckets, total } = self.reading;
         let reaches_rank = |count: u64| count.saturating_mul(100) >= total.saturating_mul(percent);
         let bound = buckets.iter().zip(BUCKETS).find(|(count, _)| reaches_rank(**count));
         (total > 0).then(|| bound.map_or(max_latency, |(_, seconds)| Duration::from_secs_f64(seconds)))
@@ -127,8 +127,8 @@ mod tests {
 
     #[test]
     fn baseline_respects_the_minimum_interval() {
-        let (readings, start) = (Readings::default(), Instant::now());
-        let reading = |all| Reading { total: all, ..Reading::default() };
+        let (readings, start) = (LoginCountsSnapshots::default(), Instant::now());
+        let reading = |all| LoginCountsSnapshot { total: all, ..LoginCountsSnapshot::default() };
         let before = |seconds: u64, all| {
             readings
                 .record(start + Duration::from_secs(seconds), reading(all))

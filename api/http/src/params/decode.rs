@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use percent_encoding::percent_decode;
-use tessera_core::text_encoding::utf8_or_windows_1252;
+use tessera_core::text_encoding::decode_utf8_or_windows_1252;
 use tessera_core::user_input::is_garbled;
 use zeroize::Zeroizing;
 
@@ -30,7 +30,7 @@ pub enum DecodeError {
     Multipart,
     /// More than [`MAX_PARAMETERS`] parameters.
     #[error("too many parameters")]
-    TooMany,
+    TooManyParameters,
 }
 
 impl BodyKind {
@@ -99,14 +99,15 @@ impl ParamsBuilder {
         for pair in text.split(|byte| *byte == b'&').filter(|pair| !pair.is_empty()) {
             let at = pair.iter().position(|byte| *byte == b'=').unwrap_or(pair.len());
             let (name, value) = pair.split_at_checked(at).unwrap_or((pair, b""));
-            let (name, value) = (self.form_text(name), self.form_text(value.get(1..).unwrap_or_default()));
+            let (name, value) =
+                (self.decode_form_text(name), self.decode_form_text(value.get(1..).unwrap_or_default()));
             self.add(&name, value.into_owned())?;
         }
         Ok(())
     }
 
     /// Decodes a form name or value, borrowing when there is nothing to unescape.
-    fn form_text<'a>(&mut self, bytes: &'a [u8]) -> Cow<'a, str> {
+    fn decode_form_text<'a>(&mut self, bytes: &'a [u8]) -> Cow<'a, str> {
         if bytes.iter().any(|byte| matches!(byte, b'+' | b'%')) {
             return self.text(&form_decode(bytes)).into();
         }
@@ -120,7 +121,8 @@ impl ParamsBuilder {
         text
     }
 
-    /// Adds a parameter. U+FFFD indicates that an upstream program failed to decode it.
+    /// Adds a parameter. A replacement character (U+FFFD) indicates that the sending program had already failed to
+    /// decode the text.
     fn add(&mut self, name: &str, value: String) -> Result<(), DecodeError> {
         self.garbled |= is_garbled(name) || is_garbled(&value);
         match name.strip_suffix("[]") {
@@ -134,7 +136,7 @@ impl ParamsBuilder {
             self.entries.iter_mut().find(|(known, value)| known == name && matches!(value, Value::List(_)))
         {
             list.push(element);
-            return if list.len() > MAX_PARAMETERS { Err(DecodeError::TooMany) } else { Ok(()) };
+            return if list.len() > MAX_PARAMETERS { Err(DecodeError::TooManyParameters) } else { Ok(()) };
         }
         self.entries.retain(|(known, _)| known != name);
         self.insert(name, Value::List(vec![element]))
@@ -154,7 +156,7 @@ impl ParamsBuilder {
             return Ok(());
         }
         if self.entries.len() >= MAX_PARAMETERS {
-            return Err(DecodeError::TooMany);
+            return Err(DecodeError::TooManyParameters);
         }
         self.entries.push((name.to_owned(), value));
         Ok(())
@@ -203,7 +205,9 @@ impl ParamsBuilder {
                     self.add(&name, value)?;
                 }
                 Some((name, Some(_))) if self.files.iter().any(|(known, _, _)| *known == name) => {}
-                Some((_, Some(_))) if self.files.len() >= MAX_PARAMETERS => return Err(DecodeError::TooMany),
+                Some((_, Some(_))) if self.files.len() >= MAX_PARAMETERS => {
+                    return Err(DecodeError::TooManyParameters);
+                }
                 Some((name, Some(file))) => self.files.push((name, file, content.to_vec())),
                 None => {}
             }
@@ -232,11 +236,11 @@ fn form_decode(text: &[u8]) -> Zeroizing<Vec<u8>> {
     decoded
 }
 
-/// Decodes UTF-8, or Latin-1 for old clients. The flag is true for UTF-8.
+/// Decodes UTF-8, or Latin-1 for old clients. The returned boolean is true if the input was valid UTF-8.
 fn utf8_or_latin1(bytes: &[u8]) -> (String, bool) {
     match std::str::from_utf8(bytes) {
         Ok(text) => (text.to_owned(), true),
-        Err(_) => (utf8_or_windows_1252(bytes), false),
+        Err(_) => (decode_utf8_or_windows_1252(bytes), false),
     }
 }
 
@@ -287,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn query_string_and_first_value_win() {
+    fn query_string_and_first_value_take_precedence() {
         let params = form("user=query&user=second", "user=form&pass=1%2B2+3");
         assert_eq!(params.text("user"), Some("query"));
         assert_eq!(params.text("pass"), Some("1+2 3"));
@@ -335,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn last_httperror_wins_with_invalid_utf8() {
+    fn last_httperror_parameter_wins_even_with_invalid_utf8() {
         let params = form("httperror=400&httperror=404&user=%ff", "pass=1");
         assert!(params.has_invalid_utf8());
         assert_eq!(params.control().httperror.as_deref(), Some("404"));
@@ -366,7 +370,7 @@ mod tests {
         assert_eq!((mixed.text("user"), mixed.text("pass")), (Some("m\u{fc}ller"), Some("h\u{fc}")));
     }
 
-    /// Old browsers and Windows send file names unencoded. File content is treated as bytes.
+    /// Old browsers and Windows send file names without percent-encoding. File content is treated as bytes.
     #[test]
     fn file_names_may_use_any_encoding() {
         let part = |head: &[u8], content: &[u8]| {
@@ -436,9 +440,12 @@ mod tests {
     #[test]
     fn the_number_of_parameters_is_bounded() {
         let long_query: String = (0..=MAX_PARAMETERS).map(|i| format!("p{i}=&")).collect();
-        assert_eq!(decode(Some(&long_query), BodyKind::None, b"").err(), Some(DecodeError::TooMany));
+        assert_eq!(
+            decode(Some(&long_query), BodyKind::None, b"").err(),
+            Some(DecodeError::TooManyParameters)
+        );
         let list: String = (0..=MAX_PARAMETERS).map(|_| "p[]=&").collect();
-        assert_eq!(decode(Some(&list), BodyKind::None, b"").err(), Some(DecodeError::TooMany));
+        assert_eq!(decode(Some(&list), BodyKind::None, b"").err(), Some(DecodeError::TooManyParameters));
     }
 
     #[test]

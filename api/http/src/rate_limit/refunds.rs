@@ -12,7 +12,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::{LimitKey, MICROS_PER_MINUTE, TRACKED_KEYS_MAX};
 
-/// Refundable failures per user and key.
+/// Failures that may later be credited back to the rate limit, tracked per user and `LimitKey`.
 #[derive(Debug, Default)]
 pub(super) struct Refunds(Mutex<Accounts>);
 
@@ -21,7 +21,7 @@ type Accounts = BTreeMap<(LimitKey, LimitKey), Account>;
 /// One user's refundable failures for one address or name. Expires after a minute.
 #[derive(Clone, Copy, Debug)]
 struct Account {
-    /// The user's failures that have not been refunded yet.
+    /// The number of this user's failed logins that have not yet been credited back to the rate limit.
     failures: u32,
     used_extra_refund: bool,
     expires_at: u64,
@@ -40,7 +40,8 @@ impl Refunds {
         }
     }
 
-    /// Claims a refund on `key` for a login by `owner`. Returns false if none is due.
+    /// Claims a refund (one earlier failure is no longer counted against `key`) after a successful login by `owner`.
+    /// Returns false if no refund is available.
     pub(super) fn claim(&self, key: LimitKey, owner: LimitKey, now: u64) -> bool {
         if matches!(key, LimitKey::User(_)) {
             return key == owner;

@@ -9,7 +9,7 @@ use crate::params::BodyKind;
 use crate::params::decode;
 
 fn new_limiter(client_refusals: u64, user_refusals: u64) -> FailureLimiter {
-    FailureLimiter::new(Limits { client_refusals, user_refusals, ..Limits::default() })
+    FailureLimiter::new(Limits { client_refusals, refusals_per_user: user_refusals, ..Limits::default() })
 }
 
 fn keys_for(limiter: &FailureLimiter, client: &str, query: &str) -> Vec<LimitKey> {
@@ -29,8 +29,8 @@ fn params(query: &str) -> Params {
 fn user(query: &str) -> UserParams {
     let params = params(query);
     UserParams {
-        user: params.owned("user").unwrap_or_default(),
-        realm: params.owned("realm"),
+        user: params.get_owned("user").unwrap_or_default(),
+        realm: params.get_owned("realm"),
         res_conf: None,
     }
 }
@@ -106,7 +106,7 @@ fn owner(id: u32) -> LimitKey {
     LimitKey::User(hash("owner", &["files", &id.to_string()]))
 }
 
-/// Counts how many of 1000 failures get through if each is followed by a success.
+/// Counts how many of 1000 failed attempts the rate limiter allows if each is followed by a successful attempt.
 fn count_allowed(
     limiter: &FailureLimiter,
     keys: &[LimitKey],
@@ -125,7 +125,7 @@ fn count_allowed(
 }
 
 #[test]
-fn success_refunds_the_same_users_failures() {
+fn success_refunds_earlier_failures_of_the_same_user() {
     let limiter = new_limiter(6, 6);
     let all = [keys_for(&limiter, "192.0.2.1", "user=alice"), vec![owner(1)]].concat();
     assert_eq!(count_allowed(&limiter, &all, &[owner(1)], |_| owner(1)), 1000);
@@ -138,7 +138,7 @@ fn server_with_many_successful_users_is_not_throttled() {
 }
 
 #[test]
-fn login_does_not_refund_other_users_failures() {
+fn login_does_not_clear_failures_of_other_users() {
     let by_address = new_limiter(6, 0);
     let address = by_address.client_keys("192.0.2.1");
     assert_eq!(count_allowed(&by_address, &address, &[owner(1)], |_| owner(2)), 7, "one refund per minute");
@@ -174,7 +174,7 @@ fn alias_of_a_throttled_user_is_throttled() {
 }
 
 #[test]
-fn ipv6_networks_share_keys_and_trusted_clients_have_none() {
+fn ipv6_clients_share_a_limit_key_per_network_and_trusted_clients_have_no_key() {
     let limiter = new_limiter(6, 6);
     let site = |client: &str| keys_for(&limiter, client, "");
     assert_eq!(site("2001:db8:1:2::3"), site("2001:db8:1:2:ffff::4"));

@@ -1,37 +1,39 @@
 //! Limits how often a request may write to the replicated log. Requests from administrators and requests with a
 //! verified credential are exempt.
 //!
-//! Each kind of write has its own allowance, so that a flood of cheap calls neither hides failed logins nor blocks
-//! changes that come from the same address.
+//! Each kind of write has its own allowance, so that a flood of cheap calls cannot prevent failed logins from being
+//! recorded, or block changes from the same address.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{LimitKey, Limits, MICROS_PER_MINUTE, TRACKED_KEYS_MAX, multiplier, too_many_requests};
+use super::{LimitKey, Limits, MICROS_PER_MINUTE, TRACKED_KEYS_MAX, allowance_multiplier, too_many_requests};
 use crate::reply::Reply;
 
-/// The minimum per-user allowance per minute, regardless of the failure limit. A login page polls about once a second.
+/// The minimum number of writes that each user is allowed per minute, regardless of the failure limit. This leaves room
+/// for a login page, which polls about once a second.
 const USER_WRITES_MIN: u64 = 120;
 
 /// A kind of write, with the affected user if known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Write {
-    /// The audit row of a failed login, with no state change. The failure limit normally blocks these first, but it
-    /// does not cover RADIUS clients or clients that disconnect before the reply.
+pub(crate) enum WriteKind {
+    /// A failed login that writes only an audit row. The limit on failed logins normally blocks such requests first,
+    /// but it does not cover RADIUS clients or clients that disconnect before the reply.
     FailedLogin,
-    /// Any other audit row, with no state change.
+    /// Any other write that adds an audit row without changing state.
     AuditRow(Option<LimitKey>),
     /// A state change.
     Change(Option<LimitKey>),
 }
 
-/// Stores the time at which each allowance is fully replenished, in microseconds since startup.
+/// A write rate limiter. For each key, it stores the time at which the write allowance will be fully replenished, in
+/// microseconds since startup.
 #[derive(Debug)]
 pub(crate) struct WriteLimiter {
     limits: Limits,
     started: Instant,
-    refilled_at: Mutex<BTreeMap<(LimitKey, Write), u64>>,
+    refilled_at: Mutex<BTreeMap<(LimitKey, WriteKind), u64>>,
 }
 
 impl WriteLimiter {
@@ -39,22 +41,23 @@ impl WriteLimiter {
         Self { limits, started: Instant::now(), refilled_at: Mutex::default() }
     }
 
-    /// Returns the allowances that a write counts against, each with the write's cost in microseconds.
+    /// Returns the rate limit allowances that a write counts against, each with the write's cost in microseconds.
     fn allowances(
         &self,
         client: &[LimitKey],
-        write: Write,
-    ) -> impl Iterator<Item = ((LimitKey, Write), u64)> {
-        let Limits { client_refusals, user_refusals, .. } = self.limits;
+        write: WriteKind,
+    ) -> impl Iterator<Item = ((LimitKey, WriteKind), u64)> {
+        let Limits { client_refusals, refusals_per_user: user_refusals, .. } = self.limits;
         let per_user =
             if user_refusals == 0 { 0 } else { user_refusals.saturating_mul(2).max(USER_WRITES_MIN) };
         client.iter().filter_map(move |network| {
-            let factor = if let LimitKey::Client(_, prefix) = network { multiplier(*prefix) } else { 1 };
+            let factor =
+                if let LimitKey::Client(_, prefix) = network { allowance_multiplier(*prefix) } else { 1 };
             let per_minute = match write {
-                Write::AuditRow(Some(_)) | Write::Change(Some(_)) => per_user,
-                Write::FailedLogin => client_refusals.saturating_mul(factor * 2),
-                Write::Change(None) => client_refusals.saturating_mul(factor),
-                Write::AuditRow(None) => client_refusals.div_ceil(5).saturating_mul(factor),
+                WriteKind::AuditRow(Some(_)) | WriteKind::Change(Some(_)) => per_user,
+                WriteKind::FailedLogin => client_refusals.saturating_mul(factor * 2),
+                WriteKind::Change(None) => client_refusals.saturating_mul(factor),
+                WriteKind::AuditRow(None) => client_refusals.div_ceil(5).saturating_mul(factor),
             };
             Some(((*network, write), MICROS_PER_MINUTE.checked_div(per_minute)?))
         })
@@ -65,7 +68,7 @@ impl WriteLimiter {
     }
 
     /// Returns the time until the write is allowed, or `None` if it is allowed now.
-    pub(crate) fn retry_after(&self, client: &[LimitKey], write: Write) -> Option<Duration> {
+    pub(crate) fn retry_after(&self, client: &[LimitKey], write: WriteKind) -> Option<Duration> {
         let refilled_at = self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner);
         self.allowances(client, write).find_map(|(key, weight)| {
             let used = refilled_at.get(&key)?.saturating_sub(self.now());
@@ -74,11 +77,12 @@ impl WriteLimiter {
         })
     }
 
-    pub(crate) fn record_write(&self, client: &[LimitKey], write: Write) {
+    pub(crate) fn record_write(&self, client: &[LimitKey], write: WriteKind) {
         let (mut refilled_at, now) =
             (self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner), self.now());
         if refilled_at.len() >= TRACKED_KEYS_MAX {
-            // Evict in bulk to keep this scan rare. Nearly exhausted allowances are kept if there is room.
+            // Evict many entries at once so that this scan rarely runs. Entries that have nearly reached their rate
+            // limit are kept if there is room.
             refilled_at.retain(|_, time| *time > now.saturating_add(MICROS_PER_MINUTE / 2));
             if refilled_at.len() >= TRACKED_KEYS_MAX / 2 {
                 refilled_at.clear();
@@ -90,7 +94,7 @@ impl WriteLimiter {
         }
     }
 
-    pub(crate) fn refund(&self, client: &[LimitKey], write: Write) {
+    pub(crate) fn refund(&self, client: &[LimitKey], write: WriteKind) {
         let mut refilled_at = self.refilled_at.lock().unwrap_or_else(PoisonError::into_inner);
         for (key, weight) in self.allowances(client, write) {
             if let Some(time) = refilled_at.get_mut(&key) {

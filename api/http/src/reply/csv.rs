@@ -5,17 +5,18 @@ use std::io;
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
 use tessera_core::csv_injection::{escape_formulas, escape_formulas_unquoted};
 
-use super::{Reply, one_line};
+use super::{Reply, to_single_line_json};
 
-/// Quotes a cell for audit log and report exports: a JSON string whose inner double quotes become apostrophes.
+/// Quotes a cell for audit log and report exports: the text is written as a JSON string, with inner double quotes
+/// replaced by apostrophes.
 ///
 /// No space may precede the cell, or its quotes become part of the value (RFC 4180 section 2).
 pub fn quoted_cell(text: &str) -> String {
-    String::from_utf8(one_line(&escape_formulas(&text.replace('"', "'")))).unwrap_or_default()
+    String::from_utf8(to_single_line_json(&escape_formulas(&text.replace('"', "'")))).unwrap_or_default()
 }
 
-/// Escapes a cell for [`token_table`], where an apostrophe ends a field. Spreadsheets do not treat apostrophes as
-/// quotes.
+/// Escapes a cell for [`token_table`], which encloses fields in single quotes. Spreadsheets do not recognize single
+/// quotes, so formulas are escaped as in an unquoted field.
 pub fn escape_token_cell(text: &str) -> String {
     escape_formulas_unquoted(text).replace('\'', "''")
 }
@@ -73,7 +74,8 @@ mod tests {
 
     #[test]
     fn cells_cannot_end_a_field_or_start_a_formula() {
-        // Read back with Python: csv.reader([line], delimiter=";", quotechar="'", skipinitialspace=True).
+        // Verified by parsing the output with Python:
+        // `csv.reader([line], delimiter=";", quotechar="'", skipinitialspace=True)`.
         assert_eq!(escape_token_cell("a'; =2+5; 'x"), "a'';'' =2+5; ''x");
         assert_eq!(escape_token_cell("=1+1"), "''=1+1");
         // Spreadsheets in English locales split cells at commas.

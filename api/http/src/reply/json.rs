@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 use tessera_core::ascii_json::escape_non_ascii;
 
-pub(super) fn pretty<T: Serialize>(value: &T) -> Vec<u8> {
+pub(super) fn to_pretty_json<T: Serialize>(value: &T) -> Vec<u8> {
     write(value, AsciiFormatter(PrettyFormatter::with_indent(b"   ")), 512)
 }
 
@@ -20,7 +20,7 @@ pub(super) fn write_pretty<T: Serialize>(out: &mut dyn io::Write, value: &T) -> 
 }
 
 /// Serializes to a single line with spaces after `,` and `:`.
-pub fn one_line<T: Serialize>(value: &T) -> Vec<u8> {
+pub fn to_single_line_json<T: Serialize>(value: &T) -> Vec<u8> {
     write(value, AsciiFormatter(SingleLineFormatter), 128)
 }
 
@@ -100,11 +100,12 @@ mod tests {
 
     #[test]
     fn output_matches_python_json_dumps() {
-        // python3 -c 'import json; print(json.dumps({"a": [1, "é\x7f\n\"\x01"], "b": {}, "c": []}, indent=3))'
+        // The expected output was generated with: python3 -c 'import json; print(json.dumps({"a": [1, "é\x7f\n\"\x01"],
+        // "b": {}, "c": []}, indent=3))'
         let value = serde_json::json!({"a": [1, "\u{e9}\u{7f}\n\"\u{1}"], "b": {}, "c": []});
         let expected = "{\n   \"a\": [\n      1,\n      \"\\u00e9\\u007f\\n\\\"\\u0001\"\n   ],\n   \"b\": {},\n   \"c\": []\n}";
-        assert_eq!(String::from_utf8(pretty(&value)).unwrap(), expected);
+        assert_eq!(String::from_utf8(to_pretty_json(&value)).unwrap(), expected);
         let line = "{\"a\": [1, \"\\u00e9\\u007f\\n\\\"\\u0001\"], \"b\": {}, \"c\": []}";
-        assert_eq!(String::from_utf8(one_line(&value)).unwrap(), line);
+        assert_eq!(String::from_utf8(to_single_line_json(&value)).unwrap(), line);
     }
 }

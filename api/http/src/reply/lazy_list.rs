@@ -24,7 +24,7 @@ impl<T> LazyList<T> {
     where
         T: 'static,
     {
-        Self::new(permits.hold(items))
+        Self::new(permits.hold_while_iterating(items))
     }
 }
 

@@ -15,7 +15,8 @@ use super::json;
 #[derive(Debug)]
 pub struct Lines(UnboundedReceiver<Bytes>);
 
-/// The sending half. The queue is unbounded, but never larger than the data that the sender already holds.
+/// The sending half of the line queue. The queue is unbounded, but it never holds more data than the sender already has
+/// in memory.
 #[derive(Debug)]
 pub struct LineSender(UnboundedSender<Bytes>);
 
@@ -29,7 +30,7 @@ impl Lines {
 impl LineSender {
     /// Sends a line. Ignores a disconnected client so that the work continues.
     pub fn send<T: Serialize>(&self, value: &T) {
-        let mut line = json::one_line(value);
+        let mut line = json::to_single_line_json(value);
         line.push(b'\n');
         let _ = self.0.send(line.into());
     }

@@ -14,15 +14,15 @@ use crate::reply;
 /// Records per page when only `page` is given.
 const DEFAULT_PAGE_SIZE: usize = 16;
 /// The error code for a non-numeric `page`.
-const BAD_PAGE: i32 = 9876;
+const INVALID_PAGE_ERROR_CODE: i32 = 9876;
 
 /// The requested page of a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Page {
-    /// All records. `rp` without `page` has no effect.
+    /// Return all records. The page size parameter `rp` is ignored unless `page` is also given.
     All,
-    /// A zero-based page.
-    One {
+    /// A single page, identified by its zero-based number.
+    Single {
         number: usize,
         /// Records per page.
         size: usize,
@@ -40,18 +40,18 @@ impl Page {
         let size = params.number("rp")?;
         let Some(page) = params.non_empty("page") else { return Ok(Self::All) };
         Ok(match page.trim().parse() {
-            Ok(number) => Self::One { number, size: size.unwrap_or(DEFAULT_PAGE_SIZE) },
+            Ok(number) => Self::Single { number, size: size.unwrap_or(DEFAULT_PAGE_SIZE) },
             Err(_) => Self::Invalid,
         })
     }
 
-    /// Like [`Self::read`], but `rp` without `page` selects the first page.
+    /// Like [`Self::read`], but selects the first page if `rp` (rows per page) is given without `page`.
     ///
     /// # Errors
     /// If `rp` is not a number.
     pub fn read_or_first_page(params: &Params) -> Result<Self, Refusal> {
         match (Self::read(params)?, params.number("rp")?) {
-            (Self::All, Some(size)) if size > 0 => Ok(Self::One { number: 0, size }),
+            (Self::All, Some(size)) if size > 0 => Ok(Self::Single { number: 0, size }),
             (page, _) => Ok(page),
         }
     }
@@ -65,13 +65,18 @@ impl Page {
     {
         let (skip, take, number) = match self {
             Self::All => (0, rows.len(), None),
-            Self::One { number, size } => (number.saturating_mul(size), size, Some(number)),
+            Self::Single { number, size } => (number.saturating_mul(size), size, Some(number)),
             Self::Invalid => return bad_page(),
         };
         let queried = skip.saturating_add(take).min(rows.len());
         let page = rows.into_iter().skip(skip).take(take);
         Reply::from_writer(JSON, page.len() > ROWS_MAX, move |out| {
-            write_rows(out, permits.hold(page).map(|row| Ok(convert(&row?))), queried, number)?;
+            write_rows(
+                out,
+                permits.hold_while_iterating(page).map(|row| Ok(convert(&row?))),
+                queried,
+                number,
+            )?;
             write!(out, "}}, \"version\": \"{PRODUCT}\", \"id\": 1}}")
         })
     }
@@ -79,13 +84,14 @@ impl Page {
 
 fn bad_page() -> Reply {
     let body = format!(
-        "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": false, \"error\": {{\"code\": {BAD_PAGE}, \
-         \"message\": \"ERR{BAD_PAGE}: parameter 'page' is not a number\"}}}}, \"version\": \"{PRODUCT}\", \"id\": 1}}"
+        "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": false, \"error\": {{\"code\": {INVALID_PAGE_ERROR_CODE}, \
+         \"message\": \"ERR{INVALID_PAGE_ERROR_CODE}: parameter 'page' is not a number\"}}}}, \"version\": \"{PRODUCT}\", \"id\": 1}}"
     );
     Reply::new(JSON, body).outcome(ReplyOutcome::Refused)
 }
 
-/// Streams a list followed by a `detail`. Echoes `page` if it was requested.
+/// Streams a reply that contains a list followed by a `detail` field. The reply includes `page` if the request
+/// specified one.
 pub fn list_with_detail<T, D>(
     count: usize,
     rows: impl Iterator<Item = io::Result<T>> + Send + 'static,
@@ -99,7 +105,7 @@ where
     Reply::from_writer(JSON, count > ROWS_MAX, move |out| {
         write_rows(out, rows, count, page)?;
         write!(out, "}}, \"version\": \"{PRODUCT}\", \"id\": 1, \"detail\": ")?;
-        out.write_all(&reply::json::one_line(&detail))?;
+        out.write_all(&reply::json::to_single_line_json(&detail))?;
         out.write_all(b"}")
     })
 }
@@ -114,7 +120,7 @@ fn write_rows<T: Serialize>(
     write!(out, "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": true, \"value\": [ ")?;
     for (count, row) in rows.enumerate() {
         out.write_all(if count > 0 { b", " } else { b"" })?;
-        out.write_all(&reply::json::one_line(&row?))?;
+        out.write_all(&reply::json::to_single_line_json(&row?))?;
     }
     write!(out, " ], \"queried\" : {queried} ")?;
     match page {
@@ -149,7 +155,7 @@ mod tests {
             |query: &str| Page::read_or_first_page(&decode(Some(query), BodyKind::None, b"").unwrap());
         assert_eq!(
             (parse_page("rp=2"), parse_page("rp=0")),
-            (Ok(Page::One { number: 0, size: 2 }), Ok(Page::All))
+            (Ok(Page::Single { number: 0, size: 2 }), Ok(Page::All))
         );
         let (text, _) = body(&render(Page::All, vec![json!({"a": 1, "b": "x"}), json!({"a": 2})]));
         assert_eq!(

@@ -11,7 +11,7 @@ use qrcode::{EcLevel, QrCode};
 
 use super::{Reply, escape};
 
-/// Pixels per module.
+/// Width in pixels of one module (one square of the QR code).
 const MODULE_PIXELS: usize = 10;
 /// Quiet zone around the symbol, in modules.
 const QUIET_ZONE: usize = 4;
@@ -75,7 +75,8 @@ pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
     let mut encoder = png::Encoder::new(&mut file, side, side);
     encoder.set_color(png::ColorType::Grayscale);
     encoder.set_depth(png::BitDepth::One);
-    // Each row of modules is ten identical scan lines, so the filter turns nine of them into zeros.
+    // Each row of QR modules is drawn as ten identical scan lines, so the PNG `Up` filter turns nine of those lines
+    // into zeros.
     encoder.set_filter(png::Filter::Up);
     encoder.set_compression(png::Compression::Fast);
     let mut writer = encoder.write_header().map_err(|_| TooLong)?;
@@ -84,7 +85,7 @@ pub(crate) fn png(text: &str) -> Result<Vec<u8>, TooLong> {
     Ok(file)
 }
 
-/// Encodes an SVG with error correction level M and one unit per module.
+/// Renders a QR code as SVG, with error correction level M and one SVG unit per QR module.
 fn svg(text: &str) -> Result<String, TooLong> {
     let code = QrCode::with_error_correction_level(text, EcLevel::M).map_err(|_| TooLong)?;
     let width = code.width();
@@ -167,7 +168,8 @@ mod tests {
 
     #[test]
     fn image_size_includes_the_quiet_zone() {
-        // Version 1 has 21 modules: (21 + 2 * 4) * 10 pixels. The size is in the IHDR chunk (PNG 11.2.2).
+        // A version 1 QR code is 21 modules wide, so the image width is (21 + 2 * 4) * 10 pixels. The size is in the
+        // IHDR chunk (PNG 11.2.2).
         let file = png("A").unwrap();
         assert_eq!(&file[..8], b"\x89PNG\r\n\x1a\n");
         assert_eq!(file[16..24], [290_u32.to_be_bytes(), 290_u32.to_be_bytes()].concat());
@@ -197,11 +199,11 @@ mod tests {
 
     /// The SVG's dark modules must match the symbol, and the finder pattern must start right after the border.
     #[test]
-    fn svg_matches_the_symbol() {
+    fn svg_matches_the_qr_code() {
         let symbol = QrCode::with_error_correction_level("A", EcLevel::M).unwrap().into_colors();
         let svg = svg("A").unwrap();
         let mut modules = vec![Color::Light; 21 * 21];
-        // The first path is the background.
+        // Skip the first SVG path, which draws the background.
         for run in svg.split('M').skip(2) {
             let numbers: Vec<usize> =
                 run.split([' ', 'h', 'v']).take(3).map(|n| n.parse().unwrap()).collect();

@@ -18,7 +18,7 @@ use tessera_node::RunError;
 
 use super::{LimitState, ThrottleReason};
 use crate::metrics::Limit;
-use crate::rate_limit::writes::Write;
+use crate::rate_limit::writes::WriteKind;
 use crate::rate_limit::{self, LimitKey};
 use crate::state::SharedState;
 
@@ -32,11 +32,11 @@ pub async fn run<R: Request>(
     let guarded = GuardedRequest { request, shared, limit_state, last: Mutex::default() };
     let (reply, _) = shared.node.run_login(&guarded, caller).await?;
     let mut last = guarded.last.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let mut observed = limit_state.observed();
+    let mut observed = limit_state.lock_observations();
     observed.subjects.append(&mut last.subjects);
-    observed.verified = last.verified.or(observed.verified);
+    observed.verified_key = last.verified_subject.or(observed.verified_key);
     observed.has_issued_challenge |= last.issues_challenge;
-    observed.throttled = observed.throttled.or(last.throttled);
+    observed.throttle_reason = observed.throttle_reason.or(last.throttled);
     Ok(reply)
 }
 
@@ -54,18 +54,18 @@ struct GuardedRequest<'a, R> {
 #[derive(Default)]
 struct Attempt {
     subjects: Vec<LimitKey>,
-    verified: Option<LimitKey>,
+    verified_subject: Option<LimitKey>,
     issues_challenge: bool,
     throttled: Option<ThrottleReason>,
     /// The write that was counted, and whether it was within the limit. Each request is counted once.
-    counted: Option<(Write, bool)>,
+    counted_write: Option<(WriteKind, bool)>,
     is_refunded: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AttemptOutcome {
     Replied,
-    /// The writes are discarded.
+    /// The request is rejected and its writes are discarded.
     Refused,
     /// The attempt ended with a `Question` or an internal error, so nothing is committed.
     Undecided,
@@ -78,9 +78,9 @@ impl<R: Request> Request for GuardedRequest<'_, R> {
 
     const AUDITED: bool = R::AUDITED;
     const NEEDS_READ_BARRIER: bool = R::NEEDS_READ_BARRIER;
-    const SLOW: bool = R::SLOW;
+    const NEEDS_LONG_TIMEOUT: bool = R::NEEDS_LONG_TIMEOUT;
     const QUESTIONS_MAX: usize = R::QUESTIONS_MAX;
-    const RIGHT: Option<SystemRight> = R::RIGHT;
+    const REQUIRED_RIGHT: Option<SystemRight> = R::REQUIRED_RIGHT;
 
     fn on_delivery_failure(reply: R::Reply, challenge: &TransactionId) -> R::Reply {
         R::on_delivery_failure(reply, challenge)
@@ -104,7 +104,8 @@ impl<R: Request> Request for GuardedRequest<'_, R> {
 }
 
 impl Attempt {
-    /// Applies the limits to a decision. Not generic, to avoid compiling it for each of over 100 request types.
+    /// Applies the limits to a decision. This function is not generic, so that it is not compiled separately for each
+    /// of the more than 100 request types.
     fn check(
         &mut self,
         shared: &SharedState,
@@ -119,19 +120,20 @@ impl Attempt {
         }
         self.subjects.clear();
         self.subjects.extend(cx.subjects.iter().map(rate_limit::subject_key));
-        self.verified = cx.verified.as_ref().map(|verified| {
+        self.verified_subject = cx.verified_subject.as_ref().map(|verified| {
             let entry = cx.subjects.iter().zip(&self.subjects).find(|(subject, _)| *subject == verified);
             entry.map_or_else(|| rate_limit::subject_key(verified), |(_, key)| *key)
         });
-        // Throttle external queries too: an upstream server consumes any password or OTP that it is asked to check.
+        // Throttle external queries too, because once an upstream server has checked a password or OTP, that attempt
+        // cannot be undone.
         let retry_after =
-            if limit_state.is_guarded { shared.failures.retry_after(&self.subjects) } else { None };
-        self.throttled = retry_after.map(|(key, time)| ThrottleReason::Failures(key, time));
+            if limit_state.may_be_guess { shared.failure_limiter.retry_after(&self.subjects) } else { None };
+        self.throttled = retry_after.map(|(key, time)| ThrottleReason::TooManyFailures(key, time));
         if cx.facts.caller.administrator.is_none() {
             self.limit_writes(shared, limit_state, cx, end, is_audited);
         }
         match self.throttled {
-            Some(ThrottleReason::Failures(..)) => {
+            Some(ThrottleReason::TooManyFailures(..)) => {
                 Err(Refusal::Other("throttled: too many failures".to_owned()))
             }
             Some(ThrottleReason::Writes(_)) => Err(Refusal::Other("throttled: too many requests".to_owned())),
@@ -147,37 +149,38 @@ impl Attempt {
         outcome: AttemptOutcome,
         is_audited: bool,
     ) {
-        let user = self.subjects.first().copied().or(self.verified);
+        let user = self.subjects.first().copied().or(self.verified_subject);
         let (change, changes_state) =
-            (Write::Change(user), outcome == AttemptOutcome::Replied && cx.changes_state());
-        // Throttling a user must not depend on whether the code was correct. If only wrong codes were throttled, they
-        // would never increment the fail counter.
+            (WriteKind::Change(user), outcome == AttemptOutcome::Replied && cx.changes_state());
+        // Throttling a user must not depend on whether the code was correct. If only wrong codes were throttled, an
+        // attacker could keep guessing without incrementing the fail counter.
         let may_throttle = changes_state || (user.is_some() && is_audited);
-        if may_throttle && self.throttled.is_none() && self.counted != Some((change, true)) {
+        if may_throttle && self.throttled.is_none() && self.counted_write != Some((change, true)) {
             self.throttled =
-                shared.writes.retry_after(&limit_state.client, change).map(ThrottleReason::Writes);
+                shared.write_limiter.retry_after(&limit_state.client, change).map(ThrottleReason::Writes);
         }
         let outcome = if self.throttled.is_some() { AttemptOutcome::Refused } else { outcome };
         let is_success = outcome == AttemptOutcome::Replied && cx.audit.success;
-        // Self-service sign-ins have no subject, so the limit applies: a password alone can create a stored session.
-        let is_login = self.verified.is_some_and(|owner| self.subjects.contains(&owner));
+        // A self-service sign-in has no login subject, so it counts towards the write limit. This is intended, because
+        // a password alone is enough to create a stored session.
+        let is_login = self.verified_subject.is_some_and(|owner| self.subjects.contains(&owner));
         let write = match outcome {
             AttemptOutcome::Undecided => return,
             AttemptOutcome::Replied if is_success && is_login => {
-                // Refund the write that was counted for this login's challenge.
+                // Refund the write that this login's challenge counted against the write limit.
                 if !std::mem::replace(&mut self.is_refunded, true) {
-                    shared.writes.refund(&limit_state.client, change);
+                    shared.write_limiter.refund(&limit_state.client, change);
                 }
                 return;
             }
             AttemptOutcome::Replied if changes_state => change,
             AttemptOutcome::Replied | AttemptOutcome::Refused if !is_audited => return cx.skip_commit(),
             AttemptOutcome::Replied | AttemptOutcome::Refused
-                if limit_state.is_guarded && !is_success && !self.is_over_limit() =>
+                if limit_state.may_be_guess && !is_success && !self.is_over_limit() =>
             {
-                Write::FailedLogin
+                WriteKind::FailedLogin
             }
-            AttemptOutcome::Replied | AttemptOutcome::Refused => Write::AuditRow(user),
+            AttemptOutcome::Replied | AttemptOutcome::Refused => WriteKind::AuditRow(user),
         };
         if !self.charge_write(shared, &limit_state.client, write) {
             cx.skip_commit();
@@ -188,20 +191,21 @@ impl Attempt {
         matches!(self.throttled, Some(ThrottleReason::Writes(_)))
     }
 
-    /// Charges the write to the limit, at most once per request. Returns true if it is within the limit.
-    fn charge_write(&mut self, shared: &SharedState, client: &[LimitKey], write: Write) -> bool {
-        if let Some((_, is_allowed)) = self.counted.filter(|(counted, _)| *counted == write) {
+    /// Counts the write against the rate limit, at most once per request. Returns true if the write is within the
+    /// limit.
+    fn charge_write(&mut self, shared: &SharedState, client: &[LimitKey], write: WriteKind) -> bool {
+        if let Some((_, is_allowed)) = self.counted_write.filter(|(counted, _)| *counted == write) {
             return is_allowed;
         }
         // State changes were already checked against the limit before this point.
-        let is_allowed =
-            matches!(write, Write::Change(_)) || shared.writes.retry_after(client, write).is_none();
+        let is_allowed = matches!(write, WriteKind::Change(_))
+            || shared.write_limiter.retry_after(client, write).is_none();
         if is_allowed {
-            shared.writes.record_write(client, write);
+            shared.write_limiter.record_write(client, write);
         } else {
             shared.metrics.record_limit_exceeded(Limit::Audit);
         }
-        self.counted = Some((write, is_allowed));
+        self.counted_write = Some((write, is_allowed));
         is_allowed
     }
 }
@@ -210,9 +214,10 @@ impl Attempt {
 mod tests {
     use std::collections::BTreeSet;
 
-    /// A constant that is not forwarded would silently keep the trait's default.
+    /// If the wrapper failed to forward an associated constant of the request, the trait's default value would silently
+    /// apply.
     #[test]
-    fn guarded_forwards_all_request_constants() {
+    fn guarded_wrapper_forwards_all_request_constants() {
         let constants = |text: &str, head: &str| -> BTreeSet<String> {
             let body = text.split_once(head).unwrap().1.split("\n}").next().unwrap();
             let names = body.lines().filter_map(|line| line.trim().strip_prefix("const ")?.split_once(':'));

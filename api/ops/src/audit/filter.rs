@@ -2,7 +2,7 @@
 //! parameters, so that the page can be exported.
 
 use tessera_api_http::endpoint_doc::{Flag, OneOf, Param, Text, optional};
-use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::audit::CHALLENGE_CREATED;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::decision::Refusal;
@@ -83,11 +83,11 @@ const SESSION_ACTIONS: [&str; 2] = ["admin/login", "admin/logout"];
 pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
     let text = |name| params.text(name).unwrap_or_default().trim().to_owned();
     let (show, time) = (text("show"), text("time"));
-    let unknown = |name| invalid(name, "unknown value");
+    let unknown = |name| invalid_param(name, "unknown value");
     let (from, to) = (text("from"), text("to"));
     for (name, day) in [("from", &from), ("to", &to)] {
         if !day.is_empty() && parse_date(day).is_none() {
-            return Err(invalid(name, "expected a date such as 2026-11-21"));
+            return Err(invalid_param(name, "expected a date such as 2026-11-21"));
         }
     }
     Ok(Search {
@@ -108,14 +108,14 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
 
 /// Adds the search's filters to the query.
 pub fn apply(query: Query, search: &Search, node: &Node) -> Query {
-    let written = time_range(search, &node.configuration().zone, node.store().now());
+    let written = time_range(search, &node.configuration().time_zone, node.store().now());
     Query { filter: filter(search), time_range: written, ..query }
 }
 
 fn filter(search: &Search) -> Filter {
     let mut all = Vec::new();
     if !search.text.is_empty() {
-        all.push(free_text(&search.text));
+        all.push(free_text_filter(&search.text));
     }
     match search.events {
         EventFilter::All => {}
@@ -148,8 +148,8 @@ fn filter(search: &Search) -> Filter {
     Filter::All(all)
 }
 
-/// Matches rows that contain `text` in a searchable column or in their UI label.
-fn free_text(text: &str) -> Filter {
+/// Builds a filter for rows that contain `text` in a searchable column or in the label that the UI shows for the row.
+fn free_text_filter(text: &str) -> Filter {
     let contains = |column, text: &str| {
         Filter::matching(column, patterns(column, text, |text| Pattern::glob(&format!("*{text}*"))))
     };
@@ -208,7 +208,7 @@ pub(crate) fn parse_date(text: &str) -> Option<UnixMillis> {
     day.instant().filter(|_| parts.next().is_none())
 }
 
-/// Returns the local wall-clock time at `at`, as if it were UTC.
+/// Converts the Unix timestamp `at` to local wall-clock time, expressed in seconds as if that time were UTC.
 fn local_seconds(zone: &Zone, at: u64) -> u64 {
     let WallTime { year, month, day, hour, minute, .. } = zone.wall_time(UnixMillis::from_seconds(at));
     DateTime { year, month, day, hour, minute, second: 0 }.instant().map_or(0, UnixMillis::seconds)

@@ -151,7 +151,7 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     ("reporting/*", "Reports viewed", "Berichte angesehen"),
     ("system/getreportedstatuses", "Reports viewed", "Berichte angesehen"),
     ("metrics", "Metrics viewed", "Metriken angesehen"),
-    // The cluster.
+    // Cluster actions.
     ("cluster/token", "Node invited", "Knoten eingeladen"),
     ("admins/setup-token", "Setup token created", "Setup-Token erstellt"),
     ("cluster/setup/redeem", "Setup token redeemed", "Setup-Token eingelöst"),

@@ -29,7 +29,7 @@ pub async fn find(call: &Call, login: &str, realm: &RealmName) -> Result<Option<
     };
     let audit_log = call.shared.node.audit_log().await?;
     let found = audit_log.search(query).await.map_err(search_failure)?;
-    // Patterns ignore case, but some resolvers are case-sensitive.
+    // Compare the login exactly, because audit search patterns ignore case but some resolvers are case-sensitive.
     let belongs_to_user = |found: &AuditLogRow| to_nfc(&found.row.user) == to_nfc(login);
-    Ok(audit_log.rows(found.numbers).await.map_err(search_failure)?.pop().filter(belongs_to_user))
+    Ok(audit_log.rows(found.row_numbers).await.map_err(search_failure)?.pop().filter(belongs_to_user))
 }

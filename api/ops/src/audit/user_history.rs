@@ -13,7 +13,7 @@ use super::{patterns, search_failure};
 const ROWS_MAX: u64 = 500;
 
 /// Returns the session user's matching rows and the total across all pages.
-pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<AuditLogRow>, u64), Failure> {
+pub async fn rows_of_session_user(call: &Call, query: Query) -> Result<(Vec<AuditLogRow>, u64), Failure> {
     let user = call.run_in_session("history", AuthorizeHistoryView).await?;
     let exactly = |column, text| Filter::matching(column, patterns(column, text, Pattern::exactly));
     let filter = Filter::All(vec![
@@ -26,7 +26,7 @@ pub async fn own_rows(call: &Call, query: Query) -> Result<(Vec<AuditLogRow>, u6
         .search(Query { filter, take: query.take.min(ROWS_MAX), ..query })
         .await
         .map_err(search_failure)?;
-    let mut rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
+    let mut rows = audit_log.rows(found.row_numbers).await.map_err(search_failure)?;
     // Patterns ignore case, but some resolvers are case-sensitive.
     rows.retain(|found| user.lowercase_login.is_some() || to_nfc(&found.row.user) == user.login);
     Ok((rows, found.total))

@@ -2,18 +2,18 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::doctor::{Administrators, SafeDefault, Tokens};
+use tessera_core::decide::system::doctor::{Administrators, AffectedTokens, SafeDefault};
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::user::{PolicyName, RadiusClientName, ResolverName};
 
-use super::{Description, Object, names, shell_quote};
+use super::{AffectedObject, Description, names, shell_quote};
 
-pub(crate) fn pass_on_user_not_found(language: Language) -> Description {
+pub(crate) fn describe_pass_on_user_not_found(language: Language) -> Description {
     let effect = language.say(
         "unknown users can log in with any password",
         "Unbekannte Benutzer können sich mit beliebigem Passwort anmelden",
     );
-    bypass_setting(language, "PassOnUserNotFound", effect)
+    describe_bypass_setting(language, "PassOnUserNotFound", effect)
 }
 
 pub(crate) fn pass_on_user_no_token(language: Language) -> Description {
@@ -21,12 +21,12 @@ pub(crate) fn pass_on_user_no_token(language: Language) -> Description {
         "users without a token can log in with any password",
         "Benutzer ohne Token können sich mit beliebigem Passwort anmelden",
     );
-    bypass_setting(language, "PassOnUserNoToken", effect)
+    describe_bypass_setting(language, "PassOnUserNoToken", effect)
 }
 
-fn bypass_setting(language: Language, key: &str, effect: &str) -> Description {
+fn describe_bypass_setting(language: Language, key: &str, effect: &str) -> Description {
     Description {
-        object: Object::Setting,
+        object: AffectedObject::Setting,
         names: names(&[key]),
         message: say!(language, "{key} is on: {effect}.", "{key} ist eingeschaltet: {effect}."),
         fix: language.say("Turn the setting off.", "Schalten Sie die Einstellung aus.").to_owned(),
@@ -69,7 +69,7 @@ pub(crate) fn describe_safe_default(language: Language, setting: SafeDefault) ->
     };
     let key = setting.key();
     Description {
-        object: Object::Setting,
+        object: AffectedObject::Setting,
         names: names(&[key]),
         message: say!(language, "{key} is off: {effect}.", "{key} ist ausgeschaltet: {effect}."),
         fix: fix.to_owned(),
@@ -77,19 +77,25 @@ pub(crate) fn describe_safe_default(language: Language, setting: SafeDefault) ->
     }
 }
 
-/// Returns the object type, the names, and a list of the administrators for use in a message.
-fn affected_admins(language: Language, administrators: &Administrators) -> (Object, Vec<String>, String) {
+/// Returns three values that describe the affected administrators: their `Object` type, their names, and a formatted
+/// list for use in a message.
+fn affected_admins(
+    language: Language,
+    administrators: &Administrators,
+) -> (AffectedObject, Vec<String>, String) {
     match administrators {
-        Administrators::Local(logins) => (Object::Administrator, names(logins), names(logins).join(", ")),
+        Administrators::Local(logins) => {
+            (AffectedObject::Administrator, names(logins), names(logins).join(", "))
+        }
         Administrators::InResolver { resolver, count } => (
-            Object::Resolver,
+            AffectedObject::Resolver,
             names(&[resolver]),
             say!(language, "{count} in resolver {resolver}", "{count} im Resolver {resolver}"),
         ),
     }
 }
 
-pub(crate) fn mfa_missing(
+pub(crate) fn describe_missing_mfa(
     language: Language,
     administrators: &Administrators,
     new_policy: &PolicyName,
@@ -111,14 +117,14 @@ pub(crate) fn mfa_missing(
     Description { object, names, message, fix: fix.to_owned(), command: Some(command) }
 }
 
-pub(crate) fn mfa_overridden(
+pub(crate) fn describe_mfa_overridden(
     language: Language,
     administrators: &Administrators,
     policy: &PolicyName,
 ) -> Description {
     let (_, _, listed) = affected_admins(language, administrators);
     Description {
-        object: Object::Policy,
+        object: AffectedObject::Policy,
         names: names(&[policy]),
         message: say!(
             language,
@@ -169,7 +175,7 @@ pub(crate) fn admins_without_token(language: Language, administrators: &Administ
 
 pub(crate) fn unchecked_resolver(language: Language, resolver: &ResolverName) -> Description {
     Description {
-        object: Object::Resolver,
+        object: AffectedObject::Resolver,
         names: names(&[resolver]),
         message: say!(
             language,
@@ -186,9 +192,9 @@ pub(crate) fn unchecked_resolver(language: Language, resolver: &ResolverName) ->
     }
 }
 
-pub(crate) fn unsigned_radius(language: Language, client: &RadiusClientName) -> Description {
+pub(crate) fn describe_unsigned_radius(language: Language, client: &RadiusClientName) -> Description {
     Description {
-        object: Object::RadiusClient,
+        object: AffectedObject::RadiusClient,
         names: names(&[client]),
         message: say!(
             language,
@@ -209,7 +215,7 @@ pub(crate) fn unsigned_radius(language: Language, client: &RadiusClientName) -> 
     }
 }
 
-pub(crate) fn unlimited_pairing(language: Language, tokens: &Tokens) -> Description {
+pub(crate) fn describe_unlimited_pairing(language: Language, tokens: &AffectedTokens) -> Description {
     let problem = language.say(
         "Pairing with the LinOTP app never expires for these tokens, so anyone who knows the serial can pair a phone",
         "Token lassen sich unbefristet mit der LinOTP-App koppeln; dazu genügt die Seriennummer",
@@ -221,7 +227,7 @@ pub(crate) fn unlimited_pairing(language: Language, tokens: &Tokens) -> Descript
     token_finding(language, tokens, problem, fix)
 }
 
-pub(crate) fn static_tokens(language: Language, tokens: &Tokens) -> Description {
+pub(crate) fn describe_static_tokens(language: Language, tokens: &AffectedTokens) -> Description {
     let problem = language.say(
         "Assigned spass or pw tokens let their owners log in with a fixed password that never expires",
         "Zugewiesene spass- oder pw-Token erlauben die Anmeldung mit einem festen Passwort, das nie abläuft",
@@ -233,7 +239,7 @@ pub(crate) fn static_tokens(language: Language, tokens: &Tokens) -> Description 
     token_finding(language, tokens, problem, fix)
 }
 
-fn token_finding(language: Language, tokens: &Tokens, problem: &str, fix: &str) -> Description {
+fn token_finding(language: Language, tokens: &AffectedTokens, problem: &str, fix: &str) -> Description {
     let (serials, count) = (names(&tokens.serials), tokens.count);
     let (named, more) = (serials.join(", "), count.saturating_sub(serials.len()));
     let serial_list = match (serials.is_empty(), more) {
@@ -242,5 +248,5 @@ fn token_finding(language: Language, tokens: &Tokens, problem: &str, fix: &str) 
         (false, _) => say!(language, "{named} and {more} more", "{named} und {more} weitere"),
     };
     let message = format!("{problem}: {serial_list}.");
-    Description { object: Object::Token, names: serials, message, fix: fix.to_owned(), command: None }
+    Description { object: AffectedObject::Token, names: serials, message, fix: fix.to_owned(), command: None }
 }

@@ -17,7 +17,7 @@ use super::count_serious;
 /// How long the result is cached, unless the configuration changes. The checks are expensive: they read every token
 /// and query every node.
 const CACHE_TTL: Duration = Duration::from_secs(60);
-/// How long a page waits for the checks before falling back to the cached count.
+/// How long a page waits for the doctor checks before falling back to the cached number of findings.
 const WAIT_MAX: Duration = Duration::from_millis(250);
 
 /// The number of serious findings when the checks last ran on this node.
@@ -26,20 +26,20 @@ pub struct DoctorCache(Arc<Mutex<LastRun>>);
 
 #[derive(Debug, Default)]
 struct LastRun {
-    serious: usize,
-    /// When a page last started the checks, and the configuration revision at that time.
+    serious_findings: usize,
+    /// The time at which a page request last triggered the doctor checks, and the configuration revision at that time.
     started: Option<(Instant, Revision)>,
 }
 
 impl DoctorCache {
     /// Runs the checks now, and writes an audit row.
     pub async fn check(&self, call: &Call) -> Result<Vec<Finding>, Failure> {
-        call.run_as("system/doctor", ViewFindings).await?;
+        call.run_as_action("system/doctor", ViewFindings).await?;
         self.refresh(&call.shared.node, &call.caller).await
     }
 
     /// Returns the number of serious findings, for a caller who may read the configuration.
-    pub async fn serious_count(&self, call: &Call) -> usize {
+    pub async fn serious_finding_count(&self, call: &Call) -> usize {
         let node = &call.shared.node;
         if self.start_if_due(node.configuration().revision) {
             let (cache, node, caller) = (self.clone(), node.clone(), call.caller.clone());
@@ -47,12 +47,12 @@ impl DoctorCache {
             // On timeout the task keeps running, and a later page load picks up its result.
             let _ = tokio::time::timeout(WAIT_MAX, tokio::spawn(checks.instrument(request_span()))).await;
         }
-        self.lock_last_run().serious
+        self.lock_last_run().serious_findings
     }
 
     async fn refresh(&self, node: &Node, caller: &Caller) -> Result<Vec<Finding>, Failure> {
         let findings = node.doctor(caller).await?.map_err(Failure::Unaudited)?;
-        self.lock_last_run().serious = count_serious(&findings);
+        self.lock_last_run().serious_findings = count_serious(&findings);
         Ok(findings)
     }
 

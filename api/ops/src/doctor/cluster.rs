@@ -5,14 +5,20 @@ use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{BACKUP_AGE_DAYS_MAX, Certificate};
 use tessera_core::time::UnixMillis;
 
-use super::{Description, Object, names};
+use super::{AffectedObject, Description, names};
 use crate::cluster::node_list;
 
 fn node_finding(nodes: &[u64], message: String, fix: &str) -> Description {
-    Description { object: Object::Node, names: names(nodes), message, fix: fix.to_owned(), command: None }
+    Description {
+        object: AffectedObject::Node,
+        names: names(nodes),
+        message,
+        fix: fix.to_owned(),
+        command: None,
+    }
 }
 
-pub(crate) fn plain_http(language: Language, nodes: &[u64]) -> Description {
+pub(crate) fn describe_plain_http(language: Language, nodes: &[u64]) -> Description {
     let node_names = node_list(language, nodes);
     let message = say!(
         language,
@@ -97,7 +103,7 @@ pub(crate) fn backup_finding(language: Language, last: Option<UnixMillis>) -> De
          Ohne das Debian-Paket erzeugen Sie mit `tessera backup new-key backup.key` einen Schlüssel und sichern täglich.",
     );
     let command = Some("tessera backup create . --keep 14 --backup-key backup.key".to_owned());
-    Description { object: Object::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command }
+    Description { object: AffectedObject::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command }
 }
 
 pub(crate) fn no_spare_voter(language: Language, voters: usize, unreachable: &[u64]) -> Description {
@@ -122,10 +128,16 @@ pub(crate) fn no_spare_voter(language: Language, voters: usize, unreachable: &[u
         "Add nodes with `tessera cluster token` until there are three.",
         "Fügen Sie mit `tessera cluster token` Knoten hinzu, bis es drei sind.",
     );
-    Description { object: Object::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command: None }
+    Description {
+        object: AffectedObject::Cluster,
+        names: Vec::new(),
+        message,
+        fix: fix.to_owned(),
+        command: None,
+    }
 }
 
-pub(crate) fn unreachable(language: Language, nodes: &[u64]) -> Description {
+pub(crate) fn describe_unreachable_nodes(language: Language, nodes: &[u64]) -> Description {
     let node_names = node_list(language, nodes);
     let message = say!(
         language,

@@ -5,7 +5,7 @@ use tessera_api_http::say;
 use tessera_core::decide::system::doctor::{PolicyRisk, SharedResolver};
 use tessera_core::user::PolicyName;
 
-use super::{Description, Object, shell_quote};
+use super::{AffectedObject, Description, shell_quote};
 
 /// A policy and its risky actions.
 pub(super) struct RiskyPolicy<'a> {
@@ -21,13 +21,14 @@ impl RiskyPolicy<'_> {
         risk: &PolicyRisk,
         shared: Option<&SharedResolver>,
     ) -> Description {
-        let (name, actions, effect) = (self.name, self.actions.join(", "), effect(language, risk));
+        let (name, actions, effect) =
+            (self.name, self.actions.join(", "), describe_risk_effect(language, risk));
         let mut message = say!(
             language,
             "Policy {name} ({actions}) {effect}.",
             "Die Richtlinie {name} ({actions}) {effect}."
         );
-        if let Some(SharedResolver { policy_realm, other }) = shared {
+        if let Some(SharedResolver { policy_realm, other_realm: other }) = shared {
             message.push_str(&say!(
                 language,
                 " It refers to realm {policy_realm}, so it also applies to users whose token is in realm {other}.",
@@ -35,7 +36,7 @@ impl RiskyPolicy<'_> {
             ));
         }
         let (fix, command) = self.fix(language, risk);
-        Description { object: Object::Policy, names: vec![name.to_string()], message, fix, command }
+        Description { object: AffectedObject::Policy, names: vec![name.to_string()], message, fix, command }
     }
 
     fn fix(&self, language: Language, risk: &PolicyRisk) -> (String, Option<String>) {
@@ -77,8 +78,8 @@ impl RiskyPolicy<'_> {
     }
 }
 
-/// Returns the text that completes the sentence "Policy X ...".
-const fn effect(language: Language, risk: &PolicyRisk) -> &'static str {
+/// Describes the effect of a risky policy, as text that completes the sentence "Policy X ...".
+const fn describe_risk_effect(language: Language, risk: &PolicyRisk) -> &'static str {
     match risk {
         PolicyRisk::Passthru { .. } => language.say(
             "lets users without a token log in with their password alone",

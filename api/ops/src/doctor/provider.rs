@@ -6,7 +6,7 @@ use tessera_core::fields::ignored_settings::IgnoredSetting;
 use tessera_core::record::Channel;
 use tessera_core::user::ProviderName;
 
-use super::{Description, Object, names, shell_quote};
+use super::{AffectedObject, Description, names, shell_quote};
 
 pub(crate) fn ignored_settings(
     language: Language,
@@ -18,7 +18,7 @@ pub(crate) fn ignored_settings(
     let flags: Vec<String> = keys.iter().map(|key| format!("--unset={}", shell_quote(key))).collect();
     let (channel, keys, reasons) = (channel.name(), keys.join(", "), names(settings).join("; "));
     Description {
-        object: Object::Provider,
+        object: AffectedObject::Provider,
         names: names(&[name]),
         message: say!(
             language,

@@ -21,7 +21,7 @@ type Filter = Box<dyn Fn(u64, &ReportRowV1) -> bool + Send + Sync>;
 /// A set of reports, oldest first.
 pub struct Reports {
     audit_log: AuditLogReader,
-    numbers: Vec<u64>,
+    row_numbers: Vec<u64>,
     filter: Filter,
     permits: ListPermits,
 }
@@ -34,14 +34,14 @@ fn read_failure(error: SearchError) -> Failure {
 }
 
 impl Reports {
-    /// Finds all reports for these states.
+    /// Finds all reports for the given token statuses.
     pub async fn find(call: &Call, statuses: &BTreeSet<TokenStatus>) -> Result<Self, Failure> {
         let any_of = statuses.iter().map(|status| Pattern::exactly(status.name())).collect();
         let conditions = vec![Condition { column: Column::TokenType, any_of }];
         let audit_log = call.shared.node.audit_log().await?;
         let query = Query { kind: RowKind::Report, conditions, ..Query::default() };
         let (found, permits) = audit_log.list(query).await.map_err(read_failure)?;
-        Ok(Self { audit_log, numbers: found.numbers, filter: Box::new(|_, _| true), permits })
+        Ok(Self { audit_log, row_numbers: found.row_numbers, filter: Box::new(|_, _| true), permits })
     }
 
     pub fn with_filter(self, predicate: impl Fn(u64, &ReportRowV1) -> bool + Send + Sync + 'static) -> Self {
@@ -50,7 +50,7 @@ impl Reports {
 
     /// Calls `visit` with each report and its row number.
     pub async fn for_each(&self, mut visit: impl FnMut(u64, ReportRowV1) + Send) -> Result<(), Failure> {
-        for part in self.numbers.chunks(ROWS_MAX) {
+        for part in self.row_numbers.chunks(ROWS_MAX) {
             for (number, report) in self.audit_log.reports(part.to_vec()).await.map_err(read_failure)? {
                 if (self.filter)(number, &report) {
                     visit(number, report);

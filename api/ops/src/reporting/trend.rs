@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::audit::ReportRowV1;
 use tessera_core::decide::reports::token_counts::TokenStatus;
 use tessera_core::decision::Refusal;
@@ -14,13 +14,14 @@ use tessera_core::user::RealmName;
 
 use super::{DAY_MS, date_param, remove, visible_reports};
 
-/// The preferred maximum number of steps. It is exceeded only for periods that are too long even for one-year steps.
+/// The preferred maximum number of intervals in a trend. It is exceeded only if the period is so long that even
+/// one-year intervals would be too many.
 const STEPS_MAX: u64 = 31;
 /// Step lengths in days: a day, a week, roughly a month, a year.
 const STEP_DAYS: [u64; 4] = [1, 7, 30, 365];
 /// The default period length.
 const DEFAULT_DAYS: u64 = 30;
-/// The hard limit on the number of steps.
+/// The hard limit on the number of intervals in a trend.
 const YEARS_MAX: u64 = 100;
 
 /// A period of whole UTC days, divided into equal steps.
@@ -47,7 +48,7 @@ impl TrendPeriod {
         let before = || UnixMillis(to.0.saturating_sub(DEFAULT_DAYS * DAY_MS));
         let from = date_param(params, "from")?.unwrap_or_else(before);
         if from >= to {
-            return Err(invalid("from", "must not be after the end date"));
+            return Err(invalid_param("from", "must not be after the end date"));
         }
         Ok(Self::new(from, to))
     }
@@ -84,10 +85,11 @@ impl TrendPeriod {
 pub struct Trend {
     /// The peak count in each step, or the previous count if nothing changed. `None` before the first report.
     pub steps: Vec<Option<u64>>,
-    /// The peak count in the period and when it was reached. The time is `None` if that was before the period.
-    pub highest: Option<(u64, Option<UnixMillis>)>,
+    /// The peak count in the period and when it was reached. The time is `None` if the peak was reached before the
+    /// period began.
+    pub period_peak: Option<(u64, Option<UnixMillis>)>,
     /// The all-time peak count.
-    pub all_time: Option<u64>,
+    pub all_time_peak: Option<u64>,
 }
 
 /// Accumulates a realm's reports.
@@ -97,17 +99,17 @@ struct TrendBuilder {
     steps: BTreeMap<usize, (u64, u64)>,
     /// The period's peak count.
     highest: Option<(u64, UnixMillis)>,
-    all_time: Option<u64>,
+    all_time_peak: Option<u64>,
     /// The last count before the period.
-    before: Option<u64>,
+    count_before_period: Option<u64>,
 }
 
 impl TrendBuilder {
     /// Adds a report. Reports must be added in chronological order.
     fn add(&mut self, period: TrendPeriod, at: UnixMillis, count: u64) {
-        self.all_time = self.all_time.max(Some(count));
+        self.all_time_peak = self.all_time_peak.max(Some(count));
         if at < period.from {
-            self.before = Some(count);
+            self.count_before_period = Some(count);
         }
         let Some(index) = period.index_of(at) else { return };
         let step = self.steps.entry(index).or_default();
@@ -118,7 +120,7 @@ impl TrendBuilder {
     }
 
     fn trend(&self, period: TrendPeriod) -> Trend {
-        let mut current = self.before;
+        let mut current = self.count_before_period;
         let step = |index| match self.steps.get(&index) {
             Some((highest, last)) => {
                 current = Some(*last);
@@ -130,8 +132,8 @@ impl TrendBuilder {
         let highest = self.highest.map(|(count, at)| (count, Some(at)));
         Trend {
             steps,
-            highest: highest.or(self.before.map(|before| (before, None))),
-            all_time: self.all_time,
+            period_peak: highest.or(self.count_before_period.map(|before| (before, None))),
+            all_time_peak: self.all_time_peak,
         }
     }
 }
@@ -153,8 +155,8 @@ pub async fn trends(
 }
 
 /// Deletes reports older than the `date` parameter. Returns the date and the count.
-pub async fn delete_old(call: &Call) -> Result<(String, u64), Failure> {
-    let missing = || invalid("date", "expected a date such as 2026-11-21");
+pub async fn delete_old_reports(call: &Call) -> Result<(String, u64), Failure> {
+    let missing = || invalid_param("date", "expected a date such as 2026-11-21");
     let before = date_param(&call.params, "date")?.ok_or_else(missing)?;
     let date = call.params.text("date").unwrap_or_default().trim().to_owned();
     Ok((date, remove(call, &DELETE_BEFORE, &TokenStatus::ALL.into(), before).await?))
@@ -196,21 +198,22 @@ mod tests {
         tally.trend(period)
     }
 
-    /// The count is 10 before the period, 11 and then 9 on its second day, and 12 afterwards.
+    /// The count is 10 before the period. On the second day of the period it is reported as 11 and then 9. After the
+    /// period it is 12.
     #[test]
     fn days_without_reports_repeat_the_previous_count() {
         let period = TrendPeriod::new(day_of(10), day_of(14));
         let trend = trend_of(period, &[(3, 15), (5, 10), (11, 11), (11, 9), (14, 12)]);
         assert_eq!(trend.steps, [Some(10), Some(11), Some(9), Some(9)]);
-        assert_eq!((trend.highest, trend.all_time), (Some((11, Some(day_of(11)))), Some(15)));
+        assert_eq!((trend.period_peak, trend.all_time_peak), (Some((11, Some(day_of(11)))), Some(15)));
     }
 
     #[test]
     fn empty_period_uses_the_previous_count() {
         let period = TrendPeriod::new(day_of(10), day_of(12));
         let empty = trend_of(period, &[]);
-        assert_eq!((empty.steps, empty.highest), (vec![None, None], None));
+        assert_eq!((empty.steps, empty.period_peak), (vec![None, None], None));
         let empty_trend = trend_of(period, &[(1, 4)]);
-        assert_eq!((empty_trend.steps, empty_trend.highest), (vec![Some(4), Some(4)], Some((4, None))));
+        assert_eq!((empty_trend.steps, empty_trend.period_peak), (vec![Some(4), Some(4)], Some((4, None))));
     }
 }

@@ -1,4 +1,4 @@
-//! `/admin/init`.
+//! Tests for `/admin/init`.
 
 use http::StatusCode;
 use http::header::CONTENT_TYPE;

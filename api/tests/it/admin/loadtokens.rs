@@ -128,7 +128,7 @@ pub(crate) async fn dry_run_streams_batches_without_importing(server: &Server) {
     assert_eq!(serials(&admin).await, Vec::<String>::new());
 }
 
-pub(crate) async fn plain_field_gets_a_json_reply(server: &Server) {
+pub(crate) async fn plain_form_field_upload_gets_a_json_reply(server: &Server) {
     let admin = server.admin().await;
     let file = format!("A1%2C{SEED}");
     let answer = admin.post("/admin/loadtokens", &format!("type=oathcsv&file={file}")).await;
@@ -178,7 +178,7 @@ pub(crate) async fn refusals_are_json_or_xml(server: &Server) {
 }
 
 /// Only administrators may send a body above the ordinary limit.
-pub(crate) async fn a_large_file_needs_a_session(server: &Server) {
+pub(crate) async fn uploading_a_large_file_requires_a_session(server: &Server) {
     let admin = server.admin().await;
     let file = "#\n".repeat(1_000_000);
     let parameters = [("type", "oathcsv")];

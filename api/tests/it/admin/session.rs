@@ -110,7 +110,7 @@ pub(super) fn always_renew() -> ApiSettings {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn session_is_renewed_near_expiry() {
-    let server = Server::with(always_renew()).await;
+    let server = Server::start_with_settings(always_renew()).await;
     let admin = server.admin().await;
     let answer = admin.get("/admin/show").await;
     let csrf = answer.cookie("csrf_access_token").unwrap();
@@ -125,7 +125,7 @@ async fn session_is_renewed_near_expiry() {
 /// Every request renews the session. Logging out with the old or the renewed cookie invalidates both.
 #[tokio::test(flavor = "multi_thread")]
 async fn logout_invalidates_old_and_renewed_cookies() {
-    let server = Server::with(always_renew()).await;
+    let server = Server::start_with_settings(always_renew()).await;
     for ends_the_copy in [true, false] {
         let first = server.admin().await;
         let answer = first.get("/admin/show").await;
@@ -145,7 +145,7 @@ pub(super) const HASHES: [&str; 2] = [
     "$6$abcdefgh$6N6wLxJQ4ceodtRDpVWrNAgGiHJFHl7EvHZ/7Ftj4ROlkS2waXQE3bYQwlCYiiKK9.uxzBcR/Nmm32RViQSk./",
 ];
 
-/// Makes the users in a passwd file administrators, revalidated on every call.
+/// Starts a server whose administrators come from a passwd file. Their sessions are revalidated on every call.
 async fn with_file_administrators(lines: &str) -> (Server, PathBuf) {
     with_settings_and_administrators(ApiSettings::default(), lines).await
 }
@@ -155,7 +155,7 @@ pub(super) async fn with_settings_and_administrators(
     lines: &str,
 ) -> (Server, PathBuf) {
     let settings = ApiSettings { revalidation_ttl: Duration::ZERO, ..settings };
-    let server = Server::with(settings).await;
+    let server = Server::start_with_settings(settings).await;
     let file = server.dir.path().join("administrators");
     std::fs::write(&file, lines).unwrap();
     let admin = server.admin().await;

@@ -1,4 +1,4 @@
-//! `/admin/set` and `/admin/setPin`.
+//! Tests for `/admin/set` and `/admin/setPin`.
 
 use serde_json::json;
 

@@ -1,4 +1,5 @@
-//! Administrator sessions end at their absolute lifetime, on token removal, and through `/admin/endsessions`.
+//! Administrator sessions end when their maximum lifetime is reached, when a token is removed, or when
+//! `/admin/endsessions` is called.
 
 use axum::body::Body;
 use http::{Request, StatusCode};
@@ -75,7 +76,7 @@ async fn removing_own_token_ends_other_sessions() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn session_expires_twelve_hours_after_sign_in() {
-    let server = Server::with(always_renew()).await;
+    let server = Server::start_with_settings(always_renew()).await;
     let admin = server.admin().await;
     for is_released in [false, true] {
         for (hours, is_valid) in [(11, true), (12, false)] {

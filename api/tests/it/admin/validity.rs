@@ -9,7 +9,7 @@ pub(crate) async fn set_validity(server: &Server) {
     for serial in ["H1", "H2"] {
         admin.enroll(serial, "").await;
     }
-    // date -u -d '2020-12-31 23:59' +%s
+    // Computed with `date -u -d '2020-12-31 23:59' +%s`.
     let past = 1_609_459_140;
     let form = format!("tokens[]=H1&tokens[]=NOPE&countAuthSuccessMax=1&validityperiodend={past}");
     assert_eq!(admin.post("/admin/setValidity", &form).await.value(), json!(["H1", "NOPE"]));

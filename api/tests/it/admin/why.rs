@@ -1,4 +1,4 @@
-//! `/admin/why`.
+//! Tests for `/admin/why`.
 
 use serde_json::json;
 

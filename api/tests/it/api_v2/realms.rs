@@ -1,4 +1,4 @@
-//! `/api/v2/realms/` and `/api/v2/realms/<realm>/users`.
+//! Tests for `/api/v2/realms/` and `/api/v2/realms/<realm>/users`.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! `/api/v2/auditlog/`.
+//! Tests for `/api/v2/auditlog/`.
 
 use http::StatusCode;
 use http::header::LOCATION;

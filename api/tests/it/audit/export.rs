@@ -11,7 +11,7 @@ use tessera_node::audit::{ExportVerifier, ExportVerifyError};
 use tessera_node::store::HistoryHead;
 
 use crate::server::Server;
-use crate::tools::require;
+use crate::tools::require_program;
 
 fn chain_position(value: &Value) -> HistoryHead {
     let hex = value["hash"].as_str().unwrap();
@@ -30,7 +30,7 @@ fn check(lines: &[Value], key: PublicKey) -> Result<u64, ExportVerifyError> {
         let position = chain_position(line);
         check.add(position.number, &row, &position.hash)?;
     }
-    Ok(check.signed().1)
+    Ok(check.signature_coverage().1)
 }
 
 /// Verifies a signature with `openssl pkeyutl`.
@@ -48,7 +48,7 @@ fn verify_with_openssl(dir: &Path, pem: &str, seal: &SealV1) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "servers: needs openssl"]
 async fn openssl_verifies_the_signature_of_an_export() {
-    require("openssl", &["version"]);
+    require_program("openssl", &["version"]);
     let server = Server::start().await;
     let admin = server.admin().await;
     let pem = admin.get("/audit/key").await.value()["public_key"].as_str().unwrap().to_owned();

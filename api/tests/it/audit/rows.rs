@@ -74,7 +74,7 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rows_name_unknown_serials_and_administrators_who_sign_in() {
+async fn audit_rows_record_unknown_serials_and_admin_login_names() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
     let rows = async |action: &str| {

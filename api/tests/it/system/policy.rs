@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::server::{Admin, OTPS, Server, request};
 
-const SET: &str = "name=otppin_vpn&scope=authentication&action=otppin%3D2&realm=MyRealm";
+const SET_POLICY_PARAMS: &str = "name=otppin_vpn&scope=authentication&action=otppin%3D2&realm=MyRealm";
 
 async fn upload(admin: &Admin<'_>, server: &Server, file: &str) -> crate::server::TestResponse {
     let body = format!(
@@ -25,7 +25,7 @@ pub(crate) async fn policies_are_set_shown_checked_and_deleted(server: &Server) 
     let admin = server.admin().await;
     let fields = json!({"action": true, "scope": true, "realm": true, "user": true, "time": true, "client": true,
         "active": true});
-    let set = admin.post("/system/setPolicy", SET).await.value();
+    let set = admin.post("/system/setPolicy", SET_POLICY_PARAMS).await.value();
     assert_eq!(set, json!({"setPolicy otppin_vpn": fields}));
     let expected = json!({"name": "otppin_vpn", "action": "otppin=2", "scope": "authentication", "realm": "myrealm",
         "user": "*", "client": "*", "time": "* * * * * *;", "active": "True"});
@@ -71,7 +71,7 @@ pub(crate) async fn invalid_policies_return_linotp_codes(server: &Server) {
     assert_eq!(admin.post("/system/delPolicy", "").await.error().0, -311);
     assert_eq!(admin.post("/system/delPolicy", "name=a.b").await.error().0, 8888);
     assert_eq!(server.get("/system/getPolicy").await.status, 401);
-    assert_eq!(server.post("/system/setPolicy", SET).await.status, 401);
+    assert_eq!(server.post("/system/setPolicy", SET_POLICY_PARAMS).await.status, 401);
 }
 
 pub(crate) async fn missing_permission_returns_410(server: &Server) {
@@ -81,12 +81,12 @@ pub(crate) async fn missing_permission_returns_410(server: &Server) {
     for path in ["/system/getPolicy", "/system/getConfig", "/system/getRealms", "/system/getPolicyDef"] {
         assert_eq!(admin.get(path).await.error().0, 410, "{path}");
     }
-    assert_eq!(admin.post("/system/setPolicy", SET).await.error().0, 410);
+    assert_eq!(admin.post("/system/setPolicy", SET_POLICY_PARAMS).await.error().0, 410);
 }
 
 pub(crate) async fn policies_round_trip_through_a_file(server: &Server) {
     let admin = server.admin().await;
-    admin.post("/system/setPolicy", &format!("{SET}&user=hans,eva&active=False")).await.value();
+    admin.post("/system/setPolicy", &format!("{SET_POLICY_PARAMS}&user=hans,eva&active=False")).await.value();
     assert_eq!(admin.get("/system/getPolicy?export=true").await.text(), "");
     let export = admin.get("/system/getPolicy?export=true&display_inactive=0").await;
     assert_eq!(export.headers["content-disposition"], "attachment; filename=policy.cfg");
@@ -128,7 +128,7 @@ pub(crate) async fn logins_follow_policies(server: &Server) {
     let otp_only = format!("user=alice&pass={}", OTPS[0]);
     let plain_reply = server.post("/validate/check", &otp_only).await;
     assert_eq!((plain_reply.value(), plain_reply.json().get("detail")), (json!(false), None));
-    admin.post("/system/setPolicy", SET).await.value();
+    admin.post("/system/setPolicy", SET_POLICY_PARAMS).await.value();
     let details = "name=d&scope=authorization&action=detail_on_success,detail_on_fail&realm=*";
     admin.post("/system/setPolicy", details).await.value();
     let accepted = server.post("/validate/check", &otp_only).await.json();
@@ -163,7 +163,7 @@ pub(crate) async fn detail_on_fail_reports_challenge_created(server: &Server) {
 
 pub(crate) async fn policies_are_explained(server: &Server) {
     let admin = server.admin().await;
-    admin.post("/system/setPolicy", SET).await.value();
+    admin.post("/system/setPolicy", SET_POLICY_PARAMS).await.value();
     admin.post("/system/setPolicy", "name=b&scope=authentication&action=otppin%3D1&realm=*").await.value();
     let path =
         "/system/explainPolicy?scope=authentication&action=otppin&user=alice&realm=myrealm&client=10.0.0.1";

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::server::Server;
 
-const SET: &str = "type=sms&class=smsprovider.HttpSMSProvider&timeout=3,30&name=";
+const SET_PROVIDER_PARAMS: &str = "type=sms&class=smsprovider.HttpSMSProvider&timeout=3,30&name=";
 
 /// Starts an SMS gateway that closes each connection without replying, and returns its address.
 fn broken_gateway() -> String {
@@ -29,7 +29,7 @@ fn broken_gateway() -> String {
 async fn providers_are_set_shown_and_deleted() {
     let server = Server::start().await;
     let admin = server.admin().await;
-    let set = |extra: &str| format!("{SET}{extra}");
+    let set = |extra: &str| format!("{SET_PROVIDER_PARAMS}{extra}");
     let broken = broken_gateway();
     let config = format!("%7B%22URL%22%3A%22http%3A%2F%2F{broken}%2F%22%2C%22PASSWORD%22%3A%22geheim%22%7D");
     assert_eq!(admin.post("/system/setProvider", &set(&format!("one&config={config}"))).await.value(), true);
@@ -79,7 +79,13 @@ async fn config_api_shows_providers_but_cannot_change_them() {
     let server = Server::start().await;
     let admin = server.admin().await;
     let config = "%7B%22PASSWORD%22%3A%22geheim%22%7D";
-    assert_eq!(admin.post("/system/setProvider", &format!("{SET}smsA&config={config}")).await.value(), true);
+    assert_eq!(
+        admin
+            .post("/system/setProvider", &format!("{SET_PROVIDER_PARAMS}smsA&config={config}"))
+            .await
+            .value(),
+        true
+    );
     let class = json!({"getConfig SMSProvider.smsA": "smsprovider.HttpSMSProvider"});
     assert_eq!(admin.get("/system/getConfig?key=SMSProvider.smsA").await.value(), class);
     let all = admin.get("/system/getConfig").await.value();
@@ -164,7 +170,7 @@ async fn config_is_returned_as_sent_unless_it_may_hold_a_secret() {
             Some(r#"{"URL":"https://a.example/"}"#),
         ),
     ] {
-        admin.post("/system/setProvider", &format!("{SET}one&config={sent}")).await.value();
+        admin.post("/system/setProvider", &format!("{SET_PROVIDER_PARAMS}one&config={sent}")).await.value();
         assert_eq!(
             admin.get("/system/getProvider?type=sms").await.value()["one"]["Config"],
             rewritten.unwrap_or(sent)

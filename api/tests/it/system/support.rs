@@ -1,4 +1,4 @@
-//! The subscription and the security module.
+//! Tests for the subscription and security module endpoints.
 
 use serde_json::json;
 
@@ -21,7 +21,7 @@ fn form(text: &str) -> String {
     format!("license={encoded}")
 }
 
-pub(crate) async fn support(server: &Server) {
+pub(crate) async fn check_support_endpoints(server: &Server) {
     let admin = server.admin().await;
     assert_eq!(admin.get("/system/getSupportInfo").await.value(), json!({}));
     assert_eq!(admin.get("/system/isSupportValid").await.value(), true);

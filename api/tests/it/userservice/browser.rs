@@ -30,7 +30,7 @@ impl<'a> Browser<'a> {
         std::fs::write(file, users).unwrap();
         let admin = first.admin().await;
         first.realm(&admin).await;
-        // Most cases only check replies, so allow changes with just a password, as LinOTP does.
+        // Most test cases only check the replies, so let users make changes without a second factor, as LinOTP does.
         admin.post("/system/setConfig", "security.userservice_factor=False").await.value();
         Self { nodes, next_node: Cell::new(0), cookie: RefCell::new(("none", String::new())), admin }
     }

@@ -157,7 +157,7 @@ pub(super) async fn tokens_are_listed_verified_and_audited(browser: &Browser<'_>
     }
 }
 
-pub(super) async fn pin_rule_without_classes_allows_no_pin(browser: &Browser<'_>) {
+pub(super) async fn pin_rule_without_character_classes_rejects_every_pin(browser: &Browser<'_>) {
     browser.admin.enroll("OWN", "user=alice").await;
     browser.sign_in().await;
     for (contents, accepted) in [("%2B", false), ("-", false), ("%2Bn", true), ("", true)] {

@@ -12,7 +12,7 @@ use super::browser::Browser;
 
 const PHONE: QrPhone = QrPhone([1; 32]);
 
-async fn progress(browser: &Browser<'_>) -> Value {
+async fn fetch_progress(browser: &Browser<'_>) -> Value {
     browser.get("usertokenlist", "").await.value()[0]["Enrollment"].clone()
 }
 
@@ -30,15 +30,21 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
     browser.sign_in().await;
     let (_, enrolled) = browser.post("enroll", json!({ "type": "qr" })).await.value_and_detail();
     let token = || json!({ "serial": enrolled["serial"] });
-    assert_eq!(progress(browser).await, json!({ "status": "not completed", "detail": "pairing_url_sent" }));
+    assert_eq!(
+        fetch_progress(browser).await,
+        json!({ "status": "not completed", "detail": "pairing_url_sent" })
+    );
     assert_eq!(browser.get("context", "").await.value_and_detail().1["tokenArray"], json!([]));
     let response = PHONE.pair(enrolled["lse_qr_url"]["value"].as_str().unwrap());
     browser.node().post("/validate/pair", &format!("pairing_response={response}")).await.value();
-    assert_eq!(progress(browser).await["detail"], "pairing_response_received");
+    assert_eq!(fetch_progress(browser).await["detail"], "pairing_response_received");
     assert_eq!(browser.post("activate_init", token()).await.error().0, 410);
     browser.allow("activate_QRToken, verify, mfa_login").await;
     let (value, challenge) = browser.post("activate_init", token()).await.value_and_detail();
-    assert_eq!(json!([value, progress(browser).await["detail"]]), json!([true, "pairing_challenge_sent"]));
+    assert_eq!(
+        json!([value, fetch_progress(browser).await["detail"]]),
+        json!([true, "pairing_challenge_sent"])
+    );
     let id = &challenge["transactionid"];
     let status = async || {
         browser
@@ -59,7 +65,7 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
         ]),
         json!(["closed", true, 7])
     );
-    assert_eq!(progress(browser).await, json!({ "status": "completed" }));
+    assert_eq!(fetch_progress(browser).await, json!({ "status": "completed" }));
     for (call, lines) in [("verify", 3), ("login", 2)] {
         if call == "login" {
             browser.sign_in().await;
@@ -80,10 +86,10 @@ pub(super) async fn paired_phone_signs_in_by_polling(browser: &Browser<'_>) {
         assert_eq!(json!([value, state["status"], state["valid_tan"]]), json!([true, "closed", true]));
         assert_eq!(browser.get("context", "").await.value(), true);
     }
-    session_alone_polls_its_own_challenge(browser).await;
+    only_the_owning_session_can_poll_a_challenge(browser).await;
 }
 
-async fn session_alone_polls_its_own_challenge(browser: &Browser<'_>) {
+async fn only_the_owning_session_can_poll_a_challenge(browser: &Browser<'_>) {
     let next_step = async || browser.post("login", json!({})).await.value_and_detail();
     browser.sign_in().await;
     next_step().await;
@@ -125,7 +131,7 @@ pub(super) async fn passkey_is_registered_and_used(browser: &Browser<'_>) {
     let (_, enrolled) =
         browser.post("enroll", json!({ "type": "fido2", "pin": "1234" })).await.value_and_detail();
     let (serial, mut key) = (&enrolled["serial"], Authenticator::new(1));
-    assert_eq!(progress(browser).await, json!({ "status": "unpaired" }));
+    assert_eq!(fetch_progress(browser).await, json!({ "status": "unpaired" }));
     assert!(browser.sign_in().await.is_accepted(), "the passkey is not active yet");
     let token_list = browser.get("usertokenlist", "").await;
     assert_eq!(token_list.value()[0]["LinOtp.TokenInfo"]["rp_id"], "example.org");
@@ -166,8 +172,9 @@ pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
         .post("enroll", json!({ "type": "ocra2", "genkey": 1, "sharedsecret": 1, "ocrasuite": SUITE }))
         .await
         .value_and_detail();
-    assert_eq!(progress(browser).await, json!({ "status": "not completed", "rollout": "1" }));
-    // The base32 form of "foobar" (RFC 4648 section 10), and the XOR of its bytes.
+    assert_eq!(fetch_progress(browser).await, json!({ "status": "not completed", "rollout": "1" }));
+    // The activation code is the base32 encoding of "foobar" (RFC 4648 section 10), followed by a checksum, which is
+    // the XOR of the bytes of "foobar".
     let activate = || {
         browser.post("activateocratoken", json!({ "type": "ocra2", "serial": enrolled["serial"], "genkey": 1, "activationcode": "mzxw6ytboi17" }))
     };
@@ -216,5 +223,5 @@ pub(super) async fn an_ocra_app_is_rolled_out(browser: &Browser<'_>) {
         let body = json!({ "type": "ocra2", "state": token["transaction"], "pass": format!("{:08}", number % 100_000_000) });
         assert_eq!(browser.post("finishocra2token", body).await.value(), reply);
     }
-    assert_eq!(progress(browser).await, json!({ "status": "completed" }));
+    assert_eq!(fetch_progress(browser).await, json!({ "status": "completed" }));
 }

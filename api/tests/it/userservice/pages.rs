@@ -49,8 +49,8 @@ async fn changes_require_a_csrf_protected_form() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn guessing_reveals_no_usernames_and_does_not_block_validate() {
-    let server = Server::with(ApiSettings {
-        limits: Limits { user_refusals: 1, ..Limits::default() },
+    let server = Server::start_with_settings(ApiSettings {
+        limits: Limits { refusals_per_user: 1, ..Limits::default() },
         ..ApiSettings::default()
     })
     .await;
@@ -87,7 +87,7 @@ async fn linotp_application_is_served_from_a_directory() {
         std::fs::write(path, name).unwrap();
     }
     let disabled_controllers = vec!["auth".to_owned()];
-    let server = Server::with(ApiSettings {
+    let server = Server::start_with_settings(ApiSettings {
         selfservice_dir: Some(dir.path().into()),
         disabled_controllers,
         ..ApiSettings::default()

@@ -1,4 +1,4 @@
-//! `/validate/check_s`.
+//! Tests for `/validate/check_s`.
 
 use serde_json::json;
 

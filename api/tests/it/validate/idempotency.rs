@@ -36,7 +36,7 @@ async fn retry_gets_the_same_reply_on_every_endpoint() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn invalid_key_is_an_http_error_not_a_rejection() {
+async fn invalid_idempotency_key_is_an_http_error_not_a_rejection() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;

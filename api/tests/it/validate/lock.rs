@@ -57,7 +57,7 @@ async fn three_nodes_agree_on_lock_expiry() {
     send_wrong_otps(&cluster).await;
     let begin = Instant::now();
     let mut nodes = cluster.servers.iter().cycle();
-    // While locked, the correct OTP is rejected but not consumed.
+    // While the token is locked, the correct OTP is rejected but not consumed.
     while log_in(nodes.next().unwrap(), OTPS[1]).await != true {
         assert!(
             begin.elapsed() < TEST_TIMEOUT,

@@ -18,8 +18,8 @@ fn ldap_form(port: u16) -> String {
     )
 }
 
-/// Creates an SQL resolver on this port and a realm that contains it and `others`. A resolver must be reachable when
-/// it is created, so this creates a working one and then changes its fields one by one.
+/// Creates an SQL resolver on this port and a realm that contains it and `others`. A resolver must be reachable when it
+/// is created, so this function first creates a working resolver and then changes its fields one by one.
 async fn create_unresponsive_sql_resolver(admin: &Admin<'_>, port: u16, realm: &str, others: &str) {
     let form = "name=deadsql&type=sqlresolver&Driver=sqlite&Database=/proc/version&Password=&Table=users&\
                 Map=%7B%22userid%22:%22id%22,%22username%22:%22login%22%7D";
@@ -94,7 +94,8 @@ async fn dead_resolver_does_not_block_other_logins() {
     assert_eq!(admin.post("/admin/testresolver", "").await.error().0, 905);
 }
 
-/// Querying resolvers sequentially would exceed the request timeout. The passwd user must succeed on the first attempt.
+/// Querying resolvers sequentially would exceed the request timeout. The login of the user from the passwd resolver
+/// must succeed on the first attempt.
 #[tokio::test]
 async fn login_succeeds_when_several_resolvers_fail() {
     let server = Server::start().await;

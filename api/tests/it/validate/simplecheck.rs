@@ -5,7 +5,7 @@ use http::header::CONTENT_TYPE;
 use crate::server::{OTPS, Server};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn bodies_are_smileys() {
+async fn reply_bodies_are_linotp_smileys() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice&pin=mypin").await;

@@ -35,12 +35,12 @@ impl AdminContext {
         // Read the permissions from local state, so that pages that only need local data work without a quorum. This is
         // safe because local state is at least as recent as the state used to validate the session.
         let rights = call.shared.node.rights_of(&call.caller).await?.map_err(Failure::Unaudited)?;
-        let health = match rights.has_anywhere("cluster/read") {
+        let health = match rights.has_right_in_any_realm("cluster/read") {
             true => Some(call.shared.extension::<HealthCache>().health(&call.shared.node).await),
             false => None,
         };
-        let serious_findings = match rights.has_anywhere("system/read") {
-            true => call.shared.extension::<DoctorCache>().serious_count(call).await,
+        let serious_findings = match rights.has_right_in_any_realm("system/read") {
+            true => call.shared.extension::<DoctorCache>().serious_finding_count(call).await,
             false => 0,
         };
         Ok(Self {
@@ -61,14 +61,14 @@ impl AdminContext {
     }
 
     /// Returns true if the administrator has `right`, such as `admin/enable`, in any realm.
-    pub(crate) fn may(&self, right: &str) -> bool {
-        self.rights.has_anywhere(right)
+    pub(crate) fn has_right(&self, right: &str) -> bool {
+        self.rights.has_right_in_any_realm(right)
     }
 
     /// Fails unless the administrator has `right` in some realm, so that a page can deny access up front.
-    pub(crate) fn require(&self, right: &str) -> Result<(), Refusal> {
+    pub(crate) fn require_permission(&self, right: &str) -> Result<(), Refusal> {
         let refused = || Refusal::NotAllowed(format!("you do not have the '{right}' permission"));
-        self.may(right).then_some(()).ok_or_else(refused)
+        self.has_right(right).then_some(()).ok_or_else(refused)
     }
 
     fn visible_sections(&self) -> Vec<Section> {
@@ -80,7 +80,7 @@ impl AdminContext {
             Section::Cluster => "cluster/read",
         };
         let all = Section::PRIMARY.into_iter().chain(Section::CONFIGURATION);
-        all.filter(|section| self.may(required_right(section))).collect()
+        all.filter(|section| self.has_right(required_right(section))).collect()
     }
 
     pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {
@@ -114,12 +114,12 @@ impl AdminContext {
     }
 
     pub(crate) fn may_enroll(&self) -> bool {
-        let mut all = self.rights.by_realm.values().flatten().chain(&self.rights.any_realm);
+        let mut all = self.rights.by_realm.values().flatten().chain(&self.rights.permissions_in_any_realm);
         all.any(|right| right.starts_with("admin/init"))
     }
 
     pub(crate) fn timestamp(&self, call: &Call, at: UnixMillis) -> Timestamp {
-        local_time::localize(&call.shared.node.configuration().zone, self.now, at)
+        local_time::localize(&call.shared.node.configuration().time_zone, self.now, at)
     }
 }
 

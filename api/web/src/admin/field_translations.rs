@@ -9,7 +9,7 @@ type Translation = (&'static [&'static str], &'static str, &'static str);
 
 const CA_HELP: &str = "PEM-Format. Leer lassen, um die CAs der Knoten zu verwenden.";
 
-const RESOLVER: &[Translation] = &[
+const RESOLVER_TRANSLATIONS: &[Translation] = &[
     (&["fileName"], "Dateipfad", "Muss auf jedem Knoten gleich sein, etwa /etc/tessera/users"),
     (&["content"], "Dateiinhalt", "Wird im Cluster gespeichert und statt der Datei verwendet."),
     (&["LDAPURI"], "Server", "Durch Kommas getrennte URIs, etwa ldaps://dc1.example.com"),
@@ -136,11 +136,11 @@ const REST_SMS: &[Translation] = &[
 
 /// Returns the label and help text for a resolver field.
 pub(crate) fn resolver(language: Language, field: &Field) -> (&'static str, &'static str) {
-    translate(language, field, find(RESOLVER, field))
+    translate(language, field, find(RESOLVER_TRANSLATIONS, field))
 }
 
 /// Returns the label and help text for a provider field.
-pub(crate) fn provider(
+pub(crate) fn provider_field_texts(
     language: Language,
     class: ProviderClass,
     field: &Field,
@@ -168,7 +168,7 @@ mod tests {
     #[test]
     fn every_field_is_translated() {
         for field in [Passwd, Ldap, Sql].into_iter().flat_map(fields::resolver::fields) {
-            assert!(find(RESOLVER, field).is_some(), "{}", field.key);
+            assert!(find(RESOLVER_TRANSLATIONS, field).is_some(), "{}", field.key);
         }
         for field in ProviderClass::all().flat_map(fields::provider::fields) {
             let is_in_encryption_menu = matches!(field.role, Some(Role::StartTls | Role::ImplicitTls));

@@ -1,5 +1,6 @@
-//! Flash messages, shown on the page that follows a form submission. The URL carries a keyword and its subject. They are
-//! signed with the session's CSRF token, so that a crafted link cannot show a message or an undo button.
+//! Flash messages, shown on the page that follows a form submission. The URL carries a keyword that selects the
+//! message, and the name of the affected object. Both are signed with the session's CSRF token, so that a crafted link
+//! cannot show a message or an undo button.
 
 use data_encoding::BASE64URL_NOPAD;
 use maud::Markup;

@@ -51,7 +51,7 @@ impl HealthCache {
         let has_warnings = |status| !tessera_node::warnings(status).is_empty();
         let health = Health {
             nodes: members.nodes.len(),
-            tolerates: members.tolerates,
+            failure_tolerance: members.failure_tolerance,
             has_warnings: members.nodes.iter().any(|(status, _)| has_warnings(status)),
         };
         self.0.lock().unwrap_or_else(PoisonError::into_inner).health = Some(health);

@@ -9,15 +9,15 @@ use super::{Asset, SCRIPTS, STYLES};
 
 /// `GET /static/tessera.css`.
 pub(crate) async fn styles(call: Call) -> Result<Reply, Failure> {
-    Ok(asset(&call, &STYLES))
+    Ok(serve_asset(&call, &STYLES))
 }
 
 /// `GET /static/tessera.js`.
 pub(crate) async fn scripts(call: Call) -> Result<Reply, Failure> {
-    Ok(asset(&call, &SCRIPTS))
+    Ok(serve_asset(&call, &SCRIPTS))
 }
 
-fn asset(call: &Call, asset: &'static Asset) -> Reply {
+fn serve_asset(call: &Call, asset: &'static Asset) -> Reply {
     // During an upgrade, the page may come from a node with a different version of this file.
     let is_same_version = call.params.text("v") == Some(asset.version.as_str());
     let cache_control = if is_same_version { "public, max-age=31536000, immutable" } else { "no-store" };

@@ -73,7 +73,7 @@ pub(crate) fn list(language: Language, events: &[Event]) -> Markup {
         ol.events {
             @for event in events {
                 li {
-                    (event.timestamp.short(language))
+                    (event.timestamp.render_short(language))
                     span { (event.kind.text(language)) }
                     @if !event.client.is_empty() { span.soft { (event.client) } }
                 }
@@ -97,7 +97,7 @@ pub(crate) fn table(language: Language, events: &[Event]) -> Markup {
             tbody {
                 @for event in events {
                     tr {
-                        td.soft { (event.timestamp.long(language)) }
+                        td.soft { (event.timestamp.render_long(language)) }
                         td { (event.kind.style().badge(&event.kind.text(language))) }
                         td { (event.client) }
                         td.soft { (event.serial) }

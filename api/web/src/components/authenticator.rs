@@ -58,7 +58,7 @@ pub(crate) fn manual_settings(language: Language, url: &str) -> Markup {
     html! { p { (text) } }
 }
 
-/// Warns an administrator who chooses a hash, code length or time step.
+/// Returns the warning shown when an administrator chooses a hash algorithm, OTP length or time step.
 pub(crate) const fn parameter_warning(language: Language) -> &'static str {
     language.say(
         "Microsoft Authenticator and some other apps show wrong codes unless a token uses SHA-1, 6 digits and \

@@ -15,7 +15,7 @@ pub(crate) struct Form<'a> {
 impl Form<'_> {
     pub(crate) fn wrap(&self, class: &str, content: &Markup) -> Markup {
         html! {
-            form.(class) method="post" action=(self.action) { (hidden("csrf_token", self.csrf)) (content) }
+            form.(class) method="post" action=(self.action) { (hidden_input("csrf_token", self.csrf)) (content) }
         }
     }
 
@@ -25,7 +25,7 @@ impl Form<'_> {
     }
 }
 
-pub(crate) fn hidden(name: &str, value: &str) -> Markup {
+pub(crate) fn hidden_input(name: &str, value: &str) -> Markup {
     html! { input type="hidden" name=(name) value=(value); }
 }
 

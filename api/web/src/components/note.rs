@@ -44,15 +44,15 @@ pub(crate) struct Note<'a> {
 
 impl Note<'_> {
     pub(crate) fn inline(&self) -> Markup {
-        self.with_class("")
+        self.render_with_class("")
     }
 
     /// Renders the note as the prominent summary at the top of a page.
     pub(crate) fn banner(&self) -> Markup {
-        self.with_class("answer")
+        self.render_with_class("answer")
     }
 
-    fn with_class(&self, class: &str) -> Markup {
+    fn render_with_class(&self, class: &str) -> Markup {
         html! {
             div.note.(self.tone.class()).(class) {
                 (self.tone.icon())

@@ -6,7 +6,7 @@ use maud::{Markup, Render, html};
 pub(crate) enum StatusStyle {
     /// Shown as a dot.
     Healthy,
-    /// A ring, for disabled or neutral states.
+    /// A hollow circle, used for disabled or neutral states.
     Off,
     /// A dashed ring, for pending states.
     New,

@@ -37,7 +37,7 @@ const MONTHS: [[&str; 2]; 12] = [
     ["Dec", "Dez."],
 ];
 
-fn date(language: Language, month: u8, day: u8) -> String {
+fn format_month_day(language: Language, month: u8, day: u8) -> String {
     let [english, german] = MONTHS.get(usize::from(month).saturating_sub(1)).copied().unwrap_or_default();
     say!(language, "{day} {english}", "{day}. {german}")
 }
@@ -48,25 +48,29 @@ impl Timestamp {
     }
 
     /// Renders the time if the timestamp is from today, or the date otherwise.
-    pub(crate) fn short(&self, language: Language) -> Markup {
+    pub(crate) fn render_short(&self, language: Language) -> Markup {
         let text = match self.day {
             RelativeDay::Today => self.time_of_day(),
             RelativeDay::Yesterday => language.say("yesterday", "gestern").to_owned(),
-            RelativeDay::ThisYear { month, day } => date(language, month, day),
-            RelativeDay::Other { year, month, day } => format!("{} {year}", date(language, month, day)),
+            RelativeDay::ThisYear { month, day } => format_month_day(language, month, day),
+            RelativeDay::Other { year, month, day } => {
+                format!("{} {year}", format_month_day(language, month, day))
+            }
         };
         self.element(&text)
     }
 
     /// Renders the date and time, omitting the date if it is today.
-    pub(crate) fn long(&self, language: Language) -> Markup {
+    pub(crate) fn render_long(&self, language: Language) -> Markup {
         let clock = self.time_of_day();
         let text = match self.day {
             RelativeDay::Today => clock,
             RelativeDay::Yesterday => say!(language, "Yesterday {clock}", "Gestern {clock}"),
-            RelativeDay::ThisYear { month, day } => format!("{} {clock}", date(language, month, day)),
+            RelativeDay::ThisYear { month, day } => {
+                format!("{} {clock}", format_month_day(language, month, day))
+            }
             RelativeDay::Other { year, month, day } => {
-                format!("{} {year} {clock}", date(language, month, day))
+                format!("{} {year} {clock}", format_month_day(language, month, day))
             }
         };
         self.element(&text)
@@ -91,10 +95,10 @@ mod tests {
             (RelativeDay::ThisYear { month: 12, day: 3 }, ">3 Dec<", ">3 Dec 17:05<"),
             (RelativeDay::Other { year: 2024, month: 5, day: 31 }, ">31 May 2024<", ">31 May 2024 17:05<"),
         ] {
-            assert!(timestamp(day).short(Language::English).0.contains(short), "{short}");
-            assert!(timestamp(day).long(Language::English).0.contains(long), "{long}");
+            assert!(timestamp(day).render_short(Language::English).0.contains(short), "{short}");
+            assert!(timestamp(day).render_long(Language::English).0.contains(long), "{long}");
         }
-        let german = timestamp(RelativeDay::ThisYear { month: 3, day: 3 }).long(Language::German).0;
+        let german = timestamp(RelativeDay::ThisYear { month: 3, day: 3 }).render_long(Language::German).0;
         assert!(german.contains(">3. März 17:05<") && german.contains("2026-12-17T16:20:00Z"));
     }
 }

@@ -21,7 +21,7 @@ impl TokenTypeLabel {
     /// Returns the label for a token type such as `hmac`, ignoring case.
     ///
     /// Apps and hardware tokens share the same types, so the serial tells them apart: a generated serial indicates an
-    /// app, and any other an imported hardware token.
+    /// app, and any other serial indicates an imported hardware token.
     pub(crate) fn of(token_type: &str, serial: &str) -> Self {
         let is_generated = ["TOTP", "OATH", "HMAC", "LSTO"].iter().any(|prefix| serial.starts_with(prefix));
         let token_type = token_type.to_ascii_lowercase();

@@ -1,7 +1,7 @@
 //! Converts failures into error pages.
 
 use http::StatusCode;
-use tessera_api_http::error::{self, GENERIC_CODE};
+use tessera_api_http::error::{self, GENERIC_ERROR_CODE};
 use tessera_api_http::page_request::{ErrorPages, PageRequest};
 use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
 use tessera_core::decision::Refusal;
@@ -46,9 +46,10 @@ pub(crate) fn refusal_page(page_request: &PageRequest, refusal: &Refusal) -> Rep
         | Refusal::RealmFull(_)
         | Refusal::SentTooOften(_)
         | Refusal::InvalidPin(_)
-        | Refusal::PolicyName(_) => (ErrorKind::Refused, StatusCode::BAD_REQUEST),
+        | Refusal::InvalidPolicyName(_) => (ErrorKind::Refused, StatusCode::BAD_REQUEST),
     };
-    let number = Some(error::code(refusal)).filter(|number| *number != GENERIC_CODE).unwrap_or_default();
+    let number =
+        Some(error::code(refusal)).filter(|number| *number != GENERIC_ERROR_CODE).unwrap_or_default();
     page(page_request, kind, &refusal.to_string(), number).status(status).outcome(ReplyOutcome::Refused)
 }
 
@@ -63,7 +64,7 @@ pub(crate) fn server_error_page(page_request: &PageRequest, reply: Reply) -> Rep
 }
 
 fn page(page_request: &PageRequest, kind: ErrorKind, detail: &str, number: i32) -> Reply {
-    // Linking back to a rejected GET request would only fail again.
+    // Do not link back to a rejected GET request, because following the link would fail again.
     let back = if page_request.is_post || kind == ErrorKind::Timeout {
         page_request.safe_redirect_target(&page_request.address)
     } else {

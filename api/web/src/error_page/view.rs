@@ -35,7 +35,7 @@ impl ErrorPage<'_> {
             tone: if self.kind == ErrorKind::Timeout { Tone::Warn } else { Tone::Error },
             title,
             text,
-            buttons: Some(button("main", self.return_url, None, self.button(language))),
+            buttons: Some(button("main", self.return_url, None, self.button_label(language))),
         };
         html! {
             div.work.person {
@@ -49,7 +49,7 @@ impl ErrorPage<'_> {
         }
     }
 
-    fn button(&self, language: Language) -> &'static str {
+    fn button_label(&self, language: Language) -> &'static str {
         if self.kind == ErrorKind::Timeout {
             language.say("Check status", "Status prüfen")
         } else {

@@ -16,7 +16,8 @@ use super::second_factor::view::{FactorForm, FactorInput};
 use super::{enroll, second_factor, troubleshooting};
 use crate::components::form::url_encode;
 
-/// `ANY /selfservice/confirm`. On success, redirects to `next` or starts enrolling a token of type `then`.
+/// `ANY /selfservice/confirm`. On success, redirects to the URL in the `next` parameter, or starts enrolling a token of
+/// the type given in the `then` parameter.
 pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(&call, SessionStage::Password).await?;
     let chosen = call
@@ -39,7 +40,7 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
             return Ok(page(&call, portal, open, error).outcome(outcome));
         }
     };
-    match (issued, call.params.owned("then")) {
+    match (issued, call.params.get_owned("then")) {
         (Some(issued), _) => Ok(call.with_portal_cookie(see_other(next_url(&call)), Some(&issued))),
         (None, Some(code)) if enroll::view::needs_no_input(&code) => {
             enroll::handler::begin(&mut call, &code).await
@@ -95,16 +96,16 @@ fn page(
         name: portal.name(),
         is_step_up: portal.account.stage == SessionStage::Complete,
         address: &address,
-        preferred: preferred.map(|token| portal.token_card(call, token)),
+        preferred_token: preferred.map(|token| portal.token_card(call, token)),
         factor_form: form.map(|form| FactorForm { address: address.clone(), ..form }),
-        others: tokens.iter().map(|token| portal.token_card(call, token)).collect(),
+        other_tokens: tokens.iter().map(|token| portal.token_card(call, token)).collect(),
         may_resync: portal.may_resync(),
         error,
     };
     portal.page(call, &page.render(portal.viewer()))
 }
 
-/// Returns the usable methods, most recently used first and recovery codes last. Passkeys are listed once.
+/// Returns the usable methods, most recently used first and recovery codes last. All passkeys share a single entry.
 fn usable_methods(portal: &PortalContext) -> Vec<&OwnToken> {
     let mut has_passkey = false;
     let mut tokens: Vec<&OwnToken> = portal

@@ -24,12 +24,17 @@ impl PortalContext {
         Self::open_at_stage(call, SessionStage::Complete).await
     }
 
-    /// Loads the context, also accepting a session at `stage`.
+    /// Loads the context. In addition to fully authenticated sessions, accepts a session that is still at the given
+    /// `stage`.
     pub(super) async fn open_at_stage(call: &Call, stage: SessionStage) -> Result<Self, Failure> {
         let account = call.run_in_session("context", ShowAccount).await?;
         match account.stage {
-            SessionStage::Password if stage != SessionStage::Password => Err(refused(Refusal::StaleFactor)),
-            SessionStage::Invited if stage != SessionStage::Invited => Err(refused(Refusal::NoSession)),
+            SessionStage::Password if stage != SessionStage::Password => {
+                Err(refusal_to_failure(Refusal::StaleFactor))
+            }
+            SessionStage::Invited if stage != SessionStage::Invited => {
+                Err(refusal_to_failure(Refusal::NoSession))
+            }
             SessionStage::Password | SessionStage::Invited | SessionStage::Complete => {
                 let csrf = call.user_cookie.as_ref().map(UserCookie::csrf).unwrap_or_default();
                 Ok(Self { account, language: call.page_request.language, csrf })
@@ -37,9 +42,10 @@ impl PortalContext {
         }
     }
 
-    /// Fails unless the user recently verified a second factor. Call it before showing a form, to avoid losing input.
+    /// Fails unless the user recently verified a second factor. Call this before showing a form, so that the user does
+    /// not lose their input to a prompt after submitting it.
     pub(super) fn require_recent_mfa(&self) -> Result<(), Failure> {
-        if self.account.needs_step_up { Err(refused(Refusal::StaleFactor)) } else { Ok(()) }
+        if self.account.needs_step_up { Err(refusal_to_failure(Refusal::StaleFactor)) } else { Ok(()) }
     }
 
     pub(super) fn viewer(&self) -> Viewer<'_> {
@@ -72,7 +78,7 @@ impl PortalContext {
 
 pub(super) fn find_token<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t OwnToken, Failure> {
     let found = tokens.iter().find(|token| token.row.serial.as_str() == serial);
-    found.ok_or_else(|| refused(Refusal::UnknownSerial(serial.to_owned())))
+    found.ok_or_else(|| refusal_to_failure(Refusal::UnknownSerial(serial.to_owned())))
 }
 
 fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLayout<'a> {
@@ -81,7 +87,7 @@ fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLay
         flash: call.params.text("did").unwrap_or_default(),
         footer: login_page.footer.as_deref(),
         legal_notice: login_page.imprint.as_deref(),
-        privacy: login_page.privacy.as_deref(),
+        privacy: login_page.privacy_notice.as_deref(),
         ..PortalLayout::default()
     }
 }
@@ -98,7 +104,7 @@ pub(super) async fn public_page(
 
 /// Returns the submitted action, or an empty string unless the request is a POST.
 pub(super) fn form_action(call: &Call) -> String {
-    call.params.owned("do").filter(|_| call.page_request.is_post).unwrap_or_default()
+    call.params.get_owned("do").filter(|_| call.page_request.is_post).unwrap_or_default()
 }
 
 /// Redirects to the home page with a flash message.
@@ -107,12 +113,12 @@ pub(super) fn redirect_home(action_name: &str) -> Reply {
 }
 
 /// Wraps a refusal without writing an audit log entry.
-pub(super) const fn refused(refusal: Refusal) -> Failure {
+pub(super) const fn refusal_to_failure(refusal: Refusal) -> Failure {
     Failure::Refused { refusal, id: 1 }
 }
 
-pub(super) fn require(is_allowed: bool) -> Result<(), Failure> {
-    if is_allowed { Ok(()) } else { Err(refused(Refusal::NotAllowed(String::new()))) }
+pub(super) fn require_allowed(is_allowed: bool) -> Result<(), Failure> {
+    if is_allowed { Ok(()) } else { Err(refusal_to_failure(Refusal::NotAllowed(String::new()))) }
 }
 
 /// Converts a failure into a form error, or passes it on to the error page.
@@ -135,7 +141,7 @@ pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
 }
 
 pub(super) fn next_url(call: &Call) -> &str {
-    // If the session expired during sign-in, `next` may point to a sign-in step. Never redirect back to one.
+    // If the session expired during sign-in, `next` may point to a sign-in step. Never redirect back to such a step.
     let is_sign_in_url = |address: &str| {
         ["/selfservice/login", "/selfservice/confirm", "/selfservice/try/"]
             .iter()

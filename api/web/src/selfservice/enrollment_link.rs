@@ -13,7 +13,7 @@ use super::context::{self, public_page};
 use super::login;
 use super::verify_token::setup_page;
 
-const ACTION: &str = "userservice/link";
+const LINK_AUDIT_ACTION: &str = "userservice/link";
 
 /// `ANY /selfservice/link`.
 pub(crate) async fn link(mut call: Call) -> Result<Reply, Failure> {
@@ -28,7 +28,7 @@ pub(crate) async fn link(mut call: Call) -> Result<Reply, Failure> {
     };
     if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = page {
         return public_page(&call, &|viewer, login_page| {
-            login::view::invalid_link(viewer, login_page.helpdesk.as_deref())
+            login::view::invalid_link_page(viewer, login_page.helpdesk.as_deref())
         })
         .await;
     }
@@ -36,22 +36,24 @@ pub(crate) async fn link(mut call: Call) -> Result<Reply, Failure> {
 }
 
 async fn landing_page(call: &Call, credential: SessionCredential) -> Result<Reply, Failure> {
-    let account = call.run_as(ACTION, InSession(credential.clone(), ShowAccount)).await?;
+    let account = call.run_as_action(LINK_AUDIT_ACTION, InSession(credential.clone(), ShowAccount)).await?;
     if account.tokens.is_empty() {
-        return Err(context::refused(Refusal::NoSession));
+        return Err(context::refusal_to_failure(Refusal::NoSession));
     }
-    public_page(call, &|viewer, _| login::view::link(viewer, &account.user.login, credential.secret.expose()))
-        .await
+    public_page(call, &|viewer, _| {
+        login::view::enrollment_link_page(viewer, &account.user.login, credential.secret.expose())
+    })
+    .await
 }
 
 async fn redeem(call: &mut Call, credential: SessionCredential) -> Result<Reply, Failure> {
-    let (issued, enrolled) = call.run_as(ACTION, InSession(credential, FollowLink)).await?;
+    let (issued, enrolled) = call.run_as_action(LINK_AUDIT_ACTION, InSession(credential, FollowLink)).await?;
     call.attach_session(SessionKind::Portal, &issued);
     let reply = setup_page(call, &enrolled, None).await?;
     Ok(call.with_portal_cookie(reply, Some(&issued)))
 }
 
 /// `GET /selfservice/ready`.
-pub(crate) async fn ready(call: Call) -> Result<Reply, Failure> {
-    public_page(&call, &|viewer, _| login::view::ready(viewer)).await
+pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
+    public_page(&call, &|viewer, _| login::view::ready_page(viewer)).await
 }

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_core::account::AccountRestriction;
 
-use crate::components::{Form, Icon, hidden};
+use crate::components::{Form, Icon, hidden_input};
 use crate::layout::{document, logo};
 
 pub(crate) const HOME: &str = "/selfservice/";
@@ -23,7 +23,7 @@ impl Viewer<'_> {
 
     pub(crate) fn form(self, address: &str, action_name: &str, class: &str, content: &Markup) -> Markup {
         Form { action: address, csrf: self.csrf }
-            .wrap(class, &html! { (hidden("do", action_name)) (content) })
+            .wrap(class, &html! { (hidden_input("do", action_name)) (content) })
     }
 
     pub(crate) fn button(self, address: &str, action: &str, class: &str, text: &str) -> Markup {
@@ -52,7 +52,7 @@ impl Viewer<'_> {
 
 /// A page's content, without the layout.
 #[derive(Clone)]
-// Not `Debug`: it may hold a seed.
+// A page of the self-service portal. Does not implement `Debug`, because the page may contain a token seed.
 pub(crate) struct PortalPage {
     pub(crate) title: String,
     pub(crate) intro: String,
@@ -160,7 +160,7 @@ fn flash_message(viewer: Viewer<'_>, completed_action: &str) -> Option<&'static 
 pub(crate) enum FormError {
     /// The username, password or code is wrong. The page does not reveal which.
     Credentials,
-    /// The password is correct, but the directory rejects it.
+    /// The password is correct, but the directory denies the login because of an account restriction.
     Restricted(AccountRestriction),
     WrongCode,
     ResyncFailed,

@@ -27,9 +27,9 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
         _ => viewer.say("characters such as ä or -", "Zeichen wie ä oder -"),
     };
     let conjunction =
-        if rule.requires_all { viewer.say(" and ", " und ") } else { viewer.say(" or ", " oder ") };
-    let groups = rule.groups.chars().map(name).collect::<Vec<_>>().join(conjunction);
-    let contents = match rule.forbids_other_classes {
+        if rule.requires_all_classes { viewer.say(" and ", " und ") } else { viewer.say(" or ", " oder ") };
+    let groups = rule.character_classes.chars().map(name).collect::<Vec<_>>().join(conjunction);
+    let contents = match rule.forbids_other_character_classes {
         _ if groups.is_empty() => String::new(),
         true => say!(
             language,
@@ -44,7 +44,7 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     )
 }
 
-pub(crate) fn input(rule: &PinRule, viewer: Viewer<'_>, label: &str, has_focus: bool) -> Markup {
+pub(crate) fn pin_input_field(rule: &PinRule, viewer: Viewer<'_>, label: &str, has_focus: bool) -> Markup {
     // No `maxlength`, because it would silently truncate the PIN.
     let input = html! {
         input.input #pin type="password" name="pin" autocomplete="new-password" minlength=(rule.min_length) aria-describedby="pin-help" required autofocus[has_focus];
@@ -57,7 +57,7 @@ pub(crate) fn render(rule: &PinRule, viewer: Viewer<'_>, problem: Option<&FormEr
         html! { input.input #again type="password" name="again" autocomplete="new-password" required; };
     let content = html! {
         (error_note(viewer, problem))
-        (input(rule, viewer, viewer.say("New PIN", "Neue PIN"), true))
+        (pin_input_field(rule, viewer, viewer.say("New PIN", "Neue PIN"), true))
         (field("again", viewer.say("Confirm PIN", "PIN wiederholen"), "", None, &again))
         button.button.main.wide { (viewer.say("Save", "Speichern")) }
     };

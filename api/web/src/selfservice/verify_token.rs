@@ -28,7 +28,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let problem = match action.as_str() {
         "register" => {
             let (attestation, pin) =
-                (call.params.owned("attestationResponse"), call.params.take_secret("pin"));
+                (call.params.get_owned("attestationResponse"), call.params.take_secret("pin"));
             match call
                 .run_in_session(
                     "fido2_activate_finish",
@@ -61,7 +61,7 @@ pub(crate) async fn continue_setup(
     };
     let Step::Prompt(open, problem) = step else { return Ok(success_redirect(call, portal, token)) };
     let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
-    // The verification step may have set the token's PIN.
+    // Reload the account for a pending token, because the verification step may have set the token's PIN.
     let portal = if token.is_pending {
         &PortalContext::open_at_stage(call, SessionStage::Invited).await?
     } else {
@@ -121,7 +121,7 @@ pub(crate) async fn setup_page(
         image: &image,
         url,
         key: &key,
-        replaces: call.params.non_empty("replaces").is_some(),
+        is_replacement: call.params.non_empty("replaces").is_some(),
         factor_form: &prompt,
     };
     Ok(portal.page(call, &page.render(viewer)))

@@ -84,7 +84,7 @@ pub(crate) struct Connection(Option<SendRequest<Full<Bytes>>>);
 impl Connection {
     /// Sends a `/validate/check` request and waits up to `limit` for the result.
     pub(crate) async fn check(&mut self, target: &Target, body: String, limit: Duration) -> Outcome {
-        let Some(sender) = self.ready(target).await else { return Outcome::Unsent };
+        let Some(sender) = self.ready_sender(target).await else { return Outcome::Unsent };
         let request = Request::post(target.path.as_str())
             .header(HOST, target.authority.as_str())
             .header(CONTENT_TYPE, FORM_CONTENT_TYPE)
@@ -98,7 +98,7 @@ impl Connection {
         outcome.unwrap_or(Outcome::Unknown)
     }
 
-    async fn ready(&mut self, target: &Target) -> Option<&mut SendRequest<Full<Bytes>>> {
+    async fn ready_sender(&mut self, target: &Target) -> Option<&mut SendRequest<Full<Bytes>>> {
         let usable = match &mut self.0 {
             Some(sender) => sender.ready().await.is_ok(),
             None => false,

@@ -84,7 +84,7 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
     }
     let admin = setup::connect(args, ca_pem.as_deref()).await?;
     let prepared = match &args.accounts {
-        Some(path) => TokenPool { tokens: accounts::read(path)?, window: 0, enrollment: Duration::ZERO },
+        Some(path) => TokenPool { tokens: accounts::read(path)?, window: 0, enrollment_time: Duration::ZERO },
         None => setup::prepare(args, &admin).await?,
     };
     let secret = match args.radius.first() {
@@ -108,7 +108,7 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
 async fn run_clients(
     args: &Args,
     targets: Arc<[http_client::Target]>,
-    TokenPool { tokens, window, enrollment }: TokenPool,
+    TokenPool { tokens, window, enrollment_time: enrollment }: TokenPool,
     secret: &Secret,
 ) -> anyhow::Result<bool> {
     let members = match args.yardstick {

@@ -62,7 +62,7 @@ pub(crate) enum RequestKind {
     Fresh,
     /// Resends an OTP after an attempt whose outcome is unknown.
     Resend,
-    Wrong,
+    WrongOtp,
     Replay,
 }
 
@@ -99,14 +99,14 @@ pub(crate) struct Plan {
     position: u32,
     /// The last accepted token and OTP, available for a replay.
     last_accepted: Option<(usize, String)>,
-    random: u64,
+    rng_state: u64,
 }
 
 impl Plan {
     pub(crate) fn new(mode: Mode, tokens: Vec<BenchToken>, look_ahead: u64, seed: u64) -> Self {
         // Xorshift needs a non-zero state.
         let random = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
-        Self { mode, tokens, look_ahead, next_token: 0, position: 0, last_accepted: None, random }
+        Self { mode, tokens, look_ahead, next_token: 0, position: 0, last_accepted: None, rng_state: random }
     }
 
     /// Returns the next request, or `None` if no token has an OTP left.
@@ -125,7 +125,7 @@ impl Plan {
         let token = self.tokens.get_mut(index).filter(|token| is_first_use || token.password.is_none())?;
         let (kind, number) = match next_kind {
             _ if token.needs_resend => (RequestKind::Resend, token.hotp.number(token.next_counter)),
-            RequestKind::Wrong => (RequestKind::Wrong, token.wrong_otp(random, look_ahead)),
+            RequestKind::WrongOtp => (RequestKind::WrongOtp, token.wrong_otp(random, look_ahead)),
             RequestKind::Fresh | RequestKind::Replay | RequestKind::Resend => {
                 (RequestKind::Fresh, token.hotp.number(token.next_counter))
             }
@@ -138,13 +138,13 @@ impl Plan {
     fn next_kind(&mut self) -> RequestKind {
         match self.mode {
             Mode::Fresh => RequestKind::Fresh,
-            Mode::Wrong => RequestKind::Wrong,
+            Mode::Wrong => RequestKind::WrongOtp,
             Mode::Replay if self.last_accepted.is_some() => RequestKind::Replay,
             Mode::Replay => RequestKind::Fresh,
             Mode::Mixed => {
                 self.position = self.position.wrapping_add(1) % 10;
                 match self.position {
-                    8 => RequestKind::Wrong,
+                    8 => RequestKind::WrongOtp,
                     9 => RequestKind::Replay,
                     _ => RequestKind::Fresh,
                 }
@@ -176,8 +176,8 @@ impl Plan {
                 self.mark_consumed(step, StatsBucket::Settled)
             }
             (RequestKind::Resend, Verdict::Unreadable) => StatsBucket::Unexpected,
-            (RequestKind::Wrong, Verdict::Refused) => StatsBucket::Good,
-            (RequestKind::Wrong, Verdict::Accepted | Verdict::Unreadable) => StatsBucket::Unexpected,
+            (RequestKind::WrongOtp, Verdict::Refused) => StatsBucket::Good,
+            (RequestKind::WrongOtp, Verdict::Accepted | Verdict::Unreadable) => StatsBucket::Unexpected,
             (RequestKind::Replay, Verdict::Refused) => self.finish_replay(StatsBucket::Good),
             (RequestKind::Replay, Verdict::Accepted | Verdict::Unreadable) => {
                 self.finish_replay(StatsBucket::Unexpected)
@@ -206,10 +206,10 @@ impl Plan {
 
     /// Returns the next xorshift value (Marsaglia 2003). Wrong OTPs do not need a secure generator.
     fn random(&mut self) -> u64 {
-        self.random ^= self.random << 13;
-        self.random ^= self.random >> 7;
-        self.random ^= self.random << 17;
-        self.random
+        self.rng_state ^= self.rng_state << 13;
+        self.rng_state ^= self.rng_state >> 7;
+        self.rng_state ^= self.rng_state << 17;
+        self.rng_state
     }
 }
 
@@ -304,7 +304,7 @@ mod tests {
         let window: Vec<String> = (0..=10).map(|counter| reference.otp(counter)).collect();
         for _ in 0..1000 {
             let step = plan.next().unwrap();
-            assert_eq!(step.kind, RequestKind::Wrong);
+            assert_eq!(step.kind, RequestKind::WrongOtp);
             assert!(!window.contains(&step.otp), "{}", step.otp);
             assert_eq!(plan.record(&step, REFUSED), StatsBucket::Good);
         }
@@ -333,7 +333,7 @@ mod tests {
         }
         let count = |kind| kinds.iter().filter(|found| **found == kind).count();
         assert_eq!(
-            (count(RequestKind::Fresh), count(RequestKind::Wrong), count(RequestKind::Replay)),
+            (count(RequestKind::Fresh), count(RequestKind::WrongOtp), count(RequestKind::Replay)),
             (80, 10, 10)
         );
     }

@@ -64,7 +64,7 @@ impl Report {
             unexpected: stats.unexpected,
             errors: stats.errors,
             settled: stats.settled,
-            late: stats.late,
+            late: stats.late_requests,
             latency_us: Latency {
                 p50: latency.value_at_quantile(0.5),
                 p99: latency.value_at_quantile(0.99),
@@ -80,7 +80,7 @@ impl Report {
                     errors: counts.errors,
                 })
                 .collect(),
-            unexpected_samples: stats.samples.clone(),
+            unexpected_samples: stats.unexpected_verdict_samples.clone(),
         }
     }
 
@@ -101,9 +101,17 @@ impl Report {
                 self.mode, self.connections, self.users, self.seconds
             ),
             format!("throughput      {:.1} good replies/s", self.throughput),
-            format!("latency         p50 {}   p99 {}", ms(latency.p50), ms(latency.p99)),
-            format!("                p99.9 {}   max {}", ms(latency.p999), ms(latency.max)),
-            format!("longest gap     {}", ms(self.longest_gap_us)),
+            format!(
+                "latency         p50 {}   p99 {}",
+                format_millis(latency.p50),
+                format_millis(latency.p99)
+            ),
+            format!(
+                "                p99.9 {}   max {}",
+                format_millis(latency.p999),
+                format_millis(latency.max)
+            ),
+            format!("longest gap     {}", format_millis(self.longest_gap_us)),
             format!("good            {}", self.good),
             format!("unexpected      {}", self.unexpected),
             format!("errors          {} ({} settled afterwards)", self.errors, self.settled),
@@ -123,7 +131,7 @@ pub(crate) fn print_error(message: &str) {
     let _ = writeln!(io::stderr().lock(), "{message}");
 }
 
-fn ms(microseconds: u64) -> String {
+fn format_millis(microseconds: u64) -> String {
     format!("{}.{:03} ms", microseconds / 1000, microseconds % 1000)
 }
 
@@ -139,8 +147,8 @@ mod tests {
 
     #[test]
     fn formats_rates_and_durations() {
-        assert_eq!(ms(1_234_567), "1234.567 ms");
-        assert_eq!(ms(42), "0.042 ms");
+        assert_eq!(format_millis(1_234_567), "1234.567 ms");
+        assert_eq!(format_millis(42), "0.042 ms");
         assert_eq!(format!("{:.1}", per_second(25, Duration::from_secs(10))), "2.5");
         assert_eq!(format!("{:.1}", per_second(25, Duration::ZERO)), "0.0");
     }

@@ -32,7 +32,7 @@ pub(crate) struct TokenPool {
     /// Number of upcoming OTPs to avoid when generating a deliberately wrong one.
     pub(crate) window: u64,
     /// Total time spent enrolling.
-    pub(crate) enrollment: Duration,
+    pub(crate) enrollment_time: Duration,
 }
 
 /// Logs in as administrator.
@@ -56,7 +56,7 @@ pub(crate) fn dummy_tokens(args: &Args) -> anyhow::Result<TokenPool> {
     let token =
         |index| Ok(BenchToken::new(login(index), Hotp::new(&[0; SEED_BYTES]).context("invalid seed")?));
     let tokens = (0..args.users).map(token).collect::<anyhow::Result<_>>()?;
-    Ok(TokenPool { tokens, window: WINDOW_MIN, enrollment: Duration::ZERO })
+    Ok(TokenPool { tokens, window: WINDOW_MIN, enrollment_time: Duration::ZERO })
 }
 
 /// Creates users, resolver and realm, and enrolls one token per user.
@@ -86,7 +86,7 @@ pub(crate) async fn prepare(args: &Args, client: &Client) -> anyhow::Result<Toke
     };
     let tokens = enrolled?;
     restored.with_context(|| format!("failed to restore {FAIL_LIMIT_KEY}"))?;
-    Ok(TokenPool { tokens, window: window.clamp(WINDOW_MIN, WINDOW_MAX), enrollment })
+    Ok(TokenPool { tokens, window: window.clamp(WINDOW_MIN, WINDOW_MAX), enrollment_time: enrollment })
 }
 
 /// Removes what [`prepare`] created.

@@ -28,12 +28,12 @@ pub(crate) struct Stats {
     /// OTPs resent after an unknown outcome, for which either verdict is acceptable.
     pub(crate) settled: u64,
     /// Number of correct responses that arrived after the measurement ended.
-    pub(crate) late: u64,
+    pub(crate) late_requests: u64,
     pub(crate) nodes: Vec<NodeCounts>,
     /// Latencies of the requests that returned the expected verdict, in microseconds.
     pub(crate) latency: Histogram<u64>,
     /// Descriptions of the first few unexpected verdicts.
-    pub(crate) samples: Vec<String>,
+    pub(crate) unexpected_verdict_samples: Vec<String>,
 }
 
 impl Stats {
@@ -44,10 +44,10 @@ impl Stats {
             unexpected: 0,
             errors: 0,
             settled: 0,
-            late: 0,
+            late_requests: 0,
             nodes: vec![NodeCounts::default(); nodes],
             latency,
-            samples: Vec::new(),
+            unexpected_verdict_samples: Vec::new(),
         })
     }
 
@@ -68,8 +68,8 @@ impl Stats {
 
     pub(crate) fn add_unexpected(&mut self, description: impl FnOnce() -> String) {
         self.unexpected = self.unexpected.saturating_add(1);
-        if self.samples.len() < SAMPLES_MAX {
-            self.samples.push(description());
+        if self.unexpected_verdict_samples.len() < SAMPLES_MAX {
+            self.unexpected_verdict_samples.push(description());
         }
     }
 
@@ -78,13 +78,14 @@ impl Stats {
         self.unexpected = self.unexpected.saturating_add(other.unexpected);
         self.errors = self.errors.saturating_add(other.errors);
         self.settled = self.settled.saturating_add(other.settled);
-        self.late = self.late.saturating_add(other.late);
+        self.late_requests = self.late_requests.saturating_add(other.late_requests);
         for (mine, theirs) in self.nodes.iter_mut().zip(&other.nodes) {
             mine.good = mine.good.saturating_add(theirs.good);
             mine.errors = mine.errors.saturating_add(theirs.errors);
         }
-        let remaining = SAMPLES_MAX.saturating_sub(self.samples.len());
-        self.samples.extend(other.samples.iter().take(remaining).cloned());
+        let remaining = SAMPLES_MAX.saturating_sub(self.unexpected_verdict_samples.len());
+        self.unexpected_verdict_samples
+            .extend(other.unexpected_verdict_samples.iter().take(remaining).cloned());
         self.latency.add(&other.latency).context("failed to merge histograms with different bounds")
     }
 }
@@ -170,6 +171,6 @@ mod tests {
         }
         total.merge(&one).unwrap();
         total.merge(&one).unwrap();
-        assert_eq!((total.unexpected, total.samples.len()), (18, SAMPLES_MAX));
+        assert_eq!((total.unexpected, total.unexpected_verdict_samples.len()), (18, SAMPLES_MAX));
     }
 }

@@ -37,7 +37,7 @@ pub(crate) struct Worker {
     node: usize,
     node_selection: NodeSelection,
     plan: Plan,
-    gap: Arc<GapTracker>,
+    gap_tracker: Arc<GapTracker>,
     timeout: Duration,
     /// In open-loop mode: this client's request interval, and the offset of its first request.
     pace: Option<(Duration, Duration)>,
@@ -60,7 +60,7 @@ impl Worker {
             targets,
             node_selection: args.spread,
             plan,
-            gap,
+            gap_tracker: gap,
             timeout: Duration::from_secs(args.timeout),
             pace: args.rate.map(|rate| pace(index, args.connections, rate)),
             latency_from_due: args.latency_from_due,
@@ -142,13 +142,15 @@ impl Worker {
         let is_measuring = now >= schedule.start && now <= schedule.end;
         let success = matches!(count, StatsBucket::Good | StatsBucket::Settled);
         if is_measuring && success {
-            self.gap.record_success(now.saturating_duration_since(schedule.start));
+            self.gap_tracker.record_success(now.saturating_duration_since(schedule.start));
         }
         match count {
             StatsBucket::Good if is_measuring => {
                 stats.record_expected_verdict(node, now.saturating_duration_since(since));
             }
-            StatsBucket::Good if now > schedule.end => stats.late = stats.late.saturating_add(1),
+            StatsBucket::Good if now > schedule.end => {
+                stats.late_requests = stats.late_requests.saturating_add(1)
+            }
             StatsBucket::Settled if is_measuring => stats.settled = stats.settled.saturating_add(1),
             StatsBucket::Error if is_measuring => stats.add_error(node),
             StatsBucket::Unexpected => {

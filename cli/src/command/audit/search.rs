@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use tessera_client::{AuditQuery, AuditRecord, Client, Download};
 use tessera_core::audit::reason::FailureReason;
 
-use crate::command::timestamp::{Timestamp, format_minutes};
+use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::output::{self, Format};
 
 /// The column names of `/api/v2/auditlog/`. They are validated here because the server ignores unknown names.
@@ -192,7 +192,15 @@ const SHORT_HEADER: [&str; 7] = ["TIME (UTC)", "ACTION", "OK", "USER", "SERIAL",
 /// Shortens a row for [`SHORT_HEADER`]: drops the seconds and the `@linotp_admins` suffix.
 fn short_row([_, time, action, ok, user, serial, administrator, detail, _]: [String; 9]) -> Vec<String> {
     let strip_realm = |login: &str| login.strip_suffix("@linotp_admins").unwrap_or(login).to_owned();
-    vec![format_minutes(&time), action, ok, strip_realm(&user), serial, strip_realm(&administrator), detail]
+    vec![
+        format_to_the_minute(&time),
+        action,
+        ok,
+        strip_realm(&user),
+        serial,
+        strip_realm(&administrator),
+        detail,
+    ]
 }
 
 fn row(record: &AuditRecord) -> [String; 9] {
@@ -256,12 +264,12 @@ async fn save(mut download: Download, file: File) -> anyhow::Result<usize> {
         lines += chunk.iter().filter(|byte| **byte == b'\n').count();
         file.write_all(&chunk).context("cannot write the file")?;
         if output::stderr_is_terminal() {
-            output::progress(&format!("{lines} lines"));
+            output::print_progress(&format!("{lines} lines"));
         }
     }
     file.flush().context("cannot write the file")?;
     if output::stderr_is_terminal() {
-        output::progress("");
+        output::print_progress("");
     }
     Ok(lines)
 }
@@ -271,7 +279,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn time_filters_accept_the_table_format() {
+    fn time_filters_accept_timestamps_as_printed_in_tables() {
         for (text, pattern) in [
             ("2026-11-21 20:33:12", "2026-11-21T20:33:12*"),
             ("2026-11-21 20:3*", "2026-11-21T20:3*"),

@@ -88,7 +88,7 @@ pub(super) fn verify(path: &Path, key: &Path, format: Format) -> anyhow::Result<
             last_event = position.number;
         }
     }
-    let (signatures, signed) = verifier.signed();
+    let (signatures, signed) = verifier.signature_coverage();
     // A signature only counts if it covers at least one exported row.
     let error = error.or_else(|| (signed <= head.before.number).then(|| UNSIGNED_ERROR.to_owned()));
     let outcome =

@@ -46,7 +46,8 @@ impl Enable {
         let connection = self.connection(options, is_ca_pinned).await?;
         let admin = connection.connect().await?;
         let ca = connection.trusted_ca()?;
-        // With the public CAs as a fallback, backups continue when the node later gets a public certificate.
+        // Trust the public CAs as a fallback, so that backups keep working if the node later gets a publicly issued
+        // certificate.
         let public_cas = (ca.is_none() || !is_ca_pinned).then(PathBuf::new);
         let directory = self.directory.or_else(|| previous.as_ref().map(|job| job.directory.clone()));
         let job = Job {
@@ -74,7 +75,7 @@ impl Enable {
         print_result(connection.format(), &job, units::start(account)?)
     }
 
-    /// Adds the URL and CA of the local node, unless the command line names others.
+    /// Adds the local node's URL and CA to the connection options, unless they were specified on the command line.
     async fn connection(&self, options: Connection, is_ca_pinned: bool) -> anyhow::Result<Connection> {
         if !options.url.is_empty() {
             return Ok(options);
@@ -88,7 +89,7 @@ impl Enable {
     }
 }
 
-/// Creates the backup key, unless there is one that earlier backups may need.
+/// Creates the backup key if none exists. An existing key is kept, because earlier backups may need it.
 fn prepare_backup_key(account: Account) -> anyhow::Result<()> {
     if !Path::new(BACKUP_KEY_FILE).exists() {
         BackupKey::create(Path::new(BACKUP_KEY_FILE))?;

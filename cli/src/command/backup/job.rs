@@ -43,7 +43,8 @@ impl Job {
     }
 }
 
-/// Returns `connection` with the first `--ca` value that reaches a ready node, waiting up to `--connect-retry`.
+/// Returns `connection` configured with the first `--ca` value that allows a connection to a ready node, waiting up to
+/// `--connect-retry`.
 ///
 /// If none does, the first value is used, so that the request itself reports the cause.
 pub(super) async fn select_ca(

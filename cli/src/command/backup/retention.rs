@@ -1,4 +1,4 @@
-//! Names the backups in a directory and deletes old ones.
+//! Generates backup file names and deletes old backups from a directory.
 
 use std::fs::{self, DirEntry};
 use std::io;
@@ -30,14 +30,14 @@ fn file_name(at: UnixMillis) -> String {
     at.format("tessera-%Y%m%dT%H%M%SZ.backup")
 }
 
-fn is_generated(name: &str) -> bool {
+fn is_generated_name(name: &str) -> bool {
     name.replace(|c: char| c.is_ascii_digit(), "0") == "tessera-00000000T000000Z.backup"
 }
 
-/// Deletes all but the newest `keep` good backups of `cluster`, and never `latest`.
+/// Deletes all but the newest `keep` valid backups of `cluster`. Never deletes `latest`.
 ///
-/// A file is counted or deleted only if it has a generated name and can be read to its end with `secret`. Backups are
-/// ordered by revision, because a wrong clock may have produced their names.
+/// A file is counted or deleted only if it has a generated name and can be read completely with `secret`. Backups are
+/// ordered by revision rather than by file name, because the timestamps in the names may come from an incorrect clock.
 pub(super) fn prune(
     directory: &Path,
     latest: &Path,
@@ -49,15 +49,17 @@ pub(super) fn prune(
     let mut good = Vec::new();
     for entry in entries.flatten().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_file())) {
         let Ok(name) = entry.file_name().into_string() else { continue };
-        if is_generated(&name) {
+        if is_generated_name(&name) {
             match backup::inspect(&entry.path(), secret, None) {
                 Ok(content) if content.header.cluster == cluster => {
                     good.push((content.header.revision, entry.path() == latest, name));
                 }
                 Ok(_) => output::note(&format!("{name} skipped: it belongs to another cluster")),
-                Err(error) => output::note(&format!("{name} skipped: {}", exit::explain(&error.into()))),
+                Err(error) => {
+                    output::note(&format!("{name} skipped: {}", exit::explain_error(&error.into())))
+                }
             }
-        } else if name.strip_suffix(PARTIAL_SUFFIX).is_some_and(is_generated) && is_abandoned(&entry) {
+        } else if name.strip_suffix(PARTIAL_SUFFIX).is_some_and(is_generated_name) && is_abandoned(&entry) {
             remove(directory, &name)?;
         }
     }
@@ -74,7 +76,7 @@ fn is_abandoned(entry: &DirEntry) -> bool {
 fn remove(directory: &Path, name: &str) -> anyhow::Result<()> {
     match fs::remove_file(directory.join(name)) {
         Ok(()) => output::note(&format!("{name} removed")),
-        // Several machines may share the directory.
+        // Another machine that shares the directory may already have deleted the file.
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error).with_context(|| format!("cannot remove {name}")),
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::{Value, json};
 use tessera_node::backup::{BackupContents, KeyReport};
 
-use super::{display_time, rfc3339};
+use super::{display_time, format_rfc3339};
 use crate::output::{self, Format};
 
 /// Prints the summary. `checked` is true if the command tried to decrypt the backup's secrets.
@@ -33,8 +33,8 @@ fn as_json(path: &Path, content: &BackupContents, checked: bool) -> Value {
         .iter()
         .map(|key| {
             json!({
-                "id": key.id.0, "check": key.check, "sealed": key.sealed, "pins": key.pins,
-                "opened": checked && key.is_available && key.unreadable == 0,
+                "id": key.id.0, "check": key.check, "sealed": key.sealed, "pins": key.pin_count,
+                "opened": checked && key.is_available && key.unreadable_count == 0,
             })
         })
         .collect();
@@ -44,7 +44,7 @@ fn as_json(path: &Path, content: &BackupContents, checked: bool) -> Value {
         "node": header.node,
         "version": header.version,
         "level": header.level,
-        "taken_at": rfc3339(header.taken_at),
+        "taken_at": format_rfc3339(header.taken_at),
         "revision": header.revision,
         "records": header.records,
         "counts": content.counts,
@@ -59,7 +59,11 @@ fn as_text(path: &Path, content: &BackupContents, checked: bool) -> Vec<String> 
     let mut lines = vec![
         format!("{}: complete and correct", path.display()),
         format!("cluster   {}, node {}", header.cluster, header.node),
-        format!("taken     {} at revision {}", display_time(&rfc3339(header.taken_at)), header.revision),
+        format!(
+            "taken     {} at revision {}",
+            display_time(&format_rfc3339(header.taken_at)),
+            header.revision
+        ),
         format!("format    level {}, version {}", header.level, header.version),
     ];
     let counts: Vec<String> = content.counts.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
@@ -83,16 +87,16 @@ fn as_text(path: &Path, content: &BackupContents, checked: bool) -> Vec<String> 
 fn required_key_lines(keys: &[KeyReport], checked: bool) -> Vec<String> {
     let mut needed: Vec<KeyReport> = keys.iter().filter(|key| key.sealed > 0).cloned().collect();
     if let Some(newest) = needed.iter_mut().max_by_key(|key| key.id) {
-        newest.pins += keys.iter().filter(|key| key.sealed == 0).map(|key| key.pins).sum::<u64>();
+        newest.pin_count += keys.iter().filter(|key| key.sealed == 0).map(|key| key.pin_count).sum::<u64>();
     }
     let line = |key: KeyReport| {
-        let state = match (checked, key.is_available, key.unreadable) {
+        let state = match (checked, key.is_available, key.unreadable_count) {
             (false, ..) => "not checked",
             (true, false, _) => "key not provided",
             (true, true, 0) => "all opened",
             (true, true, _) => "some failed to decrypt",
         };
-        let KeyReport { id, check, sealed, pins, .. } = key;
+        let KeyReport { id, check, sealed, pin_count: pins, .. } = key;
         format!(
             "needs     cluster key {} (check value {check}): {sealed} secrets ({state}), {pins} PINs",
             id.0
@@ -112,10 +116,10 @@ mod tests {
         let key = |id, sealed, pins| KeyReport {
             id: KeyId(id),
             sealed,
-            pins,
+            pin_count: pins,
             check: format!("c{id}"),
             is_available: true,
-            unreadable: 0,
+            unreadable_count: 0,
         };
         let current = "needs     cluster key 2 (check value c2): 512 secrets (all opened), 505 PINs";
         assert_eq!(required_key_lines(&[key(1, 0, 500), key(2, 512, 5)], true), [current]);

@@ -42,7 +42,7 @@ impl Account {
             .with_context(|| format!("cannot give {USER} access to {path}"))
     }
 
-    /// Creates the backup directory. An existing directory is never taken from its owner.
+    /// Creates the backup directory. The owner of an existing directory is never changed.
     pub(super) fn prepare_directory(self, directory: &Path) -> anyhow::Result<()> {
         let name = directory.display();
         if let Ok(metadata) = fs::metadata(directory) {
@@ -81,16 +81,16 @@ pub(super) fn check_schedule(schedule: &str) -> anyhow::Result<()> {
 /// Lets the service write to `directory`, and changes the timer if a schedule is given.
 pub(super) fn configure(directory: &Path, schedule: Option<&str>) -> anyhow::Result<()> {
     let name = directory.display();
-    write_drop_in(
+    write_systemd_drop_in(
         SERVICE,
         &format!("[Unit]\nRequiresMountsFor={name}\n\n[Service]\nReadWritePaths={name}\n"),
     )?;
     schedule.map_or(Ok(()), |schedule| {
-        write_drop_in(TIMER, &format!("[Timer]\nOnCalendar=\nOnCalendar={schedule}\n"))
+        write_systemd_drop_in(TIMER, &format!("[Timer]\nOnCalendar=\nOnCalendar={schedule}\n"))
     })
 }
 
-fn write_drop_in(unit: &str, settings: &str) -> anyhow::Result<()> {
+fn write_systemd_drop_in(unit: &str, settings: &str) -> anyhow::Result<()> {
     let directory = format!("/etc/systemd/system/{unit}.d");
     let path = format!("{directory}/50-tessera.conf");
     fs::create_dir_all(directory)
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directories_must_be_usable_in_the_unit() {
+    fn directories_must_be_usable_in_the_systemd_unit() {
         for path in ["/var/backups/tessera", "/mnt/nas-1/otp_2.d/", "/homes/otp"] {
             assert_eq!(parse_directory(path), Ok(path.into()));
         }

@@ -36,8 +36,8 @@ const RECHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// The `ConfigMap` key that holds the bootstrap nonce. The pod manifest exposes it as an environment variable.
 const FOUNDER_KEY: &str = "founder";
 const NONCE_BYTES_MAX: u64 = 64;
-/// A dummy `cluster.join` entry that matches no machine. Only the first machine in that list may bootstrap, so this
-/// prevents a second bootstrap even if the marker is only visible through environment variables.
+/// A dummy `cluster.join` entry that matches no machine. Only the first machine in that list may bootstrap, so the
+/// dummy entry prevents a second bootstrap even if the marker is only visible through environment variables.
 const PLACEHOLDER_PEER: &str = "the-former-cluster.invalid:7580";
 
 /// Returns the error and recovery instructions shown when the marker exists but its cluster is unreachable.
@@ -50,12 +50,12 @@ pub(super) fn recovery_message(marker: Option<&str>) -> String {
     )
 }
 
-/// Returns true if the `cluster.join` list came from a marker.
+/// Returns true if the `cluster.join` list came from a bootstrap marker.
 pub(super) fn is_from_marker(join: &[String]) -> bool {
     join.iter().any(|peer| peer == PLACEHOLDER_PEER)
 }
 
-/// This machine's view of the marker.
+/// This machine's view of the cluster's bootstrap marker.
 pub(super) struct Marker {
     name: String,
     /// The file that stores this machine's nonce.
@@ -64,7 +64,7 @@ pub(super) struct Marker {
     api: Result<KubernetesApi, String>,
     /// The bootstrap nonce read from the environment. Set only if the marker existed when this process started.
     known_founder: Option<String>,
-    first_attempt: Option<Instant>,
+    first_attempt_at: Option<Instant>,
     /// Whether the marker existed according to the last response.
     exists: bool,
     /// When the marker was last found to belong to another machine.
@@ -83,7 +83,7 @@ enum ApiError {
 impl Marker {
     /// Creates a handle for the marker `name`. `nonce_file` must be on the same volume as the data directory.
     pub(super) fn new(name: &str, nonce_file: PathBuf) -> Self {
-        let api = KubernetesApi::in_cluster().map_err(|error| exit::explain(&error));
+        let api = KubernetesApi::in_cluster().map_err(|error| exit::explain_error(&error));
         Self { known_founder: std::env::var(FOUNDER_KEY).ok(), ..Self::with_api(name, nonce_file, api) }
     }
 
@@ -94,7 +94,7 @@ impl Marker {
             nonce_file,
             api,
             known_founder: None,
-            first_attempt: None,
+            first_attempt_at: None,
             exists: false,
             conflict_seen_at: None,
         }
@@ -104,8 +104,8 @@ impl Marker {
         &self.name
     }
 
-    /// Claims the right to bootstrap the cluster by creating the marker. If the marker cannot be created and
-    /// none has been seen, the bootstrap proceeds without one, as it does outside Kubernetes.
+    /// Claims the right to bootstrap the cluster by creating the marker. If the marker cannot be created and no
+    /// existing marker has been found, the bootstrap proceeds without a marker, as it does outside Kubernetes.
     ///
     /// # Errors
     /// Returns the reason if a cluster may already exist.
@@ -113,8 +113,8 @@ impl Marker {
         if self.conflict_seen_at.is_some_and(|seen| seen.elapsed() < RECHECK_INTERVAL) {
             return Err(recovery_message(Some(&self.name)));
         }
-        let started = *self.first_attempt.get_or_insert_with(Instant::now);
-        let nonce = self.own_nonce().map_err(|error| exit::explain(&error))?;
+        let started = *self.first_attempt_at.get_or_insert_with(Instant::now);
+        let nonce = self.own_nonce().map_err(|error| exit::explain_error(&error))?;
         if self.known_founder.as_ref().is_some_and(|founder| *founder != nonce) {
             return Err(recovery_message(Some(&self.name)));
         }
@@ -141,7 +141,7 @@ impl Marker {
             (Ok(_), Err(ApiError::Transient(problem))) => return Err(problem),
             (Err(_), _) if self.exists => return Err(recovery_message(Some(&self.name))),
             (Err(ApiError::Permanent(problem)), Ok(None) | Err(ApiError::Permanent(_))) => problem,
-            // The API server may recover.
+            // Keep retrying until the timeout, because the Kubernetes API server may recover.
             (Err(ApiError::Permanent(problem) | ApiError::Transient(problem)), _)
                 if started.elapsed() < API_RETRY_TIMEOUT =>
             {
@@ -278,7 +278,7 @@ impl KubernetesApi {
         name: Option<&str>,
         object: Option<&Value>,
     ) -> Result<(StatusCode, Value), ApiError> {
-        let failed = |error: anyhow::Error| ApiError::Transient(exit::explain(&error));
+        let failed = |error: anyhow::Error| ApiError::Transient(exit::explain_error(&error));
         let token = std::fs::read_to_string(&self.token)
             .with_context(|| format!("cannot read {}", self.token.display()))
             .map_err(failed)?;
@@ -311,7 +311,7 @@ mod tests {
         url: String,
         stored: Arc<Mutex<Option<Value>>>,
         /// Injected faults: the status to return for each HTTP method.
-        fault: Arc<Mutex<Vec<(&'static str, u16)>>>,
+        injected_faults: Arc<Mutex<Vec<(&'static str, u16)>>>,
     }
 
     impl MockApiServer {
@@ -366,7 +366,7 @@ mod tests {
                     stream.get_mut().write_all((head + &reply).as_bytes()).unwrap();
                 }
             });
-            Self { url, stored, fault }
+            Self { url, stored, injected_faults: fault }
         }
 
         /// Returns the marker as seen by a freshly started machine that uses the given volume.
@@ -376,7 +376,7 @@ mod tests {
             {
                 std::fs::write(volume.join(name), text).unwrap();
             }
-            let api = KubernetesApi::new(&self.url, volume).map_err(|error| exit::explain(&error));
+            let api = KubernetesApi::new(&self.url, volume).map_err(|error| exit::explain_error(&error));
             Marker::with_api("otp-founded", volume.join("number"), api)
         }
     }
@@ -414,7 +414,7 @@ mod tests {
     async fn bootstrap_proceeds_without_api_access() {
         let volume = tempfile::tempdir().unwrap();
         let server = MockApiServer::start();
-        *server.fault.lock().unwrap() = vec![("POST", 403), ("GET", 403)];
+        *server.injected_faults.lock().unwrap() = vec![("POST", 403), ("GET", 403)];
         assert_eq!(server.marker(volume.path()).claim().await, Ok(()));
         let mut without_api =
             Marker::with_api("otp-founded", volume.path().join("number"), Err("no account".to_owned()));
@@ -423,10 +423,10 @@ mod tests {
         for faults in
             [vec![("POST", 500), ("GET", 500)], vec![("POST", 403), ("GET", 429)], vec![("POST", 401)]]
         {
-            *server.fault.lock().unwrap() = faults;
+            *server.injected_faults.lock().unwrap() = faults;
             let mut marker = server.marker(volume.path());
             assert!(marker.claim().await.is_err());
-            marker.first_attempt = Instant::now().checked_sub(API_RETRY_TIMEOUT);
+            marker.first_attempt_at = Instant::now().checked_sub(API_RETRY_TIMEOUT);
             assert_eq!(marker.claim().await, Ok(()));
         }
     }
@@ -437,16 +437,16 @@ mod tests {
         let (first, second) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         assert_eq!(server.marker(first.path()).claim().await, Ok(()));
         for status in [401, 403, 429, 500] {
-            *server.fault.lock().unwrap() = vec![("POST", status)];
+            *server.injected_faults.lock().unwrap() = vec![("POST", status)];
             let mut marker = server.marker(second.path());
-            marker.first_attempt = Instant::now().checked_sub(API_RETRY_TIMEOUT);
+            marker.first_attempt_at = Instant::now().checked_sub(API_RETRY_TIMEOUT);
             assert!(marker.claim().await.unwrap_err().contains("a cluster already exists"), "{status}");
-            // A known marker blocks the bootstrap even if it can no longer be read.
-            *server.fault.lock().unwrap() = vec![("POST", status), ("GET", status)];
+            // Once the marker is known to exist, it blocks the bootstrap even if it can no longer be read.
+            *server.injected_faults.lock().unwrap() = vec![("POST", status), ("GET", status)];
             marker.conflict_seen_at = None;
             assert!(marker.claim().await.is_err(), "{status}");
             // The marker does not block the machine that created it.
-            *server.fault.lock().unwrap() = vec![("POST", status)];
+            *server.injected_faults.lock().unwrap() = vec![("POST", status)];
             assert_eq!(server.marker(first.path()).claim().await, Ok(()), "{status}");
         }
     }

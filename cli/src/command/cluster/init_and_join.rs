@@ -128,7 +128,7 @@ async fn wait_until_ready(
     let client = connection.anonymous_client(std::slice::from_ref(url))?;
     let action = format!("node {id} to start");
     let waiting = progress::wait(&action, Duration::from_secs(seconds), async || {
-        if let Some(reason) = start_request::refusal(&config.node.data_dir) {
+        if let Some(reason) = start_request::read_refusal(&config.node.data_dir) {
             anyhow::bail!("the cluster rejected node {id}: {reason}");
         }
         let health = client.readyz().await.into_iter().next();

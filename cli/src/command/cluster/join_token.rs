@@ -11,7 +11,7 @@ use crate::command::connection::Connection;
 use crate::output::{self, Format};
 
 /// Default join token lifetime for `replace`, in seconds. The command also waits this long for the new node.
-const REPLACE_SECONDS: u64 = 3600;
+const REPLACE_TOKEN_LIFETIME_SECONDS: u64 = 3600;
 
 #[derive(Args, Debug)]
 pub(crate) struct Token {
@@ -25,8 +25,8 @@ pub(crate) struct Replace {
     /// ID of the node to replace
     #[arg(value_name = "OLD")]
     old: u64,
-    /// Lifetime of the join token in seconds, and the time to wait for the replacement
-    #[arg(long, value_name = "SECONDS", default_value_t = REPLACE_SECONDS)]
+    /// Lifetime of the join token in seconds; also how long to wait for the replacement node
+    #[arg(long, value_name = "SECONDS", default_value_t = REPLACE_TOKEN_LIFETIME_SECONDS)]
     lifetime: u64,
     /// Print the join token without waiting for the new node
     #[arg(long)]

@@ -61,7 +61,7 @@ pub(crate) struct Provision {
 
 /// How the machine becomes a member of the cluster.
 enum Membership {
-    /// The machine is already the member with this ID.
+    /// The machine is already a cluster member, with this node ID.
     Existing(u64),
     /// The machine bootstraps a new cluster.
     Bootstrap,
@@ -127,7 +127,7 @@ impl Provision {
         mark: Option<&mut Marker>,
     ) -> anyhow::Result<Membership> {
         let config = &mut machine.config;
-        let position = config.cluster.join.iter().position(|peer| *peer == config.cluster.advertise);
+        let position = config.cluster.join.iter().position(|peer| *peer == config.cluster.advertised_address);
         let mut discovery = None;
         if let Some(position) = position {
             // The machine has no data yet, so its position in the list serves as a temporary ID.
@@ -153,11 +153,11 @@ impl Provision {
         let started = Instant::now();
         let mut last_message = String::new();
         loop {
-            let mut reason = match request_invitation(connection, &config.cluster.advertise).await {
+            let mut reason = match request_invitation(connection, &config.cluster.advertised_address).await {
                 Ok(invitation) => return Ok(Membership::Join(invitation)),
                 // Retrying a rejected login would only fill the audit log.
                 Err(error) if exit::code(&error) != exit::UNREACHABLE => return Err(error),
-                Err(error) => exit::explain(&error),
+                Err(error) => exit::explain_error(&error),
             };
             if let Some(discovery) = founder {
                 let mut may_bootstrap = discovery.ensure_no_cluster().await;
@@ -207,7 +207,7 @@ impl Machine {
             );
             return Err(UsageError(text).into());
         };
-        let advertised = config.cluster.advertise.rsplit_once(':').map_or("", |(host, _)| host);
+        let advertised = config.cluster.advertised_address.rsplit_once(':').map_or("", |(host, _)| host);
         let mut hosts = vec![advertised.trim_matches(['[', ']']).to_owned()];
         hosts.extend(options.host.iter().filter(|host| **host != advertised).cloned());
         let ca = read_ca(&config.cluster.tls.ca, &options.ca_key)?;
@@ -238,7 +238,8 @@ impl Machine {
         config.node.id = 1;
         remove_directory(&config.node.data_dir)?;
         let secret = BackupSecret::Key(BackupKey::load(key)?);
-        let report = backup::restore(backup, &secret, &config, RestoreOptions { now: now(), advance })?;
+        let report =
+            backup::restore(backup, &secret, &config, RestoreOptions { now: now(), otps_to_skip: advance })?;
         output::note(&format!("{}: {} records restored", backup.display(), report.header.records));
         Ok(())
     }
@@ -263,7 +264,7 @@ impl Machine {
     }
 
     fn issue_certificate(&self, id: u64) -> anyhow::Result<()> {
-        let issued = tls::new_node(&self.ca, &self.config.cluster.id, id, &self.hosts)?;
+        let issued = tls::issue_node_certificate(&self.ca, &self.config.cluster.id, id, &self.hosts)?;
         let files = &self.config.cluster.tls;
         file::replace_secret(&files.private_key, issued.private_key_pem.as_bytes())?;
         Ok(file::replace_secret(&files.certificate, issued.certificate_pem.as_bytes())?)
@@ -298,7 +299,8 @@ fn remove_directory(path: &Path) -> anyhow::Result<()> {
     }
 }
 
-/// Requests a node ID and join token. A machine that has lost its data replaces its former node.
+/// Requests a node ID and join token. If this machine has lost its data, the new node replaces the node that previously
+/// ran here.
 async fn request_invitation(connection: &Connection, advertise: &str) -> anyhow::Result<Invitation> {
     let admin = connection.connect().await?;
     let status = admin.client.cluster_status().await?;
@@ -327,7 +329,7 @@ async fn is_removed(connection: &Connection, id: u64) -> bool {
             if !matches!(error.downcast_ref(), Some(ClientError::Connect { .. })) {
                 output::note(&format!(
                     "failed to check whether node {id} is still a member: {}",
-                    exit::explain(&error)
+                    exit::explain_error(&error)
                 ));
             }
             false

@@ -111,7 +111,8 @@ impl Shrink {
         }
     }
 
-    /// Handles an unreachable cluster without blocking the deployment, which may be meant to start or repair it.
+    /// Handles an unreachable cluster without blocking the deployment, because the purpose of the deployment may be to
+    /// start or repair the cluster.
     ///
     /// Fails only if members would be dropped: a member that disappears without leaving still counts towards
     /// the quorum, which goes unnoticed until the next node fails.
@@ -169,26 +170,30 @@ mod tests {
         ClusterStatus { nodes: nodes.collect(), ..ClusterStatus::default() }
     }
 
-    fn keep(ids: &[&str]) -> Vec<String> {
+    fn keep_arguments(ids: &[&str]) -> Vec<String> {
         ids.iter().map(|id| format!("otp{id}:7580")).collect()
     }
 
     #[test]
     fn unreachable_nodes_are_removed_first_then_the_newest() {
         let status = cluster(&[("1", true), ("2", true), ("3", false), ("10", true), ("9", true)]);
-        let to_remove = members_to_remove(&status, &keep(&["1", "2"])).unwrap();
+        let to_remove = members_to_remove(&status, &keep_arguments(&["1", "2"])).unwrap();
         assert_eq!(to_remove.iter().map(|node| node.id.as_str()).collect::<Vec<_>>(), ["3", "10", "9"]);
-        assert!(members_to_remove(&status, &keep(&["1", "2", "3", "9", "10", "11"])).unwrap().is_empty());
+        assert!(
+            members_to_remove(&status, &keep_arguments(&["1", "2", "3", "9", "10", "11"]))
+                .unwrap()
+                .is_empty()
+        );
     }
 
     #[test]
     fn shrinking_below_quorum_is_rejected() {
         let status = cluster(&[("1", true), ("2", false), ("3", true)]);
-        assert!(members_to_remove(&status, &keep(&["1", "2"])).is_err());
+        assert!(members_to_remove(&status, &keep_arguments(&["1", "2"])).is_err());
         assert!(
-            members_to_remove(&status, &keep(&["7"])).is_err(),
+            members_to_remove(&status, &keep_arguments(&["7"])).is_err(),
             "a mistyped address must not remove everything"
         );
-        assert!(members_to_remove(&status, &keep(&["1", "3"])).is_ok());
+        assert!(members_to_remove(&status, &keep_arguments(&["1", "3"])).is_ok());
     }
 }

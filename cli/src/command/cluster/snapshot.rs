@@ -55,7 +55,7 @@ impl Snapshot {
             nodes.map(|node| (node.id.as_str(), node.snapshot.unwrap_or_default())).collect();
         let lines: Vec<String> =
             positions.iter().map(|(id, index)| format!("node {id}: snapshot up to entry {index}")).collect();
-        output::results(connection.format(), lines, &json!({ "snapshots": positions }))?;
+        output::print_results(connection.format(), lines, &json!({ "snapshots": positions }))?;
         let failed: Vec<String> = requests
             .into_iter()
             .filter_map(|requests| Some(format!("node {}: {}", requests.node, requests.problem?)))

@@ -69,9 +69,9 @@ pub(super) struct NodeLayout {
     pub(super) data_dir: PathBuf,
     pub(super) log: PathBuf,
     pub(super) url: String,
-    pub(super) http: String,
+    pub(super) http_address: String,
     pub(super) cluster: String,
-    pub(super) radius: Option<String>,
+    pub(super) radius_address: Option<String>,
 }
 
 /// Returns the number of HTTP threads per node. The processors are divided among the nodes, which share one machine,
@@ -131,7 +131,8 @@ impl DevDir {
                 (layout.directory.join("node.pem"), layout.directory.join("node-key.pem"));
             if !certificate.exists() {
                 let hosts = ["127.0.0.1".to_owned(), "localhost".to_owned()];
-                tls::new_node(&ca, &self.state.cluster_id, id.into(), &hosts)?.create(&certificate, &key)?;
+                tls::issue_node_certificate(&ca, &self.state.cluster_id, id.into(), &hosts)?
+                    .create(&certificate, &key)?;
             }
             if !layout.config.exists() {
                 fs::write(&layout.config, self.node_config(id))?;
@@ -142,7 +143,7 @@ impl DevDir {
 
     fn write_if_missing(&self, name: &str, content: &str) -> anyhow::Result<()> {
         let path = self.path.join(name);
-        if path.exists() { Ok(()) } else { Ok(file::create_secret(&path, content.as_bytes())?) }
+        if path.exists() { Ok(()) } else { Ok(file::create_secret_file(&path, content.as_bytes())?) }
     }
 
     fn write(&self) -> anyhow::Result<()> {
@@ -163,13 +164,13 @@ impl DevDir {
              [http]\nlisten = \"{}\"\nurl = \"{}\"\nplain = true\ntrusted_proxies = [\"127.0.0.1\"]\n\
              # This node's share of the CPU cores.\nthreads = {threads}\n\n\
              [session]\ncookie_secure = false\n",
-            self.state.cluster_id, layout.cluster, layout.cluster, layout.http, layout.url
+            self.state.cluster_id, layout.cluster, layout.cluster, layout.http_address, layout.url
         );
         if bootstrap {
             // Writing to a string cannot fail.
             let _ = write!(text, "\n[admin]\nuser = \"{ADMIN}\"\npassword_file = \"../admin-password\"\n");
         }
-        if let Some(radius) = &layout.radius {
+        if let Some(radius) = &layout.radius_address {
             let _ = write!(text, "\n[radius]\nlisten = \"{radius}\"\n");
         }
         for member in 1..=self.state.nodes {
@@ -191,19 +192,22 @@ impl DevDir {
             data_dir: directory.join("data"),
             log: directory.join("node.log"),
             url: format!("http://{http}"),
-            http,
+            http_address: http,
             cluster: format!("127.0.0.1:{}", self.state.cluster_port.saturating_add(offset)),
-            radius: self.state.radius_port.map(|port| format!("127.0.0.1:{}", port.saturating_add(offset))),
+            radius_address: self
+                .state
+                .radius_port
+                .map(|port| format!("127.0.0.1:{}", port.saturating_add(offset))),
             directory,
         }
     }
 
-    pub(super) fn ids(&self) -> std::ops::RangeInclusive<u16> {
+    pub(super) fn node_ids(&self) -> std::ops::RangeInclusive<u16> {
         1..=self.state.nodes
     }
 
     pub(super) fn urls(&self) -> Vec<String> {
-        self.ids().map(|id| self.node(id).url).collect()
+        self.node_ids().map(|id| self.node(id).url).collect()
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -214,24 +218,24 @@ impl DevDir {
         &self.state.admin_password
     }
 
-    pub(super) const fn demo(&self) -> Option<&DemoSeeds> {
+    pub(super) const fn demo_seeds(&self) -> Option<&DemoSeeds> {
         self.state.demo.as_ref()
     }
 
     /// Records the demo seeds, so that the demo data is not created again.
-    pub(super) fn save_demo(&mut self, demo: DemoSeeds) -> anyhow::Result<()> {
+    pub(super) fn save_demo_seeds(&mut self, demo: DemoSeeds) -> anyhow::Result<()> {
         self.state.demo = Some(demo);
         self.write()
     }
 
     /// Checks that all ports are free before any node is started.
     pub(super) fn check_ports(&self) -> anyhow::Result<()> {
-        for id in self.ids() {
+        for id in self.node_ids() {
             let layout = self.node(id);
-            for address in [&layout.http, &layout.cluster] {
+            for address in [&layout.http_address, &layout.cluster] {
                 TcpListener::bind(address).with_context(|| format!("cannot bind {address} for node {id}"))?;
             }
-            if let Some(address) = &layout.radius {
+            if let Some(address) = &layout.radius_address {
                 UdpSocket::bind(address)
                     .with_context(|| format!("cannot bind {address} (UDP) for node {id}"))?;
             }
@@ -241,7 +245,7 @@ impl DevDir {
 
     /// Writes `cluster.json` for programs that use the cluster.
     pub(super) fn write_cluster_file(&self, pids: &[u32]) -> anyhow::Result<()> {
-        let nodes: Vec<_> = self.ids().zip(pids).map(|(id, pid)| node_entry(self, id, *pid)).collect();
+        let nodes: Vec<_> = self.node_ids().zip(pids).map(|(id, pid)| node_entry(self, id, *pid)).collect();
         let admin = json!({ "user": ADMIN, "password": self.state.admin_password });
         let content = serde_json::to_vec_pretty(&json!({ "nodes": nodes, "admin": admin }))?;
         Ok(file::replace_secret(&self.path.join("cluster.json"), &content)?)
@@ -263,7 +267,8 @@ impl State {
             nodes: options.nodes.unwrap_or(1),
             http_port: options.http_port.unwrap_or(HTTP_PORT),
             cluster_port: options.cluster_port.unwrap_or(CLUSTER_PORT),
-            // A custom HTTP port suggests a second cluster, which would collide on the default RADIUS port.
+            // A custom HTTP port suggests that another cluster is already running, so the default RADIUS port is not
+            // used, to avoid a conflict.
             radius_port: options.radius_port.or(options.http_port.is_none().then_some(RADIUS_PORT)),
             admin_password: password,
             demo: None,
@@ -333,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn processors_are_split_with_at_least_one_thread_per_node() {
+    fn cpus_are_divided_among_nodes_with_at_least_one_thread_each() {
         let thread_counts =
             [(2, 1), (2, 3), (8, 3), (1, 5)].map(|(processors, nodes)| threads_per_node(processors, nodes));
         assert_eq!(thread_counts, [2, 1, 3, 1]);
@@ -353,7 +358,7 @@ mod tests {
     fn generated_configurations_are_valid_and_consistent() {
         let temp = tempfile::tempdir().unwrap();
         let directory = prepare_dir(temp.path(), options()).unwrap();
-        for id in directory.ids() {
+        for id in directory.node_ids() {
             let config = NodeConfig::load(&directory.node(id).config, []).unwrap();
             assert_eq!(config.check_files(), Vec::<String>::new());
             assert_eq!(config.node.id, u64::from(id));

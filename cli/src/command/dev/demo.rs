@@ -37,11 +37,11 @@ pub(super) struct ExampleLogin {
 /// Creates the demo data if it is missing, and computes the next OTP of the HOTP token.
 pub(super) async fn set_up(client: &Client, directory: &mut DevDir) -> anyhow::Result<ExampleLogin> {
     client.login(ADMIN, directory.admin_password()).await?;
-    let demo = match directory.demo() {
+    let demo = match directory.demo_seeds() {
         Some(demo) => demo.clone(),
         None => {
             let demo = enroll(client, directory).await?;
-            directory.save_demo(demo.clone())?;
+            directory.save_demo_seeds(demo.clone())?;
             demo
         }
     };
@@ -71,7 +71,7 @@ async fn enroll(client: &Client, directory: &DevDir) -> anyhow::Result<DemoSeeds
         ..Policy::default()
     };
     client.set_policy(&policy, false).await?;
-    client.set_config("selfservice.url", &directory.node(*directory.ids().start()).url, None).await?;
+    client.set_config("selfservice.url", &directory.node(*directory.node_ids().start()).url, None).await?;
     let demo = DemoSeeds { hotp_seed: random_seed()?, totp_seed: random_seed()? };
     for (token_type, serial, login, seed) in
         [("hmac", HOTP_SERIAL, "alice", &demo.hotp_seed), ("totp", TOTP_SERIAL, "bob", &demo.totp_seed)]
@@ -94,8 +94,8 @@ async fn enroll(client: &Client, directory: &DevDir) -> anyhow::Result<DemoSeeds
 impl ExampleLogin {
     /// Returns three example commands: log in, replay the OTP on another node, and show the token.
     pub(super) fn curl_lines(&self, directory: &DevDir) -> [String; 3] {
-        let first = directory.node(*directory.ids().start()).url;
-        let last = directory.node(*directory.ids().end()).url;
+        let first = directory.node(*directory.node_ids().start()).url;
+        let last = directory.node(*directory.node_ids().end()).url;
         let otp = &self.otp;
         let cookie_jar = shell_quote(&directory.path().join("cookies.txt").display().to_string());
         let password = shell_quote(&format!("password={}", directory.admin_password()));

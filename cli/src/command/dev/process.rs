@@ -32,7 +32,7 @@ impl Children {
         let stop = watch::Sender::new(false);
         let (exit_tx, exits) = mpsc::channel(16);
         let mut children = Self { pids: Vec::new(), exits, stop, tasks: JoinSet::new() };
-        for id in directory.ids() {
+        for id in directory.node_ids() {
             let child = spawn(directory, id).with_context(|| format!("cannot start node {id}"))?;
             children.pids.push(child.id().unwrap_or_default());
             let (stopping, exit_tx) = (children.stop.subscribe(), exit_tx.clone());
@@ -62,7 +62,7 @@ impl Children {
         self.exits.recv().await
     }
 
-    /// Returns the message for a node that has already exited, without waiting.
+    /// If a node has already exited, returns a message that describes its exit. Does not block.
     pub(super) fn try_next_exit(&mut self) -> Option<String> {
         self.exits.try_recv().ok()
     }
@@ -111,7 +111,7 @@ async fn supervise(mut child: Child, mut shutdown: watch::Receiver<bool>) -> Opt
         _ = shutdown.wait_for(|stop| *stop) => drop(input),
     }
     if timeout(STOP_TIMEOUT, child.wait()).await.is_err() {
-        // The child may have exited in the meantime.
+        // Ignore errors, because the child process may already have exited.
         let _ = child.kill().await;
     }
     None

@@ -29,7 +29,7 @@ fn warning_text(policy: &Policy, existing: &[Policy], login: &str) -> Option<Str
     {
         return None;
     }
-    // The first administrative policy also restricts the `cluster` scope.
+    // Creating the first policy for administrators also restricts the `cluster` scope.
     let restricts_cluster = *scope != Scope::Cluster.name()
         && !existing.iter().any(|existing| is_admin_scope(&existing.scope) || existing.scope == "system");
     let restricted_scopes =

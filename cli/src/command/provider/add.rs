@@ -71,7 +71,7 @@ pub(crate) struct Add {
     /// File containing the account password or OAuth client secret; `-` reads it from standard input [default: prompt]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<String>,
-    /// Sender: an address for email, a phone number for voice calls, SMPP and presets
+    /// Sender: an email address for email providers; a phone number for voice, SMPP and preset providers
     #[arg(long, value_name = "SENDER")]
     from: Option<String>,
     /// SMS: name of the gateway's phone number parameter
@@ -102,7 +102,7 @@ pub(crate) struct Add {
     #[arg(long, value_name = "SECONDS")]
     seconds: Option<String>,
     /// Additional setting by its API name, such as `MSISDN=true`; may be repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = setting)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_setting)]
     set: Vec<(String, Value)>,
     /// Remove a setting; may be repeated
     #[arg(long, value_name = "NAME")]
@@ -116,7 +116,7 @@ pub(crate) struct Add {
 }
 
 /// Parses `NAME=VALUE`. A value that is not valid JSON is taken as a string.
-fn setting(text: &str) -> Result<(String, Value), String> {
+fn parse_setting(text: &str) -> Result<(String, Value), String> {
     let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
     Ok((name.trim().to_owned(), value))
@@ -148,11 +148,12 @@ impl Add {
             settings.0.retain(|key, _| supported_fields(class).any(|field| field.key == key));
         }
         self.unset.iter().for_each(|key| settings.remove(key));
-        // Apply these twice: first to suppress the prompts for their values, then to override the other flags.
+        // Apply the named settings twice: first to suppress the prompts for their values, then to override the other
+        // flags.
         self.apply_named_settings(&mut settings, known_class);
         if let Some(class) = known_class {
             self.check_flags(class)?;
-            self.fill(&mut settings, class, existing.is_some())?;
+            self.populate_settings(&mut settings, class, existing.is_some())?;
         }
         self.apply_named_settings(&mut settings, known_class);
         let timeout = self.seconds.clone().or_else(|| existing.map(|existing| existing.timeout));
@@ -176,7 +177,7 @@ impl Add {
         test_result.context("the provider was saved; rerun the command to correct its settings")
     }
 
-    /// Applies `--set` and the flags that stand for one fixed key.
+    /// Applies `--set` and the flags that always map to the same setting key.
     fn apply_named_settings(&self, settings: &mut Settings, class: Option<ProviderClass>) {
         for (field, value) in [(OAUTH_URL, &self.oauth_url), (OAUTH_CLIENT_ID, &self.oauth_client_id)] {
             if let Some(value) = value {
@@ -196,7 +197,8 @@ impl Add {
         }
     }
 
-    /// Rejects certificates that the class cannot use, and warns about other flags that do not apply to it.
+    /// Rejects certificates that the provider class cannot use, and warns about other flags that do not apply to that
+    /// class.
     fn check_flags(&self, class: ProviderClass) -> Result<(), UsageError> {
         for (flag, path, role) in [
             ("--ca-certificate", &self.ca_certificate, Role::CaCertificate),
@@ -206,7 +208,7 @@ impl Add {
                 return Err(UsageError(format!("{flag} does not apply to this provider class")));
             }
         }
-        let flags = |class| fields(class).iter().filter_map(|field| self.flag(field));
+        let flags = |class| fields(class).iter().filter_map(|field| self.flag_for_field(field));
         let unused: BTreeSet<&str> = ProviderClass::all()
             .flat_map(flags)
             .filter(|(flag, value)| value.is_some() && flags(class).all(|(used, _)| used != *flag))
@@ -219,7 +221,12 @@ impl Add {
         Ok(())
     }
 
-    fn fill(&self, settings: &mut Settings, class: ProviderClass, exists: bool) -> anyhow::Result<()> {
+    fn populate_settings(
+        &self,
+        settings: &mut Settings,
+        class: ProviderClass,
+        exists: bool,
+    ) -> anyhow::Result<()> {
         for field in fields(class) {
             match (field.role, &self.ca_certificate) {
                 _ if field.is_secret() => self.fill_password(settings, class, field)?,
@@ -240,14 +247,14 @@ impl Add {
                         settings.set(field.key, prompt::read_text(path)?);
                     }
                 }
-                _ => self.fill_text(settings, class, field, exists)?,
+                _ => self.fill_text_field(settings, class, field, exists)?,
             }
         }
         Ok(())
     }
 
-    /// Returns the name and value of the flag for a field, if there is one.
-    fn flag(&self, field: &Field) -> Option<(&'static str, Option<&String>)> {
+    /// Returns the name and value of the command-line flag that sets `field`, if such a flag exists.
+    fn flag_for_field(&self, field: &Field) -> Option<(&'static str, Option<&String>)> {
         Some(match (field.role, field.key) {
             (Some(Role::Server), _) => ("--server", self.server.as_ref()),
             (Some(Role::Account), _) => ("--account", self.account.as_ref()),
@@ -262,7 +269,7 @@ impl Add {
     }
 
     /// Sets a field from its flag, its current value, a prompt or its default, in that order.
-    fn fill_text(
+    fn fill_text_field(
         &self,
         settings: &mut Settings,
         class: ProviderClass,
@@ -270,12 +277,12 @@ impl Add {
         exists: bool,
     ) -> anyhow::Result<()> {
         let is_set = !settings.text(field.key).is_empty() || self.set.iter().any(|(key, _)| key == field.key);
-        // The default sender address is only a placeholder.
+        // Ask for the sender address even though it has a default, because the default is only a placeholder.
         let is_required = (field.presence == Presence::Required && !is_local(class))
             || (class == ProviderClass::SmtpEmail && field.role == Some(Role::Sender));
         // REST providers have no default parameter names, so use the HTTP provider's defaults.
         let default = by_key(fields(ProviderClass::HttpSms), field.key).unwrap_or(field).default_value();
-        let value = match self.flag(field) {
+        let value = match self.flag_for_field(field) {
             Some((_, Some(given))) => given.clone(),
             _ if is_set || field.is_advanced => return Ok(()),
             None if is_required => prompt::prompt_field(field, &format!("--set {}=…", field.key), "")?,
@@ -284,9 +291,9 @@ impl Add {
                 match prompt::prompt_field(
                     field,
                     flag,
-                    if default.is_empty() { prompt::NONE } else { default },
+                    if default.is_empty() { prompt::EMPTY_FIELD_ANSWER } else { default },
                 )? {
-                    answer if answer == prompt::NONE => return Ok(()),
+                    answer if answer == prompt::EMPTY_FIELD_ANSWER => return Ok(()),
                     answer => answer,
                 }
             }
@@ -305,7 +312,7 @@ impl Add {
         field: &Field,
     ) -> anyhow::Result<()> {
         let Some(account) = by_role(fields(class), Role::Account) else { return Ok(()) };
-        let has_account = !matches!(settings.text(account.key), "" | prompt::NONE);
+        let has_account = !matches!(settings.text(account.key), "" | prompt::EMPTY_FIELD_ANSWER);
         if !has_account {
             settings.remove(account.key);
         }
@@ -325,7 +332,8 @@ fn find_class(name: &str) -> Option<ProviderClass> {
     Channel::ALL.into_iter().find_map(|channel| ProviderClass::find(channel, name))
 }
 
-/// Returns true for classes without a server. They are configured with `--set` and have no connection to test.
+/// Returns true for provider classes that do not connect to a server. They are configured with `--set` and have no
+/// connection to test.
 fn is_local(class: ProviderClass) -> bool {
     by_role(fields(class), Role::Server).is_none()
 }

@@ -52,7 +52,7 @@ pub(crate) struct Add {
     /// passwd: path of the file on every node
     #[arg(long, value_name = "FILE")]
     file: Option<String>,
-    /// passwd: store the file's contents in the cluster, so that all nodes share them
+    /// For passwd resolvers, store the file's contents in the cluster so that all nodes share them
     #[arg(long, requires = "file")]
     in_cluster: bool,
     /// LDAP: server URLs in order of preference, separated by commas; SQL: database host
@@ -192,7 +192,7 @@ impl Add {
             (Some(Role::Server), _) => {
                 ("--server", self.server.as_ref(), if is_sql { "localhost" } else { "" })
             }
-            (Some(Role::Account), _) => ("--account", self.account.as_ref(), prompt::NONE),
+            (Some(Role::Account), _) => ("--account", self.account.as_ref(), prompt::EMPTY_FIELD_ANSWER),
             (_, "fileName") => ("--file", self.file.as_ref(), ""),
             (_, "LDAPBASE") => ("--base", self.base.as_ref(), ""),
             (_, "Driver") => ("--driver", self.driver.as_ref(), "postgresql"),
@@ -223,7 +223,7 @@ impl Add {
                 (None, ..) if field.role == Some(Role::StartTls) => field.default_value().to_owned(),
                 (None, ..) => continue,
             };
-            let is_anonymous = field.role == Some(Role::Account) && value == prompt::NONE;
+            let is_anonymous = field.role == Some(Role::Account) && value == prompt::EMPTY_FIELD_ANSWER;
             all.insert(field.key.to_owned(), if is_anonymous { String::new() } else { value });
         }
         Ok(all)

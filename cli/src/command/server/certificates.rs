@@ -16,14 +16,15 @@ use crate::command::timestamp::now;
 use crate::exit;
 
 const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
-/// A certificate and its key are replaced one after the other, so a brief mismatch is normal.
+/// Number of failed reloads before a warning is logged. The certificate file and the key file are not replaced at the
+/// same instant, so a brief mismatch is normal.
 const FAILURES_BEFORE_WARNING: u32 = 3;
 
 #[derive(Clone)]
 pub(super) struct ListenerCertificates {
     tls: Tls,
-    https: Option<WatchedPair>,
-    node: WatchedPair,
+    https: Option<WatchedCertificateFiles>,
+    node: WatchedCertificateFiles,
 }
 
 impl ListenerCertificates {
@@ -33,13 +34,15 @@ impl ListenerCertificates {
             return Ok(None);
         }
         let files = config.http.tls.as_ref();
-        let https =
-            files.map(|files| WatchedPair::load(&files.certificate, &files.private_key)).transpose()?;
+        let https = files
+            .map(|files| WatchedCertificateFiles::load(&files.certificate, &files.private_key))
+            .transpose()?;
         let days_left = https.as_ref().map(|https| https.current.days_left);
         if let Some(days) = days_left.filter(|days| *days < tls::EXPIRY_WARNING_DAYS) {
             tracing::warn!(certificate.days = days, "the HTTPS certificate expires soon");
         }
-        let node = WatchedPair::load(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
+        let node =
+            WatchedCertificateFiles::load(&config.cluster.tls.certificate, &config.cluster.tls.private_key)?;
         let certificates = Self { tls: Tls::new(node.pem(), None)?, https, node };
         certificates.install()?;
         Ok(Some(certificates))
@@ -49,7 +52,7 @@ impl ListenerCertificates {
         self.https.is_some().then(|| self.tls.clone())
     }
 
-    /// RADIUS over TLS uses the HTTPS certificate, or the node certificate if there is none.
+    /// RADIUS over TLS uses the HTTPS certificate, or the node certificate if no HTTPS certificate is configured.
     pub(super) const fn for_radius(&self) -> &Tls {
         &self.tls
     }
@@ -57,21 +60,22 @@ impl ListenerCertificates {
     fn install(&self) -> anyhow::Result<()> {
         let public = self.https.as_ref().unwrap_or(&self.node);
         // Internal clients trust the cluster CA and connect by the names in the node certificate.
-        let hosts = self.node.current.hosts.iter().filter(|host| !public.current.covers(host));
-        self.tls.renew_internal(hosts.cloned().collect(), self.node.pem())?;
+        let hosts = self.node.current.hosts.iter().filter(|host| !public.current.covers_host(host));
+        self.tls.renew_internal_certificate(hosts.cloned().collect(), self.node.pem())?;
         Ok(self.tls.renew(public.pem())?)
     }
 
     pub(super) async fn watch(mut self, node: Node) {
         loop {
-            node.certificates().set_https(self.https.as_ref().and_then(|https| https.current.expires_at));
+            node.certificates()
+                .set_https_expiry(self.https.as_ref().and_then(|https| https.current.expires_at));
             tokio::time::sleep(RELOAD_INTERVAL).await;
             let mut has_changed = self.node.reload().await;
             if let Some(https) = &mut self.https {
                 has_changed |= https.reload().await;
             }
             if has_changed && let Err(error) = self.install() {
-                tracing::warn!(error = %exit::explain(&error), "failed to install the new certificate");
+                tracing::warn!(error = %exit::explain_error(&error), "failed to install the new certificate");
             }
         }
     }
@@ -79,21 +83,21 @@ impl ListenerCertificates {
 
 /// A certificate file and a key file, with their last usable contents.
 #[derive(Clone)]
-struct WatchedPair {
+struct WatchedCertificateFiles {
     certificate: PathBuf,
     private_key: PathBuf,
     current: Arc<ServerTls>,
     /// The latest error, and how many times in a row it has occurred.
-    failure: Option<(String, u32)>,
+    last_failure: Option<(String, u32)>,
 }
 
-impl WatchedPair {
+impl WatchedCertificateFiles {
     fn load(certificate: &Path, private_key: &Path) -> anyhow::Result<Self> {
         Ok(Self {
             current: Arc::new(tls::load_server(certificate, private_key)?),
             certificate: certificate.to_owned(),
             private_key: private_key.to_owned(),
-            failure: None,
+            last_failure: None,
         })
     }
 
@@ -106,11 +110,11 @@ impl WatchedPair {
         let loaded = match self.read().await {
             Ok(loaded) => loaded,
             Err(error) => {
-                self.record_failure(exit::explain(&error));
+                self.record_failure(exit::explain_error(&error));
                 return false;
             }
         };
-        self.failure = None;
+        self.last_failure = None;
         if loaded.certificate_pem == self.current.certificate_pem {
             return false;
         }
@@ -133,11 +137,11 @@ impl WatchedPair {
     }
 
     fn record_failure(&mut self, error: String) {
-        let repeated = self.failure.take().filter(|(previous, _)| *previous == error);
+        let repeated = self.last_failure.take().filter(|(previous, _)| *previous == error);
         let count = repeated.map_or(1, |(_, count)| count.saturating_add(1));
         if count == FAILURES_BEFORE_WARNING {
             tracing::warn!(%error, "failed to reload a certificate, keeping the previous one");
         }
-        self.failure = Some((error, count));
+        self.last_failure = Some((error, count));
     }
 }

@@ -16,7 +16,7 @@ use tessera_node::{Node, NodeConfig, tls};
 
 use super::finish::{ADMIN, NewNode};
 use super::installation::{ClusterSettings, Installation};
-use super::machine::{HOST_QUESTION, MachineOptions, RADIUS_PORT, parse_host};
+use super::machine::{HOST_PROMPT, MachineOptions, RADIUS_PORT, parse_host};
 use super::token::Invitation;
 use crate::command::connection::{self, Connection};
 use crate::command::prompt;
@@ -39,7 +39,7 @@ pub(super) struct Create {
     /// Additional name for the certificates of all nodes, such as a load balancer's; may be repeated
     #[arg(long, value_name = "HOST", value_parser = parse_host)]
     alias: Vec<String>,
-    /// Lifetime of node certificates in seconds; they are renewed halfway through
+    /// Lifetime of node certificates in seconds; a certificate is renewed after half of its lifetime
     #[arg(long, value_name = "SECONDS", default_value_t = Renewal::DEFAULT_LIFETIME_SECONDS)]
     #[arg(value_parser = value_parser!(u64).range(Renewal::LIFETIME_SECONDS))]
     certificate_lifetime: u64,
@@ -50,7 +50,7 @@ impl Create {
         let mut installation = Installation::new(&self.machine)?;
         let host_name = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         let host =
-            prompt::value_or_prompt(self.machine.host.clone(), "--host", HOST_QUESTION, host_name.trim())?;
+            prompt::value_or_prompt(self.machine.host.clone(), "--host", HOST_PROMPT, host_name.trim())?;
         let machine = self.machine.resolve(&host, || {
             let question = "Serve RADIUS for VPN gateways and firewalls?";
             Ok((prompt::is_interactive() && prompt::ask_yes_no(question)?).then_some(RADIUS_PORT))
@@ -68,7 +68,8 @@ impl Create {
         };
         installation.prepare(&machine)?;
         let config = installation.configure(&machine, &cluster)?;
-        // The runtime is dropped before the service starts, and with it every task that holds the data directory.
+        // The runtime is dropped before the service starts. This stops every task that still has the data directory
+        // open.
         let invitations = tokio::runtime::Runtime::new()?
             .block_on(self.bootstrap(config.clone(), password.clone(), &ca.certificate_pem))
             .context("failed to create the cluster")?;
@@ -82,7 +83,9 @@ impl Create {
         loop {
             let input = match &self.admin_password_file {
                 Some(path) => prompt::read_secret(path)?,
-                None if prompt::is_interactive() => prompt::new_secret(&format!("New password for {ADMIN}"))?,
+                None if prompt::is_interactive() => {
+                    prompt::prompt_for_new_secret(&format!("New password for {ADMIN}"))?
+                }
                 None => return Err(UsageError("--admin-password-file is missing".to_owned()).into()),
             };
             let password = SecretText::from(input.expose());
@@ -109,7 +112,7 @@ impl Create {
         let node = Node::start(config).await?;
         let result = tokio::select! {
             invitations = self.invite(&node, ca_pem) => invitations,
-            fatal = node.failure() => Err(fatal.into()),
+            fatal = node.wait_for_fatal_error() => Err(fatal.into()),
             () = tokio::time::sleep(BOOTSTRAP_TIMEOUT) => Err(anyhow::anyhow!("the node did not become ready")),
         };
         node.shutdown().await;

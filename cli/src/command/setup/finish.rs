@@ -1,4 +1,4 @@
-//! The last steps on every machine: start the service, say what to do next, and run the doctor.
+//! The final setup steps on every machine: start the service, print the next steps, and run the `doctor` checks.
 
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -24,12 +24,12 @@ pub(super) const ADMIN: &str = "admin";
 const READY_TIMEOUT: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// A node whose files are complete.
+/// A new node for which setup has written all files.
 pub(super) struct NewNode {
     pub(super) config_file: PathBuf,
     pub(super) config: NodeConfig,
     pub(super) invitations: Vec<Invitation>,
-    /// The administrator's password, on the first machine.
+    /// The administrator's password. Set only when setting up the first machine.
     pub(super) password: Option<SecretText>,
 }
 
@@ -57,9 +57,9 @@ impl NewNode {
         if connection.format() == Format::Text {
             format!("{status}\n\n{}\n", self.next_steps()).lines().for_each(output::line);
         }
-        let report = if should_start { self.doctor(connection).await } else { Ok(None) };
+        let report = if should_start { self.run_doctor(connection).await } else { Ok(None) };
         let report = report.unwrap_or_else(|error| {
-            output::note(&format!("failed to run the doctor: {}", exit::explain(&error)));
+            output::note(&format!("failed to run the doctor: {}", exit::explain_error(&error)));
             None
         });
         if connection.format() == Format::Json {
@@ -84,23 +84,26 @@ impl NewNode {
         let NodeConfig { node, cluster, http, .. } = &self.config;
         let address = (Ipv4Addr::LOCALHOST, http.listen.port()).into();
         let client = PinnedClient::new(address, &cluster.id, &prompt::read_text(&cluster.tls.ca)?)?;
-        output::note(&format!("waiting for node {} at {} to become ready", node.id, cluster.advertise));
+        output::note(&format!(
+            "waiting for node {} at {} to become ready",
+            node.id, cluster.advertised_address
+        ));
         let deadline = Instant::now() + READY_TIMEOUT;
         while let Err(error) = client.check_ready().await {
-            if let Some(reason) = start_request::refusal(&node.data_dir) {
+            if let Some(reason) = start_request::read_refusal(&node.data_dir) {
                 anyhow::bail!("the cluster rejected the node: {reason}");
             }
             anyhow::ensure!(
                 Instant::now() < deadline,
                 "{error}; check that all nodes can reach each other's cluster port, including {}",
-                cluster.advertise
+                cluster.advertised_address
             );
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
 
-    fn has_generated_https(&self) -> bool {
+    fn has_generated_https_certificate(&self) -> bool {
         self.config
             .http
             .tls
@@ -117,7 +120,7 @@ impl NewNode {
             format!("  TCP {} to clients and joining machines", http.listen.port()),
         ];
         lines.extend(radius.listen.map(|address| format!("  UDP {} to RADIUS clients", address.port())));
-        if self.has_generated_https() {
+        if self.has_generated_https_certificate() {
             lines.push(format!("HTTPS clients need the CA certificate {ca}"));
         }
         lines.push("\nBack up these files once, and store them apart from your data backups:".to_owned());
@@ -134,10 +137,11 @@ impl NewNode {
         lines.join("\n") + "\n"
     }
 
-    /// Runs the doctor, and saves the session of a login. Returns `None` if there are no credentials.
-    async fn doctor(&self, options: &Connection) -> anyhow::Result<Option<DoctorReport>> {
+    /// Runs the `doctor` checks. If this requires a login, the session is saved. Returns `None` if there are no
+    /// credentials.
+    async fn run_doctor(&self, options: &Connection) -> anyhow::Result<Option<DoctorReport>> {
         let mut connection = Connection { url: vec![self.config.http.url.clone()], ..options.clone() };
-        if self.has_generated_https() {
+        if self.has_generated_https_certificate() {
             connection.ca = Some(self.config.cluster.tls.ca.clone());
         }
         let password = match &self.password {

@@ -34,12 +34,12 @@ pub(super) struct Installation {
     owner: Option<(u32, u32)>,
     /// The files and directories to remove on failure, oldest first.
     created: Vec<PathBuf>,
-    /// Whether the content of the data directory is this command's own and must be removed on failure.
+    /// Whether this command created the contents of the data directory and must therefore remove them on failure.
     has_unfinished_data: bool,
 }
 
 impl Installation {
-    /// Checks that the machine has no node yet, without changing anything.
+    /// Checks that no node is installed on this machine yet. Makes no changes.
     pub(super) fn new(options: &MachineOptions) -> anyhow::Result<Self> {
         let (config_dir, data_dir, owner) = match options.dir.as_ref().map(std::path::absolute).transpose()? {
             Some(dir) => (dir.clone(), dir.join("data"), None),
@@ -51,7 +51,7 @@ impl Installation {
                 (
                     "/etc/tessera".into(),
                     "/var/lib/tessera".into(),
-                    Some((service_id("-u")?, service_id("-g")?)),
+                    Some((service_account_id("-u")?, service_account_id("-g")?)),
                 )
             }
         };
@@ -60,7 +60,8 @@ impl Installation {
         Ok(Self { config_dir, data_dir, owner, created: Vec::new(), has_unfinished_data: false })
     }
 
-    /// Writes what does not depend on the cluster, so that most failures happen before a token is used up.
+    /// Writes everything that does not depend on the cluster first, so that most failures happen before the single-use
+    /// setup token is redeemed.
     pub(super) fn prepare(&mut self, machine: &Machine) -> anyhow::Result<()> {
         for dir in [self.config_dir.clone(), self.data_dir.clone()] {
             let missing: Vec<&Path> = dir.ancestors().take_while(|dir| !dir.exists()).collect();
@@ -69,7 +70,7 @@ impl Installation {
                 self.created.push(dir.to_owned());
             }
         }
-        // Only one of several concurrent commands can create this file.
+        // Creating this file acts as a lock: if several commands run concurrently, only one succeeds.
         self.write(CONFIG_FILE, b"")?;
         ensure_absent(entries(&self.data_dir))?;
         self.has_unfinished_data = true;
@@ -99,14 +100,15 @@ impl Installation {
 
     fn write(&mut self, name: &str, content: &[u8]) -> anyhow::Result<()> {
         let path = self.config_dir.join(name);
-        let result = file::create_secret(&path, content);
+        let result = file::create_secret_file(&path, content);
         if !result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::AlreadyExists) {
             self.created.push(path);
         }
         Ok(result?)
     }
 
-    /// Hands the files to the service and keeps them. Returns the path of the configuration file.
+    /// Completes the installation: makes the service account the owner of the created files, and keeps the files
+    /// instead of cleaning them up. Returns the path of the configuration file.
     pub(super) fn commit(mut self) -> anyhow::Result<PathBuf> {
         let config_file = self.config_dir.join(CONFIG_FILE);
         if let Some((user, group)) = self.owner {
@@ -129,7 +131,7 @@ impl Installation {
 
 impl Drop for Installation {
     fn drop(&mut self) {
-        // Errors are ignored: the command is already failing, and the next run names any file that is left.
+        // Errors are ignored: the command is already failing, and the next run reports any leftover files.
         if self.has_unfinished_data {
             for path in entries(&self.data_dir) {
                 let _ = fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path));
@@ -150,13 +152,14 @@ fn ensure_absent(paths: impl IntoIterator<Item = PathBuf>) -> anyhow::Result<()>
     }
 }
 
-/// Lists a directory, which may be missing or the root of a file system.
+/// Lists a directory's entries. A missing directory counts as empty. `lost+found` is skipped, because the directory may
+/// be the root of a file system.
 fn entries(dir: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
     paths.filter(|path| !path.ends_with("lost+found")).collect()
 }
 
-/// Changes the owner of a tree. Only `path` itself may be a symbolic link to a directory.
+/// Recursively changes the owner of a directory tree. Only `path` itself may be a symbolic link to a directory.
 fn change_owner(path: &Path, user: u32, group: u32) -> io::Result<()> {
     let status = Command::new("chown")
         .args(["-R", "-P", &format!("{user}:{group}")])
@@ -165,7 +168,7 @@ fn change_owner(path: &Path, user: u32, group: u32) -> io::Result<()> {
     if status.success() { Ok(()) } else { Err(io::Error::other(format!("chown failed with {status}"))) }
 }
 
-fn service_id(option: &str) -> anyhow::Result<u32> {
+fn service_account_id(option: &str) -> anyhow::Result<u32> {
     let output = Command::new("id").args([option, SERVICE_USER]).output().context("failed to run `id`")?;
     let id = String::from_utf8_lossy(&output.stdout).trim().parse().ok();
     id.with_context(|| format!("there is no user {SERVICE_USER}; install the package, or pass --dir"))
@@ -173,7 +176,8 @@ fn service_id(option: &str) -> anyhow::Result<u32> {
 
 fn config_text(machine: &Machine, cluster: &ClusterSettings<'_>, data_dir: &Path) -> String {
     let ClusterSettings { id, node, certificate_lifetime, .. } = cluster;
-    let (advertise, aliases, data_dir) = (&machine.advertise, json!(cluster.aliases), data_dir.display());
+    let (advertise, aliases, data_dir) =
+        (&machine.advertise_address, json!(cluster.aliases), data_dir.display());
     let listen = |port: u16, default: u16| {
         if port == default { String::new() } else { format!("listen = \"{}\"\n", wildcard_address(port)) }
     };

@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 
 use super::finish::NewNode;
 use super::installation::{ClusterSettings, Installation};
-use super::machine::{HOST_QUESTION, HTTP_PORT, MachineOptions, host_and_port, parse_host};
+use super::machine::{HOST_PROMPT, HTTP_PORT, MachineOptions, host_and_port, parse_host};
 use super::pinned_client::PinnedClient;
 use crate::command::connection::Connection;
 use crate::command::prompt;
@@ -61,12 +61,12 @@ impl Join {
         let (client, info) = PinnedClient::discover(server, &token).await?;
         let host = match &self.machine.host {
             Some(host) => host.clone(),
-            None if prompt::is_interactive() => prompt::ask(HOST_QUESTION, &own_address.to_string())?,
+            None if prompt::is_interactive() => prompt::ask(HOST_PROMPT, &own_address.to_string())?,
             None => own_address.to_string(),
         };
         let machine = self.machine.resolve(&host, || Ok(info.radius_port))?;
         installation.prepare(&machine)?;
-        let form = [("secret", token.secret.expose()), ("address", machine.advertise.as_str())];
+        let form = [("secret", token.secret.expose()), ("address", machine.advertise_address.as_str())];
         let keys: Keys = client.post("/cluster/setup/redeem", &form).await.context("failed to join")?;
         let key = Zeroizing::new(keys.cluster_key);
         let cluster = ClusterSettings {

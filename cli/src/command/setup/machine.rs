@@ -1,4 +1,4 @@
-//! The options and questions that the first machine and joining machines share.
+//! Command-line options and prompts that are used both to set up the first machine and to join further machines.
 
 use std::net::{TcpListener, ToSocketAddrs as _, UdpSocket};
 use std::path::PathBuf;
@@ -14,7 +14,7 @@ use crate::exit::UsageError;
 pub(super) const HTTP_PORT: u16 = 7480;
 pub(super) const CLUSTER_PORT: u16 = 7580;
 pub(super) const RADIUS_PORT: u16 = 1812;
-pub(super) const HOST_QUESTION: &str = "Name or address of this machine for nodes and clients";
+pub(super) const HOST_PROMPT: &str = "Name or address of this machine for nodes and clients";
 
 #[derive(Args, Debug)]
 pub(super) struct MachineOptions {
@@ -50,14 +50,14 @@ pub(super) struct MachineOptions {
     pub(super) no_start: bool,
 }
 
-/// The checked settings of this machine.
+/// The validated settings of this machine.
 pub(super) struct Machine {
     /// The cluster address as `host:port`.
-    pub(super) advertise: String,
+    pub(super) advertise_address: String,
     pub(super) http_port: u16,
     pub(super) cluster_port: u16,
     pub(super) radius_port: Option<u16>,
-    /// The operator's own certificate.
+    /// The HTTPS certificate supplied by the operator, if any.
     pub(super) https: Option<ServerTls>,
 }
 
@@ -93,7 +93,13 @@ impl MachineOptions {
         };
         self.check_ports(radius_port)?;
         let Self { http_port, cluster_port, .. } = *self;
-        Ok(Machine { advertise, http_port, cluster_port, radius_port, https: self.https()? })
+        Ok(Machine {
+            advertise_address: advertise,
+            http_port,
+            cluster_port,
+            radius_port,
+            https: self.load_https_certificate()?,
+        })
     }
 
     fn check_ports(&self, radius_port: Option<u16>) -> anyhow::Result<()> {
@@ -113,11 +119,12 @@ impl MachineOptions {
         Ok(())
     }
 
-    fn https(&self) -> anyhow::Result<Option<ServerTls>> {
+    fn load_https_certificate(&self) -> anyhow::Result<Option<ServerTls>> {
         const QUESTION: &str = "Use your own HTTPS certificate instead of a generated one?";
         let (certificate, key) = match self.https_certificate.clone().zip(self.https_key.clone()) {
             Some(files) => files,
-            // With --host, a script that happens to run on a terminal is not held up.
+            // Do not prompt if `--host` was given, so that a script running in a terminal is not blocked waiting for
+            // input.
             None if self.host.is_none() && prompt::is_interactive() && prompt::ask_yes_no(QUESTION)? => (
                 prompt::ask("Certificate chain file", "")?.into(),
                 prompt::ask("Private key file", "")?.into(),

@@ -1,7 +1,7 @@
 //! An HTTPS client that trusts only the cluster's CA.
 //!
-//! It asks for the name that all node certificates share, so a node presents that certificate even if browsers get
-//! another one.
+//! The client requests the TLS server name that all node certificates share, so a node presents its cluster certificate
+//! even if it serves a different certificate to browsers.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -16,7 +16,8 @@ use tessera_node::setup_token::SetupToken;
 use tessera_node::tls;
 use zeroize::Zeroizing;
 
-/// Longer than the longest commit timeout, so that a slow cluster does not waste a token.
+/// Longer than the longest commit timeout, so that the client does not give up on a slow cluster after its single-use
+/// setup token has been consumed.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(70);
 const REPLY_BYTES_MAX: usize = 1024 * 1024;
 const INFO_PATH: &str = "/cluster/setup";
@@ -34,7 +35,8 @@ pub(super) struct PinnedClient {
 }
 
 fn builder() -> ClientBuilder {
-    // No connection is kept, because the server may close it while the operator answers a question.
+    // Connections are not reused, because the server may close an idle connection while the operator is answering a
+    // prompt.
     reqwest::Client::builder()
         .no_proxy()
         .redirect(reqwest::redirect::Policy::none())
@@ -51,7 +53,8 @@ impl PinnedClient {
         Ok(Self { http, url: format!("https://{name}:{}", server.port()) })
     }
 
-    /// Fetches the CA over an unverified connection, compares it with the token, and connects again with that CA.
+    /// Fetches the CA certificate over an unverified connection, checks it against the fingerprint in the setup token,
+    /// and then reconnects using that CA.
     pub(super) async fn discover(
         server: SocketAddr,
         token: &SetupToken,
@@ -61,7 +64,7 @@ impl PinnedClient {
             .await
             .with_context(|| format!("failed to get the cluster's CA from {server}"))?;
         anyhow::ensure!(
-            token.pins(&claimed.ca),
+            token.matches_ca(&claimed.ca),
             "the CA at {server} does not match the setup token: the token was altered, or this is another cluster"
         );
         let client = Self::new(server, &claimed.cluster, &claimed.ca)?;
@@ -79,7 +82,7 @@ impl PinnedClient {
         send(self.http.post(format!("{}{path}", self.url)).form(form)).await
     }
 
-    /// Fails with the node's own explanation unless it is ready.
+    /// Checks that the node is ready. If it is not, fails with the reason that the node reports.
     pub(super) async fn check_ready(&self) -> anyhow::Result<()> {
         let response = self.http.get(format!("{}/readyz", self.url)).send().await;
         let response = response.context("the node is not running yet")?;
@@ -101,7 +104,8 @@ async fn send<T: DeserializeOwned>(request: RequestBuilder) -> anyhow::Result<T>
     value(serde_json::from_slice(&body).context("the reply is not JSON")?)
 }
 
-/// Extracts the value or the error from a reply. Parse errors are dropped, because they may quote a key.
+/// Extracts the value or the error from a reply. The details of a parse error are discarded, because they could contain
+/// a secret key.
 pub(super) fn value<T: DeserializeOwned>(mut reply: Value) -> anyhow::Result<T> {
     if let Some(message) = reply.pointer("/result/error/message").and_then(Value::as_str) {
         anyhow::bail!("{message}");

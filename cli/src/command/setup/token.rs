@@ -32,7 +32,7 @@ pub(super) struct Invitation {
 
 impl Invitation {
     pub(super) fn command(&self) -> String {
-        // A shell would take the brackets of an IPv6 address for a pattern.
+        // Quote an IPv6 address, because a shell would interpret its brackets as a glob pattern.
         let quote = if self.address.starts_with('[') { "'" } else { "" };
         format!("sudo tessera setup join {quote}{}{quote} --token {}", self.address, self.token)
     }

@@ -14,7 +14,7 @@ const MAX_CONCURRENT_REQUESTS: usize = 8;
 /// Maximum number of attempts per request while the cluster is unreachable.
 const MAX_ATTEMPTS: u32 = 6;
 /// Maximum number of serials listed in a prompt or failure report.
-pub(super) const LISTED_MAX: usize = 10;
+pub(super) const LISTED_ITEMS_MAX: usize = 10;
 
 /// Sends an idempotent request, retrying while the cluster is unreachable. `request` receives the attempt
 /// number.
@@ -67,7 +67,7 @@ where
             Err(problem) => failed.push((String::new(), problem.to_string())),
         }
         if show_progress {
-            output::progress(&output::progress_bar(done, total));
+            output::print_progress(&output::progress_bar(done, total));
         }
     }
     if show_progress {
@@ -86,7 +86,7 @@ pub(super) fn report(format: Format, done: &str, total: usize, failed: &Failures
         output::json(&json!({ done: changed, "failed": rows }))?;
     } else {
         print_changed(format, done, u64::try_from(changed)?)?;
-        for (serial, reason) in failed.iter().take(LISTED_MAX) {
+        for (serial, reason) in failed.iter().take(LISTED_ITEMS_MAX) {
             output::note(&format!("{serial}: {reason}"));
         }
     }

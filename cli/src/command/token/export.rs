@@ -64,7 +64,7 @@ impl Export {
         let mut write_line = |line: &str| match &mut file {
             Some(file) => file.write_all(line.as_bytes()).context("cannot write the file"),
             None => {
-                output::raw(line.as_bytes());
+                output::print_raw(line.as_bytes());
                 Ok(())
             }
         };
@@ -89,11 +89,11 @@ impl Export {
                 write_line(&line(&cells(token).into_iter().chain(owner_cells).collect::<Vec<_>>()))?;
             }
             if output::stderr_is_terminal() && self.output.is_some() && found.pages > 1 {
-                output::progress(&format!("page {page} of {}", found.pages));
+                output::print_progress(&format!("page {page} of {}", found.pages));
             }
             if found.pages <= i64::try_from(page).unwrap_or(i64::MAX) {
                 if output::stderr_is_terminal() && self.output.is_some() {
-                    output::progress("");
+                    output::print_progress("");
                 }
                 break;
             }
@@ -135,13 +135,13 @@ fn cells(token: &TokenRow) -> [String; 16] {
         token.created_at.clone(),
         token.last_success_at.clone(),
         token.last_match_at.clone(),
-        token.info.as_str().map_or_else(|| token.info.to_string(), compact),
+        token.info.as_str().map_or_else(|| token.info.to_string(), compact_json),
         token.description.clone(),
     ]
 }
 
 /// Reformats JSON onto one line. Other text is returned unchanged.
-fn compact(text: &str) -> String {
+fn compact_json(text: &str) -> String {
     match serde_json::from_str::<serde_json::Value>(text) {
         Ok(value) => value.to_string(),
         Err(_) => text.to_owned(),

@@ -26,7 +26,7 @@ Existing tokens with the same seed are left unchanged, so you can safely rerun a
 /// Maximum number of attempts for an interrupted import.
 const MAX_ATTEMPTS: usize = 5;
 /// Maximum number of failed rows to print; `--report` includes all of them.
-const LISTED_MAX: usize = 50;
+const LISTED_ROWS_MAX: usize = 50;
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum FileFormat {
@@ -35,7 +35,7 @@ enum FileFormat {
     /// CSV: serial, key, type, digits or suite, time step, hash
     #[value(name = "oathcsv", alias = "oath-csv")]
     OathCsv,
-    /// Either CSV dialect of Yubico's tools
+    /// CSV from Yubico's tools, in either of their two formats
     #[value(name = "yubikeycsv", alias = "yubikey-csv")]
     YubikeyCsv,
     /// Feitian XML
@@ -51,7 +51,7 @@ enum FileFormat {
 /// How to interpret the user names in a token file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum OwnerFormat {
-    /// Use the names as logins
+    /// Use the owner names in the file as login names, unchanged
     AsWritten,
     /// Strip the domain from email-style names
     WithoutDomain,
@@ -249,11 +249,11 @@ impl Import {
             output::line("");
         }
         let problem_rows = || progress.rows.iter().filter(|row| !row.reason.is_empty());
-        for ImportRow { line, serial, outcome, reason } in problem_rows().take(LISTED_MAX) {
+        for ImportRow { line, serial, outcome, reason } in problem_rows().take(LISTED_ROWS_MAX) {
             let serial = if serial.is_empty() { String::new() } else { format!(" {serial}") };
             output::line(&format!("line {line}{serial}: {outcome}: {reason}"));
         }
-        let hidden = problem_rows().count().saturating_sub(LISTED_MAX);
+        let hidden = problem_rows().count().saturating_sub(LISTED_ROWS_MAX);
         if hidden > 0 {
             output::line(&format!("and {hidden} more; use --report FILE for the full list"));
         }
@@ -282,7 +282,7 @@ async fn send(
         let mut on_line = |line| {
             progress.record(line);
             if show_progress {
-                output::progress(&output::progress_bar(progress.done, progress.total));
+                output::print_progress(&output::progress_bar(progress.done, progress.total));
             }
         };
         let result = client.import_tokens(&parameters, name, content, &mut on_line).await;

@@ -6,7 +6,7 @@ use tessera_client::{Client, InitRequest, Secret};
 use tessera_core::algo::otpauth::OtpParameters;
 use tessera_core::policy::app_support::APP_WARNING;
 
-use super::list::by_serial;
+use super::list::show_request_for_serial;
 use super::{OwnerOptions, TYPES, terminal_qr};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
@@ -45,7 +45,7 @@ pub(crate) struct Init {
     /// Serial number [default: generated]
     #[arg(long)]
     serial: Option<String>,
-    /// Seed in hexadecimal; for dpw the secret text, for pw the password
+    /// Seed in hexadecimal; for `dpw` tokens, the secret text; for `pw` tokens, the password
     #[arg(long, value_name = "SEED", conflicts_with = "genkey")]
     otpkey: Option<String>,
     /// Generate the seed on the server and show it once; required to replace an existing token's seed
@@ -68,7 +68,7 @@ pub(crate) struct Init {
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
     /// Additional parameter by its API name; may be repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = parameter)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_parameter)]
     param: Vec<(String, String)>,
     #[command(flatten)]
     type_options: TypeOptions,
@@ -82,7 +82,7 @@ struct TypeOptions {
     /// totp: time step in seconds
     #[arg(long, value_name = "SECONDS")]
     time_step: Option<u32>,
-    /// motp, ocra2: PIN to enter on the device
+    /// PIN to enter on the device, for `motp` and `ocra2` tokens
     #[arg(long, value_name = "PIN")]
     device_pin: Option<String>,
     /// pw, spass: allow only one successful login
@@ -156,7 +156,7 @@ impl Init {
         if self.lacks_seed() {
             // A new seed invalidates the existing device, so it must be requested explicitly.
             if let Some(serial) = &self.serial
-                && !client.show_tokens(&by_serial(serial)).await?.rows.is_empty()
+                && !client.show_tokens(&show_request_for_serial(serial)).await?.rows.is_empty()
             {
                 let text = format!("token {serial} already exists; pass --genkey to replace its seed");
                 return Err(UsageError(text).into());
@@ -211,9 +211,9 @@ impl Init {
                 let code = url
                     .as_deref()
                     .zip(output::terminal_width())
-                    .and_then(|(url, width)| terminal_qr::lines(url, width));
+                    .and_then(|(url, width)| terminal_qr::render_lines(url, width));
                 for line in code.into_iter().flatten() {
-                    output::raw(format!("{line}\n").as_bytes());
+                    output::print_raw(format!("{line}\n").as_bytes());
                 }
                 Ok(())
             }
@@ -221,7 +221,7 @@ impl Init {
     }
 }
 
-fn parameter(text: &str) -> Result<(String, String), &'static str> {
+fn parse_parameter(text: &str) -> Result<(String, String), &'static str> {
     let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }

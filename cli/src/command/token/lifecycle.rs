@@ -1,5 +1,5 @@
-//! `tessera token enable`, `disable`, `remove`, `reset` and `unassign`, for one token, a user's tokens or a
-//! filter.
+//! `tessera token enable`, `disable`, `remove`, `reset` and `unassign`, applied to one token, a user's tokens, or the
+//! tokens that match a filter.
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, ClientError, ShowRequest, TokenSelector, UserRef};
 
-use super::batch_runner::{self, LISTED_MAX, print_changed, tokens};
+use super::batch_runner::{self, LISTED_ITEMS_MAX, print_changed, tokens};
 use super::{OwnerOptions, TYPES};
 use crate::command::prompt;
 use crate::command::token_search::{self, FoundTokens};
@@ -64,7 +64,7 @@ impl Change {
 
     /// Changes one token, retrying while the cluster is unreachable. All changes are idempotent, except that
     /// a retried removal finds the token gone if the first response was lost.
-    async fn with_retries(self, client: &Client, serial: &str) -> Result<(), ClientError> {
+    async fn apply_with_retries(self, client: &Client, serial: &str) -> Result<(), ClientError> {
         let selection = &TokenSelector::serial(serial);
         batch_runner::with_retries(|attempt| async move {
             match self.request(client, selection).await {
@@ -188,7 +188,7 @@ impl Selection {
         let total = serials.len();
         let changed = |serial: String| {
             let client = client.clone();
-            async move { change.with_retries(&client, &serial).await }
+            async move { change.apply_with_retries(&client, &serial).await }
         };
         let failed = batch_runner::run_all(serials.into_iter().collect(), String::clone, changed).await;
         batch_runner::report(format, change.past_participle(), total, &failed)
@@ -255,8 +255,8 @@ fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<
         );
         return Err(UsageError(text).into());
     }
-    let mut preview: Vec<&str> = serials.iter().take(LISTED_MAX).map(String::as_str).collect();
-    if serials.len() > LISTED_MAX {
+    let mut preview: Vec<&str> = serials.iter().take(LISTED_ITEMS_MAX).map(String::as_str).collect();
+    if serials.len() > LISTED_ITEMS_MAX {
         preview.push("…");
     }
     output::note(&format!("{number}: {}", preview.join(" ")));

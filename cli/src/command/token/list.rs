@@ -5,10 +5,10 @@ use serde_json::{Map, Value, json};
 use tessera_client::{Client, ShowRequest, TokenPage, TokenRow};
 
 use super::OwnerOptions;
-use crate::command::timestamp::{Timestamp, format_minutes};
+use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::command::token_search::{self, FoundTokens};
 use crate::command::{realm, user};
-use crate::output::{self, Format, plain};
+use crate::output::{self, Format, to_plain_text};
 
 #[derive(Args, Debug)]
 pub(crate) struct List {
@@ -98,7 +98,7 @@ async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyho
     };
     let size = usize::try_from(size)?.max(1);
     let pages = total.div_ceil(size);
-    // Fail like the server does: scripts keep paging until they get an error.
+    // Return an error for a page past the end, as the server does, because scripts keep paging until they get an error.
     anyhow::ensure!(
         page <= u64::try_from(pages)?.max(1),
         "page {page} is out of range; the last page is {pages}"
@@ -113,7 +113,7 @@ async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyho
     })
 }
 
-/// Builds the token table. LOCKED UNTIL comes last and appears only if a token has a timed lock, because
+/// Builds the token table. The `LOCKED UNTIL` column appears only if a token has a timed lock. It comes last because
 /// scripts select columns by position.
 fn columns(tokens: &[TokenRow]) -> (Vec<&'static str>, Vec<Vec<String>>) {
     let mut head = vec!["SERIAL", "TYPE", "OWNER", "REALMS", "ACTIVE", "FAILS", "COUNT", "DESCRIPTION"];
@@ -121,7 +121,7 @@ fn columns(tokens: &[TokenRow]) -> (Vec<&'static str>, Vec<Vec<String>>) {
     if tokens.iter().any(|token| token.locked_until().is_some()) {
         head.push("LOCKED UNTIL");
         for (cells, token) in rows.iter_mut().zip(tokens) {
-            cells.push(token.locked_until().map(format_minutes).unwrap_or_default());
+            cells.push(token.locked_until().map(format_to_the_minute).unwrap_or_default());
         }
     }
     (head, rows)
@@ -168,19 +168,19 @@ fn as_json(token: &TokenRow) -> Value {
     value
 }
 
-pub(super) fn by_serial(serial: &str) -> ShowRequest {
+pub(super) fn show_request_for_serial(serial: &str) -> ShowRequest {
     ShowRequest { serial: Some(serial.to_owned()), ..ShowRequest::default() }
 }
 
 pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyhow::Result<()> {
-    let page = client.show_tokens(&by_serial(serial)).await?;
+    let page = client.show_tokens(&show_request_for_serial(serial)).await?;
     let Some(token) = page.rows.iter().find(|token| token.serial == serial) else {
         anyhow::bail!("token {serial} not found");
     };
     let value = as_json(token);
     match (format, value.as_object()) {
         (Format::Text, Some(fields)) => {
-            let format_value = if output::terminal_width().is_some() { humanize } else { plain };
+            let format_value = if output::terminal_width().is_some() { humanize } else { to_plain_text };
             let rows = fields.iter().map(|(name, value)| vec![name.clone(), format_value(value)]);
             output::table(&["FIELD", "VALUE"], rows);
             Ok(())
@@ -192,7 +192,7 @@ pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyho
 /// Formats a value for a terminal, normalising timestamps, including those inside the JSON-encoded `info`
 /// string.
 fn humanize(value: &Value) -> String {
-    let text = plain(value);
+    let text = to_plain_text(value);
     match serde_json::from_str::<Map<String, Value>>(&text) {
         Ok(fields) => {
             let format_value = |value: Value| {
@@ -206,10 +206,10 @@ fn humanize(value: &Value) -> String {
     }
 }
 
-/// Normalises `text` if it is a timestamp. A bare date is left alone, since it may be a description.
+/// Normalises `text` if it is a timestamp. A bare date is left alone, since it may be the text of a token description.
 fn format_if_timestamp(text: &str) -> String {
     let is_time = text.contains(':') && Timestamp::parse(text).is_ok();
-    if is_time { format_minutes(text) } else { text.to_owned() }
+    if is_time { format_to_the_minute(text) } else { text.to_owned() }
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::Client;
 
-use super::list::by_serial;
+use super::list::show_request_for_serial;
 use super::{Serial, TYPES};
 use crate::command::not_found;
 use crate::command::timestamp::{format_for_output, format_seconds};
@@ -81,7 +81,9 @@ impl Challenges {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let serial = &self.serial.serial;
         let challenges = client.token_challenges(serial, self.all).await?;
-        if challenges.is_empty() && client.show_tokens(&by_serial(serial)).await?.rows.is_empty() {
+        if challenges.is_empty()
+            && client.show_tokens(&show_request_for_serial(serial)).await?.rows.is_empty()
+        {
             not_found::report(format, &format!("token {serial} not found"))?;
         }
         let status =

@@ -1,8 +1,8 @@
 //! Programs and enrolls hardware tokens one at a time.
 //!
-//! Vendor tools write to the devices. They receive secrets on standard input, never on the command line,
-//! where other users of the machine could read them. Only `--print` emits such command lines, for use on
-//! another machine.
+//! Vendor tools write to the devices. They receive secrets on standard input, never on the command line, where other
+//! users of the machine could read them. The only exception is `--print`, which outputs command lines containing
+//! secrets, for use on another machine.
 
 mod etoken;
 mod yubikey;
@@ -40,7 +40,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// Waits until the operator has inserted the next device. Returns `false` if the operator quits.
-fn next_device(description: &str) -> anyhow::Result<bool> {
+fn prompt_for_next_device(description: &str) -> anyhow::Result<bool> {
     output::note(&format!("Insert the next {description} and press Enter, or type x and Enter to quit."));
     let mut line = String::new();
     let length = std::io::stdin().read_line(&mut line).context("cannot read standard input")?;

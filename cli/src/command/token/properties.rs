@@ -121,9 +121,9 @@ impl Limit {
             .into());
         }
         let serials: Vec<&str> = self.serials.iter().map(String::as_str).collect();
-        // The server ignores unknown serials, which would hide a typo.
+        // Check that each serial exists. The server silently ignores unknown serials, so a typo would go unnoticed.
         for serial in &serials {
-            let page = client.show_tokens(&super::list::by_serial(serial)).await?;
+            let page = client.show_tokens(&super::list::show_request_for_serial(serial)).await?;
             anyhow::ensure!(!page.rows.is_empty(), "token {serial} not found");
         }
         client.limit_tokens(&serials, &limits).await?;
@@ -208,7 +208,7 @@ pub(crate) struct SetPin {
 
 impl SetPin {
     /// Sets the PIN that is entered before the OTP.
-    pub(super) async fn otp_pin(self, client: &Client, format: Format) -> anyhow::Result<()> {
+    pub(super) async fn run_set_otp_pin(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let changed = client.set_tokens(&TokenSelector::serial(&self.serial), &[("pin", &self.pin)]).await?;
         anyhow::ensure!(
             changed.values().any(|count| *count > 0),
@@ -219,7 +219,7 @@ impl SetPin {
     }
 
     /// Sets the PIN that is entered on the device.
-    pub(super) async fn device_pin(self, client: &Client, format: Format) -> anyhow::Result<()> {
+    pub(super) async fn set_device_pin(self, client: &Client, format: Format) -> anyhow::Result<()> {
         client.set_user_pin(&self.serial, &self.pin).await?;
         output::result(
             format,
@@ -235,7 +235,7 @@ mod tests {
 
     #[test]
     fn times_are_sent_as_seconds() {
-        // date -u -d '2026-12-01 23:59' +%s
+        // The expected timestamp comes from `date -u -d '2026-12-01 23:59' +%s`.
         for text in ["2026-12-01 23:59", "2026-12-01T23:59", "2026-12-01"] {
             assert_eq!(seconds(text, Timestamp::last_minute).unwrap(), "1796169540");
         }

@@ -9,7 +9,7 @@ const BLACK_ON_WHITE: &str = "\u{1b}[30;107m";
 const RESET_COLORS: &str = "\u{1b}[0m";
 
 /// Renders the QR code with two rows of modules per line of text. Returns `None` if it is wider than `width`.
-pub(super) fn lines(text: &str, width: usize) -> Option<Vec<String>> {
+pub(super) fn render_lines(text: &str, width: usize) -> Option<Vec<String>> {
     // The lowest error correction level gives the smallest symbol, and is enough on a screen.
     let code = QrCode::with_error_correction_level(text, EcLevel::L).ok()?;
     let (size, side) = (code.width(), code.width() + 2 * QUIET_ZONE);

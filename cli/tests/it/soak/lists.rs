@@ -1,4 +1,4 @@
-//! Lists of 100,000 tokens.
+//! Soak tests that list 100,000 tokens.
 
 #[test]
 #[ignore = "soak: imports 100,000 tokens"]

@@ -1,7 +1,8 @@
 //! Sessions with an SMS centre, or SMSC (SMPP 3.4, sections 2 and 3).
 //!
 //! Operators allow few concurrent sessions per account, often just one, so a node sends all messages over one session.
-//! Because other nodes may be waiting, the session is closed once it is idle or a few seconds old.
+//! Because other nodes may be waiting to open a session for the same account, the session is closed once it is idle or
+//! a few seconds old.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,12 +25,12 @@ pub(super) const SUBMIT_SM: u32 = 0x04;
 const DELIVER_SM: u32 = 0x05;
 const UNBIND: u32 = 0x06;
 pub(super) const ENQUIRE_LINK: u32 = 0x15;
-const RESPONSE: u32 = 0x8000_0000;
+const RESPONSE_BIT: u32 = 0x8000_0000;
 /// The response to an invalid PDU.
 const GENERIC_NACK: u32 = 0x8000_0000;
 
 /// SMPP 3.4.
-const VERSION: u8 = 0x34;
+const SMPP_VERSION: u8 = 0x34;
 /// The header has four fields: length, command ID, status and sequence number.
 const HEADER_LEN: usize = 16;
 /// Maximum size of an incoming PDU.
@@ -37,7 +38,7 @@ const PDU_MAX: u32 = 16 * 1024;
 
 /// Transient errors: already bound (sometimes reported as "bind failed"), queue full, and throttled.
 const BUSY_STATUSES: [u32; 4] = [0x05, BIND_FAILED, 0x14, 0x58];
-/// Some SMSCs also return this if the account may not use the requested bind type.
+/// The "bind failed" status code. Some SMSCs also return it if the account may not use the requested bind type.
 const BIND_FAILED: u32 = 0x0d;
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// Another attempt is made only if at least this much time is left before the deadline.
@@ -51,7 +52,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 const SESSION_AGE_MAX: Duration = Duration::from_secs(3);
 const COOLDOWN: Duration = Duration::from_secs(1);
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// Timeout for reading or writing one PDU. A request timeout also ends the session if the SMSC was silent this long.
+/// Timeout for reading or writing one PDU. In addition, if a request times out and the SMSC has sent nothing for this
+/// long, the session is closed.
 const IO_TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of accounts to track before evicting those that have no session.
 const ACCOUNTS_MAX: usize = 100;
@@ -65,12 +67,12 @@ type SharedSlot = Arc<tokio::sync::Mutex<SessionSlot>>;
 struct SessionSlot {
     session: Option<Session>,
     /// The bind type that this account used last.
-    bind: u32,
+    last_bind_type: u32,
 }
 
 impl Default for SessionSlot {
     fn default() -> Self {
-        Self { session: None, bind: BIND_TRANSMITTER }
+        Self { session: None, last_bind_type: BIND_TRANSMITTER }
     }
 }
 
@@ -101,8 +103,9 @@ impl Account {
         put_c_string(&mut login, settings.required("system_id")?)?;
         put_c_string(&mut login, settings.text("password").unwrap_or_default())?;
         put_c_string(&mut login, settings.text("system_type").unwrap_or_default())?;
-        // Unspecified TON and NPI, and no address range.
-        login.extend([VERSION, 0, 0, 0]);
+        // The three zero bytes leave the type of number (TON), the numbering plan (NPI) and the address range
+        // unspecified.
+        login.extend([SMPP_VERSION, 0, 0, 0]);
         let host = settings.required("server")?.to_owned();
         Ok(Self { host, port: settings.port_or_default("port"), login })
     }
@@ -182,7 +185,7 @@ async fn get_or_bind(
     if let Some(session) = slot.open() {
         return Ok((session.clone(), false));
     }
-    let session = Session::connect(settings, account, &mut slot.bind).await?;
+    let session = Session::connect(settings, account, &mut slot.last_bind_type).await?;
     slot.session = Some(session.clone());
     Ok((session, true))
 }
@@ -274,7 +277,8 @@ async fn serve(mut stream: TcpStream, mut requests: mpsc::Receiver<Request>) {
     sleep(cooldown).await;
 }
 
-/// Relays requests and responses. Returns how long to stay unbound so that other nodes can use the account.
+/// Relays requests and responses. Returns how long to wait before binding again, which gives other nodes a chance to
+/// use the SMPP account.
 async fn run_session(
     stream: &mut TcpStream,
     requests: &mut mpsc::Receiver<Request>,
@@ -330,12 +334,12 @@ async fn run_session(
 /// Responds to a request from the SMSC. Returns false if the session has ended.
 async fn reply(stream: &mut TcpStream, (command, _, number): PduHeader) -> bool {
     match command {
-        ENQUIRE_LINK => write(stream, &pdu(ENQUIRE_LINK | RESPONSE, number, &[])).await,
+        ENQUIRE_LINK => write(stream, &pdu(ENQUIRE_LINK | RESPONSE_BIT, number, &[])).await,
         // A delivery receipt or an inbound SMS. Acknowledge it with an empty message ID, or the SMSC keeps resending
         // it.
-        DELIVER_SM => write(stream, &pdu(DELIVER_SM | RESPONSE, number, &[0])).await,
+        DELIVER_SM => write(stream, &pdu(DELIVER_SM | RESPONSE_BIT, number, &[0])).await,
         UNBIND => {
-            write(stream, &pdu(UNBIND | RESPONSE, number, &[])).await;
+            write(stream, &pdu(UNBIND | RESPONSE_BIT, number, &[])).await;
             false
         }
         _ => true,
@@ -345,7 +349,7 @@ async fn reply(stream: &mut TcpStream, (command, _, number): PduHeader) -> bool 
 /// Returns the sequence number and status if the PDU is a response.
 fn as_response((command, status, sequence): PduHeader) -> Option<(u32, u32)> {
     let is_unexpected = command == GENERIC_NACK && status == 0;
-    (command & RESPONSE != 0).then_some((sequence, if is_unexpected { u32::MAX } else { status }))
+    (command & RESPONSE_BIT != 0).then_some((sequence, if is_unexpected { u32::MAX } else { status }))
 }
 
 async fn write(stream: &mut TcpStream, bytes: &[u8]) -> bool {

@@ -25,7 +25,7 @@ pub(super) struct Server {
     pub(super) host: String,
     pub(super) port: u16,
     pub(super) connect_timeout: Duration,
-    pub(super) hello: ClientId,
+    pub(super) helo_name: ClientId,
     pub(super) encryption: Encryption,
     /// Empty for [`Login::Anonymous`].
     pub(super) user: String,
@@ -65,7 +65,7 @@ const EMAIL: SettingNames = SettingNames {
     sender: "EMAIL_FROM",
 };
 
-const SMS: SettingNames = SettingNames {
+const SMS_SETTING_NAMES: SettingNames = SettingNames {
     server: "mailserver",
     port: "mailserver_port",
     user: "mailuser",
@@ -93,7 +93,7 @@ async fn ehlo_name(settings: &Settings, names: &SettingNames) -> ClientId {
 
 impl Server {
     pub(super) async fn from_settings(settings: &Settings) -> Result<Self, ProviderError> {
-        let names = if settings.class == ProviderClass::SmtpSms { &SMS } else { &EMAIL };
+        let names = if settings.class == ProviderClass::SmtpSms { &SMS_SETTING_NAMES } else { &EMAIL };
         let server = settings.required(names.server)?;
         let (host, port) = match server.rsplit_once(':') {
             Some((host, port)) if !host.contains(':') => (host, port.parse().ok()),
@@ -114,7 +114,7 @@ impl Server {
             host: host.to_owned(),
             port: settings.port(names.port).or(port).unwrap_or(default_port),
             connect_timeout: settings.total_timeout,
-            hello: ehlo_name(settings, names).await,
+            helo_name: ehlo_name(settings, names).await,
             encryption,
             user,
             login,
@@ -135,7 +135,8 @@ fn login(settings: &Settings, names: &SettingNames) -> Result<(String, Login), P
     })
 }
 
-/// An unusable client certificate fails a test but not a login, because the server may not require the certificate.
+/// Builds the TLS configuration. An unusable client certificate is an error when testing the provider, but not when
+/// sending a message for a login, because the server may not require the certificate.
 async fn tls_config(settings: &Settings) -> Result<Arc<ClientConfig>, ProviderError> {
     let trusted = settings.trust_setting().await?;
     let config = settings.identity().await.and_then(|identity| {

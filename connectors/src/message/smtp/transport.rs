@@ -17,10 +17,10 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
 use super::server::{Encryption, Server};
-use crate::message::{ProviderError, refused, temporary};
+use crate::message::{ProviderError, refused, temporary_error};
 use crate::tls::describe_tls_error;
 
-/// lettre expects a greeting on every new stream, but a server sends none after STARTTLS.
+/// The `lettre` crate expects a greeting on every new stream, but a server sends none after STARTTLS.
 const SYNTHETIC_GREETING: &[u8] = b"220 ready\r\n";
 
 /// Returns a connection that is encrypted as configured and has completed EHLO.
@@ -40,7 +40,7 @@ pub(super) async fn connect(server: &Server) -> Result<AsyncSmtpConnection, Prov
 /// Classifies an error by its reply code: 4xx is temporary and 5xx is final (RFC 5321, section 4.2.1).
 pub(super) fn classify_error(error: Error) -> ProviderError {
     if error.is_transient() {
-        temporary(error)
+        temporary_error(error)
     } else if error.is_permanent() || error.is_client() {
         refused(error)
     } else {
@@ -59,7 +59,8 @@ async fn open_socket(server: &Server) -> io::Result<TcpStream> {
     let mut last_error = io::Error::other("the host name has no address");
     for address in lookup_host((server.host.as_str(), server.port)).await? {
         match timeout(server.connect_timeout, TcpStream::connect(address)).await {
-            // lettre writes a mail and its terminator separately, which would wait for a delayed ACK.
+            // Set `TCP_NODELAY`: the `lettre` crate writes a message and its terminator separately, and the second
+            // write would otherwise wait for a delayed ACK.
             Ok(Ok(socket)) => return socket.set_nodelay(true).map(|()| socket),
             Ok(Err(error)) => last_error = error,
             Err(elapsed) => last_error = elapsed.into(),
@@ -72,12 +73,12 @@ async fn greet(
     server: &Server,
     stream: Box<dyn AsyncTokioStream>,
 ) -> Result<AsyncSmtpConnection, ProviderError> {
-    AsyncSmtpConnection::connect_with_transport(stream, &server.hello).await.map_err(classify_error)
+    AsyncSmtpConnection::connect_with_transport(stream, &server.helo_name).await.map_err(classify_error)
 }
 
-/// Runs the dialogue up to STARTTLS, and discards everything received in plain text (RFC 3207, section 4.2).
+/// Runs the SMTP exchange up to STARTTLS, and discards everything received in plain text (RFC 3207, section 4.2).
 async fn request_tls(server: &Server, socket: TcpStream) -> Result<TcpStream, ProviderError> {
-    // lettre never gives a stream back, so it gets a duplicate.
+    // `lettre` takes ownership of the stream and never returns it, so pass it a duplicate of the socket.
     let socket = socket.into_std().map_err(|error| unavailable(&error))?;
     let duplicate = socket.try_clone().and_then(TcpStream::from_std).map_err(|error| unavailable(&error))?;
     let mut connection = greet(server, Box::new(duplicate)).await?;

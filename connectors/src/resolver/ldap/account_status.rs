@@ -22,7 +22,8 @@ const KRBTGT_NUMBER_ATTR: &str = "msDS-SecondaryKrbTgtNumber";
 /// The attributes to request in every search.
 pub(super) const LISTING_ATTRS: [&str; 5] =
     [FLAGS_ATTR, EXPIRES_ATTR, TYPE_ATTR, BUILT_IN_ATTR, KRBTGT_NUMBER_ATTR];
-/// Additional attributes for single users. The computed flags are too expensive for listings.
+/// Additional attributes requested when looking up a single user. The computed flags are too expensive to request in
+/// listings.
 pub(super) const LOOKUP_ATTRS: [&str; 3] = [COMPUTED_FLAGS_ATTR, PASSWORD_SET_ATTR, GUID_ATTR];
 
 /// `SAM_MACHINE_ACCOUNT`, which includes managed service accounts, and `SAM_TRUST_ACCOUNT`.
@@ -32,7 +33,7 @@ const LOCKED: i64 = 0x10;
 /// `ADS_UF_PASSWORD_EXPIRED`.
 const PASSWORD_EXPIRED: i64 = 0x80_0000;
 /// `ADS_UF_ACCOUNTDISABLE`.
-const DISABLED: i64 = 2;
+const DISABLED_FLAG: i64 = 2;
 /// The `accountExpires` values that mean "never expires".
 const NEVER_EXPIRES: [i64; 3] = [0, -1, i64::MAX];
 const TICKS_PER_MILLISECOND: u64 = 10_000;
@@ -45,7 +46,7 @@ pub(super) fn read(entry: &Entry) -> AccountStatus {
         is_system: value(TYPE_ATTR).is_some_and(|kind| SYSTEM_ACCOUNT_TYPES.contains(&kind.as_str()))
             || value(BUILT_IN_ATTR).is_some_and(|flag| flag.eq_ignore_ascii_case("TRUE"))
             || value(KRBTGT_NUMBER_ATTR).is_some(),
-        guid: entry.first_bytes(GUID_ATTR).and_then(|bytes| bytes.try_into().ok()),
+        guid: entry.first_raw_value(GUID_ATTR).and_then(|bytes| bytes.try_into().ok()),
         ..status(value(FLAGS_ATTR).as_deref(), value(EXPIRES_ATTR).as_deref())
     }
 }
@@ -69,7 +70,7 @@ fn restriction(computed_flags: Option<&str>, password_set_at: Option<&str>) -> O
 /// fails closed.
 fn status(flags: Option<&str>, expires: Option<&str>) -> AccountStatus {
     let number = |text: &str| text.trim().parse::<i64>().ok();
-    let is_disabled = flags.is_some_and(|flags| number(flags).is_none_or(|flags| flags & DISABLED != 0));
+    let is_disabled = flags.is_some_and(|flags| number(flags).is_none_or(|flags| flags & DISABLED_FLAG != 0));
     let expires_at = expires.and_then(|expires| match number(expires) {
         Some(ticks) if NEVER_EXPIRES.contains(&ticks) => None,
         ticks => {
@@ -114,7 +115,7 @@ mod tests {
 
     /// 116444736000000000 is the Unix epoch as a Windows `FILETIME`.
     #[test]
-    fn expiry_counts_from_1601() {
+    fn expiry_time_uses_the_1601_epoch() {
         for (expires, expected) in [
             (None, None),
             (Some("0"), None),

@@ -1,19 +1,20 @@
 //! Reuses connections for users' binds, which saves a TCP and TLS handshake per login under load.
 //!
-//! A bind is never resent, so a dead connection fails a login. Connections are therefore kept only briefly. They stay
-//! bound as their last user and must not be used for anything but another bind.
+//! A bind is never resent, so a dead connection fails a login. Connections are therefore kept only briefly. A pooled
+//! connection remains authenticated as the last user who bound on it, so it must be used only for another bind.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-/// Far below the idle timeout of any firewall or directory server.
+/// How long an idle connection is kept. This is far shorter than the idle timeout of any firewall or directory server.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum number of idle connections per resolver.
 const IDLE_MAX: usize = 128;
-/// How long reuse is suspended after it failed. Some proxies allow only one bind per connection.
-const SUSPENSION: Duration = Duration::from_secs(600);
+/// How long connection reuse is suspended after an attempt to reuse a connection fails. Some proxies allow only one
+/// bind per connection.
+const REUSE_SUSPENSION_PERIOD: Duration = Duration::from_secs(600);
 
 #[derive(Debug)]
 pub(super) struct BindPool<C>(Arc<Mutex<Pool<C>>>);
@@ -30,7 +31,7 @@ struct Pool<C> {
 struct IdleConnection<C> {
     uri: String,
     connection: C,
-    since: Instant,
+    idle_since: Instant,
 }
 
 impl<C: Send + 'static> BindPool<C> {
@@ -43,21 +44,23 @@ impl<C: Send + 'static> BindPool<C> {
         let mut pool = lock(&self.0);
         let newest = pool.idle.iter().rposition(|idle| idle.uri == uri)?;
         let idle = pool.idle.remove(newest);
-        (idle.since.elapsed() < IDLE_TIMEOUT).then_some(idle.connection)
+        (idle.idle_since.elapsed() < IDLE_TIMEOUT).then_some(idle.connection)
     }
 
     pub(super) fn put(&self, uri: &str, connection: C) {
         let mut pool = lock(&self.0);
-        if pool.idle.len() >= IDLE_MAX || pool.suspended_at.is_some_and(|at| at.elapsed() < SUSPENSION) {
+        if pool.idle.len() >= IDLE_MAX
+            || pool.suspended_at.is_some_and(|at| at.elapsed() < REUSE_SUSPENSION_PERIOD)
+        {
             return;
         }
-        pool.idle.push(IdleConnection { uri: uri.to_owned(), connection, since: Instant::now() });
+        pool.idle.push(IdleConnection { uri: uri.to_owned(), connection, idle_since: Instant::now() });
         if !std::mem::replace(&mut pool.has_cleanup_task, true) {
             tokio::spawn(close_expired(Arc::downgrade(&self.0)));
         }
     }
 
-    /// Closes all idle connections and keeps no new ones for a while.
+    /// Closes all idle connections and temporarily stops pooling new connections.
     pub(super) fn suspend(&self) {
         let mut pool = lock(&self.0);
         pool.idle.clear();
@@ -75,7 +78,7 @@ async fn close_expired<C>(pool: Weak<Mutex<Pool<C>>>) {
         sleep(IDLE_TIMEOUT).await;
         let Some(shared) = pool.upgrade() else { return };
         let mut pool = lock(&shared);
-        pool.idle.retain(|idle| idle.since.elapsed() < IDLE_TIMEOUT);
+        pool.idle.retain(|idle| idle.idle_since.elapsed() < IDLE_TIMEOUT);
         if pool.idle.is_empty() {
             pool.has_cleanup_task = false;
             return;
@@ -101,7 +104,7 @@ mod tests {
         pool.suspend();
         pool.put("one", 1);
         assert_eq!(pool.take("one"), None);
-        advance(SUSPENSION).await;
+        advance(REUSE_SUSPENSION_PERIOD).await;
         pool.put("one", 2);
         assert_eq!(pool.take("one"), Some(2));
     }
@@ -112,7 +115,7 @@ mod tests {
         for _ in 0..2 {
             let (connection, closed) = oneshot::channel::<()>();
             pool.put("one", connection);
-            assert!(tokio::time::timeout(SUSPENSION, closed).await.is_ok());
+            assert!(tokio::time::timeout(REUSE_SUSPENSION_PERIOD, closed).await.is_ok());
         }
     }
 }

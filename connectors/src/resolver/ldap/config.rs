@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ldap3::parse_filter;
 use tessera_core::secret::SecretText;
-use tessera_core::url_password::masked;
+use tessera_core::url_password::with_masked_password;
 
 use super::super::definition::{Definition, DefinitionError};
 use super::account_status;
@@ -39,7 +39,7 @@ pub(super) struct LdapConfig {
     pub(super) name: String,
     /// The servers, in the order they are tried.
     pub(super) uris: Vec<String>,
-    pub(super) base: String,
+    pub(super) base_dn: String,
     /// The service account for lookups; empty for anonymous.
     pub(super) bind_dn: String,
     pub(super) bind_password: SecretText,
@@ -75,8 +75,8 @@ impl LdapConfig {
         let (policy_fields, groups) = policy_attributes(definition.attributes(), &fields);
         let config = Self {
             name: definition.name().to_owned(),
-            uris: uris(definition.required("LDAPURI")?)?,
-            base: definition.required("LDAPBASE")?.to_owned(),
+            uris: parse_uris(definition.required("LDAPURI")?)?,
+            base_dn: definition.required("LDAPBASE")?.to_owned(),
             bind_dn: definition.text("BINDDN").to_owned(),
             bind_password: definition.secret("BINDPW")?,
             filters: filters(definition, &login_attribute)?,
@@ -150,14 +150,14 @@ impl LdapConfig {
     }
 }
 
-fn uris(text: &str) -> Result<Vec<String>, DefinitionError> {
+fn parse_uris(text: &str) -> Result<Vec<String>, DefinitionError> {
     let uris: Vec<String> =
         text.split(',').map(str::trim).filter(|uri| !uri.is_empty()).map(str::to_owned).collect();
     for uri in &uris {
         let host = uri.strip_prefix("ldap://").or_else(|| uri.strip_prefix("ldaps://"));
         let host = host.map(|rest| rest.split(['/', ':']).next().unwrap_or_default());
         if host.is_none_or(str::is_empty) || uri.contains(['@', '?', ' ']) {
-            let masked_uri = masked(uri).unwrap_or_else(|| uri.clone());
+            let masked_uri = with_masked_password(uri).unwrap_or_else(|| uri.clone());
             let problem =
                 format!("'{masked_uri}' is not an LDAP URI; expected ldap://host:port or ldaps://host:port");
             return Err(DefinitionError::invalid("LDAPURI", problem));
@@ -177,7 +177,7 @@ fn filters(definition: &Definition<'_>, login_attribute: &str) -> Result<Filters
     let active_directory = [login_attribute, &user, &list].iter().any(|text| text.contains("sAMAccountName"));
     let filters = Filters { user, list, active_directory };
     for (parameter, filled) in
-        [("LDAPFILTER", filters.for_login("login")), ("LDAPSEARCHFILTER", filters.for_list(""))]
+        [("LDAPFILTER", filters.for_login("login")), ("LDAPSEARCHFILTER", filters.list_filter(""))]
     {
         parse_filter(&filled).map_err(|()| {
             DefinitionError::invalid(parameter, format!("{filled} is not a valid LDAP filter"))
@@ -197,8 +197,8 @@ fn attributes(text: &str) -> Result<BTreeMap<String, String>, DefinitionError> {
     Ok(map)
 }
 
-/// Returns the extra attributes that policies use, and the names they use for groups. A policy condition may refer to
-/// a field or an LDAP attribute, but never to a password.
+/// Returns the extra attributes that policies use, and the attribute names by which policies refer to group membership.
+/// A policy condition may refer to a field or an LDAP attribute, but never to a password.
 fn policy_attributes(names: &[Box<str>], fields: &BTreeMap<String, String>) -> (Vec<String>, Vec<String>) {
     let is_readable = |name: &str| {
         is_attribute_name(name) && !SECRET_ATTRS.iter().any(|secret| name.eq_ignore_ascii_case(secret))
@@ -253,13 +253,13 @@ mod tests {
 
     #[test]
     fn servers_are_a_list_of_ldap_uris() {
-        let read = |text: &str| uris(text).ok();
+        let read = |text: &str| parse_uris(text).ok();
         let pair = vec!["ldap://a".to_owned(), "ldaps://b.example:1636".to_owned()];
         assert_eq!(read(" ldap://a , ldaps://b.example:1636,"), Some(pair));
         for bad in ["http://a", "a", "ldap://", "ldap:///", "ldap://:389", "ldap://a, b", "ldap://u:p@a"] {
             assert_eq!(read(bad), None, "{bad}");
         }
-        let problem = uris("ldap://me:geheim@a").unwrap_err().to_string();
+        let problem = parse_uris("ldap://me:geheim@a").unwrap_err().to_string();
         assert!(!problem.contains("geheim"), "{problem}");
     }
 }

@@ -29,7 +29,8 @@ use crate::tls::{self, Trust, TrustError};
 const BIND_TIME_MIN: Duration = Duration::from_secs(1);
 /// Limit on the addresses tried per host name.
 const ADDRESSES_MAX: usize = 32;
-/// Replaces IPv6 addresses in URLs, because the library treats the brackets as part of the server name.
+/// A placeholder host name that replaces IPv6 addresses in URLs, because the LDAP library treats their square brackets
+/// as part of the server name.
 const PLACEHOLDER_HOST: &str = "address.invalid";
 
 /// Bind result codes that indicate an account problem rather than a server failure (RFC 4511, appendix A).
@@ -61,7 +62,7 @@ pub(super) enum UserBindError {
     Unanswered {
         problem: ResolverFailure,
         /// Whether the server has other addresses to try, or a new connection may succeed.
-        has_others: bool,
+        retry_may_succeed: bool,
     },
 }
 
@@ -111,7 +112,7 @@ impl Connector {
         let trust = match (config.verify_certificates, config.ca.as_str()) {
             (false, _) => Trust::Any,
             (true, "") => Trust::System,
-            (true, pem) => Trust::Only(pem),
+            (true, pem) => Trust::CustomCaOnly(pem),
         };
         let (mut tls, mut tls_by_address) = (None, BTreeMap::new());
         if config.uses_tls() {
@@ -165,7 +166,8 @@ impl Connector {
         let left = deadline.saturating_duration_since(sent_at).max(BIND_TIME_MIN);
         let response = timeout(left, ldap.simple_bind(login.dn, login.password.expose())).await;
         let problem = match response {
-            // Some servers close the connection after a failed bind, so keep it only after a success.
+            // Some servers close the connection after a failed bind, so reuse the connection only after a successful
+            // bind.
             Ok(Ok(result)) if result.rc == 0 => {
                 self.bind_pool.put(uri, (ldap, endpoint));
                 return Ok(result);
@@ -179,7 +181,7 @@ impl Connector {
             self.bind_pool.suspend();
         }
         let has_others = self.record_timeout(uri, &endpoint, sent_at) || is_reused;
-        Err(UserBindError::Unanswered { problem, has_others })
+        Err(UserBindError::Unanswered { problem, retry_may_succeed: has_others })
     }
 
     fn take_pooled(&self, uri: &str) -> Option<(Ldap, Endpoint)> {

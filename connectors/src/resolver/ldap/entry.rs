@@ -84,7 +84,7 @@ impl Entry {
         self.values(attribute).first().map(|value| value_to_string(attribute, value))
     }
 
-    pub(super) fn first_bytes(&self, attribute: &str) -> Option<&[u8]> {
+    pub(super) fn first_raw_value(&self, attribute: &str) -> Option<&[u8]> {
         self.values(attribute).first().map(Vec::as_slice)
     }
 
@@ -151,13 +151,13 @@ mod tests {
     const ENTRY: &[u8] = b"\x64\x2d\x04\x04cn=a\x30\x25\x30\x0d\x04\x03uid\x31\x06\x04\x01x\x04\x01y\
         \x30\x0c\x04\x04GUID\x31\x04\x04\x02\x00\xff\x30\x06\x04\x02no\x31\x00";
 
-    fn tag(bytes: &[u8]) -> Option<StructureTag> {
+    fn parse_ber_tag(bytes: &[u8]) -> Option<StructureTag> {
         parse_tag(bytes).ok().map(|(_, tag)| tag)
     }
 
     #[test]
     fn attribute_names_are_case_insensitive() {
-        let entry = Entry::parse(tag(ENTRY).unwrap()).unwrap();
+        let entry = Entry::parse(parse_ber_tag(ENTRY).unwrap()).unwrap();
         assert_eq!(entry.dn, "cn=a");
         assert_eq!(entry.first_value("UID").as_deref(), Some("x"));
         assert_eq!(entry.sorted_values("Uid"), ["x", "y"]);
@@ -167,10 +167,10 @@ mod tests {
         assert_eq!(entry.first_value("other"), None);
     }
 
-    /// RFC 4519 section 2.39: `uid` and `userid` are the same.
+    /// RFC 4519 section 2.39: `uid` and `userid` are names for the same attribute.
     #[test]
     fn attributes_are_found_by_alias() {
-        let entry = Entry::parse(tag(ENTRY).unwrap()).unwrap();
+        let entry = Entry::parse(parse_ber_tag(ENTRY).unwrap()).unwrap();
         assert_eq!(entry.sorted_values("userID"), ["x", "y"]);
         let both = [("street", "A"), ("streetAddress", "B")];
         let attributes = both.map(|(name, value)| (name.to_owned(), vec![value.as_bytes().to_vec()]));
@@ -224,10 +224,10 @@ mod tests {
             for value in [0, 4, 0x30, 0x31, 0x80, 0xff] {
                 let mut corrupt = ENTRY.to_vec();
                 corrupt[position] = value;
-                let _ = tag(&corrupt).and_then(Entry::parse);
+                let _ = parse_ber_tag(&corrupt).and_then(Entry::parse);
                 let _ = page_cookie(&corrupt);
             }
-            let _ = tag(&ENTRY[..position]).and_then(Entry::parse);
+            let _ = parse_ber_tag(&ENTRY[..position]).and_then(Entry::parse);
         }
         assert_eq!(page_cookie(b"\x30\x07\x02\x01\x00\x04\x02ab").as_deref(), Some(&b"ab"[..]));
         assert_eq!(page_cookie(b"\x04\x02ab"), None);

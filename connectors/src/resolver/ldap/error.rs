@@ -24,7 +24,7 @@ pub(super) enum DirectoryError {
     Refused(ResolverFailure),
     /// The directory returned an error.
     #[error("the LDAP server returned {text}")]
-    Result {
+    ErrorResult {
         /// The result code (RFC 4511, appendix A).
         code: u32,
         text: String,
@@ -40,7 +40,7 @@ pub(super) enum DirectoryError {
 impl DirectoryError {
     pub(super) fn from_ldap(error: LdapError) -> Self {
         if let LdapError::LdapResult { result } = error {
-            return Self::Result { code: result.rc, text: reason(&result) };
+            return Self::ErrorResult { code: result.rc, text: reason(&result) };
         }
         Self::ConnectionLost {
             timed_out: matches!(error, LdapError::Timeout { .. }),
@@ -57,8 +57,8 @@ impl DirectoryError {
             Self::NoServer(failure) | Self::Refused(failure) | Self::ConnectionLost { failure, .. } => {
                 failure.cause.clone()
             }
-            Self::Result { code: NO_SUCH_OBJECT | INVALID_DN, .. } => FailureCause::BaseDnNotFound,
-            Self::Result { .. } | Self::InvalidResponse(_) => FailureCause::Other,
+            Self::ErrorResult { code: NO_SUCH_OBJECT | INVALID_DN, .. } => FailureCause::BaseDnNotFound,
+            Self::ErrorResult { .. } | Self::InvalidResponse(_) => FailureCause::Other,
         }
     }
 }

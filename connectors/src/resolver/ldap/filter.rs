@@ -30,12 +30,12 @@ pub(super) struct Filters {
 
 impl Filters {
     pub(super) fn for_login(&self, login: &str) -> String {
-        // Substitute the time first, so that its placeholder is not replaced inside a login.
+        // Substitute the time before the login name, so that a time placeholder inside the login name is not expanded.
         self.with_current_time(&self.user).replace(LOGIN_PLACEHOLDER, &ldap_escape(login))
     }
 
     /// Builds the listing filter with additional conditions.
-    pub(super) fn for_list(&self, conditions: &str) -> String {
+    pub(super) fn list_filter(&self, conditions: &str) -> String {
         format!("(&{}{conditions})", self.with_current_time(&self.list))
     }
 
@@ -63,17 +63,17 @@ impl Filters {
     }
 }
 
-pub(super) fn equals(attribute: &str, value: &str) -> String {
+pub(super) fn equality_filter(attribute: &str, value: &str) -> String {
     format!("({attribute}={})", ldap_escape(value))
 }
 
 /// Builds an equality filter for a user ID. Long hex strings also match the binary value that they encode.
-pub(super) fn for_id(attribute: &str, id: &str) -> String {
+pub(super) fn id_filter(attribute: &str, id: &str) -> String {
     match HEXLOWER.decode(id.as_bytes()) {
         Ok(bytes) if bytes.len() >= BINARY_ID_MIN && std::str::from_utf8(&bytes).is_err() => {
-            format!("(|{}{})", equals(attribute, id), equals_bytes(attribute, &bytes))
+            format!("(|{}{})", equality_filter(attribute, id), binary_equality_filter(attribute, &bytes))
         }
-        _ => equals(attribute, id),
+        _ => equality_filter(attribute, id),
     }
 }
 
@@ -102,7 +102,7 @@ pub(super) fn nested_membership_filter(attribute: &str, dn: &str) -> String {
 }
 
 /// Builds an equality filter for a binary value.
-pub(super) fn equals_bytes(attribute: &str, value: &[u8]) -> String {
+pub(super) fn binary_equality_filter(attribute: &str, value: &[u8]) -> String {
     let escaped: String = value.iter().map(|byte| format!("\\{byte:02x}")).collect();
     format!("({attribute}={escaped})")
 }
@@ -111,7 +111,7 @@ pub(super) fn equals_bytes(attribute: &str, value: &[u8]) -> String {
 pub(super) fn conditions(terms: &[SearchTerm], attributes: &BTreeMap<String, String>) -> String {
     let mut all = String::new();
     for term in terms {
-        let pattern = pattern(&term.pattern);
+        let pattern = to_filter_pattern(&term.pattern);
         if pattern.is_empty() {
             continue;
         }
@@ -131,7 +131,7 @@ pub(super) fn conditions(terms: &[SearchTerm], attributes: &BTreeMap<String, Str
 }
 
 /// Escapes everything except `*`, and collapses consecutive wildcards.
-fn pattern(text: &str) -> String {
+fn to_filter_pattern(text: &str) -> String {
     let mut pattern = String::new();
     for (count, part) in text.split('*').enumerate() {
         if count > 0 && !pattern.ends_with('*') {
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn only_an_explicit_condition_selects_computers() {
+    fn computer_accounts_match_only_with_an_explicit_condition() {
         for (list, expected) in [
             ("(objectClass=user)", false),
             ("(objectClass=user)(!(objectClass=computer))", false),
@@ -205,7 +205,7 @@ mod tests {
             ("1098", "(nr=1098)"),
             ("00ff", "(nr=00ff)"),
             ("6ccd780c-baba-1026-9564-5b8c656024db", "(nr=6ccd780c-baba-1026-9564-5b8c656024db)"),
-            // Decodes to valid text.
+            // This hex string happens to decode to valid text.
             ("61616161616161616161616161616161", "(nr=61616161616161616161616161616161)"),
             (
                 "00ff102030405060708090a0b0c0d0e0",
@@ -213,7 +213,7 @@ mod tests {
                  (nr=\\00\\ff\\10\\20\\30\\40\\50\\60\\70\\80\\90\\a0\\b0\\c0\\d0\\e0))",
             ),
         ] {
-            assert_eq!(for_id("nr", id), filter);
+            assert_eq!(id_filter("nr", id), filter);
         }
     }
 
@@ -235,7 +235,7 @@ mod tests {
     fn time_uses_the_directory_format() {
         let now = |active_directory| -> u64 {
             let list = "(x>=%(now)s)".to_owned();
-            let text = Filters { active_directory, list, ..filters() }.for_list("");
+            let text = Filters { active_directory, list, ..filters() }.list_filter("");
             text.trim_matches(|c: char| !c.is_ascii_digit()).parse().unwrap()
         };
         // The constants are 2020-01-01 in Unix seconds and in 100 ns units since 1601 (as shown by `w32tm`).

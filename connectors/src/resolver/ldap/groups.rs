@@ -21,9 +21,11 @@ impl LdapResolver {
         user: &Entry,
         deadline: Instant,
     ) -> Result<Vec<String>, DirectoryError> {
-        let base = domain_of(&user.dn).unwrap_or(&self.config().base);
+        let base = domain_of(&user.dn).unwrap_or(&self.config().base_dn);
         let mut groups = match primary_group_sid(user) {
-            Some(sid) => self.find_groups(base, filter::equals_bytes(SID_ATTR, &sid), deadline).await?,
+            Some(sid) => {
+                self.find_groups(base, filter::binary_equality_filter(SID_ATTR, &sid), deadline).await?
+            }
             None => Vec::new(),
         };
         let conditions: String = groups
@@ -50,9 +52,10 @@ impl LdapResolver {
     }
 }
 
-/// Returns the user's SID with its last component, a little-endian relative ID, replaced by the primary group's.
+/// Builds the SID of the user's primary group: takes the user's SID and replaces its last component, a little-endian
+/// relative ID, with the group's relative ID.
 pub(super) fn primary_group_sid(user: &Entry) -> Option<Vec<u8>> {
     let relative_id: u32 = user.first_value(PRIMARY_GROUP_ATTR)?.parse().ok()?;
-    let (domain, _) = user.first_bytes(SID_ATTR)?.split_last_chunk::<4>()?;
+    let (domain, _) = user.first_raw_value(SID_ATTR)?.split_last_chunk::<4>()?;
     Some([domain, relative_id.to_le_bytes().as_slice()].concat())
 }

@@ -30,7 +30,7 @@ pub(super) struct Addresses<'a> {
     remaining: VecDeque<(String, SocketAddr)>,
     in_flight: FuturesUnordered<ConnectFuture>,
     attempt_delay: Duration,
-    waiting: &'a PendingAttempts<'a>,
+    pending_attempts: &'a PendingAttempts<'a>,
     first_error: Option<io::Error>,
 }
 
@@ -46,7 +46,7 @@ impl<'a> Addresses<'a> {
             remaining: addresses.into(),
             in_flight: FuturesUnordered::new(),
             attempt_delay: share.clamp(ATTEMPT_DELAY_MIN, ATTEMPT_DELAY),
-            waiting,
+            pending_attempts: waiting,
             first_error: None,
         }
     }
@@ -58,14 +58,14 @@ impl<'a> Addresses<'a> {
             match timeout(max_wait, self.in_flight.next()).await {
                 Ok(Some((name, Ok(stream)))) => return Some((name, stream)),
                 Ok(Some((name, Err(error)))) => {
-                    self.waiting.end(&name, true);
+                    self.pending_attempts.end(&name, true);
                     self.first_error.get_or_insert(error);
                 }
                 Ok(None) if self.remaining.is_empty() => return None,
                 Ok(None) | Err(_) => {}
             }
             if let Some((name, address)) = self.remaining.pop_front() {
-                self.waiting.begin(&name, self.attempt_delay);
+                self.pending_attempts.begin(&name, self.attempt_delay);
                 self.in_flight.push(Box::pin(async move { (name, TcpStream::connect(address).await) }));
             }
         }

@@ -10,20 +10,20 @@ use super::service_connection::{Connection, TimeoutSource};
 use super::{LdapResolver, PAGE_SIZE_MAX};
 use crate::resolver::hedge::hedged;
 
-/// Delay before a search on a recently used connection is repeated on a new one. Must leave enough time for the retry,
-/// which may reach a healthier server.
+/// Delay before a search on a recently used connection is repeated on a new connection. The delay must leave enough
+/// time for the retry, which may reach a healthier server.
 const HEDGE_DELAY: Duration = Duration::from_millis(1800);
 /// Used instead of `HEDGE_DELAY` if the connection has been idle and may be stale.
-const STALE_HEDGE_DELAY: Duration = Duration::from_millis(1200);
+const IDLE_CONNECTION_HEDGE_DELAY: Duration = Duration::from_millis(1200);
 /// A timeout counts as a server failure only after waiting this long (or the configured timeout, if that is shorter).
 const PENALTY_THRESHOLD: Duration = Duration::from_millis(900);
 
 impl LdapResolver {
     /// Returns the first matching entry, or every match if `all` is set.
     ///
-    /// A broken connection is replaced once. If a response is slow, a new connection is tried in parallel. A search
-    /// with `all` follows another search and gets only the remaining time, so its timeout does
-    /// not count against the server.
+    /// If the connection is broken, the search is retried once on a new connection. If a response is slow, a new
+    /// connection is tried in parallel. A search with `all` follows another search and gets only the remaining time, so
+    /// its timeout does not count against the server.
     pub(super) async fn lookup(
         &self,
         query: &Query<'_>,
@@ -34,10 +34,10 @@ impl LdapResolver {
         let sent_at = Instant::now();
         let max_wait = match (all, shared.may_be_stale()) {
             (true, _) => Duration::MAX,
-            (false, true) => STALE_HEDGE_DELAY,
+            (false, true) => IDLE_CONNECTION_HEDGE_DELAY,
             (false, false) => HEDGE_DELAY,
         };
-        // The outer error triggers a retry; the inner result is final.
+        // The attempt returns a nested `Result`: an outer error triggers a retry, whereas the inner result is final.
         let attempt =
             async |reconnect: bool| -> Result<Result<FoundEntries, DirectoryError>, DirectoryError> {
                 let mut connection = shared.clone();

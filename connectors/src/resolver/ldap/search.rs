@@ -54,7 +54,7 @@ pub(super) async fn first(ldap: &mut Ldap, query: &Query<'_>) -> Result<FoundEnt
 }
 
 /// Returns up to `limit` matching entries without paging. If `limit` is 0, only `LIST_ENTRIES_MAX` applies.
-pub(super) async fn limited(
+pub(super) async fn search_with_limit(
     ldap: &mut Ldap,
     query: &Query<'_>,
     limit: i32,

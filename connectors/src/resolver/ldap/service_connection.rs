@@ -1,8 +1,9 @@
 //! Connections to the directory servers of a resolver.
 //!
 //! Lookups share one connection, bound as the service account and replaced when it breaks. Concurrent requests wait for
-//! a single connection attempt. It runs in its own task, so it completes and records its failure even if all callers
-//! have given up. A failed server is temporarily blocked ([`Backoff`]), and then retried with a shorter timeout.
+//! a single connection attempt. The attempt runs in its own task, so it completes and records its failure even if all
+//! callers have given up. A failed server is temporarily blocked ([`Backoff`]), and then retried with a shorter
+//! timeout.
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
@@ -37,11 +38,11 @@ const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
 /// The component that a timeout is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TimeoutSource {
-    /// Nothing is penalised: the connection broke, or the request had too little time left.
+    /// No timeout is recorded, because the connection broke, or the request had too little time left.
     Neither,
     /// The connection or its IP address is at fault. The next connection uses another address, if there is one.
     Connection,
-    /// The server timed out on a new connection despite having enough time.
+    /// The server did not respond on a new connection, even though it was given enough time.
     Server,
 }
 
@@ -132,7 +133,7 @@ impl Servers {
             CONNECT_TIMEOUT + PROBE_TIMEOUT
         };
         let max_wait = max_wait.min(deadline.saturating_duration_since(Instant::now()));
-        match timeout(max_wait, self.open_service()).await {
+        match timeout(max_wait, self.open_service_connection()).await {
             Ok(opened) => opened,
             Err(_) => {
                 let message = format!("timed out waiting for {}", self.config.uris.join(", "));
@@ -141,7 +142,7 @@ impl Servers {
         }
     }
 
-    async fn open_service(self: &Arc<Self>) -> Result<Connection, DirectoryError> {
+    async fn open_service_connection(self: &Arc<Self>) -> Result<Connection, DirectoryError> {
         let mut slot = self.service.clone().lock_owned().await;
         match &mut *slot {
             ServiceConnection::Open(connection) => {
@@ -179,7 +180,7 @@ impl Servers {
         let now = Instant::now();
         let (mut usable, mut blocked) = (Vec::new(), Vec::new());
         for uri in &self.config.uris {
-            match self.backoff.blocked(uri, now) {
+            match self.backoff.remaining_block_time(uri, now) {
                 None => usable.push(uri.as_str()),
                 Some(left) => {
                     blocked.push(format!("{uri} failed and will be retried in {} s", left.as_secs() + 1));
@@ -284,7 +285,7 @@ impl Servers {
                     return Ok(self.bind_outcome(uri, dn, &result));
                 }
                 Err(UserBindError::Unreachable(problem)) => problem,
-                Err(UserBindError::Unanswered { problem, has_others }) => {
+                Err(UserBindError::Unanswered { problem, retry_may_succeed: has_others }) => {
                     if !has_others {
                         self.record_failure(uri, &problem.message);
                     }

@@ -83,7 +83,7 @@ impl UnresponsiveServers {
         self.records().remove(server);
     }
 
-    /// Records that a request sent at `sent_at` timed out. Concurrent requests count as one.
+    /// Records that a request sent at `sent_at` timed out. Timeouts of concurrent requests count as a single timeout.
     pub(super) fn record_timeout(&self, server: &str, sent_at: Instant, now: Instant) {
         let mut records = self.records();
         if records.len() >= SERVERS_MAX {

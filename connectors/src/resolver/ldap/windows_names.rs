@@ -1,7 +1,7 @@
 //! Finds Active Directory users by `DOMAIN\login` and by user principal name (UPN).
 //!
 //! The name is translated to the account's login, which is then looked up with the resolver's own filter and base. A
-//! Windows name therefore never finds a user whom the plain login would not find.
+//! lookup by Windows name can therefore only return users that a lookup by plain login would also return.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -61,8 +61,9 @@ impl DomainCache {
 }
 
 impl LdapResolver {
-    /// Returns the users with this Windows name. More than one means that the name or the user's login is ambiguous.
-    pub(super) async fn by_windows_name(
+    /// Returns the users with this Windows name. More than one result means that the Windows name or the user's login
+    /// is ambiguous.
+    pub(super) async fn find_by_windows_name(
         &self,
         text: &str,
         deadline: Instant,
@@ -75,16 +76,17 @@ impl LdapResolver {
         }
         let [account] = accounts.as_slice() else { return Ok(accounts) };
         let login = account.first_value(&self.config().login_attribute).unwrap_or_default();
-        let users = self.by_login(&login, deadline).await?;
+        let users = self.search_by_login(&login, deadline).await?;
         let is_other_user = matches!(users.as_slice(), [user] if !user.dn.eq_ignore_ascii_case(&account.dn));
         Ok(if is_other_user { Vec::new() } else { users })
     }
 
-    /// Searches the whole domain, so that the UPN of an account outside the base is not mistaken for an implicit one.
+    /// Finds accounts by UPN. Searches the whole domain, so that the explicit UPN of an account outside the base DN is
+    /// not mistaken for another account's implicit UPN.
     async fn by_upn(&self, upn: &str, deadline: Instant) -> Result<Vec<Entry>, DirectoryError> {
-        let base = &self.config().base;
+        let base = &self.config().base_dn;
         let domain = domain_of(base).unwrap_or(base).trim_start();
-        let query = self.query(domain, Scope::Subtree, filter::equals("userPrincipalName", upn));
+        let query = self.query(domain, Scope::Subtree, filter::equality_filter("userPrincipalName", upn));
         self.visible_entries(&query, deadline).await
     }
 
@@ -93,8 +95,8 @@ impl LdapResolver {
         name: &WindowsName<'_>,
         deadline: Instant,
     ) -> Result<Vec<Entry>, DirectoryError> {
-        let condition = filter::equals("sAMAccountName", name.account);
-        let query = self.query(&self.config().base, Scope::Subtree, condition);
+        let condition = filter::equality_filter("sAMAccountName", name.account);
+        let query = self.query(&self.config().base_dn, Scope::Subtree, condition);
         let mut accounts = Vec::new();
         // A global catalog may return one account for each domain.
         for account in self.visible_entries(&query, deadline).await? {
@@ -150,7 +152,9 @@ impl LdapResolver {
     ) -> Result<Vec<Entry>, DirectoryError> {
         match self.lookup(query, deadline, true).await {
             Ok(found) => Ok(found.entries),
-            Err(DirectoryError::Result { code: NO_SUCH_OBJECT | INSUFFICIENT_ACCESS, .. }) => Ok(Vec::new()),
+            Err(DirectoryError::ErrorResult { code: NO_SUCH_OBJECT | INSUFFICIENT_ACCESS, .. }) => {
+                Ok(Vec::new())
+            }
             Err(error) => Err(error),
         }
     }

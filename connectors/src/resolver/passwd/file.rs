@@ -17,9 +17,10 @@ use crate::resolver::failure_cause::io_cause;
 /// Maximum file size: 64 MiB, enough for over half a million users.
 pub const FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// If the file was modified less than this long before it was read, the next check reloads it.
+/// A file that was read less than this long after its last modification is reloaded at the next check.
 ///
-/// Timestamps only advance with the kernel's timer tick (up to 10 ms), so a second write might go unnoticed.
+/// File timestamps only advance with the kernel's timer tick (up to 10 ms), so a second write within the same tick
+/// could otherwise go unnoticed.
 const SETTLING_TIME_NS: i128 = 50_000_000;
 
 #[derive(Debug, thiserror::Error)]

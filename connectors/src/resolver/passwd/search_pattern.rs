@@ -103,7 +103,7 @@ mod tests {
             // A `*` in the middle of a pattern is literal.
             ("a*e", "alice", false),
             ("a*e", "a*e", true),
-            // SQL wildcards are literal.
+            // SQL wildcard characters are matched literally.
             ("a%", "alice", false),
             ("a_ice", "alice", false),
             ("al.ce", "alice", false),

@@ -146,8 +146,8 @@ impl User {
 /// All users of a file.
 ///
 /// Users are identified by ID. If several lines share an ID, the last one wins and all their logins map to it. A login
-/// shared by different IDs is ambiguous and authenticates no one, so that no user gets another's tokens. It is still
-/// recorded, because otherwise the same login in another resolver would appear to be unique.
+/// shared by different IDs is ambiguous and authenticates no one, so that no user gets another's tokens. Such a login
+/// is still recorded, because otherwise the same login in another resolver would appear to be unique.
 ///
 /// Logins and names are normalised to Unicode form NFC, both in the file and in searches. Ids are left as they are,
 /// since tokens are stored with them.
@@ -294,7 +294,8 @@ impl Table {
     }
 }
 
-/// Converts a file to UTF-8 without a byte order mark: editors on Windows write other encodings.
+/// Converts a file to UTF-8 without a byte order mark. This is needed because editors on Windows may save files in
+/// other encodings.
 fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
     match bytes {
         [0xef, 0xbb, 0xbf, text @ ..] => Cow::Borrowed(text),
@@ -309,10 +310,10 @@ fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
 #[derive(Debug)]
 enum Criterion {
     Login(TextPattern),
-    /// Matches the raw GECOS field: `description` and, as in LinOTP, `email`.
+    /// Matches against the raw GECOS field. Used for searches by `description` and, as in LinOTP, by `email`.
     Gecos(TextPattern),
     /// Matches one part of the GECOS field.
-    Part(for<'a> fn(&Gecos<'a>) -> &'a str, TextPattern),
+    GecosField(for<'a> fn(&Gecos<'a>) -> &'a str, TextPattern),
     Uid(NumberPattern),
     /// Matches nothing. Used for a user ID pattern that is not numeric.
     Never,
@@ -326,10 +327,10 @@ impl Criterion {
             "username" => Self::Login(TextPattern::parse(pattern)),
             "userid" => NumberPattern::parse(pattern).map_or(Self::Never, Self::Uid),
             "description" | "email" => Self::Gecos(TextPattern::parse(pattern)),
-            "givenname" => Self::Part(|gecos| gecos.givenname, TextPattern::parse(pattern)),
-            "surname" => Self::Part(|gecos| gecos.surname, TextPattern::parse(pattern)),
-            "mobile" => Self::Part(|gecos| gecos.mobile, TextPattern::parse(pattern)),
-            "phone" => Self::Part(|gecos| gecos.phone, TextPattern::parse(pattern)),
+            "givenname" => Self::GecosField(|gecos| gecos.givenname, TextPattern::parse(pattern)),
+            "surname" => Self::GecosField(|gecos| gecos.surname, TextPattern::parse(pattern)),
+            "mobile" => Self::GecosField(|gecos| gecos.mobile, TextPattern::parse(pattern)),
+            "phone" => Self::GecosField(|gecos| gecos.phone, TextPattern::parse(pattern)),
             _ => Self::Always,
         }
     }
@@ -350,7 +351,7 @@ impl Criterion {
             Self::Login(pattern) => pattern.matches(&user.login),
             Self::Gecos(pattern) => pattern.matches(&user.gecos),
             Self::Uid(pattern) => pattern.matches(&user.uid),
-            Self::Part(part, pattern) => pattern.matches(part(&Gecos::parse(&user.gecos))),
+            Self::GecosField(part, pattern) => pattern.matches(part(&Gecos::parse(&user.gecos))),
             Self::Never => false,
             Self::Always => true,
         }
@@ -362,22 +363,25 @@ mod tests {
     use super::*;
 
     #[track_caller]
-    fn gecos(text: &str, expected: [&str; 5]) {
+    fn assert_gecos_fields(text: &str, expected: [&str; 5]) {
         let [givenname, surname, mobile, phone, email] = expected;
         assert_eq!(Gecos::parse(text), Gecos { givenname, surname, mobile, phone, email }, "{text:?}");
     }
 
     #[test]
     fn gecos_parts_are_found_by_position() {
-        gecos("", ["", "", "", "", ""]);
-        gecos("Alice", ["Alice", "", "", "", ""]);
-        gecos("Alice van der Berg", ["Alice", "van der Berg", "", "", ""]);
-        gecos("Alice Berg,Room 5,0171", ["Alice", "Berg", "", "", ""]);
-        gecos("Alice Berg,Room 5,0171,0301", ["Alice", "Berg", "0171", "0301", ""]);
-        gecos("Alice Berg,,,,a@b.example", ["Alice", "Berg", "", "", "a@b.example"]);
-        gecos("Alice Berg,,1,2,a@b.example,x,c@d.example,y", ["Alice", "Berg", "1", "2", "c@d.example"]);
-        // An e-mail address in one of the first four parts is ignored.
-        gecos("Alice Berg,a@b.example,1,2", ["Alice", "Berg", "1", "2", ""]);
+        assert_gecos_fields("", ["", "", "", "", ""]);
+        assert_gecos_fields("Alice", ["Alice", "", "", "", ""]);
+        assert_gecos_fields("Alice van der Berg", ["Alice", "van der Berg", "", "", ""]);
+        assert_gecos_fields("Alice Berg,Room 5,0171", ["Alice", "Berg", "", "", ""]);
+        assert_gecos_fields("Alice Berg,Room 5,0171,0301", ["Alice", "Berg", "0171", "0301", ""]);
+        assert_gecos_fields("Alice Berg,,,,a@b.example", ["Alice", "Berg", "", "", "a@b.example"]);
+        assert_gecos_fields(
+            "Alice Berg,,1,2,a@b.example,x,c@d.example,y",
+            ["Alice", "Berg", "1", "2", "c@d.example"],
+        );
+        // An e-mail address in one of the first four parts of the GECOS field is ignored.
+        assert_gecos_fields("Alice Berg,a@b.example,1,2", ["Alice", "Berg", "1", "2", ""]);
     }
 
     /// Covers files saved on Windows and classic Mac OS. Latin-1 lines are reported as invalid.

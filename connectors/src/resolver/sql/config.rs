@@ -92,8 +92,8 @@ impl Server {
             text => UrlParts::parse(text)?,
         };
         let url_or_param = |from_url: &str, parameter| match from_url {
-            "" => decoded(definition.text(parameter)),
-            text => decoded(text),
+            "" => percent_decoded(definition.text(parameter)),
+            text => percent_decoded(text),
         };
         let dialect = match url.driver.as_str() {
             "" => parse_driver(definition.required("Driver")?)?,
@@ -124,7 +124,7 @@ impl Server {
             port,
             database,
             user: url_or_param(&url.user, "User"),
-            password: SecretText::new(decoded(definition.secret("Password")?.expose())),
+            password: SecretText::new(percent_decoded(definition.secret("Password")?.expose())),
             encryption: Encryption::Preferred,
             ca_certificates: match definition.text("CACERTIFICATE") {
                 "" => CaCertificates::None,
@@ -139,7 +139,7 @@ impl Server {
     fn with_options(mut self, options: &str, root_dir: &Path) -> Result<Self, DefinitionError> {
         let mut encryption = None;
         for (name, value) in options.split('&').filter_map(|option| option.split_once('=')) {
-            let value = decoded(value);
+            let value = percent_decoded(value);
             match name.trim().to_ascii_lowercase().replace('_', "-").as_str() {
                 "sslmode" | "ssl-mode" => encryption = Some(parse_ssl_mode(&value)?),
                 "sslrootcert" | "ssl-ca" => {
@@ -205,7 +205,7 @@ impl UrlParts {
 }
 
 /// Percent-decodes a parameter, because LinOTP expects special characters to be URL-encoded.
-fn decoded(text: &str) -> String {
+fn percent_decoded(text: &str) -> String {
     percent_decode_str(text).decode_utf8().map_or_else(|_| text.to_owned(), std::borrow::Cow::into_owned)
 }
 

@@ -92,8 +92,8 @@ fn is_tls_error(error: &sqlx::Error) -> bool {
 impl Driver {
     fn new(server: &Server, encryption: Encryption) -> Self {
         match server.dialect {
-            Dialect::Postgres => Self::Postgres(Box::new(postgres(server, encryption))),
-            Dialect::MySql => Self::MySql(Box::new(mysql(server, encryption))),
+            Dialect::Postgres => Self::Postgres(Box::new(postgres_options(server, encryption))),
+            Dialect::MySql => Self::MySql(Box::new(mysql_connect_options(server, encryption))),
             Dialect::Sqlite => {
                 let options = SqliteConnectOptions::new().filename(&server.database).read_only(true);
                 Self::Sqlite(Box::new(options.busy_timeout(BUSY_TIMEOUT).disable_statement_logging()))
@@ -110,7 +110,7 @@ impl Driver {
     }
 }
 
-fn postgres(server: &Server, encryption: Encryption) -> PgConnectOptions {
+fn postgres_options(server: &Server, encryption: Encryption) -> PgConnectOptions {
     let mut options = PgConnectOptions::new_without_pgpass()
         .host(&server.host)
         .port(server.port)
@@ -139,7 +139,7 @@ fn postgres(server: &Server, encryption: Encryption) -> PgConnectOptions {
     options.disable_statement_logging()
 }
 
-fn mysql(server: &Server, encryption: Encryption) -> MySqlConnectOptions {
+fn mysql_connect_options(server: &Server, encryption: Encryption) -> MySqlConnectOptions {
     let mut options = MySqlConnectOptions::new()
         .port(server.port)
         .username(&server.user)

@@ -76,11 +76,11 @@ impl Dialect {
     /// Builds an expression that tests whether a row's value compares case-insensitively; `None` for non-text columns.
     ///
     /// Uses a test comparison instead of reading the collation, which every database describes differently.
-    pub(super) fn ignores_case(self, column: &Column) -> Option<String> {
+    pub(super) fn ignores_case_sql(self, column: &Column) -> Option<String> {
         let name = &column.name;
         let is_text = match self {
             Self::Postgres => matches!(column.kind.as_str(), "TEXT" | "VARCHAR" | "CHAR" | "NAME" | "citext"),
-            // Binary columns have no case.
+            // Letter case does not apply to binary columns.
             Self::MySql => !["BINARY", "BLOB", "BIT"].iter().any(|kind| column.kind.contains(kind)),
             Self::Sqlite => true,
         };
@@ -147,7 +147,7 @@ impl Column {
 }
 
 /// Converts a LinOTP pattern for `LIKE … ESCAPE '!'`: `*` matches anything, `.` one character, and the rest is literal.
-pub(super) fn pattern(text: &str) -> String {
+pub(super) fn to_like_pattern(text: &str) -> String {
     let mut pattern = String::with_capacity(text.len() + 2);
     for character in text.chars() {
         match character {
@@ -180,7 +180,7 @@ mod tests {
         for (text, expected) in
             [("a*b.c", "a%b_c"), ("100%", "100!%"), ("a_b!", "a!_b!!"), ("**", "%%"), ("'\\", "'\\")]
         {
-            assert_eq!(pattern(text), expected);
+            assert_eq!(to_like_pattern(text), expected);
         }
     }
 }

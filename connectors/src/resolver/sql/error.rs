@@ -11,7 +11,7 @@ use crate::resolver::failure_cause::{io_failure, tls_cause};
 pub(super) enum DatabaseError {
     #[error("{0}")]
     Unreachable(ResolverFailure),
-    /// The connection works, but the table or the condition is invalid.
+    /// The connection works, but the table or the SQL filter condition is invalid.
     #[error("{0}")]
     Unusable(ResolverFailure),
 }
@@ -54,11 +54,11 @@ pub(super) fn schema_failure(error: &sqlx::Error) -> ResolverFailure {
 }
 
 fn database_cause(error: &dyn sqlx::error::DatabaseError) -> FailureCause {
-    // MySQL reports both of these with the generic SQLSTATE 42000.
+    // MySQL reports both of the errors below with the generic SQLSTATE 42000.
     match error.try_downcast_ref::<MySqlDatabaseError>().map(MySqlDatabaseError::number) {
-        // ER_DBACCESS_DENIED_ERROR
+        // MySQL error `ER_DBACCESS_DENIED_ERROR`.
         Some(1044) => return FailureCause::CredentialsRefused,
-        // ER_BAD_DB_ERROR
+        // MySQL error `ER_BAD_DB_ERROR`.
         Some(1049) => return FailureCause::DatabaseNotFound,
         _ => {}
     }

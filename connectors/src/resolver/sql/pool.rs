@@ -24,7 +24,7 @@ use crate::resolver::hedge::hedged;
 /// Maximum number of concurrent lookups. Each uses one connection, plus a second if the first one hangs.
 const LOOKUPS_MAX: usize = 10;
 /// Limit on concurrent listings and tests. They use separate connections, so that they do not block lookups.
-const LISTS_MAX: usize = 2;
+const CONCURRENT_LISTINGS_MAX: usize = 2;
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(2400);
 /// Timeout for a whole lookup. Shorter than the node's request timeout.
 const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
@@ -38,7 +38,8 @@ const QUERY_TIME_MIN: Duration = LOOKUP_TIMEOUT.saturating_sub(CONNECT_TIMEOUT);
 const PROBE_TIMEOUT: Duration = Duration::from_millis(300);
 /// Timeout for a listing or test.
 const LIST_TIMEOUT: Duration = Duration::from_secs(30);
-/// Idle connections are closed after this long, because the server limits them and a firewall may drop them.
+/// Idle connections are closed after this long, because the server limits the number of connections and a firewall may
+/// drop idle ones.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Consecutive lookup timeouts after which the server is considered hung.
 const TIMEOUTS_MAX: u32 = 3;
@@ -56,9 +57,9 @@ pub(super) struct Database {
     address: String,
     backoff: Arc<Backoff>,
     lookups: Arc<Semaphore>,
-    lists: Semaphore,
+    list_permits: Semaphore,
     idle: Mutex<IdlePool>,
-    refused: Mutex<Option<(Instant, DatabaseError)>>,
+    last_refusal: Mutex<Option<(Instant, DatabaseError)>>,
     consecutive_timeouts: AtomicU32,
 }
 
@@ -91,14 +92,15 @@ impl Database {
             config,
             backoff,
             lookups: Arc::new(Semaphore::new(LOOKUPS_MAX)),
-            lists: Semaphore::new(LISTS_MAX),
+            list_permits: Semaphore::new(CONCURRENT_LISTINGS_MAX),
             idle: Mutex::default(),
-            refused: Mutex::default(),
+            last_refusal: Mutex::default(),
             consecutive_timeouts: AtomicU32::new(0),
         }
     }
 
-    /// Runs a small query. A broken pooled connection is replaced once; if it is slow, a new one is tried in parallel.
+    /// Runs a small query. If the pooled connection is broken, retries once on a new connection. If the pooled
+    /// connection is slow, tries a new connection in parallel.
     pub(super) async fn look_up(
         self: &Arc<Self>,
         build: impl Fn(&Table) -> Option<Statement>,
@@ -146,7 +148,8 @@ impl Database {
                 Ok((table, rows))
             }
             Ok(Err(error)) => Err(self.unusable_error(&error)),
-            // Do not blame the server: the pooled connection may be stale, or queueing left too little time.
+            // Do not count this as a server failure: the pooled connection may be stale, or waiting in the queue may
+            // have left too little time for the query.
             Err(_) if !is_new || left < QUERY_TIME_MIN => Err(self.timeout_error()),
             Err(_) => Err(self.record_timeout()),
         }
@@ -196,7 +199,7 @@ impl Database {
             )
         };
         let query = async {
-            let _permit = self.lists.acquire().await;
+            let _permit = self.list_permits.acquire().await;
             let mut session = self.connect_in_task().await?;
             let rows = read(&mut session.connection, &build(&session.table)).await;
             let table = Arc::clone(&session.table);
@@ -252,7 +255,7 @@ impl Database {
 
     /// Fails if the server is blocked.
     fn check_backoff(&self) -> Result<(), DatabaseError> {
-        if let Some(left) = self.backoff.blocked(&self.address, Instant::now()) {
+        if let Some(left) = self.backoff.remaining_block_time(&self.address, Instant::now()) {
             let text = format!("{} failed and will be retried in {} s", self.address, left.as_secs() + 1);
             return Err(DatabaseError::Unreachable(ResolverFailure::other(text)));
         }
@@ -261,23 +264,23 @@ impl Database {
 
     /// Fails if the credentials were rejected recently.
     fn check_auth_backoff(&self) -> Result<(), DatabaseError> {
-        match &*self.refused.lock().unwrap_or_else(PoisonError::into_inner) {
+        match &*self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner) {
             Some((at, error)) if at.elapsed() < AUTH_RETRY_DELAY => Err(error.clone()),
             Some(_) | None => Ok(()),
         }
     }
 
-    /// Opens a connection, and blocks the server if it fails.
+    /// Opens a connection. If connecting fails, the server is temporarily marked as blocked.
     async fn connect(&self) -> Result<Session, DatabaseError> {
         let open_session = async {
             let mut connection = self.options.connect(&self.config.name).await?;
-            let columns = describe(&mut connection, &self.config).await;
+            let columns = describe_columns(&mut connection, &self.config).await;
             Ok((connection, columns))
         };
         let problem = match timeout(CONNECT_TIMEOUT, open_session).await {
             Ok(Ok((connection, columns))) => {
                 self.backoff.record_success(&self.address);
-                *self.refused.lock().unwrap_or_else(PoisonError::into_inner) = None;
+                *self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner) = None;
                 let columns = columns.map_err(|error| {
                     DatabaseError::Unusable(schema_failure(&error).with_server(&self.address))
                 })?;
@@ -291,7 +294,7 @@ impl Database {
                 let refusal = DatabaseError::Unreachable(to_failure(failed).with_server(&self.address));
                 // SQLSTATE class 28: invalid user name or password.
                 if error.code().is_some_and(|code| code.starts_with("28")) {
-                    let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut refused = self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner);
                     *refused = Some((Instant::now(), refusal.clone()));
                 }
                 tracing::warn!(resolver.name = %self.config.name, error = %refusal, "database refused the connection");
@@ -317,7 +320,8 @@ impl Database {
         );
     }
 
-    /// Records a timeout on a new connection. Repeated timeouts block the server, even if it accepts connections.
+    /// Records a timeout on a new connection. After repeated timeouts, the server is treated as down, even if it still
+    /// accepts connections.
     fn record_timeout(&self) -> DatabaseError {
         let problem = "lookup timed out; is the table missing an index?";
         if self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed) + 1 >= TIMEOUTS_MAX {
@@ -333,7 +337,7 @@ impl Database {
 }
 
 /// Returns the columns of the table with their types.
-async fn describe(
+async fn describe_columns(
     connection: &mut Connection,
     config: &SqlConfig,
 ) -> Result<Vec<(String, String)>, sqlx::Error> {

@@ -8,7 +8,7 @@ use tessera_core::user::{UserEntry, UserId};
 
 use super::super::ANY_FIELD;
 use super::config::{PASSWORD, SECRET_FIELDS, SqlConfig, USER_ID, USERNAME};
-use super::dialect::{Column, Dialect, pattern};
+use super::dialect::{Column, Dialect, to_like_pattern};
 
 /// Limit on rows in a single-user lookup. A view may return the same user several times.
 const LOOKUP_ROWS_MAX: usize = 16;
@@ -39,11 +39,11 @@ pub(super) struct Table {
     username: Column,
     password: Option<Column>,
     /// Lists the mapped fields whose columns do not exist. Empty if all columns exist.
-    pub(super) missing: String,
+    pub(super) missing_columns: String,
 }
 
 /// Returns the quoted table name.
-fn quoted(config: &SqlConfig) -> String {
+fn quoted_table_name(config: &SqlConfig) -> String {
     let parts = config.table.split('.').map(|part| config.server.dialect.quoted(part));
     parts.collect::<Vec<_>>().join(".")
 }
@@ -51,7 +51,7 @@ fn quoted(config: &SqlConfig) -> String {
 /// Builds two queries that return the table's columns but no rows. The second is a fallback for database accounts that
 /// may read only some columns.
 pub(super) fn schema_queries(config: &SqlConfig) -> [String; 2] {
-    let table = quoted(config);
+    let table = quoted_table_name(config);
     let columns: Vec<String> =
         config.map.values().map(|column| config.server.dialect.quoted(column)).collect();
     [
@@ -106,15 +106,15 @@ impl Table {
             // The newline stops a trailing SQL comment in the condition from hiding the closing parenthesis.
             condition => format!("({condition}\n)"),
         };
-        let source = format!("{} WHERE {condition}", quoted(config));
-        Ok(Self { dialect, source, fields, user_id, username, password, missing })
+        let source = format!("{} WHERE {condition}", quoted_table_name(config));
+        Ok(Self { dialect, source, fields, user_id, username, password, missing_columns: missing })
     }
 
-    pub(super) fn by_login(&self, login: &str) -> Statement {
+    pub(super) fn select_by_login(&self, login: &str) -> Statement {
         self.select_by(&self.select_list(), &self.username, login)
     }
 
-    pub(super) fn by_id(&self, id: &UserId) -> Statement {
+    pub(super) fn select_by_id(&self, id: &UserId) -> Statement {
         self.select_by(&self.select_list(), &self.user_id, id.as_str())
     }
 
@@ -131,7 +131,7 @@ impl Table {
     }
 
     /// Selects up to `limit + 1` users that match all terms.
-    pub(super) fn matching(&self, terms: &[SearchTerm], limit: usize) -> Statement {
+    pub(super) fn select_matching(&self, terms: &[SearchTerm], limit: usize) -> Statement {
         let mut values = Vec::new();
         let mut conditions = String::new();
         for term in terms {
@@ -172,7 +172,7 @@ impl Table {
                 self.dialect.comparison(column, operator, &placeholder)
             }
             None => {
-                values.push(pattern(requested));
+                values.push(to_like_pattern(requested));
                 self.dialect.like(column, &placeholder)
             }
         }
@@ -182,7 +182,7 @@ impl Table {
     fn select_list(&self) -> String {
         let fields = self.fields.iter().map(|(_, column)| column.name.clone());
         let columns: Vec<String> = fields
-            .chain(self.dialect.ignores_case(&self.username))
+            .chain(self.dialect.ignores_case_sql(&self.username))
             .map(|name| self.dialect.cast_to_text(&name))
             .collect();
         columns.join(", ")

@@ -50,8 +50,8 @@ pub(super) fn encode(
     Ok(packet.finish())
 }
 
-/// Decodes a reply and reports whether it has a Message-Authenticator. Returns `None` if it does not match the request
-/// or the shared secret.
+/// Decodes a reply and reports whether it has a Message-Authenticator. Returns `None` if the reply does not match the
+/// request or the shared secret.
 pub(super) fn decode(packet: &[u8], pending: &PendingRequest<'_>) -> Option<(RemoteReply, bool)> {
     let packet = Packet::read(packet)?;
     let signature = packet.signature(pending.authenticator, pending.secret);

@@ -28,7 +28,8 @@ pub struct MsChapResponse {
     pub(super) user: Vec<u8>,
 }
 
-/// The server's proof that it knows the credential, and the gateway's keys for the connection.
+/// The server's proof that it knows the credential, and the session keys that the RADIUS client uses for the
+/// connection.
 #[derive(Clone, PartialEq, Eq)]
 pub struct MsChapSession {
     pub(super) identifier: u8,
@@ -107,7 +108,7 @@ mod tests {
         data_encoding::HEXUPPER.decode(text.as_bytes()).unwrap().try_into().unwrap()
     }
 
-    /// RFC 2759 section 9.2.
+    /// Returns the example response from RFC 2759 section 9.2.
     fn example(user: &str) -> MsChapResponse {
         MsChapResponse {
             identifier: 1,

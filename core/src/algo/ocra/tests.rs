@@ -23,7 +23,7 @@ fn check(text: &str, input: Input<'_>, expected: &str) {
     assert!(!verify_code(&suite, &KEY64[..length], &input, &expected[1..]));
 }
 
-fn repeated(digit: usize, length: usize) -> String {
+fn repeated_digit(digit: usize, length: usize) -> String {
     digit.to_string().repeat(length)
 }
 
@@ -31,7 +31,7 @@ fn repeated(digit: usize, length: usize) -> String {
 fn matches_rfc_6287_one_way_vectors() {
     let values = "237653 243178 653583 740991 608993 388898 816933 224598 750600 294470";
     for (digit, value) in values.split(' ').enumerate() {
-        let question = &repeated(digit, 8);
+        let question = &repeated_digit(digit, 8);
         check("OCRA-1:HOTP-SHA1-6:QN08", Input { question, ..Input::default() }, value);
     }
     let values = "65347737 86775851 78192410 71565254 10104329 65983500 70069104 91771096 75011558 08522129";
@@ -41,18 +41,18 @@ fn matches_rfc_6287_one_way_vectors() {
     }
     let values = "83238735 01501458 17957585 86776967 86807031";
     for (digit, value) in values.split(' ').enumerate() {
-        let input = Input { question: &repeated(digit, 8), pin: b"1234", ..Input::default() };
+        let input = Input { question: &repeated_digit(digit, 8), pin: b"1234", ..Input::default() };
         check("OCRA-1:HOTP-SHA256-8:QN08-PSHA1", input, value);
     }
     let values = "07016083 63947962 70123924 25341727 33203315 34205738 44343969 51946085 20403879 31409299";
     for (digit, value) in values.split(' ').enumerate() {
         let counter = u64::try_from(digit).unwrap();
-        let input = Input { counter, question: &repeated(digit, 8), ..Input::default() };
+        let input = Input { counter, question: &repeated_digit(digit, 8), ..Input::default() };
         check("OCRA-1:HOTP-SHA512-8:C-QN08", input, value);
     }
     let values = "95209754 55907591 22048402 24218844 36209546";
     for (digit, value) in values.split(' ').enumerate() {
-        let input = Input { question: &repeated(digit, 8), step: 0x0132_d0b6, ..Input::default() };
+        let input = Input { question: &repeated_digit(digit, 8), step: 0x0132_d0b6, ..Input::default() };
         check("OCRA-1:HOTP-SHA512-8:QN08-T1M", input, value);
     }
 }
@@ -89,21 +89,21 @@ fn matches_rfc_6287_signature_vectors() {
     }
 }
 
-/// The expected values were computed with Python's `hmac`, following RFC 6287 section 5.1. The session is zero-padded,
-/// hex digits are decoded, and a length of 0 yields the full number.
+/// The expected values were computed with Python's `hmac`, following RFC 6287 section 5.1. The session information is
+/// zero-padded, hex digits are decoded, and an OTP length of 0 yields all digits of the number.
 #[test]
 fn inputs_not_covered_by_rfc_vectors() {
     let session = Input { question: "12345678", session: "session-1", ..Input::default() };
-    check("OCRA-1:HOTP-SHA256-8:QN08-S064", session, SESSION_064);
-    check("OCRA-1:HOTP-SHA512-8:QN08-S512", session, SESSION_512);
+    check("OCRA-1:HOTP-SHA256-8:QN08-S064", session, SESSION_064_RESPONSE);
+    check("OCRA-1:HOTP-SHA512-8:QN08-S512", session, OTP_WITH_SESSION_512);
     let hex = |question| Input { question, ..Input::default() };
     check("OCRA-1:HOTP-SHA1-6:QH08", hex("deadBEEF"), HEX_EVEN);
-    check("OCRA-1:HOTP-SHA1-6:QH08", hex("abc"), HEX_ODD);
-    check("OCRA-1:HOTP-SHA1-0:QN08", hex("12345678"), UNTRUNCATED);
+    check("OCRA-1:HOTP-SHA1-6:QH08", hex("abc"), ODD_LENGTH_HEX_RESPONSE);
+    check("OCRA-1:HOTP-SHA1-0:QN08", hex("12345678"), UNTRUNCATED_RESPONSE);
     let long = "9".repeat(64);
-    check("OCRA-1:HOTP-SHA1-6:QN64", hex(&long), LONG_NUMBER);
+    check("OCRA-1:HOTP-SHA1-6:QN64", hex(&long), LONG_NUMERIC_CHALLENGE_RESPONSE);
     let pins = Input { question: "1234", pin: b"1234", ..Input::default() };
-    check("OCRA-1:HOTP-SHA1-6:QN04-PSHA256", pins, PIN_256);
+    check("OCRA-1:HOTP-SHA1-6:QN04-PSHA256", pins, OTP_WITH_SHA256_PIN);
     check("OCRA-1:HOTP-SHA1-6:QN04-PSHA512", pins, PIN_512);
 }
 
@@ -183,11 +183,11 @@ fn converts_between_bases() {
     assert_eq!(hex_to_decimal("ffffffffffffffffffffffffffffffff"), u128::MAX.to_string());
 }
 
-const SESSION_064: &str = "69632050";
-const SESSION_512: &str = "74071172";
+const SESSION_064_RESPONSE: &str = "69632050";
+const OTP_WITH_SESSION_512: &str = "74071172";
 const HEX_EVEN: &str = "354484";
-const HEX_ODD: &str = "997312";
-const UNTRUNCATED: &str = "1539949808";
-const LONG_NUMBER: &str = "178418";
-const PIN_256: &str = "686119";
+const ODD_LENGTH_HEX_RESPONSE: &str = "997312";
+const UNTRUNCATED_RESPONSE: &str = "1539949808";
+const LONG_NUMERIC_CHALLENGE_RESPONSE: &str = "178418";
+const OTP_WITH_SHA256_PIN: &str = "686119";
 const PIN_512: &str = "969979";

@@ -33,7 +33,7 @@ impl ServerKey {
     }
 
     #[must_use]
-    pub const fn public(&self) -> &[u8; 32] {
+    pub const fn public_key(&self) -> &[u8; 32] {
         &self.public
     }
 

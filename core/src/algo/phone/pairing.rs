@@ -6,7 +6,9 @@ use eax::{Eax, Nonce};
 use sha2::{Digest as _, Sha256};
 
 use super::keys::{ServerKey, verify_signature};
-use super::{PhoneError, PhoneTokenType, SERIAL_MAX, SMS_MAX, URL_MAX, check_length, put_c_string};
+use super::{
+    PhoneError, PhoneTokenType, SERIAL_MAX, SMS_NUMBER_BYTES_MAX, URL_MAX, check_length, put_c_string,
+};
 use crate::base64url;
 
 const VERSION: u8 = 2;
@@ -34,7 +36,7 @@ impl Pairing<'_> {
     pub fn url(&self, scheme: &str, key: &ServerKey, is_signed: bool) -> Result<String, PhoneError> {
         check_length(self.serial, SERIAL_MAX, "the serial number")?;
         check_length(self.callback_url.unwrap_or_default(), URL_MAX, "the callback URL")?;
-        check_length(self.callback_sms.unwrap_or_default(), SMS_MAX, "the callback number")?;
+        check_length(self.callback_sms.unwrap_or_default(), SMS_NUMBER_BYTES_MAX, "the callback number")?;
         let mut flags = HAS_SERIAL;
         let mut set = |flag: u32, is_set: bool| flags |= if is_set { flag } else { 0 };
         set(HAS_KEY, !is_signed);
@@ -45,7 +47,7 @@ impl Pairing<'_> {
         data.extend(flags.to_le_bytes());
         data.extend(self.partition.to_le_bytes());
         if !is_signed {
-            data.extend(key.public());
+            data.extend(key.public_key());
         }
         put_c_string(&mut data, self.serial);
         for text in [self.callback_url, self.callback_sms].into_iter().flatten() {

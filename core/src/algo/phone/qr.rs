@@ -6,7 +6,7 @@ use eax::{Eax, Nonce};
 use sha2::{Digest as _, Sha256};
 
 use super::keys::{ServerKey, derive_public_key, x25519};
-use super::{MESSAGE_MAX, PhoneError, SMS_MAX, URL_MAX, check_length, put_c_string};
+use super::{MESSAGE_MAX, PhoneError, SMS_NUMBER_BYTES_MAX, URL_MAX, check_length, put_c_string};
 use crate::base64url;
 use crate::secret::hmac_sha256;
 
@@ -67,7 +67,7 @@ impl QrChallenge<'_> {
         };
         check_length(message, MESSAGE_MAX, "the message")?;
         check_length(self.callback_url.unwrap_or_default(), URL_MAX, "the callback URL")?;
-        check_length(self.callback_sms.unwrap_or_default(), SMS_MAX, "the callback number")?;
+        check_length(self.callback_sms.unwrap_or_default(), SMS_NUMBER_BYTES_MAX, "the callback number")?;
         let is_signed = number == 1;
         let mut flags = if is_signed { IS_SIGNED } else { 0 };
         flags |= if self.callback_url.is_some() { HAS_URL } else { 0 };

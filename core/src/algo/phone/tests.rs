@@ -19,9 +19,9 @@ const PUSH_FIRST_CHALLENGE: &str = "lseqr://push/AgkAAABgWnJdKkrf7rGinhft1iHBt1k
 const PUSH_LOGIN: &str = "lseqr://push/AgkAAADcLMox6OQ7vZHf9-R1zKM0frR4EH1b12WrpK5KMMNdRA230JxNNSMPVQrkCzaKTzA3zmKXaY0Tq26EH-UQ_wt7Y1-GmMBoWLpe9AopnpyCEJKILVg6AnNxHfQNefufGJmkPxJScF6tzM9riGZ4SdwlXne1VxVyCly8HDSx6aAeUCHunZXBvrbMs5j-__vKnzDNXO7XWY9MR5mp9N6esn3GeETWrpTt61Ys1rGkbSUIXzn1zv9Pri3lN6YF";
 const FIRST_ACCEPT: &str =
     "aO-aGlDZ6momQ-gWVqLcnErmaKqXEDuKpgZmsLMrBYowXFIvozcf2wyak81ygURuQEbTZkIhV2QKhUkLMQoSAg";
-const FIRST_DENY: &str =
+const FIRST_DENY_SIGNATURE: &str =
     "5Vp8ULi4ujJAcza_Blyr-5LC3ElMW0kOWpsFFkZs8LrzdSgcnkcnqEVFumxI5kE4Ci3-WEOLX1Cd4Ljojz_4Cg";
-const LOGIN_ACCEPT: &str =
+const LOGIN_ACCEPT_SIGNATURE: &str =
     "Ac9gSBL1_jJ_OXn-CFvTV4PIz61kS_YRryL-lQcFcHsmkZWFifNjM-egXS4bxFYNlBWZUzb89VU9TEXwnq_aDQ";
 const LOGIN_DENY: &str =
     "_rcfNrpBWB0AkUQkIX1AGgTpRXugi-kVGwr3dXNa3RQnSjVkeg4z3tfcVUA0fKmEBTCA1NzeEzqAUQLLnOGaAA";
@@ -95,7 +95,7 @@ fn push_pairing_and_challenges_match_vectors() {
     assert_eq!(pairing.url("lseqr", &server(), false).unwrap(), PUSH_PAIRING);
     let paired = PairingResponse::open(PUSH_PAIRING_RESPONSE, &server()).unwrap();
     let phone = ServerKey::new(&bytes(0x20)).unwrap();
-    assert_eq!((paired.token_id, paired.public_key), (9, *phone.public()));
+    assert_eq!((paired.token_id, paired.public_key), (9, *phone.public_key()));
     assert_eq!((paired.serial.as_str(), paired.address.as_str()), ("KIPT0001ABCD", "DEADBEEF"));
     let mut challenge = PushChallenge {
         request: PushContent::Pairing("KIPT0001ABCD"),
@@ -105,19 +105,27 @@ fn push_pairing_and_challenges_match_vectors() {
     };
     let login = PushContent::Login { login: "alice", host: "vpn.example.com" };
     let cases = [
-        (challenge.request, "12345678901234567", 0xa0, PUSH_FIRST_CHALLENGE, FIRST_ACCEPT, FIRST_DENY),
-        (login, "12345678901234568", 0xc0, PUSH_LOGIN, LOGIN_ACCEPT, LOGIN_DENY),
+        (
+            challenge.request,
+            "12345678901234567",
+            0xa0,
+            PUSH_FIRST_CHALLENGE,
+            FIRST_ACCEPT,
+            FIRST_DENY_SIGNATURE,
+        ),
+        (login, "12345678901234568", 0xc0, PUSH_LOGIN, LOGIN_ACCEPT_SIGNATURE, LOGIN_DENY),
     ];
     for (request, transaction, random, expected, accept, deny) in cases {
         (challenge.request, challenge.transaction) = (request, transaction_number(transaction).unwrap());
-        let (url, signed) = challenge.url("lseqr", &server(), (9, phone.public()), bytes(random)).unwrap();
+        let (url, signed) =
+            challenge.url("lseqr", &server(), (9, phone.public_key()), bytes(random)).unwrap();
         assert_eq!(url, expected);
         let signatures = [(accept, Decision::Accept), (deny, Decision::Deny)];
         for (signature, decision) in signatures {
             let signature = base64url::decode(signature).unwrap();
             let other = if decision == Decision::Accept { Decision::Deny } else { Decision::Accept };
-            assert!(verify_decision(phone.public(), &signed, decision, &signature));
-            assert!(!verify_decision(phone.public(), &signed, other, &signature));
+            assert!(verify_decision(phone.public_key(), &signed, decision, &signature));
+            assert!(!verify_decision(phone.public_key(), &signed, other, &signature));
             assert!(!verify_decision(&bytes(1), &signed, decision, &signature));
         }
     }
@@ -130,7 +138,7 @@ fn rejects_invalid_pairing_responses() {
     let mut changed = base64url::decode(PUSH_PAIRING_RESPONSE).unwrap();
     changed[60] ^= 1;
     assert_eq!(PairingResponse::open(&base64url::encode(&changed), &server()), Err(PhoneError::Decryption));
-    // A low-order key yields a predictable secret.
+    // A low-order public key yields a predictable shared secret.
     let mut weak = base64url::decode(QR_PAIRING_RESPONSE).unwrap();
     weak[5..37].fill(0);
     assert_eq!(PairingResponse::open(&base64url::encode(&weak), &server()), Err(PhoneError::Key));

@@ -14,12 +14,12 @@ use super::value_names::value_names;
 pub enum AccountingStatus {
     Start,
     Stop,
-    /// The gateway has started, so its earlier sessions are over.
+    /// The RADIUS client has just started, so all of its earlier sessions have ended.
     On,
     Off,
 }
 
-/// An event as the gateway reports it. Retransmissions yield equal values.
+/// An accounting event as reported by the RADIUS client. A retransmitted packet yields an identical event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountingEvent {
     pub status: AccountingStatus,
@@ -38,7 +38,7 @@ impl AccountingEvent {
     /// Returns `None` for interim updates and other statuses. Attributes of the wrong length are ignored.
     #[must_use]
     pub fn read(packet: &Packet<'_>) -> Option<Self> {
-        let number = |attribute| fixed_size(packet, attribute).map(u32::from_be_bytes);
+        let number = |attribute| fixed_size_attribute(packet, attribute).map(u32::from_be_bytes);
         let bytes = |low, high| Some(u64::from(number(low)?) | (u64::from(number(high).unwrap_or(0)) << 32));
         let status = match number(ACCT_STATUS_TYPE)? {
             1 => AccountingStatus::Start,
@@ -47,8 +47,8 @@ impl AccountingEvent {
             8 => AccountingStatus::Off,
             _ => return None,
         };
-        let ipv4 = fixed_size::<4>(packet, FRAMED_IP_ADDRESS).map(IpAddr::from);
-        let ipv6 = fixed_size::<16>(packet, FRAMED_IPV6_ADDRESS).map(IpAddr::from);
+        let ipv4 = fixed_size_attribute::<4>(packet, FRAMED_IP_ADDRESS).map(IpAddr::from);
+        let ipv6 = fixed_size_attribute::<16>(packet, FRAMED_IPV6_ADDRESS).map(IpAddr::from);
         let cause = number(ACCT_TERMINATE_CAUSE);
         Some(Self {
             status,
@@ -66,6 +66,6 @@ impl AccountingEvent {
     }
 }
 
-fn fixed_size<const N: usize>(packet: &Packet<'_>, attribute: u8) -> Option<[u8; N]> {
+fn fixed_size_attribute<const N: usize>(packet: &Packet<'_>, attribute: u8) -> Option<[u8; N]> {
     packet.get(attribute)?.try_into().ok()
 }

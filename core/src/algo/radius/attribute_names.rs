@@ -1,6 +1,6 @@
 //! The names of reply attributes, spelled as in the FreeRADIUS dictionaries.
 
-use self::Occurs::{Many, Once, PerTag};
+use self::Cardinality::{Many, Once, PerTag};
 use super::data_type::DataType::{
     self, Integer, Integer16, Integer64, InterfaceId, Ipv4Address, Ipv4Prefix, Ipv6Address, Ipv6Prefix,
     Octets, Text,
@@ -8,10 +8,10 @@ use super::data_type::DataType::{
 
 /// How often an attribute may occur in a reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Occurs {
+pub(super) enum Cardinality {
     Once,
     Many,
-    /// Once for each tunnel (RFC 2868 section 3).
+    /// The attribute may occur once per tunnel (RFC 2868 section 3).
     PerTag,
 }
 
@@ -31,8 +31,9 @@ pub(super) const RESERVED: &[(&str, u8)] = &[
     ("Error-Cause", 101),
 ];
 
-/// Class is binary in RFC 2865, but text here: it usually carries group names, which may start with `0x`.
-pub(super) const STANDARD: &[(&str, u8, DataType, Occurs)] = &[
+/// The `Class` attribute is binary in RFC 2865 but is treated as text here, because it usually carries group names,
+/// which may start with `0x`.
+pub(super) const STANDARD_ATTRIBUTES: &[(&str, u8, DataType, Cardinality)] = &[
     ("User-Name", 1, Text, Once),
     ("NAS-IP-Address", 4, Ipv4Address, Once),
     ("NAS-Port", 5, Integer, Once),
@@ -212,7 +213,7 @@ pub(super) const STANDARD: &[(&str, u8, DataType, Occurs)] = &[
 ];
 
 /// Each name is followed by the vendor ID and the vendor's attribute number.
-pub(super) const VENDOR: &[(&str, u32, u8, DataType, Occurs)] = &[
+pub(super) const VENDOR_ATTRIBUTES: &[(&str, u32, u8, DataType, Cardinality)] = &[
     ("Cisco-AVPair", 9, 1, Text, Many),
     ("MS-Primary-DNS-Server", 311, 28, Ipv4Address, Once),
     ("MS-Secondary-DNS-Server", 311, 29, Ipv4Address, Once),
@@ -237,8 +238,8 @@ pub(super) const VENDOR: &[(&str, u32, u8, DataType, Occurs)] = &[
     ("PaloAlto-User-Group", 25461, 5, Text, Many),
 ];
 
-/// The names that nodes below format level 5 know.
-pub(super) const LEVEL_4_NAMES: &[&str] = &[
+/// The attribute names that are understood by nodes below format level 5.
+pub(super) const FORMAT_LEVEL_4_NAMES: &[&str] = &[
     "User-Name",
     "Service-Type",
     "Framed-Protocol",

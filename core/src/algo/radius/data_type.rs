@@ -8,7 +8,7 @@ use ipnet::{Ipv4Net, Ipv6Net};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DataType {
     Text,
-    /// Hex digits after `0x`, or else text.
+    /// Raw bytes, written either as `0x` followed by hex digits or as plain text.
     Octets,
     Integer,
     Integer16,

@@ -3,15 +3,18 @@
 use std::ops::RangeInclusive;
 
 use super::VALUE_MAX;
-use super::attribute_names::{LEVEL_4_NAMES, Occurs, RESERVED, STANDARD, VENDOR};
+use super::attribute_names::{
+    Cardinality, FORMAT_LEVEL_4_NAMES, RESERVED, STANDARD_ATTRIBUTES, VENDOR_ATTRIBUTES,
+};
 use super::data_type::DataType;
 use super::dictionary::VENDOR_SPECIFIC;
 use super::value_names::value_names;
 
-/// A larger first byte is part of the value (RFC 2868 section 3.3).
+/// The highest valid tag. If the first byte is greater than this, it is part of the value rather than a tag (RFC 2868
+/// section 3.3).
 const TAG_MAX: u8 = 0x1f;
-const PLAIN_NUMBERS: RangeInclusive<u8> = 1..=240;
-/// Attributes whose value starts with a second number (RFC 6929 section 2.1).
+const NON_EXTENDED_ATTRIBUTE_TYPES: RangeInclusive<u8> = 1..=240;
+/// Extended attribute types, whose value starts with an Extended-Type byte (RFC 6929 section 2.1).
 const EXTENDED_NUMBERS: RangeInclusive<u8> = 241..=244;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,12 +40,13 @@ impl AttributeId {
     fn is_allowed(self) -> bool {
         match self {
             Self::Standard(number) => {
-                PLAIN_NUMBERS.contains(&number) && RESERVED.iter().all(|(_, reserved)| *reserved != number)
+                NON_EXTENDED_ATTRIBUTE_TYPES.contains(&number)
+                    && RESERVED.iter().all(|(_, reserved)| *reserved != number)
             }
             // These control fragmentation and packet sizes (RFC 7499, RFC 7930).
             Self::Extended(241, 1..=4) => false,
             Self::Extended(outer, inner) => {
-                EXTENDED_NUMBERS.contains(&outer) && PLAIN_NUMBERS.contains(&inner)
+                EXTENDED_NUMBERS.contains(&outer) && NON_EXTENDED_ATTRIBUTE_TYPES.contains(&inner)
             }
             Self::Vendor(vendor, _) => vendor > 0,
         }
@@ -53,60 +57,66 @@ impl AttributeId {
 pub struct ReplyAttribute {
     id: AttributeId,
     pub(crate) data_type: DataType,
-    occurs: Occurs,
+    occurs: Cardinality,
     /// The tunnel that the attribute belongs to, or 0.
     tag: u8,
 }
 
 impl ReplyAttribute {
-    /// Looks up an attribute by name (ignoring case) or number. A colon may follow, with a tag or a data type.
+    /// Looks up an attribute by name (ignoring case) or number. The name or number may be followed by a colon and a tag
+    /// or data type.
     #[must_use]
     pub fn find(text: &str) -> Option<Self> {
         let name = text.split_once(':').map_or(text, |(name, _)| name);
         let attribute = Self::by_name(name).or_else(|| Self::by_number(name))?;
         let Some((_, suffix)) = text.split_once(':') else { return Some(attribute) };
-        if attribute.occurs == Occurs::PerTag
+        if attribute.occurs == Cardinality::PerTag
             && let Ok(tag @ ..=TAG_MAX) = suffix.parse::<u8>()
         {
             return Some(Self { tag, ..attribute });
         }
         let data_type = DataType::find(suffix)?;
         let is_single = attribute.data_type.is_string() && !data_type.is_string();
-        Some(Self { data_type, occurs: if is_single { Occurs::Once } else { attribute.occurs }, ..attribute })
+        Some(Self {
+            data_type,
+            occurs: if is_single { Cardinality::Once } else { attribute.occurs },
+            ..attribute
+        })
     }
 
-    const fn new(id: AttributeId, data_type: DataType, occurs: Occurs) -> Self {
+    const fn new(id: AttributeId, data_type: DataType, occurs: Cardinality) -> Self {
         Self { id, data_type, occurs, tag: 0 }
     }
 
-    fn standard() -> impl Iterator<Item = (&'static str, Self)> {
-        STANDARD.iter().map(|&(name, number, data_type, occurs)| {
+    fn standard_attributes() -> impl Iterator<Item = (&'static str, Self)> {
+        STANDARD_ATTRIBUTES.iter().map(|&(name, number, data_type, occurs)| {
             (name, Self::new(AttributeId::Standard(number), data_type, occurs))
         })
     }
 
     fn vendor_specific() -> impl Iterator<Item = (&'static str, Self)> {
-        VENDOR.iter().map(|&(name, vendor, number, data_type, occurs)| {
+        VENDOR_ATTRIBUTES.iter().map(|&(name, vendor, number, data_type, occurs)| {
             (name, Self::new(AttributeId::Vendor(vendor, number), data_type, occurs))
         })
     }
 
     fn by_name(name: &str) -> Option<Self> {
-        let mut all = Self::standard().chain(Self::vendor_specific());
+        let mut all = Self::standard_attributes().chain(Self::vendor_specific());
         all.find_map(|(known, attribute)| known.eq_ignore_ascii_case(name).then_some(attribute))
     }
 
     fn by_number(text: &str) -> Option<Self> {
         let id = AttributeId::parse(text).filter(|id| id.is_allowed())?;
-        let known = Self::standard().find_map(|(_, attribute)| (attribute.id == id).then_some(attribute));
-        Some(known.unwrap_or(Self::new(id, DataType::Text, Occurs::Many)))
+        let known =
+            Self::standard_attributes().find_map(|(_, attribute)| (attribute.id == id).then_some(attribute));
+        Some(known.unwrap_or(Self::new(id, DataType::Text, Cardinality::Many)))
     }
 
     pub fn vendor_names() -> impl Iterator<Item = &'static str> {
         Self::vendor_specific().map(|(name, _)| name)
     }
 
-    /// Describes what to write instead of a name that [`Self::find`] rejects.
+    /// Returns a hint describing the expected attribute name, for a name that [`Self::find`] rejects.
     pub(crate) fn expected_name(text: &str) -> String {
         let name = text.split_once(':').map_or(text, |(name, _)| name);
         if RESERVED
@@ -127,15 +137,15 @@ impl ReplyAttribute {
     }
 
     /// Returns true if nodes below format level 5 understand this name.
-    pub(crate) fn is_level_4_name(name: &str) -> bool {
+    pub(crate) fn is_format_level_4_name(name: &str) -> bool {
         let has_level_4_type = matches!(name.split_once(':'), None | Some((_, "integer" | "ipaddr")));
         (name.starts_with("26.") && has_level_4_type)
-            || LEVEL_4_NAMES.iter().any(|known| known.eq_ignore_ascii_case(name))
+            || FORMAT_LEVEL_4_NAMES.iter().any(|known| known.eq_ignore_ascii_case(name))
     }
 
     #[must_use]
     pub fn is_repeatable(self) -> bool {
-        self.occurs == Occurs::Many
+        self.occurs == Cardinality::Many
     }
 
     /// Returns the attribute number and encoded value. The error describes the expected input.
@@ -176,16 +186,17 @@ impl ReplyAttribute {
         })
     }
 
-    /// A tag replaces the first byte of a number, and precedes a string.
+    /// Adds the tag to an encoded value. The tag replaces the first byte of an integer value and is prepended to a
+    /// string value.
     fn with_tag(self, mut value: Vec<u8>) -> Result<Vec<u8>, String> {
         match (self.occurs, self.data_type, value.first_mut()) {
-            (Occurs::PerTag, DataType::Integer, Some(first)) if self.tag > 0 => {
+            (Cardinality::PerTag, DataType::Integer, Some(first)) if self.tag > 0 => {
                 if *first != 0 {
                     return Err("a number of at most 24 bits".to_owned());
                 }
                 *first = self.tag;
             }
-            (Occurs::PerTag, DataType::Text, _) if self.tag > 0 => value.insert(0, self.tag),
+            (Cardinality::PerTag, DataType::Text, _) if self.tag > 0 => value.insert(0, self.tag),
             _ => {}
         }
         Ok(value)

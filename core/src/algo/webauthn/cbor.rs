@@ -60,7 +60,7 @@ impl<'a> Reader<'a> {
         Ok((major, number))
     }
 
-    pub(super) fn item(&mut self) -> Result<Item<'a>, Malformed> {
+    pub(super) fn read_item(&mut self) -> Result<Item<'a>, Malformed> {
         let (major, number) = self.head()?;
         let integer = || i64::try_from(number).map_err(|_| Malformed);
         Ok(match major {
@@ -71,18 +71,18 @@ impl<'a> Reader<'a> {
             4 => Item::Array(number),
             5 => Item::Map(number),
             7 => Item::Simple,
-            // Authenticators do not use tags.
+            // Authenticators do not use CBOR tags.
             _ => return Err(Malformed),
         })
     }
 
     /// Skips the next item, including nested items.
     pub(super) fn skip(&mut self) -> Result<(), Malformed> {
-        self.skip_at(DEPTH_MAX)
+        self.skip_at_depth(DEPTH_MAX)
     }
 
-    fn skip_at(&mut self, depth: u8) -> Result<(), Malformed> {
-        let members = match self.item()? {
+    fn skip_at_depth(&mut self, depth: u8) -> Result<(), Malformed> {
+        let members = match self.read_item()? {
             Item::Array(members) => members,
             Item::Map(pairs) => pairs.checked_mul(2).ok_or(Malformed)?,
             Item::Integer(_) | Item::Bytes(_) | Item::Text(_) | Item::Simple => return Ok(()),
@@ -90,7 +90,7 @@ impl<'a> Reader<'a> {
         let depth = depth.checked_sub(1).ok_or(Malformed)?;
         // Each element takes at least one byte, so the input length bounds this loop.
         for _ in 0..members {
-            self.skip_at(depth)?;
+            self.skip_at_depth(depth)?;
         }
         Ok(())
     }
@@ -108,7 +108,7 @@ impl<'a> Reader<'a> {
             if length.is_none() && self.consume(BREAK) {
                 break;
             }
-            let Item::Text(key) = self.item()? else { return Err(Malformed) };
+            let Item::Text(key) = self.read_item()? else { return Err(Malformed) };
             read_value(key, self)?;
         }
         Ok(())
@@ -123,7 +123,7 @@ impl<'a> Reader<'a> {
 
     /// Reads a map header and returns the number of pairs.
     pub(super) fn map(&mut self) -> Result<u64, Malformed> {
-        match self.item()? {
+        match self.read_item()? {
             Item::Map(pairs) => Ok(pairs),
             Item::Integer(_) | Item::Bytes(_) | Item::Text(_) | Item::Array(_) | Item::Simple => {
                 Err(Malformed)
@@ -158,15 +158,15 @@ mod tests {
         ] {
             let bytes = HEXLOWER.decode(text.as_bytes()).unwrap();
             let mut reader = Reader::new(&bytes);
-            assert_eq!(reader.item(), Ok(expected), "{text}");
+            assert_eq!(reader.read_item(), Ok(expected), "{text}");
             let mut reader = Reader::new(&bytes);
             assert_eq!((reader.skip(), reader.rest()), (Ok(()), &[][..]), "{text}");
         }
     }
 
-    /// The first two are from RFC 8949, appendix A.
+    /// The first two test cases are from RFC 8949, appendix A.
     #[test]
-    fn map_entries_end_at_the_length_or_the_break() {
+    fn map_ends_at_declared_length_or_break_marker() {
         for (text, expected) in [
             ("a26161016162820203", Ok("ab")),
             ("bf6346756ef563416d7421ff", Ok("FunAmt")),
@@ -185,7 +185,8 @@ mod tests {
 
     #[test]
     fn rejects_unsupported_cbor() {
-        // Too large, indefinite length, tagged, truncated, more elements than bytes, empty.
+        // The invalid inputs are, in order: a value that is too large, an indefinite length, a tagged item, truncated
+        // input, more elements than bytes, and empty input.
         for text in
             ["1bffffffffffffffff", "9f018202039f0405ffff", "c074323031", "4401", "9bffffffffffffffff01", ""]
         {

@@ -45,20 +45,20 @@ struct CoseFields<'a> {
     curve: Option<i64>,
     modulus: Option<&'a [u8]>,
     first: Option<&'a [u8]>,
-    second: Option<&'a [u8]>,
+    y_coordinate: Option<&'a [u8]>,
 }
 
 impl<'a> CoseFields<'a> {
     fn read(reader: &mut Reader<'a>) -> Result<Self, Malformed> {
         let mut members = Self::default();
         for _ in 0..reader.map()? {
-            match (reader.item()?, reader.item()?) {
+            match (reader.read_item()?, reader.read_item()?) {
                 (Item::Integer(1), Item::Integer(kind)) => members.kind = Some(kind),
                 (Item::Integer(3), Item::Integer(algorithm)) => members.algorithm = Some(algorithm),
                 (Item::Integer(-1), Item::Integer(curve)) => members.curve = Some(curve),
                 (Item::Integer(-1), Item::Bytes(modulus)) => members.modulus = Some(modulus),
                 (Item::Integer(-2), Item::Bytes(first)) => members.first = Some(first),
-                (Item::Integer(-3), Item::Bytes(second)) => members.second = Some(second),
+                (Item::Integer(-3), Item::Bytes(second)) => members.y_coordinate = Some(second),
                 // Keys contain no nested structures.
                 (_, Item::Array(_) | Item::Map(_)) | (Item::Array(_) | Item::Map(_), _) => {
                     return Err(Malformed);
@@ -72,14 +72,15 @@ impl<'a> CoseFields<'a> {
 
 impl<'a> Key<'a> {
     pub(super) fn read(reader: &mut Reader<'a>) -> Result<Self, WebauthnError> {
-        let CoseFields { kind, algorithm, curve, modulus, first, second } = CoseFields::read(reader)?;
+        let CoseFields { kind, algorithm, curve, modulus, first, y_coordinate: second } =
+            CoseFields::read(reader)?;
         let (algorithm, parts) = match (kind, algorithm, curve) {
             (Some(2), Some(-7), Some(1)) => (Algorithm::Es256, [first, second]),
             (Some(1), Some(-8), Some(6)) => (Algorithm::EdDsa, [first, Some(&[][..])]),
             (Some(3), Some(-257), None) => (Algorithm::Rs256, [modulus, first]),
-            _ => return Err(WebauthnError::Algorithm),
+            _ => return Err(WebauthnError::UnsupportedAlgorithm),
         };
-        let [Some(one), Some(other)] = parts else { return Err(WebauthnError::Algorithm) };
+        let [Some(one), Some(other)] = parts else { return Err(WebauthnError::UnsupportedAlgorithm) };
         Ok(Self { algorithm, parts: [one, other] })
     }
 

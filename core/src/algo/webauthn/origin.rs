@@ -5,7 +5,7 @@ const COMPUTER_NAME_MAX: usize = 255;
 
 /// Returns true if `origin` belongs to `domain` or a subdomain. TLS is required except for `localhost`.
 #[must_use]
-pub fn is_within(origin: &str, domain: &str) -> bool {
+pub fn is_within_domain(origin: &str, domain: &str) -> bool {
     !domain.is_empty() && secure_host(origin).is_some_and(|host| is_in_domain(host, domain))
 }
 

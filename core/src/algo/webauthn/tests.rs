@@ -11,7 +11,7 @@ struct Ceremony {
     /// The challenge consists of 32 copies of this byte.
     challenge: u8,
     create: &'static str,
-    object: &'static str,
+    attestation_object: &'static str,
     get: &'static str,
     data: &'static str,
     signature: &'static str,
@@ -24,7 +24,7 @@ const CEREMONIES: [Ceremony; 3] = [
         challenge: 0,
         create: r#"{"type":"webauthn.create","challenge":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA","origin":"https://login.example.org","crossOrigin":false}"#,
         get: r#"{"type":"webauthn.get","challenge":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA","origin":"https://login.example.org","crossOrigin":false,"other_keys_can_be_added_here":"do not compare clientDataJSON against a template. See https://goo.gl/yabPex"}"#,
-        object: concat!(
+        attestation_object: concat!(
             "o2NmbXRkbm9uZWdhdHRTdG10oGhhdXRoRGF0YVikv6vDdDKViwYzYNOtZGHJxHNa5_jt1GWSpeDwFFKy5LVdAAAAAQECAwQFBgcIAQIDBAUG",
             "BwgAILeChNMRGYmIZJUC3I5MldljIYFaC90D4Rpih7EWsWx7pQECAyYgASFYIFjBKKBPY6rGoMHoLe0h1fuQqoPVweL4JqLrCW9kq5QXIlgg",
             "pps-LTU-T7OTJcr7BSo6RuhBt8dAgAT7irTC93NronU",
@@ -38,7 +38,7 @@ const CEREMONIES: [Ceremony; 3] = [
         challenge: 1,
         create: r#"{"type":"webauthn.create","challenge":"AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE","origin":"https://login.example.org","crossOrigin":false}"#,
         get: r#"{"type":"webauthn.get","challenge":"AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE","origin":"https://login.example.org","crossOrigin":false}"#,
-        object: concat!(
+        attestation_object: concat!(
             "o2NmbXRkbm9uZWdhdHRTdG10oGhhdXRoRGF0YViBv6vDdDKViwYzYNOtZGHJxHNa5_jt1GWSpeDwFFKy5LVdAAAAAQECAwQFBgcIAQIDBAUG",
             "BwgAIDy0b-626lnFMSel8D0ZoYMw5tCXwMS_jhHlaX3IwIINpAEBAycgBiFYIGyw-P_LS-Ar4PlHOxv538SbEUb-_PSBdBuX--4rRCv2",
         ),
@@ -51,7 +51,7 @@ const CEREMONIES: [Ceremony; 3] = [
         challenge: 2,
         create: r#"{"type":"webauthn.create","challenge":"AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI","origin":"https://login.example.org","crossOrigin":false,"other_keys_can_be_added_here":"do not compare clientDataJSON against a template. See https://goo.gl/yabPex"}"#,
         get: r#"{"type":"webauthn.get","challenge":"AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI","origin":"https://login.example.org","crossOrigin":false}"#,
-        object: concat!(
+        attestation_object: concat!(
             "o2NmbXRkbm9uZWdhdHRTdG10oGhhdXRoRGF0YVkBZ7-rw3QylYsGM2DTrWRhycRzWuf47dRlkqXg8BRSsuS1XQAAAAEBAgMEBQYHCAECAwQF",
             "BgcIACA-_tHWrsXhH0uHjnSci5gw7JQoyCoXsmqR8t_UyToHd6QBAwM5AQAgWQEAmAQ-iCxm5nUQy4zS-WK45gvKR9qGPqz1WYDKClMkOCXj",
             "Sq002MYkSyVJ2DN_oHd3K5LYLL6MhDQ6_5KQmgwASwen9Qgz0VG3aff_Z4K6C_l7uhNFMVtxF-Y8NoPZrJKU-BXWRX7nbZRt6LlLFkIjThlS",
@@ -86,13 +86,13 @@ const fn requirements(challenge: &[u8]) -> Requirements<'_> {
 
 /// Registers the credential and returns its public key and status.
 fn register(ceremony: &Ceremony) -> (Vec<u8>, AuthenticatorStatus) {
-    let object = bytes(ceremony.object);
+    let object = bytes(ceremony.attestation_object);
     let challenge = [ceremony.challenge; 32];
     let credential =
         requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &object).unwrap();
     assert_eq!(BASE64URL_NOPAD.encode(credential.id), ceremony.id);
     assert_eq!((credential.algorithm, credential.format), (ceremony.algorithm, "none"));
-    assert_eq!(credential.model, [1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8]);
+    assert_eq!(credential.aaguid, [1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8]);
     (credential.public_key.to_vec(), credential.status)
 }
 
@@ -100,8 +100,12 @@ fn register(ceremony: &Ceremony) -> (Vec<u8>, AuthenticatorStatus) {
 fn accepts_browser_responses() {
     for ceremony in &CEREMONIES {
         let (key, report) = register(ceremony);
-        let expected =
-            AuthenticatorStatus { counter: 1, is_verified: true, may_be_backed_up: true, is_backed_up: true };
+        let expected = AuthenticatorStatus {
+            counter: 1,
+            user_verified: true,
+            may_be_backed_up: true,
+            is_backed_up: true,
+        };
         assert_eq!(report, expected);
         let (data, signature) = (bytes(ceremony.data), bytes(ceremony.signature));
         let challenge = [ceremony.challenge; 32];
@@ -128,34 +132,34 @@ fn rejects_tampered_responses() {
             data
         };
         let client = ceremony.get;
-        assert_eq!(login(expected, client, &changed(36, 1)), WebauthnError::Signature);
+        assert_eq!(login(expected, client, &changed(36, 1)), WebauthnError::InvalidSignature);
         assert_eq!(
             login(Requirements { rp_id: "ample.org", ..expected }, client, &data),
-            WebauthnError::Origin
+            WebauthnError::OriginMismatch
         );
         assert_eq!(
             login(Requirements { rp_id: "login.example.org", ..expected }, client, &data),
-            WebauthnError::RelyingParty
+            WebauthnError::WrongRelyingParty
         );
         assert_eq!(
             login(Requirements { challenge: &[9; 32], ..expected }, client, &data),
             WebauthnError::Challenge
         );
         assert_eq!(login(expected, ceremony.create, &data), WebauthnError::WrongOperation);
-        assert_eq!(login(expected, &client.replace("false", "true"), &data), WebauthnError::Origin);
-        assert_eq!(login(expected, &client.replace("https", "http"), &data), WebauthnError::Origin);
-        assert_eq!(login(expected, "{}", &data), WebauthnError::ClientData);
+        assert_eq!(login(expected, &client.replace("false", "true"), &data), WebauthnError::OriginMismatch);
+        assert_eq!(login(expected, &client.replace("https", "http"), &data), WebauthnError::OriginMismatch);
+        assert_eq!(login(expected, "{}", &data), WebauthnError::InvalidClientData);
         assert_eq!(login(expected, client, &changed(32, USER_PRESENT)), WebauthnError::UserNotPresent);
-        assert_eq!(login(expected, client, &changed(32, USER_VERIFIED)), WebauthnError::Unverified);
+        assert_eq!(login(expected, client, &changed(32, USER_VERIFIED)), WebauthnError::UserNotVerified);
         assert_eq!(login(expected, client, &changed(32, HAS_EXTENSIONS)), WebauthnError::MalformedData);
         assert_eq!(login(expected, client, &[&data[..], &[0]].concat()), WebauthnError::MalformedData);
         let others =
             Requirements { rp_id: "example.org", origins: &["https://portal.example.net"], ..expected };
         let elsewhere = client.replace("login.example.org", "portal.example.net");
-        assert_eq!(login(expected, &elsewhere, &data), WebauthnError::Origin);
+        assert_eq!(login(expected, &elsewhere, &data), WebauthnError::OriginMismatch);
         assert_eq!(
             login(others, &elsewhere, &data),
-            WebauthnError::Signature,
+            WebauthnError::InvalidSignature,
             "the origin is allowed, but the signature covers it"
         );
     }
@@ -174,7 +178,7 @@ fn origin_must_be_domain_or_subdomain() {
         ("https://example.org", "", false),
         ("example.org", "example.org", false),
     ] {
-        assert_eq!(origin::is_within(origin, rp_id), expected, "{origin} for {rp_id}");
+        assert_eq!(origin::is_within_domain(origin, rp_id), expected, "{origin} for {rp_id}");
     }
 }
 
@@ -185,11 +189,11 @@ proptest! {
         let ceremony = &CEREMONIES[case];
         let challenge = [ceremony.challenge; 32];
         let (key, _) = register(ceremony);
-        let mut object = bytes(ceremony.object);
+        let mut object = bytes(ceremony.attestation_object);
         let length = object.len();
         object[index % length] ^= bits;
         let _ = requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &object);
-        let complete = requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &bytes(ceremony.object)[..cut % length]).is_err();
+        let complete = requirements(&challenge).verify_registration(ceremony.create.as_bytes(), &bytes(ceremony.attestation_object)[..cut % length]).is_err();
         prop_assert!(complete);
         let (mut data, signature) = (bytes(ceremony.data), bytes(ceremony.signature));
         let length = data.len();

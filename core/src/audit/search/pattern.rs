@@ -23,7 +23,7 @@ pub struct Pattern {
 impl Pattern {
     /// Parses an SQL `LIKE` pattern: `%` matches any string and `_` any character.
     #[must_use]
-    pub fn like(text: &str) -> Self {
+    pub fn from_like_pattern(text: &str) -> Self {
         Self::new(text, |byte| match byte {
             b'%' => Token::AnyString,
             b'_' => Token::AnyChar,
@@ -72,7 +72,7 @@ impl Pattern {
     }
 
     /// Marks the strings that match; see [`Condition::select`]. `texts` must be ASCII-lowercased.
-    fn select(&self, texts: &str, ends: &[u32], selected: &mut [bool]) {
+    fn select_matching(&self, texts: &str, ends: &[u32], selected: &mut [bool]) {
         let part = self.longest_literal();
         let finder = Finder::new(&part);
         let find = |from| Some(from + finder.find(texts.as_bytes().get(from..)?)?);
@@ -164,7 +164,7 @@ impl Condition {
         let texts = texts.to_ascii_lowercase();
         let mut selected = vec![false; ends.len()];
         for pattern in &self.any_of {
-            pattern.select(&texts, ends, &mut selected);
+            pattern.select_matching(&texts, ends, &mut selected);
         }
         selected
     }
@@ -178,7 +178,7 @@ mod tests {
 
     /// Expected values from `SELECT text LIKE pattern` in sqlite3 3.40.
     #[test]
-    fn like_matches_sqlite() {
+    fn like_patterns_behave_as_in_sqlite() {
         for (pattern, text, expected) in [
             ("alice", "alice", true),
             ("alice", "ALICE", true),
@@ -201,7 +201,7 @@ mod tests {
             ("", "a", false),
             ("a*", "alice", false),
         ] {
-            assert_eq!(Pattern::like(pattern).matches(text), expected, "{text} LIKE {pattern}");
+            assert_eq!(Pattern::from_like_pattern(pattern).matches(text), expected, "{text} LIKE {pattern}");
         }
         assert!(Pattern::glob("a*e").matches("alice"));
         assert!(!Pattern::glob("a%").matches("alice"));
@@ -217,7 +217,7 @@ mod tests {
         ) {
             let condition = Condition {
                 column: Column::ActionDetail,
-                any_of: patterns.iter().map(|pattern| Pattern::like(pattern)).collect(),
+                any_of: patterns.iter().map(|pattern| Pattern::from_like_pattern(pattern)).collect(),
             };
             let mut end = 0;
             let next = |text: &String| { end += u32::try_from(text.len()).unwrap(); end };

@@ -43,7 +43,8 @@ pub const REALM: &str = "api-keys";
 const PREFIX: &str = "tsk";
 const READ_SUFFIX: &str = ":read";
 const SECRET_BYTES: usize = 32;
-/// Longer than any sensible key lifetime, but small enough not to overflow a timestamp.
+/// The maximum lifetime of an API key. It is longer than any sensible key lifetime, but small enough not to overflow a
+/// timestamp.
 const LIFETIME_SECONDS_MAX: u64 = 20 * 365 * 86_400;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -71,7 +72,7 @@ pub struct RevokeApiKey {
 
 impl Request for CreateApiKey {
     type Reply = NewApiKey;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<NewApiKey, Stop> {
         let name = validate_name("name", self.name.as_deref())?;
@@ -125,7 +126,7 @@ fn parse_scopes(input: &[String]) -> Result<Vec<String>, Refusal> {
 impl Request for ListApiKeys {
     type Reply = Vec<(AdminLogin, Arc<ApiKeyV1>)>;
     const NEEDS_READ_BARRIER: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let mut keys = Vec::new();
@@ -142,7 +143,7 @@ impl Request for ListApiKeys {
 impl Request for RevokeApiKey {
     /// Whether the key existed.
     type Reply = bool;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;

@@ -2,8 +2,8 @@
 //!
 //! Administrator sessions are signed tokens, so there are no records to delete. Instead, a [`SignedOutV1`] record
 //! invalidates all sessions that started at or before its timestamp. It is keyed by administrator, or by resolver to
-//! cover all of that resolver's administrators. A record keyed by session ID is an exemption: it keeps that session
-//! valid after the sign-out that it triggered itself.
+//! cover all of that resolver's administrators. A record keyed by session ID is an exemption: it lets the session that
+//! requested the sign-out remain valid.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +18,8 @@ use crate::user::{Owner, RealmName, ResolverSpec};
 /// The maximum configurable session lifetime. Sign-out records are kept for this long.
 pub const SESSION_SECONDS_MAX: u64 = 365 * 86_400;
 
-/// Maximum number of individual sign-outs per transaction. Above this, whole resolvers are signed out so that the
-/// transaction fits in a log entry.
+/// Maximum number of individual sign-outs per transaction. Above this, all administrators from the affected resolvers
+/// are signed out instead, so that the transaction fits in a log entry.
 const INDIVIDUAL_SIGN_OUTS_MAX: usize = 1000;
 
 /// Reads a record, from a decision's view or from the state itself.
@@ -34,7 +34,8 @@ fn resolver_key(resolver: &ResolverSpec) -> Key {
     Key::SignedOut(resolver.as_str().into())
 }
 
-/// Returns the key of a session's exemption record. It cannot collide with an owner key: no resolver spec is `session`.
+/// Returns the key of a session's exemption record. It cannot collide with an owner key, because `session` is never a
+/// resolver spec.
 fn exemption_key(session: &AdminSession) -> Key {
     Key::SignedOut(format!("session {}", session.id).into())
 }
@@ -59,7 +60,8 @@ pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
     has_ended(&mut |key| state.record(key).map(|slot| slot.record), session)
 }
 
-/// Returns the timestamp for a sign-in or sign-out: the current time, moved past the last sign-out if clocks differ.
+/// Returns the timestamp for a sign-in or sign-out: normally the current time, but always later than the last sign-out,
+/// even if the nodes' clocks differ.
 pub(crate) fn next_timestamp(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
     // Every key read here ends up in the Raft log, so skip the read while older members cannot decode the key.
     if format_level(cx) < GUARDS_LEVEL {

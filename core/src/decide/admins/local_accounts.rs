@@ -52,7 +52,8 @@ pub(crate) fn validate_name<'a>(parameter: &'static str, input: Option<&'a str>)
     Ok(login)
 }
 
-/// Validates an administrator login. It may look like an email address and is never split into user and realm.
+/// Validates an administrator's username. The name may look like an email address, but it is never split into user and
+/// realm.
 fn validate_admin_login(input: Option<&str>) -> Result<&str, Refusal> {
     let login = input.ok_or(Refusal::MissingParameter("username"))?.trim();
     if login.len() <= LOGIN_LENGTH_MAX
@@ -95,7 +96,7 @@ fn existing_admin_key(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
 impl Request for ListAdmins {
     type Reply = Vec<AdminLogin>;
     const NEEDS_READ_BARRIER: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<AdminLogin>, Stop> {
         cx.audit.success = true;
@@ -106,7 +107,7 @@ impl Request for ListAdmins {
 
 impl Request for AddAdmin {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let login = validate_admin_login(self.login.as_deref())?;
@@ -127,7 +128,7 @@ impl Request for AddAdmin {
 
 impl Request for SetAdminPassword {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let login = self.login.as_deref().map(str::trim).ok_or(Refusal::MissingParameter("username"))?;
@@ -142,7 +143,7 @@ impl Request for SetAdminPassword {
 
 impl Request for RemoveAdmin {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let login = self.login.as_deref().map(str::trim).ok_or(Refusal::MissingParameter("username"))?;
@@ -173,7 +174,7 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
 mod tests {
     use super::super::session::AdminLogin as Login;
     use super::*;
-    use crate::decide::fixtures::{add_policy_for, root, with_admins};
+    use crate::decide::fixtures::{add_policy_for, root_admin, state_with_admins};
     use crate::test_state::TestState;
 
     fn add(login: &str, password: &str) -> AddAdmin {
@@ -190,7 +191,7 @@ mod tests {
 
     #[test]
     fn adds_updates_and_removes_administrators() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         state.run(&add("eve", "first password")).unwrap();
         assert!(can_log_in(&mut state, "eve", "first password"));
         assert_eq!(state.run(&ListAdmins).unwrap(), [AdminLogin::from("eve"), AdminLogin::from("root")]);
@@ -207,7 +208,7 @@ mod tests {
 
     #[test]
     fn login_may_be_an_email_address() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         state.run(&add("root@adomain", "first password")).unwrap();
         assert!(can_log_in(&mut state, "root@adomain", "first password"));
         assert!(!can_log_in(&mut state, "root", "first password"));
@@ -217,9 +218,9 @@ mod tests {
     #[test]
     fn policies_match_email_style_logins() {
         let may_add = |users: &str, login: &str| {
-            let mut state = with_admins();
+            let mut state = state_with_admins();
             add_policy_for(&mut state, "S", "system", "*", users);
-            state.caller.administrator = Some(Administrator { login: login.to_owned(), ..root() });
+            state.caller.administrator = Some(Administrator { login: login.to_owned(), ..root_admin() });
             state.run(&add("eve", "first password")).is_ok()
         };
         for (users, login, allowed) in [
@@ -237,7 +238,7 @@ mod tests {
 
     #[test]
     fn last_administrator_cannot_be_removed() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         assert!(state.run(&remove("root")).is_err());
         state.run(&add("eve", "first password")).unwrap();
         // Two concurrent removals see the same state. The second conflicts, and its retry is rejected.
@@ -249,7 +250,7 @@ mod tests {
 
     #[test]
     fn names_and_passwords_are_checked() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         for request in [
             add("root", "long enough"),
             add("", "long enough"),

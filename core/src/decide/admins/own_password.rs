@@ -4,12 +4,12 @@ use super::local_accounts::{put_admin, validate_password};
 use super::session::AdminLogin;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
-use crate::resolver_name::is_local_admins;
+use crate::resolver_name::is_local_admin_resolver;
 use crate::secret::SecretText;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChangeOwnPassword {
-    pub old: Option<SecretText>,
+    pub old_password: Option<SecretText>,
     pub new: Option<SecretText>,
 }
 
@@ -19,11 +19,12 @@ impl Request for ChangeOwnPassword {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let refuse = |text: &str| Refusal::Other(text.to_owned());
         let facts = cx.facts;
-        let caller = facts.caller.administrator.as_ref().filter(|caller| is_local_admins(&caller.resolver));
+        let caller =
+            facts.caller.administrator.as_ref().filter(|caller| is_local_admin_resolver(&caller.resolver));
         let caller =
             caller.ok_or_else(|| refuse("only local administrators can change their password here"))?;
         let missing = || refuse("'old_password' and 'new_password' are required");
-        let old = self.old.clone().ok_or_else(missing)?;
+        let old = self.old_password.clone().ok_or_else(missing)?;
         let new = validate_password("new_password", Some(self.new.as_ref().ok_or_else(missing)?))?;
         let login = AdminLogin { login: caller.login.clone(), password: old };
         cx.audit.user = caller.login.as_str().into();
@@ -40,20 +41,22 @@ impl Request for ChangeOwnPassword {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{root, with_admins};
+    use crate::decide::fixtures::{root_admin, state_with_admins};
 
     #[test]
     fn requires_the_old_password() {
-        let mut state = with_admins();
-        let change =
-            |old: &str, new: &str| ChangeOwnPassword { old: Some(old.into()), new: Some(new.into()) };
+        let mut state = state_with_admins();
+        let change = |old: &str, new: &str| ChangeOwnPassword {
+            old_password: Some(old.into()),
+            new: Some(new.into()),
+        };
         assert!(state.run(&change("toor", "long enough")).is_err(), "no administrator is logged in");
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         assert!(state.run(&change("wrong", "long enough")).is_err());
         assert!(state.run(&change("toor", "short")).is_err());
         assert!(state.run(&ChangeOwnPassword::default()).is_err());
         assert_eq!(state.run(&change("toor", "long enough")), Ok(()));
         let login = AdminLogin { login: "root".to_owned(), password: "long enough".into() };
-        assert_eq!(state.run(&login).unwrap().map(|admitted| admitted.administrator), Some(root()));
+        assert_eq!(state.run(&login).unwrap().map(|admitted| admitted.administrator), Some(root_admin()));
     }
 }

@@ -34,13 +34,13 @@ pub struct AdminView {
     /// Permissions by realm. Every realm has an entry.
     pub by_realm: BTreeMap<RealmName, BTreeSet<String>>,
     /// Permissions that apply in all realms.
-    pub any_realm: BTreeSet<String>,
-    pub global: BTreeSet<String>,
+    pub permissions_in_any_realm: BTreeSet<String>,
+    pub global_permissions: BTreeSet<String>,
 }
 
 enum AllowedRealms {
     Everywhere,
-    In(BTreeSet<Box<str>>),
+    Only(BTreeSet<Box<str>>),
 }
 
 impl Request for AdminContext {
@@ -89,25 +89,25 @@ impl Request for OwnRights {
 impl AdminView {
     /// Returns true if the permission is granted globally or in at least one realm.
     #[must_use]
-    pub fn has_anywhere(&self, right: &str) -> bool {
+    pub fn has_right_in_any_realm(&self, right: &str) -> bool {
         let mut in_realms = self.by_realm.values();
-        self.global.contains(right)
-            || self.any_realm.contains(right)
+        self.global_permissions.contains(right)
+            || self.permissions_in_any_realm.contains(right)
             || in_realms.any(|rights| rights.contains(right))
     }
 
     /// Returns true if the permission is granted in one of `realms`. An empty list requires the permission for all
     /// realms.
     #[must_use]
-    pub fn has_in_realms(&self, right: &str, realms: &[RealmName]) -> bool {
+    pub fn has_right_in_realms(&self, right: &str, realms: &[RealmName]) -> bool {
         let has = |realm| self.by_realm.get(realm).is_some_and(|rights| rights.contains(right));
-        self.any_realm.contains(right) || realms.iter().any(has)
+        self.permissions_in_any_realm.contains(right) || realms.iter().any(has)
     }
 
     fn allow(&mut self, scope: Scope, action: &str, allowed: &AllowedRealms) {
         let name = format!("{}/{action}", scope.name());
         if GLOBAL_SCOPES.contains(&scope) {
-            self.global.insert(name);
+            self.global_permissions.insert(name);
             return;
         }
         // Any token permission in a realm implies permission to list its tokens.
@@ -115,13 +115,13 @@ impl AdminView {
         let names: Vec<String> = [name].into_iter().chain(implied).collect();
         for (realm, rights) in &mut self.by_realm {
             if matches!(allowed, AllowedRealms::Everywhere)
-                || matches!(allowed, AllowedRealms::In(realms) if realms.contains(realm.as_str()))
+                || matches!(allowed, AllowedRealms::Only(realms) if realms.contains(realm.as_str()))
             {
                 rights.extend(names.iter().cloned());
             }
         }
         if matches!(allowed, AllowedRealms::Everywhere) {
-            self.any_realm.extend(names);
+            self.permissions_in_any_realm.extend(names);
         }
     }
 }
@@ -132,7 +132,7 @@ fn allowed_realms(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Op
         return Ok(has_cluster_right(cx, action)?.then_some(AllowedRealms::Everywhere));
     }
     let configuration = cx.view.configuration();
-    if !configuration.policies.has_active(scope) {
+    if !configuration.policies.has_active_policy(scope) {
         return Ok(Some(AllowedRealms::Everywhere));
     }
     let facts = cx.facts;
@@ -146,9 +146,9 @@ fn allowed_realms(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Op
     let lookup = Lookup {
         scope,
         action: Some(action),
-        set_only: true,
-        selection: Precedence::Lazy,
-        all_conditions: false,
+        skip_false_actions: true,
+        precedence: Precedence::Lazy,
+        check_all_conditions: false,
     };
     let found = configuration.policies.select(&lookup, &subject, cx)?;
     let realms: BTreeSet<Box<str>> =
@@ -156,7 +156,7 @@ fn allowed_realms(cx: &mut Context<'_>, scope: Scope, action: &str) -> Result<Op
     Ok(match found.as_slice() {
         [] => None,
         [..] if realms.contains("*") => Some(AllowedRealms::Everywhere),
-        [..] => Some(AllowedRealms::In(realms)),
+        [..] => Some(AllowedRealms::Only(realms)),
     })
 }
 
@@ -170,8 +170,11 @@ mod tests {
         let mut state = as_root();
         let all = state.run(&AdminContext).unwrap();
         assert_eq!((all.attributes["username"].as_str(), &*all.realm), ("root", "linotp_admins"));
-        assert!(all.any_realm.contains("admin/initHMAC"));
-        assert!(all.global.contains("system/write") && all.global.contains("cluster/backup"));
+        assert!(all.permissions_in_any_realm.contains("admin/initHMAC"));
+        assert!(
+            all.global_permissions.contains("system/write")
+                && all.global_permissions.contains("cluster/backup")
+        );
         assert!(all.by_realm[&RealmName::from("lab")].contains("reporting.access/show"));
 
         add_policy(&mut state, "p", "admin", "enable", "lab");
@@ -182,8 +185,11 @@ mod tests {
             .filter(|name| name.starts_with("admin/"))
             .collect();
         assert_eq!(lab, ["admin/enable", "admin/show"]);
-        assert!(some.global.contains("system/write") && !some.global.contains("cluster/backup"));
-        assert!(!some.any_realm.iter().any(|name| name.starts_with("admin/")));
+        assert!(
+            some.global_permissions.contains("system/write")
+                && !some.global_permissions.contains("cluster/backup")
+        );
+        assert!(!some.permissions_in_any_realm.iter().any(|name| name.starts_with("admin/")));
         assert!(!some.by_realm[&RealmName::from("corp")].contains("admin/show"));
     }
 }

@@ -15,14 +15,14 @@ use crate::decide::password::has_encoding_errors;
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::facts::{Administrator, Question};
 use crate::record::{Key, Record, ResolverKind, RevocationV1};
-use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admins, spec};
+use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::{Keyring, Purpose, SealError, SecretText, hmac_sha256};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 use crate::user::{AdminLogin as Login, Owner, RealmName, ResolverSpec, UserEntry, UserId};
 
 /// Name of the cluster secret that signs session tokens.
-pub const SIGNING_KEY: &str = "jwt";
+pub const SIGNING_KEY_NAME: &str = "jwt";
 
 /// A dummy hash that is checked for unknown local administrators, so that timing does not reveal which ones exist. It
 /// has the same parameters as real hashes (argon2id, 19 MiB, 2 passes), and no known password matches it.
@@ -38,12 +38,12 @@ pub struct AdminLogin {
     pub password: SecretText,
 }
 
-/// `admin/logout`: revokes all tokens of a session.
+/// `admin/logout`: revokes all JWTs issued for a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RevokeSession {
     /// The session ID, used as the `jti` claim in all of the session's tokens.
     pub jti: String,
-    /// When the session's last token expires.
+    /// The time by which all tokens issued for this session have expired.
     pub expires_at: UnixMillis,
 }
 
@@ -106,21 +106,22 @@ impl AdminLogin {
             return Ok(Some(authenticated));
         }
         if let Some(restriction) = reported_restriction(cx) {
-            cx.note_failure(restriction.reason());
+            cx.record_failure_reason(restriction.reason());
         }
         Ok(None)
     }
 
     /// Checks the password against one resolver.
     ///
-    /// Skips the Active Directory accounts in `checked_accounts`, so that one typo counts once towards their lockout.
+    /// Skips the Active Directory accounts in `checked_accounts`, so that one typo counts only once towards each
+    /// account's lockout threshold.
     fn authenticate_with(
         &self,
         cx: &mut Context<'_>,
         spec: &ResolverSpec,
         checked_accounts: &mut Vec<[u8; 16]>,
     ) -> Result<Option<AuthenticatedAdmin>, Stop> {
-        if is_local_admins(spec) {
+        if is_local_admin_resolver(spec) {
             let user_id = UserId::from(self.login.as_str());
             let owner = Owner { resolver: spec.clone(), user_id: user_id.clone() };
             let at = next_timestamp(cx, &owner);
@@ -150,8 +151,8 @@ impl AdminLogin {
             return Ok(None);
         }
         let at = next_timestamp(cx, &owner);
-        // Read this before checking the password. If the password changes in between, the session then ends immediately
-        // instead of surviving the change.
+        // Read the stored credential before checking the password. If the password changes in between, the session then
+        // ends immediately instead of surviving the change.
         let credential = credential(cx, &owner)?;
         let Some(resolver) = resolver_ref(cx, spec) else { return Ok(None) };
         let (user_id, password) = (owner.user_id.clone(), self.password.clone());
@@ -180,7 +181,8 @@ impl AdminLogin {
             cx.ask_bool(Question::VerifyPasswordHash { hash, password: self.password.clone() })?;
         if is_correct {
             let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
-            cx.verified = Some(LoginSubject::User(Owner { resolver, user_id: self.login.as_str().into() }));
+            cx.verified_subject =
+                Some(LoginSubject::User(Owner { resolver, user_id: self.login.as_str().into() }));
         }
         Ok(is_correct)
     }
@@ -215,7 +217,7 @@ pub fn is_revoked(state: &dyn StateRead, jti: &str) -> bool {
     state.record(&Key::Revocation(jti.into())).is_some()
 }
 
-/// Returns a fingerprint that changes whenever the administrator's sessions must end.
+/// Returns a fingerprint that changes whenever the administrator's sessions must be invalidated.
 ///
 /// Returns `None` if the administrator was removed or their resolver is no longer in the admin realm.
 #[must_use]
@@ -230,7 +232,7 @@ pub fn session_fingerprint(
     if !realm.resolvers.contains(&administrator.resolver) {
         return None;
     }
-    if !is_local_admins(&administrator.resolver) {
+    if !is_local_admin_resolver(&administrator.resolver) {
         return Some(String::new());
     }
     let login = administrator.login.as_str();
@@ -247,10 +249,10 @@ pub struct RevalidateAdmin(pub Administrator);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminStatus {
     /// The account was deleted, is disabled or has expired.
-    Gone,
+    Inactive,
     Unknown,
-    /// The account is valid. Contains what a fresh login would return; the session may have started with fewer
-    /// permissions or a different spelling of the login.
+    /// The account is valid. Contains the administrator data that a new login would return. This can differ from the
+    /// start of the session, when the administrator may have had fewer permissions or a differently spelled login.
     Active(AuthenticatedAdmin),
 }
 
@@ -265,11 +267,11 @@ impl Request for RevalidateAdmin {
         let entry = match user_by_login(cx, resolver, login) {
             // Treat an ambiguous login name as a deleted account, since no user can log in with it.
             Ok(UserLookup::Absent) | Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => {
-                return Ok(AdminStatus::Gone);
+                return Ok(AdminStatus::Inactive);
             }
             Ok(UserLookup::Unavailable) => return Ok(AdminStatus::Unknown),
             Ok(UserLookup::Entry(entry)) if BlockReason::from_entry(cx, &entry).is_some() => {
-                return Ok(AdminStatus::Gone);
+                return Ok(AdminStatus::Inactive);
             }
             Ok(UserLookup::Entry(entry)) => entry,
             Err(stop) => return Err(stop),
@@ -285,7 +287,8 @@ impl Request for RevalidateAdmin {
     }
 }
 
-/// Returns a value that changes when the user ID changes, or when the password does (if the resolver can tell).
+/// Returns a value that changes when the user ID changes, or when the password changes (if the resolver can detect
+/// that).
 fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>, Stop> {
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
     let fingerprint =
@@ -300,7 +303,7 @@ pub fn signing_key(
     state: &dyn StateRead,
     keyring: &Keyring,
 ) -> Result<Option<Zeroizing<Vec<u8>>>, SealError> {
-    cluster_secret(state, keyring, SIGNING_KEY)
+    cluster_secret(state, keyring, SIGNING_KEY_NAME)
 }
 
 pub fn cluster_secret(
@@ -317,7 +320,7 @@ pub fn cluster_secret(
 mod tests {
     use super::*;
     use crate::decide::cluster::bootstrap::Bootstrap;
-    use crate::decide::fixtures::{root, with_admins};
+    use crate::decide::fixtures::{root_admin, state_with_admins};
     use crate::facts::Answer;
     use crate::record::RealmV1;
     use crate::test_state::TestState;
@@ -329,8 +332,8 @@ mod tests {
 
     /// Sets up an admin realm with the local administrators followed by the resolver `staff`.
     fn state() -> TestState {
-        let mut state = with_admins();
-        let resolvers = vec![root().resolver, TestState::spec("staff")];
+        let mut state = state_with_admins();
+        let resolvers = vec![root_admin().resolver, TestState::spec("staff")];
         let realm = RealmName::from(crate::resolver_name::ADMIN_REALM);
         state.put(Key::Realm(realm), Record::Realm(Arc::new(RealmV1 { resolvers })));
         state
@@ -340,7 +343,7 @@ mod tests {
     fn every_resolver_of_the_admin_realm_is_tried_in_order() {
         let staff = TestState::spec("staff");
         let table = [
-            ("root", "toor", Some(root().resolver)),
+            ("root", "toor", Some(root_admin().resolver)),
             ("root", "wrong", None),
             ("root", "", None),
             ("", "toor", None),
@@ -373,12 +376,12 @@ mod tests {
         assert_eq!(&*state.last_audit().administrator, "root@linotp_admins (staff)");
     }
 
-    /// Unresponsive resolvers cost one timeout in total, not one each.
+    /// Several unresponsive resolvers delay the request by one timeout in total, not by one timeout each.
     #[test]
     fn admin_resolvers_are_queried_concurrently() {
         let mut state = state();
         let realm = Key::Realm(RealmName::from(crate::resolver_name::ADMIN_REALM));
-        let resolvers = vec![TestState::spec("staff"), root().resolver, TestState::spec("guests")];
+        let resolvers = vec![TestState::spec("staff"), root_admin().resolver, TestState::spec("guests")];
         state.put(realm, Record::Realm(Arc::new(RealmV1 { resolvers })));
         state.run(&login("alice", "alice-password")).unwrap().unwrap();
         assert_eq!(state.max_concurrent_questions, 2, "{:?}", state.questions);
@@ -387,7 +390,7 @@ mod tests {
     #[test]
     fn unavailable_resolver_is_audited() {
         let mut state = state();
-        state.unavailable.insert(TestState::spec("staff"));
+        state.unavailable_resolvers.insert(TestState::spec("staff"));
         assert_eq!(state.run(&login("alice", "alice-password")), Ok(None));
         assert!(state.last_audit().action_detail.contains("Failed to connect to:"));
     }
@@ -427,18 +430,18 @@ mod tests {
         let fingerprint = |state: &TestState, administrator: &Administrator| {
             session_fingerprint(state, &state.keyring, b"key", administrator)
         };
-        let alice = Administrator { resolver: TestState::spec("staff"), ..root() };
+        let alice = Administrator { resolver: TestState::spec("staff"), ..root_admin() };
         assert_eq!(fingerprint(&state, &alice), Some(String::new()));
-        let before = fingerprint(&state, &root()).unwrap();
+        let before = fingerprint(&state, &root_admin()).unwrap();
         assert_eq!(before.len(), 16);
         let login = Some("root".to_owned());
         let change =
             super::super::local_accounts::SetAdminPassword { login, password: Some("another one".into()) };
         state.run(&change).unwrap();
-        assert!(fingerprint(&state, &root()).is_some_and(|after| after != before));
-        assert_eq!(fingerprint(&state, &Administrator { login: "eve".to_owned(), ..root() }), None);
+        assert!(fingerprint(&state, &root_admin()).is_some_and(|after| after != before));
+        assert_eq!(fingerprint(&state, &Administrator { login: "eve".to_owned(), ..root_admin() }), None);
         assert_eq!(
-            fingerprint(&state, &Administrator { resolver: TestState::spec("other"), ..root() }),
+            fingerprint(&state, &Administrator { resolver: TestState::spec("other"), ..root_admin() }),
             None
         );
     }
@@ -455,11 +458,11 @@ mod tests {
         let changed = state.run(&alice).unwrap();
         assert!(matches!(&changed, AdminStatus::Active(_)) && changed != member);
         state.directory.remove(index);
-        assert_eq!(state.run(&alice), Ok(AdminStatus::Gone));
+        assert_eq!(state.run(&alice), Ok(AdminStatus::Inactive));
         // The login is reassigned to another user with the same password.
         state.add_user("staff", "alice", "u99");
-        assert!(state.run(&alice).is_ok_and(|other| other != member && other != AdminStatus::Gone));
-        state.unavailable.insert(TestState::spec("staff"));
+        assert!(state.run(&alice).is_ok_and(|other| other != member && other != AdminStatus::Inactive));
+        state.unavailable_resolvers.insert(TestState::spec("staff"));
         assert_eq!(state.run(&alice), Ok(AdminStatus::Unknown));
     }
 

@@ -27,7 +27,7 @@ pub(crate) struct TokenToChallenge {
     pub(crate) serial: Serial,
     pub(crate) token: Arc<TokenV1>,
     /// A prebuilt challenge, such as one from an upstream server.
-    pub(crate) prepared: Option<NewChallenge>,
+    pub(crate) prepared_challenge: Option<NewChallenge>,
 }
 
 /// Issues challenges for the tokens in a single transaction bound to this login. If there are several tokens, any that
@@ -52,7 +52,7 @@ pub(crate) fn create(
         }
         several => challenge_each(cx, several, auth, options)?,
     };
-    origin::bind(cx, &reply, auth);
+    origin::bind_to_origin(cx, &reply, auth);
     if let Some(first) = tokens.first() {
         evict_excess(cx, first, auth);
     }
@@ -90,7 +90,7 @@ fn challenge_token(
     options: &BTreeMap<String, String>,
     id: TransactionId,
 ) -> Result<ChallengedToken, Stop> {
-    let TokenToChallenge { serial, token, prepared: issued } = target;
+    let TokenToChallenge { serial, token, prepared_challenge: issued } = target;
     let issued = if let Some(issued) = issued {
         store(cx, serial, token, &id, issued);
         issued.clone()

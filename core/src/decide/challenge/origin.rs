@@ -32,7 +32,7 @@ pub(crate) enum Responder {
 }
 
 /// Stores the origin of a new transaction.
-pub(super) fn bind(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthContext<'_>) {
+pub(super) fn bind_to_origin(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthContext<'_>) {
     if format_level(cx) < GUARDS_LEVEL {
         return;
     }
@@ -46,14 +46,14 @@ pub(super) fn bind(cx: &mut Context<'_>, reply: &ChallengeReply, auth: AuthConte
         user: auth.user.map(|user| (user.owner.clone(), user.realm.clone())),
         client: auth.client.into(),
         radius_client: auth.radius_client.map(Box::from),
-        station: auth.station.map(Box::from),
+        station: auth.calling_station.map(Box::from),
         expires_at: end.plus_seconds(MARGIN_SECONDS),
     };
     cx.view
         .put(Key::ChallengeOrigin(reply.transaction_id().clone()), Record::ChallengeOrigin(Arc::new(origin)));
 }
 
-/// Removes the origin of a transaction whose open challenges were removed.
+/// Removes a transaction's origin record after its open challenges have been removed.
 pub(super) fn remove(cx: &mut Context<'_>, root: TransactionId) {
     let remaining = cx.view.index(&IndexKey::ChallengesOfTransaction(root.clone()));
     if load(cx, &root).is_some() && remaining.iter().all(|key| cx.view.get(key).is_none()) {
@@ -62,7 +62,8 @@ pub(super) fn remove(cx: &mut Context<'_>, root: TransactionId) {
 }
 
 fn load(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>> {
-    // A transaction's read set is written to the log, and older members cannot decode this key.
+    // Do not read this key below `GUARDS_LEVEL`. The keys that a transaction reads are written to the Raft log, and
+    // nodes running an older version cannot decode this key.
     if format_level(cx) < GUARDS_LEVEL {
         return None;
     }
@@ -83,7 +84,7 @@ pub(crate) fn eligible_challenges(
     found.retain(|challenge| {
         let Some(origin) = load(cx, &challenge.id) else { return true };
         // Without a transaction, the request carries both PIN and code, which is a complete credential. Some
-        // deployments trigger the code from a web page and accept it at a VPN.
+        // deployments let the user request the code on a web page and enter it at the VPN login.
         if transaction.is_none() && origin.entry.is_login() && auth.entry.is_login() {
             return true;
         }
@@ -119,7 +120,8 @@ pub(crate) fn realm(cx: &mut Context<'_>, id: &TransactionId) -> Option<RealmNam
     load(cx, id)?.user.as_ref().map(|(_, realm)| realm.clone())
 }
 
-/// Compares the users. If either request has no user, the token identifies the user and this check passes.
+/// Checks that the challenge and the response come from the same user. If either request names no user, the token
+/// identifies the user and the check passes.
 fn is_same_user(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
     let (Some((opener, realm)), Some(user)) = (&origin.user, auth.user) else { return true };
     *realm == user.realm && user.owners().any(|owner| owner.user_id == opener.user_id)
@@ -127,5 +129,5 @@ fn is_same_user(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
 
 fn is_same_caller(origin: &ChallengeOriginV1, auth: AuthContext<'_>) -> bool {
     (origin.entry, origin.radius_client.as_deref(), origin.station.as_deref())
-        == (auth.entry, auth.radius_client, auth.station)
+        == (auth.entry, auth.radius_client, auth.calling_station)
 }

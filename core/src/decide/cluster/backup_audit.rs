@@ -39,7 +39,7 @@ impl Request for ConfirmBackup {
 /// When a backup of this cluster was last verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LastVerified {
-    /// The cluster's format level is too low to record it.
+    /// The cluster's format level is too low to record backup verifications.
     Unknown,
     Never,
     At(UnixMillis),
@@ -63,7 +63,7 @@ mod tests {
     use crate::decide::fixtures::as_root;
 
     #[test]
-    fn only_confirmed_backups_are_recorded_and_only_from_level_5() {
+    fn only_confirmed_backups_are_recorded_starting_at_format_level_5() {
         let mut state = as_root();
         state.put(Key::FormatLevel, Record::FormatLevel(4));
         state.run(&ConfirmBackup).unwrap();

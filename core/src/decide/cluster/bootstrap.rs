@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::audit_signing::generate_signing_secret;
 use super::upgrade;
 use crate::context::{Context, Request};
-use crate::decide::admins::session::{SIGNING_KEY, cluster_secret};
+use crate::decide::admins::session::{SIGNING_KEY_NAME, cluster_secret};
 use crate::decide::stored::secrets::put_cluster_secret;
-use crate::decide::stored::settings::{mark_modified, set_plain};
+use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::Stop;
 use crate::record::{Key, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
@@ -86,7 +86,7 @@ impl Request for Bootstrap {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        if cx.view.get(&Key::ClusterSecret(SIGNING_KEY.into())).is_some() {
+        if cx.view.get(&Key::ClusterSecret(SIGNING_KEY_NAME.into())).is_some() {
             return Ok(false);
         }
         if let Some((login, password)) = &self.admin {
@@ -95,14 +95,14 @@ impl Request for Bootstrap {
         if let Some(level) = self.level {
             cx.view.put(Key::FormatLevel, Record::FormatLevel(level));
             if level >= crate::context::UPGRADES_LEVEL {
-                upgrade::complete_all(cx);
+                upgrade::mark_all_migrations_complete(cx);
             }
         }
         for (key, value) in INITIAL_SETTINGS {
-            set_plain(cx, key, value);
+            set_plaintext_setting(cx, key, value);
         }
         if let Some(name) = &self.site_name {
-            set_plain(cx, "site_name", name);
+            set_plaintext_setting(cx, "site_name", name);
         }
         let resolver = ResolverV1 { kind: ResolverKind::Sql, parameters: Default::default(), readonly: true };
         cx.view.put(
@@ -112,7 +112,7 @@ impl Request for Bootstrap {
         let realm = RealmV1 { resolvers: vec![spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER)] };
         cx.view.put(Key::Realm(RealmName::from(ADMIN_REALM)), Record::Realm(Arc::new(realm)));
         let signing_key: [u8; 32] = cx.random.bytes();
-        put_cluster_secret(cx, SIGNING_KEY, &signing_key)?;
+        put_cluster_secret(cx, SIGNING_KEY_NAME, &signing_key)?;
         generate_signing_secret(cx)?;
         put_cluster_secret(cx, KEY_CHECK, KEY_CHECK_TEXT)?;
         mark_modified(cx);
@@ -129,7 +129,7 @@ pub fn check_key(state: &dyn StateRead, keyring: &Keyring) -> Result<(), SealErr
 mod tests {
     use super::*;
     use crate::decide::admins::session::{AdminLogin as Login, signing_key};
-    use crate::decide::fixtures::root;
+    use crate::decide::fixtures::root_admin;
     use crate::decide::system::settings::{ConfigView, GetConfig};
     use crate::decision::Refusal;
     use crate::test_state::TestState;
@@ -141,7 +141,7 @@ mod tests {
     fn settings(state: &mut TestState) -> std::collections::BTreeMap<String, String> {
         match state.run(&GetConfig::default()).unwrap() {
             ConfigView::All(all) => all,
-            ConfigView::One(..) => panic!("expected all entries, got one"),
+            ConfigView::SingleEntry(..) => panic!("expected all entries, got one"),
         }
     }
 
@@ -151,7 +151,7 @@ mod tests {
         assert_eq!(state.run(&bootstrap()), Ok(true));
         let password = SecretText::from("toor");
         let admitted = state.run(&Login { login: "root".to_owned(), password }).unwrap();
-        assert_eq!(admitted.map(|admitted| admitted.administrator), Some(root()));
+        assert_eq!(admitted.map(|admitted| admitted.administrator), Some(root_admin()));
     }
 
     #[test]
@@ -194,7 +194,7 @@ mod tests {
             state.run(&Bootstrap { level, ..bootstrap() }).unwrap();
             assert_eq!(state.record(&Key::FormatLevel).map(|slot| slot.record), stored);
             for name in upgrade::ALL {
-                assert_eq!(upgrade::is_done(&state, name), level.is_some(), "{name}");
+                assert_eq!(upgrade::is_migration_done(&state, name), level.is_some(), "{name}");
             }
         }
     }

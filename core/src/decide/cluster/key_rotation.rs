@@ -3,7 +3,8 @@
 //! The current key is the one that encrypts the replicated key check record. Once [`SwitchKey`] has re-encrypted that
 //! record, [`crate::decide::decide`] ensures that any in-flight decision that writes a secret fails with a conflict.
 //! [`Reseal`] then re-encrypts the other secrets in batches. Each batch is an ordinary transaction, so it conflicts
-//! with concurrent changes. The records themselves show the progress, so any node can resume after a crash.
+//! with concurrent changes. Progress can be determined from the records themselves, so any node can resume after a
+//! crash.
 //!
 //! PIN hashes cannot be recomputed without the PIN. Their key is derived one-way from the cluster key, so on rotation
 //! the old PIN key is stored as an encrypted cluster secret. The old cluster key is then no longer needed.
@@ -23,7 +24,7 @@ use crate::txn::Revision;
 /// Stored PIN keys are named with this prefix followed by the cluster key ID.
 const PIN_KEY_PREFIX: &str = "pin-key-";
 
-pub(crate) fn key_check() -> Key {
+pub(crate) fn key_check_record_key() -> Key {
     Key::ClusterSecret(KEY_CHECK.into())
 }
 
@@ -35,11 +36,11 @@ pub struct SwitchKey {
 }
 
 impl Request for SwitchKey {
-    /// The previous key, which equals `to` if nothing changed.
+    /// The ID of the previously active key, which equals `to` if nothing changed.
     type Reply = KeyId;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<KeyId, Stop> {
-        let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check()) else {
+        let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check_record_key()) else {
             return Err(Refusal::Other("the cluster is still bootstrapping".to_owned()).into());
         };
         let from = check.secret.key;
@@ -90,7 +91,7 @@ impl Request for Reseal {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ResealCounts, Stop> {
-        let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check()) else {
+        let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check_record_key()) else {
             return Ok(ResealCounts::default());
         };
         let current = check.secret.key;
@@ -117,10 +118,10 @@ impl Request for Reseal {
     }
 }
 
-/// Returns the current key and the revision of the key check, or `None` before bootstrap.
+/// Returns the current key and the revision of the key check record, or `None` before bootstrap.
 #[must_use]
 pub fn current_key(state: &dyn StateRead) -> Option<(KeyId, Revision)> {
-    let slot = state.record(&key_check())?;
+    let slot = state.record(&key_check_record_key())?;
     let Record::ClusterSecret(check) = slot.record else { return None };
     Some((check.secret.key, slot.revision))
 }
@@ -128,7 +129,7 @@ pub fn current_key(state: &dyn StateRead) -> Option<(KeyId, Revision)> {
 /// Returns only the revision from [`current_key`], or 0 before bootstrap.
 #[must_use]
 pub fn key_revision(state: &dyn StateRead) -> Revision {
-    state.record_revision(&key_check())
+    state.record_revision(&key_check_record_key())
 }
 
 /// Syncs a keyring with the state by activating the current key and loading the stored PIN keys.
@@ -136,7 +137,8 @@ pub fn key_revision(state: &dyn StateRead) -> Revision {
 /// Fails if the keyring lacks the current key or a PIN key cannot be decrypted.
 pub fn sync_keyring(state: &dyn StateRead, keyring: &mut Keyring) -> Result<(), SealError> {
     let Some((current, _)) = current_key(state) else { return Ok(()) };
-    // Activate the key even if it is missing, so that nothing gets encrypted with another one.
+    // Activate the current key even if it is missing from this node's keyring, so that nothing is encrypted with a
+    // different key.
     keyring.activate(current);
     if keyring.check_value(current).is_none() {
         return Err(SealError::UnknownKey(current));
@@ -165,7 +167,8 @@ fn stored_pin_keys(state: &dyn StateRead) -> Vec<(KeyId, Arc<ClusterSecretV1>)> 
 }
 
 /// Finds up to `limit` records with a secret that is not encrypted with `current`, and returns their keys in order.
-/// The scan starts after `after` and runs to the end if nothing matches.
+///
+/// The scan begins at the key that follows `after`, and reads all remaining records if none match.
 #[must_use]
 pub fn stale_records(state: &dyn StateRead, after: Option<&Key>, current: KeyId, limit: usize) -> Vec<Key> {
     let mut found = Vec::new();
@@ -192,8 +195,9 @@ pub struct ClusterKeyUsage {
     /// Number of sealed secrets by key.
     pub sealed: BTreeMap<KeyId, u64>,
     /// Number of PIN hashes by key.
-    pub pins: BTreeMap<KeyId, u64>,
-    /// Cluster keys whose derived PIN key is stored, so that their PIN hashes no longer depend on them.
+    pub pin_counts_by_key: BTreeMap<KeyId, u64>,
+    /// The cluster keys whose derived PIN key is stored. PIN hashes made with such a PIN key no longer depend on the
+    /// original cluster key.
     pub pin_keys: Vec<KeyId>,
 }
 
@@ -206,13 +210,13 @@ impl ClusterKeyUsage {
             ..Self::default()
         };
         let mut count = |key: &Key, record: &Record| {
-            // `reseal` is used only to visit the secrets, so it cannot fail.
+            // `reseal` cannot fail here, because the callback only inspects the secrets.
             let _ = record.reseal(key, &mut |_, _, sealed| {
                 *usage.sealed.entry(sealed.key).or_default() += 1;
                 Ok::<_, std::convert::Infallible>(None)
             });
             if let Some(hash) = record.pin_hash() {
-                *usage.pins.entry(hash.key).or_default() += 1;
+                *usage.pin_counts_by_key.entry(hash.key).or_default() += 1;
             }
         };
         state.scan(&Key::Token("".into()), &mut |key, slot| {
@@ -224,7 +228,7 @@ impl ClusterKeyUsage {
 
     /// Returns the keys that the state still depends on.
     pub fn required_keys(&self) -> impl Iterator<Item = KeyId> {
-        let pin_key_ids = self.pins.keys().filter(|id| !self.pin_keys.contains(id));
+        let pin_key_ids = self.pin_counts_by_key.keys().filter(|id| !self.pin_keys.contains(id));
         let mut needed: Vec<KeyId> = self.sealed.keys().chain(pin_key_ids).copied().collect();
         needed.sort_unstable();
         needed.dedup();

@@ -196,7 +196,8 @@ impl NodesV1 {
         })
     }
 
-    /// Retires the node IDs of expired invitations, and of earlier invitations to replace the same member.
+    /// Retires the node IDs reserved by expired invitations, and by earlier invitations that were meant to replace the
+    /// same member.
     fn retire_stale_invitations(&mut self, now: UnixMillis, replaces: Option<u64>) {
         for entry in self.nodes.values_mut() {
             if let NodeEntry::Invited(invitation) = entry
@@ -364,11 +365,11 @@ mod tests {
         }
     }
 
-    fn with_token(id: u64, incarnation: u8, token: &SecretText) -> RegisterNode {
+    fn register_request_with_token(id: u64, incarnation: u8, token: &SecretText) -> RegisterNode {
         RegisterNode { token: Some(token.clone()), ..node(id, incarnation) }
     }
 
-    fn bootstrapped() -> TestState {
+    fn bootstrapped_state() -> TestState {
         let mut state = TestState::new();
         let request = InitNodeRegistry { bootstrap_node: node(1, 1), expected: vec![2, 3] };
         assert_eq!(state.run(&request), Ok(true));
@@ -386,7 +387,7 @@ mod tests {
 
     #[test]
     fn registry_is_initialized_only_once() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         assert_eq!(state.run(&InitNodeRegistry { bootstrap_node: node(7, 9), expected: vec![] }), Ok(false));
         assert_eq!(nodes(&state).last_id, 3);
         assert!(!nodes(&state).nodes.contains_key(&7));
@@ -396,7 +397,7 @@ mod tests {
     fn initial_nodes_register_once_without_a_join_token() {
         let mut state = TestState::new();
         assert_eq!(state.run(&node(2, 2)), Ok(RegistrationStatus::NotYet));
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         assert_eq!(state.run(&node(2, 2)), Ok(RegistrationStatus::Member));
         assert_eq!(state.run(&node(2, 2)), Ok(RegistrationStatus::Member), "retry after a lost response");
         assert_rejected(&mut state, &node(2, 5), "tessera cluster replace 2");
@@ -405,18 +406,28 @@ mod tests {
 
     #[test]
     fn join_token_is_single_use_and_bound_to_its_node() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         let first = state.run(&InviteNode::default()).unwrap();
         let second = state.run(&InviteNode::default()).unwrap();
         assert_eq!((first.node, second.node), (4, 5));
         assert!(first.token.expose().starts_with("4-") && first.token.expose().len() == 34);
         assert_ne!(first.token.expose()[2..], second.token.expose()[2..]);
         assert_rejected(&mut state, &node(4, 4), "needs its join token");
-        assert_rejected(&mut state, &with_token(4, 4, &second.token), "invalid join token");
-        assert_rejected(&mut state, &with_token(6, 4, &second.token), "never issued");
-        assert_eq!(state.run(&with_token(4, 4, &first.token)), Ok(RegistrationStatus::Member));
-        assert_eq!(state.run(&with_token(4, 4, &first.token)), Ok(RegistrationStatus::Member));
-        assert_rejected(&mut state, &with_token(4, 8, &first.token), "tessera cluster replace 4");
+        assert_rejected(&mut state, &register_request_with_token(4, 4, &second.token), "invalid join token");
+        assert_rejected(&mut state, &register_request_with_token(6, 4, &second.token), "never issued");
+        assert_eq!(
+            state.run(&register_request_with_token(4, 4, &first.token)),
+            Ok(RegistrationStatus::Member)
+        );
+        assert_eq!(
+            state.run(&register_request_with_token(4, 4, &first.token)),
+            Ok(RegistrationStatus::Member)
+        );
+        assert_rejected(
+            &mut state,
+            &register_request_with_token(4, 8, &first.token),
+            "tessera cluster replace 4",
+        );
         let stored = format!("{:?}", nodes(&state));
         assert!(
             !stored.contains(&first.token.expose()[2..]) && !stored.contains(&second.token.expose()[2..])
@@ -425,17 +436,17 @@ mod tests {
 
     #[test]
     fn expired_token_is_rejected_and_its_id_retired() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         let invited = state.run(&InviteNode { lifetime_seconds: Some(60), ..InviteNode::default() }).unwrap();
         state.now = state.now.plus_seconds(60);
-        assert_rejected(&mut state, &with_token(4, 4, &invited.token), "has expired");
+        assert_rejected(&mut state, &register_request_with_token(4, 4, &invited.token), "has expired");
         assert_eq!(state.run(&InviteNode::default()).unwrap().node, 5);
-        assert_rejected(&mut state, &with_token(4, 4, &invited.token), "cannot be reused");
+        assert_rejected(&mut state, &register_request_with_token(4, 4, &invited.token), "cannot be reused");
     }
 
     #[test]
     fn join_token_lifetime_is_limited_to_a_week() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         for lifetime in [0, TOKEN_LIFETIME_SECONDS_MAX + 1] {
             let request = InviteNode { lifetime_seconds: Some(lifetime), replaces: None };
             assert!(matches!(state.run(&request), Err(Refusal::InvalidParameter { .. })));
@@ -444,12 +455,12 @@ mod tests {
 
     #[test]
     fn a_removed_id_is_never_used_again() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         let invited = state.run(&InviteNode::default()).unwrap();
-        state.run(&with_token(4, 4, &invited.token)).unwrap();
+        state.run(&register_request_with_token(4, 4, &invited.token)).unwrap();
         assert_eq!(state.run(&RetireNode { node: 4 }), Ok(true));
         assert_eq!(state.run(&RetireNode { node: 4 }), Ok(false));
-        assert_rejected(&mut state, &with_token(4, 4, &invited.token), "cannot be reused");
+        assert_rejected(&mut state, &register_request_with_token(4, 4, &invited.token), "cannot be reused");
         assert_rejected(&mut state, &node(4, 9), "cannot be reused");
         assert_eq!(state.run(&InviteNode::default()).unwrap().node, 5);
         assert!(
@@ -459,7 +470,7 @@ mod tests {
 
     #[test]
     fn last_member_cannot_be_removed() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         assert!(
             matches!(state.run(&RetireNode { node: 1 }), Err(Refusal::Other(text)) if text.contains("only member"))
         );
@@ -469,7 +480,7 @@ mod tests {
 
     #[test]
     fn member_has_at_most_one_replacement() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         let replacement_for = |old| InviteNode { replaces: Some(old), ..InviteNode::default() };
         assert!(
             matches!(state.run(&replacement_for(2)), Err(Refusal::Other(text)) if text.contains("members: 1"))
@@ -477,8 +488,12 @@ mod tests {
         state.run(&node(2, 2)).unwrap();
         let first = state.run(&replacement_for(2)).unwrap();
         let second = state.run(&replacement_for(2)).unwrap();
-        assert_rejected(&mut state, &with_token(first.node, 4, &first.token), "cannot be reused");
-        state.run(&with_token(second.node, 5, &second.token)).unwrap();
+        assert_rejected(
+            &mut state,
+            &register_request_with_token(first.node, 4, &first.token),
+            "cannot be reused",
+        );
+        state.run(&register_request_with_token(second.node, 5, &second.token)).unwrap();
         let nodes = nodes(&state);
         let Some(NodeEntry::Member(member)) = nodes.nodes.get(&second.node) else { panic!("{nodes:?}") };
         assert_eq!((member.replaces, member.first), (Some(2), false));
@@ -486,11 +501,11 @@ mod tests {
 
     #[test]
     fn only_a_replacement_may_reuse_an_address() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         state.run(&node(2, 2)).unwrap();
         let reuse_address = |invitation: &NodeInvitation| RegisterNode {
             raft_addr: "otp2:7580".to_owned(),
-            ..with_token(invitation.node, 9, &invitation.token)
+            ..register_request_with_token(invitation.node, 9, &invitation.token)
         };
         let invitation = state.run(&InviteNode::default()).unwrap();
         assert_rejected(&mut state, &reuse_address(&invitation), "tessera cluster replace 2");
@@ -500,7 +515,7 @@ mod tests {
 
     #[test]
     fn a_member_may_move_to_another_address() {
-        let mut state = bootstrapped();
+        let mut state = bootstrapped_state();
         state.run(&node(2, 2)).unwrap();
         let moved = RegisterNode { raft_addr: "new:1".to_owned(), ..node(2, 2) };
         assert_eq!(state.run(&moved), Ok(RegistrationStatus::Member));

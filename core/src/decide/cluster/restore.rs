@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::audit_signing::generate_signing_secret;
 use super::bootstrap::KEY_CHECK;
 use crate::context::{Context, Request};
-use crate::decide::admins::session::SIGNING_KEY;
+use crate::decide::admins::session::SIGNING_KEY_NAME;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
 use crate::record::{ApiKeyV1, Key, Record, TokenV1, UsageV1};
@@ -22,16 +22,16 @@ pub struct Restore {
     /// Describes the backup in the audit log.
     pub origin: String,
     /// Number of OTPs to skip per token. If set, past time steps are also invalidated. `None` changes no counters.
-    pub advance: Option<u64>,
+    pub otps_to_skip: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RestoreSummary {
     /// Number of challenges, revocations and cached replies that were dropped.
     pub dropped: u64,
-    pub advanced: u64,
+    pub counters_advanced: u64,
     /// Number of unusable tokens, whose counters could not be advanced.
-    pub unusable: u64,
+    pub unusable_tokens: u64,
     /// Number of API keys invalidated. Their names and scopes stay listed so that they can be recreated.
     pub invalidated_keys: u64,
 }
@@ -40,7 +40,7 @@ impl Request for Restore {
     type Reply = RestoreSummary;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<RestoreSummary, Stop> {
-        let state = cx.view.unrecorded();
+        let state = cx.view.untracked_state();
         if state.record(&Key::ClusterSecret(KEY_CHECK.into())).is_none() {
             let problem = "the backup was taken before the cluster finished bootstrapping";
             return Err(Refusal::Other(problem.to_owned()).into());
@@ -71,18 +71,18 @@ impl Request for Restore {
             cx.view.put(key, Record::ApiKey(Arc::new(record)));
             restored.invalidated_keys += 1;
         }
-        if let Some(counters) = self.advance {
+        if let Some(counters) = self.otps_to_skip {
             for (serial, token) in tokens {
                 advance_counter(cx, &serial, &token, counters, &mut restored);
             }
         }
         let signing_key: [u8; 32] = cx.random.bytes();
-        put_cluster_secret(cx, SIGNING_KEY, &signing_key)?;
+        put_cluster_secret(cx, SIGNING_KEY_NAME, &signing_key)?;
         generate_signing_secret(cx)?;
         cx.audit.success = true;
         cx.note(&self.origin);
-        if let Some(counters) = self.advance {
-            cx.note(&format!("{} counters advanced by {counters}", restored.advanced));
+        if let Some(counters) = self.otps_to_skip {
+            cx.note(&format!("{} counters advanced by {counters}", restored.counters_advanced));
         }
         Ok(restored)
     }
@@ -131,13 +131,13 @@ fn advance_counter(
     let configuration = cx.view.configuration();
     let window = RestoreWindow { counters, now: cx.facts.now, settings: &configuration.settings };
     // Nothing runs concurrently with a restore, so the many reads need not be recorded as preconditions.
-    let mut usage = UsageV1::clone(&cx.view.unrecorded().usage(serial));
+    let mut usage = UsageV1::clone(&cx.view.untracked_state().usage(serial));
     match token.token_type.rules().invalidate_after_restore(token, &mut usage, window) {
         Ok(()) => {
-            restored.advanced += 1;
+            restored.counters_advanced += 1;
             cx.view.put_usage(serial, usage);
         }
-        Err(_) => restored.unusable += 1,
+        Err(_) => restored.unusable_tokens += 1,
     }
 }
 
@@ -147,7 +147,7 @@ mod tests {
     use super::*;
     use crate::decide::admins::api_key::{CreateApiKey, ListApiKeys, VerifiedApiKey};
     use crate::decide::admins::session::signing_key;
-    use crate::decide::fixtures::{add_challenge, root};
+    use crate::decide::fixtures::{add_challenge, root_admin};
     use crate::decide::login::validate::{Check, CheckSerial};
     use crate::record::{AutoResync, RevocationV1};
     use crate::secret::SecretText;
@@ -181,7 +181,7 @@ mod tests {
     }
 
     fn restore(advance: Option<u64>) -> Restore {
-        Restore { origin: "from a backup".to_owned(), advance }
+        Restore { origin: "from a backup".to_owned(), otps_to_skip: advance }
     }
 
     #[test]
@@ -199,13 +199,13 @@ mod tests {
 
     /// The OTPs at counters 1 to 3 may have been used after the backup.
     #[test]
-    fn margin_skips_otps_of_used_and_unused_tokens() {
+    fn restore_margin_skips_otps_of_used_and_unused_tokens() {
         let mut state = state();
         assert!(check(&mut state, "H1", "755224"));
         state.change_usage("H1", |usage| {
             usage.auto_resync = Some(AutoResync { counter: 3, due_at: None });
         });
-        let expected = RestoreSummary { advanced: 3, ..RestoreSummary::default() };
+        let expected = RestoreSummary { counters_advanced: 3, ..RestoreSummary::default() };
         assert_eq!(state.run(&restore(Some(3))), Ok(expected));
         for used_otp in ["287082", "359152", "969429"] {
             assert!(!check(&mut state, "H1", used_otp), "{used_otp}");
@@ -250,8 +250,8 @@ mod tests {
         assert!(check(&mut state, "M1", "502a59"), "a later time slot is valid");
     }
 
-    /// Uses the OTPs for counters 256, 512 and 513. An OTP used after the backup may have been the first since the key
-    /// was plugged in.
+    /// Uses the OTPs for counters 256, 512 and 513. An OTP used after the backup may have been the first OTP generated
+    /// after the YubiKey was plugged in.
     #[test]
     fn yubikey_margin_advances_the_usage_counter() {
         let mut state = TestState::with_users();
@@ -276,7 +276,8 @@ mod tests {
         state.change_token("T1", |token| {
             token.info.insert("timeStep".into(), crate::record::InfoValue::Text("soon".into()));
         });
-        let expected = RestoreSummary { advanced: 2, unusable: 1, ..RestoreSummary::default() };
+        let expected =
+            RestoreSummary { counters_advanced: 2, unusable_tokens: 1, ..RestoreSummary::default() };
         assert_eq!(state.run(&restore(Some(1))), Ok(expected));
     }
 
@@ -296,7 +297,7 @@ mod tests {
     #[test]
     fn api_keys_are_invalidated_but_still_listed() {
         let mut state = state();
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         let create = CreateApiKey {
             name: Some("robot".to_owned()),
             scopes: vec!["admin:read".to_owned()],
@@ -308,7 +309,7 @@ mod tests {
         state.caller.administrator = None;
         assert_eq!(state.run(&restore(None)).unwrap().invalidated_keys, 1);
         assert!(VerifiedApiKey::verify(&state, key.expose(), state.now).is_none());
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         let after = state.run(&ListApiKeys).unwrap();
         let summary = |keys: &[(AdminLogin, Arc<ApiKeyV1>)]| {
             keys.iter()

@@ -24,7 +24,7 @@ impl Request for SetupSecurityModule {
             ))
             .into());
         }
-        let connected = check_key(cx.view.unrecorded(), cx.facts.keyring).is_ok();
+        let connected = check_key(cx.view.untracked_state(), cx.facts.keyring).is_ok();
         cx.audit.success = connected;
         Ok(connected)
     }

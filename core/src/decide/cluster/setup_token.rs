@@ -1,7 +1,8 @@
 //! Setup tokens, which `tessera setup join` exchanges for the cluster's keys.
 //!
 //! A setup token is stored as an invitation with a different kind of hash. Redeeming it stores the ordinary hash, which
-//! turns it into the new node's join token. So it yields the keys only once, and a join token never does.
+//! turns it into the new node's join token. A setup token can therefore be exchanged for the keys only once, and a join
+//! token can never be exchanged for them.
 
 use sha2::{Digest, Sha256};
 
@@ -22,7 +23,7 @@ pub const LIFETIME_SECONDS_MAX: u64 = 24 * 3600;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct IssueSetupToken(pub InviteNode);
 
-/// Uses up a setup token. The keys may be sent only after this request has been committed.
+/// Consumes a setup token. The cluster's keys may be sent to the new node only after this request has been committed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RedeemSetupToken {
     pub token: SecretText,
@@ -30,12 +31,13 @@ pub struct RedeemSetupToken {
     pub raft_addr: String,
 }
 
-/// [`token_hash`] converts its input to lower case, so no join token can have a hash with this prefix.
-fn setup_hash(token: &SecretText) -> [u8; 32] {
+/// Hashes a setup token with a prefix. [`token_hash`] converts its input to lowercase, so it never hashes this prefix,
+/// and no join token can have the same hash as a setup token.
+fn hash_setup_token(token: &SecretText) -> [u8; 32] {
     Sha256::new().chain_update("SETUP ").chain_update(token.expose()).finalize().into()
 }
 
-fn unusable(problem: &str) -> Stop {
+fn unusable_token_error(problem: &str) -> Stop {
     rejection(format!("the setup token {problem}; create a new one with `tessera setup token`"))
 }
 
@@ -53,7 +55,7 @@ impl Request for IssueSetupToken {
             let problem = format!("must be between 1 and {LIFETIME_SECONDS_MAX} seconds");
             return Err(Refusal::invalid("lifetime", problem).into());
         }
-        self.0.invite(cx, setup_hash)
+        self.0.invite(cx, hash_setup_token)
     }
 }
 
@@ -65,27 +67,27 @@ impl Request for RedeemSetupToken {
         const INVALID: &str = "is invalid";
         const USED: &str = "has already been used";
         let id = self.token.expose().split_once('-').and_then(|(id, _)| id.parse::<u64>().ok());
-        let id = id.ok_or_else(|| unusable(INVALID))?;
+        let id = id.ok_or_else(|| unusable_token_error(INVALID))?;
         cx.note(&format!("node {id}"));
         let mut nodes = load(cx).unwrap_or_default();
         let invitation = match nodes.nodes.get_mut(&id) {
             Some(NodeEntry::Invited(invitation)) => invitation,
-            Some(NodeEntry::Member(_)) => return Err(unusable(USED)),
-            Some(NodeEntry::Retired(_)) => return Err(unusable("has expired or was revoked")),
-            Some(NodeEntry::Expected) | None => return Err(unusable(INVALID)),
+            Some(NodeEntry::Member(_)) => return Err(unusable_token_error(USED)),
+            Some(NodeEntry::Retired(_)) => return Err(unusable_token_error("has expired or was revoked")),
+            Some(NodeEntry::Expected) | None => return Err(unusable_token_error(INVALID)),
         };
         let join_hash = token_hash(&self.token);
         if constant_time_eq(&join_hash, &invitation.token_hash) {
-            return Err(unusable(USED));
+            return Err(unusable_token_error(USED));
         }
-        if !constant_time_eq(&setup_hash(&self.token), &invitation.token_hash) {
-            return Err(unusable(INVALID));
+        if !constant_time_eq(&hash_setup_token(&self.token), &invitation.token_hash) {
+            return Err(unusable_token_error(INVALID));
         }
         if invitation.expires_at <= cx.facts.now {
-            return Err(unusable("has expired"));
+            return Err(unusable_token_error("has expired"));
         }
         invitation.token_hash = join_hash;
-        // The node still has to start, even if the token was about to expire.
+        // Extend the invitation, because the node needs time to start even if the setup token was about to expire.
         invitation.expires_at = cx.facts.now.plus_seconds(TOKEN_LIFETIME_SECONDS);
         let replaces = invitation.replaces;
         if let Some(other) = nodes.address_conflict(id, &self.raft_addr, replaces) {

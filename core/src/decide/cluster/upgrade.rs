@@ -22,18 +22,18 @@ use crate::record::{IndexKey, Key, PolicyV1, Record, TokenType, UpgradesV1};
 use crate::state::StateRead;
 use crate::token::with_sealed_server;
 
-pub const TOKEN_REALMS: &str = "token-realms";
+pub const TOKEN_REALMS_MIGRATION: &str = "token-realms";
 
 /// The migration that encrypts passwords in URLs.
-pub const URL_PASSWORDS: &str = "url-passwords";
+pub const URL_PASSWORDS_MIGRATION: &str = "url-passwords";
 
-/// The one-time report on operations that now require a permission.
-pub const RIGHTS: &str = "rights";
+/// The name of the upgrade step that reports, once, which operations now require a permission.
+pub const RIGHTS_MIGRATION: &str = "rights";
 
-pub const ALL: [&str; 3] = [TOKEN_REALMS, URL_PASSWORDS, RIGHTS];
+pub const ALL: [&str; 3] = [TOKEN_REALMS_MIGRATION, URL_PASSWORDS_MIGRATION, RIGHTS_MIGRATION];
 
 #[must_use]
-pub fn is_done(state: &dyn StateRead, name: &str) -> bool {
+pub fn is_migration_done(state: &dyn StateRead, name: &str) -> bool {
     matches!(
         state.record(&Key::Upgrades).map(|slot| slot.record),
         Some(Record::Upgrades(upgrades)) if upgrades.done.contains(name)
@@ -50,19 +50,19 @@ impl Request for CompleteMigration {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        complete(cx, self.name);
+        mark_migration_complete(cx, self.name);
         Ok(())
     }
 }
 
 /// Marks all migrations as complete, for a cluster created by this version.
-pub(crate) fn complete_all(cx: &mut Context<'_>) {
+pub(crate) fn mark_all_migrations_complete(cx: &mut Context<'_>) {
     let done = ALL.into_iter().map(Into::into).collect();
     cx.view.put(Key::Upgrades, Record::Upgrades(Arc::new(UpgradesV1 { done })));
 }
 
 /// Marks a migration as complete. Returns false if it already was.
-fn complete(cx: &mut Context<'_>, name: &str) -> bool {
+fn mark_migration_complete(cx: &mut Context<'_>, name: &str) -> bool {
     let mut upgrades = match cx.view.get(&Key::Upgrades) {
         Some(Record::Upgrades(upgrades)) => UpgradesV1::clone(&upgrades),
         _ => UpgradesV1::default(),
@@ -77,7 +77,7 @@ fn complete(cx: &mut Context<'_>, name: &str) -> bool {
 /// Encrypts passwords in upstream server URLs. Format level 1 stored them in plaintext in `remote` tokens and policies.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SealUrls {
-    /// Records that may contain such a password.
+    /// The keys of the records that may contain a URL with a plaintext password.
     pub keys: Vec<Key>,
 }
 
@@ -132,7 +132,7 @@ impl Request for ReportLostRights {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if complete(cx, RIGHTS) {
+        if mark_migration_complete(cx, RIGHTS_MIGRATION) {
             let messages = lost_access_warnings(&cx.view.configuration().policies);
             let row = |text: String| AuditRowV1 { action_detail: text.into(), ..AuditRowV1::default() };
             cx.rows.extend(messages.into_iter().map(row));
@@ -196,9 +196,13 @@ mod tests {
     #[test]
     fn completed_migrations_are_recorded() {
         let mut state = TestState::new();
-        assert!(!is_done(&state, TOKEN_REALMS));
-        state.run(&CompleteMigration { name: TOKEN_REALMS }).unwrap();
+        assert!(!is_migration_done(&state, TOKEN_REALMS_MIGRATION));
+        state.run(&CompleteMigration { name: TOKEN_REALMS_MIGRATION }).unwrap();
         state.run(&CompleteMigration { name: "another" }).unwrap();
-        assert!(is_done(&state, TOKEN_REALMS) && is_done(&state, "another") && !is_done(&state, "none"));
+        assert!(
+            is_migration_done(&state, TOKEN_REALMS_MIGRATION)
+                && is_migration_done(&state, "another")
+                && !is_migration_done(&state, "none")
+        );
     }
 }

@@ -39,7 +39,7 @@ impl BlockReason {
 
     /// Checks every resolver that contains the user. One disabled account is enough to block the login.
     pub(crate) fn check_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
-        // The entries in an administrator's request may come from the user cache.
+        // For an administrator's request, the user entries may have come from the user cache.
         if cx.may_use_cache() {
             for owner in user.owners() {
                 if let Some(block_reason) = Self::check_owner(cx, owner)? {
@@ -91,7 +91,7 @@ impl BlockReason {
             Self::Unverified => FailureReason::ResolverUnavailable,
         };
         if !cx.audit.action_detail.ends_with(reason.sentence()) {
-            cx.note_failure(reason);
+            cx.record_failure_reason(reason);
         }
     }
 }
@@ -105,7 +105,8 @@ pub(crate) fn reported_restriction(cx: &Context<'_>) -> Option<AccountRestrictio
 
 /// Returns the reason to record when a login with the user's password has failed.
 pub(crate) fn password_failure(cx: &Context<'_>, user: Option<&KnownUser>) -> FailureReason {
-    // Report a lock even if the password was not checked, or the reason would reveal whether the OTP was correct.
+    // Report a locked account even if the password was not checked. Otherwise, the failure reason would reveal whether
+    // the OTP was correct.
     let lock = user
         .and_then(|user| user.entry.account.restriction)
         .filter(|restriction| *restriction == AccountRestriction::Locked);
@@ -117,7 +118,7 @@ fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
 }
 
 /// Returns true if the directory allows a user to log in. If not, the audit row says why.
-pub(crate) fn allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+pub(crate) fn account_status_allows(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
     Ok(BlockReason::check_user(cx, user)?.inspect(|block_reason| block_reason.record(cx)).is_none())
 }
 
@@ -144,7 +145,7 @@ pub(crate) fn allowed_tokens<'s>(
 ) -> Result<Option<Cow<'s, [Serial]>>, Stop> {
     let mut allowed = Cow::Borrowed(serials);
     if let Some(user) = user {
-        return Ok(allows(cx, user)?.then_some(allowed));
+        return Ok(account_status_allows(cx, user)?.then_some(allowed));
     }
     for serial in serials {
         if !allows_token(cx, serial)? {

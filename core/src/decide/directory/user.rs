@@ -15,7 +15,7 @@ use crate::policy::Identity;
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, is_active_directory, name_of};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
-use crate::user_input::{has_single_form, to_nfc};
+use crate::user_input::{has_single_unicode_form, to_nfc};
 
 pub use self::params::{ParsedUser, UserParams, split_login};
 pub(crate) use super::resolver_ref;
@@ -25,7 +25,7 @@ pub use super::{UserLookup, search_users, user_by_id, user_by_login};
 /// The user named in a request, who may not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestUser {
-    /// The login name, which keeps a domain part that does not name the realm.
+    /// The login name. It still includes its domain part unless that part names the realm.
     pub login: String,
     /// The realm from the parameter or login name, or else the default realm, if any.
     pub realm: Option<RealmName>,
@@ -37,7 +37,7 @@ pub struct KnownUser {
     pub login: String,
     /// The spelling that the resolvers matched.
     pub submitted_login: String,
-    /// Whether the spelling includes a Windows domain that is not needed to identify the user.
+    /// Whether the login name as entered includes a Windows domain that is not needed to identify the user.
     pub has_redundant_domain: bool,
     /// The lowercase login name, if the resolver is case-insensitive.
     pub lowercase_login: Option<String>,
@@ -46,7 +46,7 @@ pub struct KnownUser {
     pub display_realm: String,
     /// The resolver and user id. The last resolver wins if several have the same user id.
     pub owner: Owner,
-    /// The same user in the other resolvers that matched. Their tokens belong to this user too.
+    /// This user's accounts in the other matching resolvers. Tokens of those accounts also belong to this user.
     pub aliases: Vec<Owner>,
     pub entry: Arc<UserEntry>,
 }
@@ -115,13 +115,13 @@ impl KnownUser {
 impl UserResolution {
     /// Returns the user to assign a token to, or `None` if no user was given. Fails if the user is unknown or ambiguous.
     pub(crate) fn new_owner(self) -> Result<Option<KnownUser>, Refusal> {
-        let Self::Unknown(user) = self else { return self.known() };
+        let Self::Unknown(user) = self else { return self.into_known_user() };
         let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
         Err(Refusal::UnknownOwner { login: user.login, realm })
     }
 
     /// Returns the user, if found. Fails if the login name is ambiguous.
-    pub fn known(self) -> Result<Option<KnownUser>, Refusal> {
+    pub fn into_known_user(self) -> Result<Option<KnownUser>, Refusal> {
         match self {
             Self::Known(user) => Ok(Some(user)),
             Self::NoUser | Self::Unknown(_) => Ok(None),
@@ -131,7 +131,7 @@ impl UserResolution {
 }
 
 /// Looks up the request's user and records them in the audit row. An unknown user is not an error.
-pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<UserResolution, Stop> {
+pub fn identify_user(cx: &mut Context<'_>, params: &UserParams) -> Result<UserResolution, Stop> {
     let configuration = cx.view.configuration();
     let Some(parsed) = params.parse(&configuration) else {
         if let Some(realm) = params.realm() {
@@ -141,7 +141,7 @@ pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<UserResolut
     };
     let mut resolution = find(cx, &configuration, &parsed)?;
     if matches!(resolution, UserResolution::Unknown(_))
-        && let Some(second) = resplit(&configuration, params, &parsed)
+        && let Some(second) = alternative_login_split(&configuration, params, &parsed)
     {
         resolution = find(cx, &configuration, &second)?;
     }
@@ -154,8 +154,9 @@ pub fn identify(cx: &mut Context<'_>, params: &UserParams) -> Result<UserResolut
     Ok(resolution)
 }
 
-/// Splits a name that was not found at a remaining `@realm`. LinOTP does this even if `splitAtSign` is off.
-fn resplit<'a>(
+/// If a login name was not found and still contains `@realm`, splits it into user and realm. LinOTP does this even if
+/// `splitAtSign` is off.
+fn alternative_login_split<'a>(
     configuration: &Configuration,
     params: &'a UserParams,
     parsed: &ParsedUser<'a>,
@@ -235,9 +236,10 @@ fn find(
     Ok(resolution.unwrap_or_else(|| UserResolution::Unknown(request_user())))
 }
 
-/// Looks up one spelling, which must resolve to exactly one user id. Returns `None` if no resolver knows it.
+/// Looks up one variant of the login name, which must resolve to exactly one user ID. Returns `None` if no resolver
+/// recognizes it.
 ///
-/// Removes unavailable resolvers from the list, so that the next spelling does not wait for them again.
+/// Removes unavailable resolvers from the list, so that the lookup of the next variant does not wait for them again.
 fn find_spelling(
     cx: &mut Context<'_>,
     realm: &RealmName,
@@ -245,7 +247,7 @@ fn find_spelling(
     login: &str,
 ) -> Result<Option<UserResolution>, Stop> {
     // Prefetching only helps if there is more than one query.
-    if resolvers.len() > 1 || !has_single_form(login) {
+    if resolvers.len() > 1 || !has_single_unicode_form(login) {
         prefetch_login(cx, resolvers, login)?;
     }
     let ambiguous = || {
@@ -264,7 +266,7 @@ fn find_spelling(
                 unavailable.push(spec);
                 continue;
             }
-            // The caller could be any of the users with this name.
+            // The login name is ambiguous, so there is no way to tell which of the matching users is meant.
             LoginMatch::Ambiguous => return Ok(Some(ambiguous())),
         };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };

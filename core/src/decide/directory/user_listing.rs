@@ -1,6 +1,7 @@
 //! Lists the people in a resolver, without Active Directory's computer, trust and built-in accounts.
 //!
-//! Such accounts can own tokens, so token lists, migrations and security checks use [`search_users`] instead.
+//! Token lists, migrations and security checks use [`search_users`] instead, because the excluded accounts can own
+//! tokens.
 
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 //!
 //! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
 
-use super::attempt::{LoginInput, check_if_decodable};
+use super::attempt::{LoginInput, check_login_if_decodable};
 use super::authorize::{LoginUser, may_log_in, restrict_token};
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::Verdict;
@@ -69,7 +69,7 @@ impl SecondFactor {
             is_second_step: true,
             ..LoginInput::new(auth, otp)
         };
-        let verdict = check_if_decodable(cx, login, &enrollment.trusted_tokens())?;
+        let verdict = check_login_if_decodable(cx, login, &enrollment.trusted_tokens())?;
         restrict_token(cx, &login_user, verdict)
     }
 }
@@ -87,19 +87,19 @@ impl Request for SecondFactor {
         cx.audit.realm = self.administrator.realm.as_str().into();
         cx.audit.administrator = audit_name(&self.administrator).into();
         if !cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name) {
-            return Ok(not_needed(cx));
+            return Ok(second_factor_not_required(cx));
         }
         let Some(user) = self.user(cx)? else {
-            cx.note_failure(FailureReason::UnknownUser);
+            cx.record_failure_reason(FailureReason::UnknownUser);
             return Ok(SecondFactorResult::Rejected);
         };
         // Fail closed: a policy whose condition could not be evaluated might apply.
         if !is_on(cx, &MFA_LOGIN, PolicyTarget::user(&user))? && !cx.resolver_unavailable {
-            return Ok(not_needed(cx));
+            return Ok(second_factor_not_required(cx));
         }
         let enrollment = Enrollment::of(cx, &user)?;
         if enrollment.any == TokenOwnership::NoTokens {
-            return Ok(not_needed(cx));
+            return Ok(second_factor_not_required(cx));
         }
         let Some(otp) = self.otp.as_ref().filter(|otp| !otp.expose().is_empty()) else {
             cx.audit.action_detail = SECOND_FACTOR_NEEDED.into();
@@ -117,7 +117,7 @@ impl Request for SecondFactor {
     }
 }
 
-fn not_needed(cx: &mut Context<'_>) -> SecondFactorResult {
+fn second_factor_not_required(cx: &mut Context<'_>) -> SecondFactorResult {
     cx.audit.success = true;
     SecondFactorResult::NotNeeded
 }
@@ -125,7 +125,7 @@ fn not_needed(cx: &mut Context<'_>) -> SecondFactorResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, root, with_admins};
+    use crate::decide::fixtures::{add_policy, root_admin, state_with_admins};
     use crate::decide::tokens::verify_enrollment::VerifyEnrollment;
     use crate::test_state::TestState;
     use crate::token::init::{Init, SeedSource};
@@ -139,7 +139,7 @@ mod tests {
             serial: Some("A1".to_owned()),
             seed: SeedSource { provided: Some(SEED.into()), generate: false },
             otplen: Some(6),
-            user: UserParams { user: "root".into(), realm: Some(root().realm), res_conf: None },
+            user: UserParams { user: "root".into(), realm: Some(root_admin().realm), res_conf: None },
             verify,
             ..Init::default()
         };
@@ -148,15 +148,15 @@ mod tests {
 
     fn submit_second_factor(state: &mut TestState, otp: Option<&str>) -> SecondFactorResult {
         let request =
-            SecondFactor { administrator: root(), otp: otp.map(SecretText::from), transaction: None };
+            SecondFactor { administrator: root_admin(), otp: otp.map(SecretText::from), transaction: None };
         state.run(&request).unwrap()
     }
 
     #[test]
     fn mfa_login_applies_to_administrators_with_a_token() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         let missing = SecondFactorResult::Needed { prompt: String::new(), transaction: None };
-        add_policy(&mut state, "p", "authentication", "mfa_login", &root().realm);
+        add_policy(&mut state, "p", "authentication", "mfa_login", &root_admin().realm);
         assert_eq!(submit_second_factor(&mut state, None), SecondFactorResult::NotNeeded, "without a token");
         enroll(&mut state, Some(true));
         assert_eq!(
@@ -174,7 +174,7 @@ mod tests {
         );
         assert_eq!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Accepted);
         assert_eq!(submit_second_factor(&mut state, Some(CODES[1])), SecondFactorResult::Rejected);
-        add_policy(&mut state, "p", "authentication", "mfa_login=false", &root().realm);
+        add_policy(&mut state, "p", "authentication", "mfa_login=false", &root_admin().realm);
         assert_eq!(
             submit_second_factor(&mut state, None),
             SecondFactorResult::NotNeeded,

@@ -47,7 +47,7 @@ use crate::decide::challenge;
 use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::directory::account_status;
 use crate::decide::password::has_encoding_errors;
-use crate::decide::pin::{PinCheck, Split};
+use crate::decide::pin::{PinCheck, PinOtpSplit};
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Refusal, Stop};
@@ -79,7 +79,7 @@ pub(crate) fn check_tokens(
     serials: &[Serial],
 ) -> Result<Verdict, Stop> {
     if login.auth.user.is_none() {
-        serials.iter().for_each(|serial| cx.note_login_token(serial));
+        serials.iter().for_each(|serial| cx.record_login_token(serial));
     }
     let Some(serials) = account_status::allowed_tokens(cx, login.auth.user, serials)? else {
         return Ok(Verdict::default());
@@ -90,7 +90,7 @@ pub(crate) fn check_tokens(
         login,
         prepend_pin: configuration.settings.prepends_pin(),
         challenge_types: ChallengeTypes::for_login(cx, &login, serials)?,
-        pins: PinCheck::new(login.pin_mode(cx, serials)?, login.auth.user),
+        pin_check: PinCheck::new(login.pin_mode(cx, serials)?, login.auth.user),
         access_time: last_access::access_time_to_record(&configuration.settings, cx.facts.now),
         configuration,
         candidates: Vec::with_capacity(serials.len()),
@@ -113,7 +113,7 @@ pub(crate) fn check_tokens(
 ///
 /// # Errors
 /// Fails if `pass` is required or the token cannot be challenged.
-pub(crate) fn trigger(
+pub(crate) fn trigger_token_challenges(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
     serials: &[Serial],
@@ -133,7 +133,7 @@ pub(crate) fn trigger(
             && has_challenge_data(options)
             && token.token_type.rules().is_challenged_without_pin(cx, &token)?
         {
-            tokens.push(TokenToChallenge { serial: serial.clone(), token, prepared: None });
+            tokens.push(TokenToChallenge { serial: serial.clone(), token, prepared_challenge: None });
         }
     }
     if tokens.is_empty() {
@@ -154,14 +154,15 @@ struct TokenChecker<'a> {
     configuration: Arc<Configuration>,
     prepend_pin: bool,
     challenge_types: ChallengeTypes,
-    pins: PinCheck<'a>,
+    pin_check: PinCheck<'a>,
     access_time: Option<UnixMillis>,
     candidates: Vec<CheckedToken>,
     /// The most recent reason for skipping a token.
     skip_reason: Option<FailureReason>,
     /// Whether upstream OTP servers may be queried yet.
     may_query_upstream: bool,
-    /// Set while the entire input must not be tried as the password. Collects the tokens that asked for that.
+    /// `Some` while the entire input must not be tried as the password. The set collects the tokens that requested such
+    /// a password check.
     awaiting_password: Option<BTreeSet<Serial>>,
 }
 
@@ -270,7 +271,7 @@ impl<'a> TokenChecker<'a> {
             result,
             CheckResult::Valid { .. } | CheckResult::Challenged(_) | CheckResult::Unavailable
         ) && candidate.checks_pin()
-            && (candidate.is_challenged_by_pin() || has_challenge_data(self.login.options))
+            && (candidate.pin_triggers_challenge() || has_challenge_data(self.login.options))
             && self.is_pin_only(cx, candidate)?;
         Ok(if requests_challenge { CheckResult::Challenged(None) } else { result })
     }
@@ -306,7 +307,7 @@ impl<'a> TokenChecker<'a> {
             return Ok(false);
         }
         let submitted = self.login.submitted.expose();
-        Ok(self.pins.accepts(cx, subject.serial, subject.token, submitted)?)
+        Ok(self.pin_check.accepts(cx, subject.serial, subject.token, submitted)?)
     }
 
     fn is_challenge_response(
@@ -319,8 +320,9 @@ impl<'a> TokenChecker<'a> {
                 Ok(self.login.transaction.is_some() || self.login.stateless_challenge.is_some())
             }
             ResponseMode::OnPhone => Ok(self.login.is_from_phone()),
-            ResponseMode::WhileOpen => {
-                // If any input passes as the PIN, only the transaction ID identifies a response.
+            ResponseMode::WhileChallengeOpen => {
+                // If the PIN is ignored, any input is accepted as the PIN, so only the transaction ID shows that the
+                // input is a response to a challenge.
                 let may_be_pin = !self.ignores_pin() || self.login.transaction.is_none();
                 if self.login.submitted.expose().is_empty()
                     || (may_be_pin && self.is_pin_only(cx, subject)?)
@@ -358,7 +360,7 @@ impl<'a> TokenChecker<'a> {
         let verification = match self.verify(cx, subject, split.otp, None) {
             // Report the outage only if the PIN was correct; otherwise the request may be a guess.
             Err(Interruption::Unavailable(error))
-                if self.pins.mode() == OtpPinMode::TokenPin
+                if self.pin_check.mode() == OtpPinMode::TokenPin
                     && subject.checks_pin()
                     && !split.pin.is_empty() =>
             {
@@ -369,12 +371,16 @@ impl<'a> TokenChecker<'a> {
         };
         Ok(match verification {
             Verification::Accepted(_) if otp_first && !self.accepts_pin(cx, subject, &split)? => {
-                if self.pins.resolver_unavailable() { CheckResult::Unavailable } else { CheckResult::Invalid }
+                if self.pin_check.resolver_unavailable() {
+                    CheckResult::Unavailable
+                } else {
+                    CheckResult::Invalid
+                }
             }
             Verification::Accepted(mut proof) => {
                 let reported = proof.lengths.take();
                 let lengths = self.login.auth_info.then(|| reported.unwrap_or_else(|| split.lengths()));
-                CheckResult::Valid { proof, lengths, answered: None }
+                CheckResult::Valid { proof, pin_and_otp_lengths: lengths, answered_challenge: None }
             }
             Verification::Challenged(challenge) if self.should_challenge(subject) => {
                 CheckResult::Challenged(Some(challenge))
@@ -392,9 +398,9 @@ impl<'a> TokenChecker<'a> {
         })
     }
 
-    fn split(&self, subject: &CandidateToken<'_>) -> Split<'a> {
+    fn split(&self, subject: &CandidateToken<'_>) -> PinOtpSplit<'a> {
         let submitted: &'a str = self.login.submitted.expose();
-        subject.rules().split(subject.otp_token(), self.pins.mode(), self.prepend_pin, submitted)
+        subject.rules().split(subject.otp_token(), self.pin_check.mode(), self.prepend_pin, submitted)
     }
 
     /// Verifies an OTP according to the token type. A rejected OTP still updates the auto-resync state.
@@ -413,7 +419,8 @@ impl<'a> TokenChecker<'a> {
             token: subject.otp_token(),
             usage: target.map_or(&subject.usage, |target| &target.usage),
             otp: otp.expose(),
-            // Only upstream servers use this. They resolve users themselves, so send the login name as submitted.
+            // This field is only used for upstream servers. They resolve users themselves, so send the login name as
+            // submitted.
             login: self.login.auth.user.map(|user| (user.upstream_login(), user.realm.as_str())),
             challenge,
             answer: None,
@@ -458,7 +465,7 @@ impl<'a> TokenChecker<'a> {
         &mut self,
         cx: &mut Context<'_>,
         subject: &CandidateToken<'_>,
-        split: &Split<'_>,
+        split: &PinOtpSplit<'_>,
     ) -> Result<bool, Interruption> {
         if !subject.checks_pin() {
             return Ok(true);
@@ -468,9 +475,9 @@ impl<'a> TokenChecker<'a> {
         }
         if self.uses_password() && self.login.form.password().is_some() {
             return Ok(self.login.form.allows_password(split.pin)
-                && self.pins.accepts_exact_password(cx, split.pin)?);
+                && self.pin_check.accepts_exact_password(cx, split.pin)?);
         }
-        if self.pins.accepts(cx, subject.serial, subject.token, split.pin)? {
+        if self.pin_check.accepts(cx, subject.serial, subject.token, split.pin)? {
             return Ok(true);
         }
         // A space before the OTP may or may not be part of the PIN, so try both. Directory passwords are tried only
@@ -478,9 +485,9 @@ impl<'a> TokenChecker<'a> {
         match split.trimmed_pin() {
             Some(pin)
                 if subject.rules().profile().ignores_whitespace
-                    && self.pins.mode() == OtpPinMode::TokenPin =>
+                    && self.pin_check.mode() == OtpPinMode::TokenPin =>
             {
-                Ok(self.pins.accepts(cx, subject.serial, subject.token, pin)?)
+                Ok(self.pin_check.accepts(cx, subject.serial, subject.token, pin)?)
             }
             _ => Ok(false),
         }
@@ -488,7 +495,7 @@ impl<'a> TokenChecker<'a> {
 }
 
 /// Checks a login against the tokens. Input with encoding errors is rejected, unless the policy ignores the PIN.
-pub(crate) fn check_if_decodable(
+pub(crate) fn check_login_if_decodable(
     cx: &mut Context<'_>,
     login: LoginInput<'_>,
     serials: &[Serial],
@@ -497,7 +504,7 @@ pub(crate) fn check_if_decodable(
         && login.pin_mode(cx, serials)? != OtpPinMode::IgnorePin
         && has_encoding_errors(cx, login.submitted.expose())
     {
-        cx.note_failure(FailureReason::UnreadableInput);
+        cx.record_failure_reason(FailureReason::UnreadableInput);
         return Ok(Verdict::default());
     }
     check_tokens(cx, login, serials)

@@ -33,7 +33,7 @@ pub(super) struct CacheSlot<'a> {
 }
 
 impl<'a> CacheSlot<'a> {
-    /// Returns the slot for this request, or `None` if it is not cacheable.
+    /// Returns the cache slot for this request, or `None` if the request is not cacheable.
     pub(super) fn find(
         cx: &mut Context<'_>,
         check: &'a Check,
@@ -50,10 +50,11 @@ impl<'a> CacheSlot<'a> {
             return Ok(None);
         }
         let auth = AuthContext::new(cx, &check.source, Some(user));
-        let origin = [auth.radius_client, auth.station].map(Option::unwrap_or_default);
+        let origin = [auth.radius_client, auth.calling_station].map(Option::unwrap_or_default);
         let caller = serde_json::json!([auth.client, origin, user.owner]).to_string();
         let mut request = check.clone();
-        // All spellings of a name share one slot, and therefore one limit on repeats.
+        // All spellings of a user name share one cache entry, and therefore one limit on how often a cached login can
+        // be reused.
         if format_level(cx) >= ALIASES_LEVEL {
             request.user.user.clone_from(&user.login);
             request.user.realm = Some(user.realm.to_string());
@@ -86,7 +87,7 @@ impl<'a> CacheSlot<'a> {
         let Some(token) = cx.view.token(&login.serial) else { return Ok(None) };
         let end = login.expires_at.min(login.accepted_at.plus_seconds(self.rule.seconds));
         let is_valid = cx.facts.now < end
-            && login.repeats < self.rule.repeats
+            && login.repeats < self.rule.max_reuses
             && seed_nonce(cx, &token) == login.seed_nonce
             && self.is_still_valid(cx, &login.serial, &token)?;
         if !is_valid {
@@ -127,7 +128,8 @@ impl<'a> CacheSlot<'a> {
         Ok(false)
     }
 
-    /// Caches a successful login, unless it was a challenge response. An SMS code always counts as one.
+    /// Caches a successful login, unless it was a challenge response. An SMS code always counts as a challenge
+    /// response.
     fn store(self, cx: &mut Context<'_>, verdict: &Verdict) {
         let Some(used) = verdict.token.as_ref().filter(|_| verdict.accepted) else { return };
         let Some(token) = cx.view.token(&used.serial) else { return };

@@ -10,7 +10,7 @@ use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, origin};
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{
-    KnownUser, UserLookup, UserParams, UserResolution, identify, user_by_login,
+    KnownUser, UserLookup, UserParams, UserResolution, identify_user, user_by_login,
 };
 use crate::decide::policy_lookup::{
     PolicyTarget, is_set, realm_of_owner, resolve_owner, value, value_for_entry_point,
@@ -62,7 +62,7 @@ impl LoginUser {
     /// Looks up the request's user, switching realms if a `setrealm` policy applies. The realm is switched at most
     /// once, and never for administrators.
     pub(crate) fn find(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
-        let login_user = Self { resolution: identify(cx, params)?, ..Self::anonymous(cx) };
+        let login_user = Self { resolution: identify_user(cx, params)?, ..Self::anonymous(cx) };
         let (submitted, canonical) = match &login_user.resolution {
             UserResolution::NoUser => return Ok(login_user),
             UserResolution::Known(user) => (&user.submitted_login, &user.login),
@@ -82,8 +82,8 @@ impl LoginUser {
     /// Like [`Self::find`], for a request that may answer a challenge.
     ///
     /// Some clients omit the realm when answering. If this client opened the challenge, the login name is resolved to
-    /// the owner of the challenged token. Other clients get the default realm, where the response must not authenticate
-    /// a different user with the same name.
+    /// the owner of the challenged token. For any other client, the name is resolved in the default realm, and the
+    /// response must not authenticate a different user who has the same name there.
     pub(crate) fn find_for_transaction(
         cx: &mut Context<'_>,
         params: &UserParams,
@@ -103,7 +103,7 @@ impl LoginUser {
     }
 
     pub(crate) fn record_login(&self, cx: &mut Context<'_>) {
-        if let Some(user) = self.known() {
+        if let Some(user) = self.as_known_user() {
             let owners = user.owners();
             cx.subjects.extend(owners.cloned().map(LoginSubject::User));
         }
@@ -125,7 +125,7 @@ impl LoginUser {
         }
     }
 
-    pub(super) fn known(&self) -> Option<&KnownUser> {
+    pub(super) fn as_known_user(&self) -> Option<&KnownUser> {
         match &self.resolution {
             UserResolution::Known(user) => Some(user),
             UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => None,
@@ -147,7 +147,7 @@ fn challenged_realm(
         }
         let Some(token) = cx.view.token(&challenge.record.serial) else { continue };
         let Some(owner) = &token.owner else { continue };
-        // Let the resolver match the name, since it may accept several spellings.
+        // Let the resolver match the name, since it may accept several spellings of the same name.
         let is_owner = match user_by_login(cx, &owner.resolver, login)? {
             UserLookup::Entry(entry) => entry.user_id == owner.user_id,
             // Stay in this realm, so that the failure does not count against a same-named user in another realm.
@@ -163,8 +163,8 @@ fn challenged_realm(
 
 /// Returns true if the user may log in. If no policy uses `authorize`, only the account status is checked.
 pub(crate) fn may_log_in(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<bool, Stop> {
-    if let Some(user) = login_user.known()
-        && !account_status::allows(cx, user)?
+    if let Some(user) = login_user.as_known_user()
+        && !account_status::account_status_allows(cx, user)?
     {
         return Ok(false);
     }
@@ -179,7 +179,7 @@ pub(crate) fn may_log_in(cx: &mut Context<'_>, login_user: &LoginUser) -> Result
     if is_set(cx, &AUTHORIZE, login_user.policy_subject())? {
         return Ok(true);
     }
-    cx.note_failure(FailureReason::ClientNotAuthorized);
+    cx.record_failure_reason(FailureReason::ClientNotAuthorized);
     Ok(false)
 }
 
@@ -230,7 +230,7 @@ pub(crate) fn add_detail(
     let used = verdict.token.take();
     let configuration = cx.view.configuration();
     // Details from an upstream server are passed through unchanged.
-    if verdict.detail.is_some() || !configuration.policies.has_active(Scope::Authorization) {
+    if verdict.detail.is_some() || !configuration.policies.has_active_policy(Scope::Authorization) {
         return Ok(verdict);
     }
     let owner = match (&login_user.resolution, &used) {
@@ -242,7 +242,7 @@ pub(crate) fn add_detail(
     };
     let target = owner.as_ref().map_or_else(|| login_user.policy_subject(), PolicyTarget::user);
     if verdict.accepted && is_set(cx, &DETAIL_ON_SUCCESS, target)? {
-        let user = owner.as_ref().or_else(|| login_user.known());
+        let user = owner.as_ref().or_else(|| login_user.as_known_user());
         verdict.detail = Some(LoginDetail::Success(success_detail(user, used)));
     } else if !verdict.accepted && is_set(cx, &DETAIL_ON_FAIL, target)? {
         verdict.detail = Some(LoginDetail::Failure(cx.audit.action_detail.to_string()));

@@ -13,10 +13,10 @@ use super::check_request::Check;
 use super::token_ownership::Enrollment;
 use super::verdict::Verdict;
 use crate::context::Context;
-use crate::decide::challenge::is_probably_answer;
+use crate::decide::challenge::is_probably_challenge_response;
 use crate::decide::directory::user::{KnownUser, UserParams};
 use crate::decide::password::{self, AmbiguousInput, OtpFormat};
-use crate::decide::pin::{Split, store_pin};
+use crate::decide::pin::{PinOtpSplit, store_pin};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
 use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reason};
@@ -99,8 +99,8 @@ pub(crate) fn try_with_password(
     assign(cx, user, hit, pin)
 }
 
-/// Returns the password of a user without tokens if the request consists of just that, and not of a password plus a
-/// mistyped OTP for `autoassignment`. An answer that was entered separately is ignored.
+/// For a user without tokens, returns the verified password if the submitted text is the password alone, as opposed to
+/// the password plus a mistyped OTP for `autoassignment`. A response that was entered separately is ignored.
 pub(super) fn verified_password<'c>(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -118,11 +118,15 @@ pub(super) fn verified_password<'c>(
         formats.dedup();
     }
     let text = submitted.expose();
-    // With `passthru`, only the directory counts wrong passwords, so it must see them.
+    // With `passthru`, failed password attempts are counted only by the user directory, so wrong passwords must be sent
+    // to it.
     let is_answer = !is_set(cx, &PASSTHRU, PolicyTarget::user(user))?
-        && is_probably_answer(cx, user, check.transaction_id.as_deref(), text);
-    let result =
-        password::verify_whole_input(cx, user, AmbiguousInput { text, formats: &formats, is_answer })?;
+        && is_probably_challenge_response(cx, user, check.transaction_id.as_deref(), text);
+    let result = password::verify_whole_input(
+        cx,
+        user,
+        AmbiguousInput { text, formats: &formats, is_challenge_response: is_answer },
+    )?;
     Ok(result.is_correct().then_some(submitted))
 }
 
@@ -133,7 +137,7 @@ const fn is_identifiable_by_otp(token_type: TokenType) -> bool {
         TokenType::Spass | TokenType::Dpw | TokenType::Ocra2 | TokenType::Forward => false,
         TokenType::Sms | TokenType::Email | TokenType::Voice => false,
         TokenType::Fido2 | TokenType::U2f | TokenType::Qr | TokenType::Push | TokenType::Tan => false,
-        // Each of these would need an upstream query; see `remote_match`.
+        // Checking a token of one of these types would require a query to an upstream server; see `remote_match`.
         TokenType::Remote | TokenType::Radius | TokenType::Yubico => false,
     }
 }
@@ -148,7 +152,8 @@ fn unassigned_tokens(
     let requested = check.token_type.as_deref().filter(|name| !name.is_empty()).map(TokenType::find);
     let mut found = Vec::new();
     for key in cx.view.index(&IndexKey::TokensInRealm(realm.clone())) {
-        let Some(Record::Token(token)) = cx.view.unrecorded().record(&key).map(|slot| slot.record) else {
+        let Some(Record::Token(token)) = cx.view.untracked_state().record(&key).map(|slot| slot.record)
+        else {
             continue;
         };
         let is_match = requested.is_none_or(|requested| requested == Some(token.token_type));
@@ -189,7 +194,8 @@ fn unique_match(
     require_unchanged(cx, found?)
 }
 
-/// Records the matched token as a precondition. Returns `None` if it has changed.
+/// Makes the transaction conditional on the matched token being unchanged. Returns `None` if the token has already
+/// changed.
 fn require_unchanged(cx: &mut Context<'_>, hit: TokenMatch) -> Option<TokenMatch> {
     let is_unchanged = cx.view.token(&hit.serial).as_ref() == Some(&hit.token);
     (is_unchanged && cx.view.usage(&hit.serial) == hit.usage).then_some(hit)
@@ -223,20 +229,22 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
             return Ok(None);
         }
         let (digits, prepends) = (token.digits, settings.prepends_pin());
-        let parts = Split::by_mode(submitted.expose(), OtpPinMode::TokenPin, digits, prepends);
+        let parts = PinOtpSplit::by_mode(submitted.expose(), OtpPinMode::TokenPin, digits, prepends);
         let has_otp = OtpFormat::any_fits(OtpFormat::of(&token).as_slice(), parts.otp);
-        if !check.form.allows_password(parts.pin) || (!has_otp && password::counts_failures(cx, &user.owner))
+        if !check.form.allows_password(parts.pin)
+            || (!has_otp && password::resolver_may_lock_accounts(cx, &user.owner))
         {
             continue;
         }
         let pin = SecretText::from(parts.pin);
         candidates.push((question, TokenMatch { serial, token, usage, proof: Proof::NO_COUNTER, pin }));
     }
-    // Only one password may be tried, and a long OTP also passes for a short one.
+    // Only one candidate password may be tried, so put the shortest password (and thus the longest OTP) first. The end
+    // of a long OTP would also look like a valid short OTP.
     candidates.sort_by_key(|(_, hit)| hit.pin.expose().len());
     let mut claims = Vec::with_capacity(candidates.len());
     for (question, hit) in candidates {
-        if password::verify_part(cx, user, submitted.expose(), hit.pin.expose())?.is_correct() {
+        if password::verify_password_part(cx, user, submitted.expose(), hit.pin.expose())?.is_correct() {
             claims.push((question, hit));
         }
     }
@@ -256,7 +264,7 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
 }
 
 fn usage_if_usable(cx: &Context<'_>, (serial, token): (&Serial, &TokenV1)) -> Option<Arc<UsageV1>> {
-    let usage = cx.view.unrecorded().usage(serial);
+    let usage = cx.view.untracked_state().usage(serial);
     let usage_context = UsageContext { now: cx.facts.now, realm: None, entry: EntryPoint::Validate };
     matches!(find_unusable_reason(token, &usage, usage_context), Ok(None)).then_some(usage)
 }
@@ -308,7 +316,7 @@ fn assign(
     token.pin = pin.unwrap_or(token.pin);
     let mut usage = Arc::unwrap_or_clone(usage);
     rules.advance(&mut usage, proof);
-    lockout::clear(&mut usage);
+    lockout::clear_lockout(&mut usage);
     let limits = UsageLimits::of(&token.info).map_err(|error| Refusal::Other(error.to_string()))?;
     limits.count_success(&mut usage);
     if let Some(stamp) = last_access::access_time_to_record(&cx.view.configuration().settings, cx.facts.now) {

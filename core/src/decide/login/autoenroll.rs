@@ -44,7 +44,7 @@ pub(crate) fn try_with_password(
     let Some(types) = offered_types(cx, user, ownership)? else { return Ok(None) };
     let auth = AuthContext::new(cx, &check.source, Some(user));
     let Some(init) = types.into_iter().find_map(|token_type| enrollment_params(user, token_type)) else {
-        cx.note_failure(FailureReason::NoEnrollmentAddress);
+        cx.record_failure_reason(FailureReason::NoEnrollmentAddress);
         return Ok(Some(Verdict::default()));
     };
     let Some(password) = &check.pass else { return Ok(Some(Verdict::default())) };
@@ -54,7 +54,7 @@ pub(crate) fn try_with_password(
         return Ok(Some(verdict));
     }
     let Some(password) = verified_password(cx, user, check)? else {
-        cx.note_failure(account_status::password_failure(cx, Some(user)));
+        cx.record_failure_reason(account_status::password_failure(cx, Some(user)));
         return Ok(Some(Verdict::default()));
     };
     if needs_device_setup(init.requested_type()?) {
@@ -77,8 +77,8 @@ pub(super) fn continue_enrollment(
         return Ok(None);
     };
     let Some(user) = resolve_owner(cx, &token)? else { return Ok(None) };
-    cx.note_login_token(serial);
-    if !account_status::allows(cx, &user)? {
+    cx.record_login_token(serial);
+    if !account_status::account_status_allows(cx, &user)? {
         return Ok(Some(Verdict::default()));
     }
     device::check_enrollment_response(cx, AuthContext { user: Some(&user), ..auth }, transaction, submitted)
@@ -190,5 +190,5 @@ fn enroll(
         }
     };
     token_type.rules().enroll(cx, init, &mut draft)?;
-    Ok(TokenToChallenge { token: store(cx, draft)?, serial, prepared: None })
+    Ok(TokenToChallenge { token: store(cx, draft)?, serial, prepared_challenge: None })
 }

@@ -1,7 +1,8 @@
 //! CHAP and MS-CHAPv2 logins.
 //!
 //! The client sends only a hash of what the user typed. This module hashes each credential that the user could have
-//! typed, and passes the match to the usual token check, which alone decides whether it is still valid.
+//! typed, and passes the matching credential to the usual token check. Only that check decides whether the credential
+//! is still valid.
 
 use zeroize::Zeroizing;
 
@@ -37,8 +38,8 @@ struct Candidate {
     otp: SecretText,
 }
 
-/// Returns the request with the credential that produced `response`. Returns `None` if the response cannot be checked
-/// for any token, in which case it is not a guess.
+/// Finds the credential that produced `response`, and returns the request with that credential filled in. Returns
+/// `None` if the response cannot be checked against any token, in which case the attempt does not count as a guess.
 pub(super) fn decode(
     cx: &mut Context<'_>,
     check: &Check,
@@ -46,7 +47,7 @@ pub(super) fn decode(
     response: &ChapResponse,
 ) -> Result<Option<Check>, Stop> {
     let Some(user) = user else {
-        cx.note_failure(FailureReason::UnknownUser);
+        cx.record_failure_reason(FailureReason::UnknownUser);
         return Ok(None);
     };
     let (target, protocol) = (PolicyTarget::user(user), response.protocol());
@@ -88,12 +89,13 @@ pub(super) fn decode(
             (pass, session) = (plain.clone(), response.session(typed.expose()).map(Box::new));
         }
     }
-    let form = CredentialForm::Recovered { tokens, session };
+    let form = CredentialForm::RecoveredFromHash { tokens, session };
     Ok(Some(Check { pass: Some(pass), transaction_id: None, form, ..check.clone() }))
 }
 
-/// Completes the stored reply to a retransmission. Session keys are never stored, so they are derived again.
-pub(super) fn restore_session(
+/// Adds the session keys to the stored reply for a retransmitted request. Session keys are never stored, so they are
+/// derived again.
+pub(super) fn rederive_session_keys(
     cx: &mut Context<'_>,
     check: &Check,
     verdict: Verdict,
@@ -103,14 +105,15 @@ pub(super) fn restore_session(
         return Ok(verdict);
     }
     let login_user = LoginUser::find(cx, &check.user)?;
-    let ms_chap = decode(cx, check, login_user.known(), response)?.and_then(|decoded| decoded.form.session());
+    let ms_chap =
+        decode(cx, check, login_user.as_known_user(), response)?.and_then(|decoded| decoded.form.session());
     cx.audit.success = ms_chap.is_some();
     Ok(if cx.audit.success { Verdict { ms_chap, ..verdict } } else { Verdict::default() })
 }
 
 fn require_pap(cx: &mut Context<'_>, cause: &str) -> Option<Check> {
     cx.note(cause);
-    cx.note_failure(FailureReason::RadiusPapRequired);
+    cx.record_failure_reason(FailureReason::RadiusPapRequired);
     None
 }
 

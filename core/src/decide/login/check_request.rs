@@ -38,12 +38,13 @@ pub enum CredentialForm {
     /// `pass` is the user's input.
     #[default]
     Plain,
-    /// `pass` was joined from two parts, so the PIN or password is known exactly.
+    /// The PIN or password arrived separately from the OTP and the two were joined to form `pass`, so there is no need
+    /// to guess where to split it.
     Separate { password: SecretText },
-    /// There is no `pass`, only a hash of it.
+    /// A CHAP response: the client sends only a hash of the credential instead of `pass`.
     Chap(Box<ChapResponse>),
-    /// `pass` was recovered from such a hash by trying the credentials of `tokens`.
-    Recovered { tokens: Vec<Serial>, session: Option<Box<MsChapSession>> },
+    /// `pass` was recovered from a CHAP or MS-CHAP response by trying the credentials of `tokens`.
+    RecoveredFromHash { tokens: Vec<Serial>, session: Option<Box<MsChapSession>> },
 }
 
 impl CredentialForm {
@@ -58,12 +59,13 @@ impl CredentialForm {
             .is_none_or(|entered| constant_time_eq(entered.expose().as_bytes(), candidate.as_bytes()))
     }
 
-    /// CHAP has no second round trip in which the user could answer a challenge.
+    /// Returns whether challenges can be issued. CHAP has no second round trip in which the user could answer a
+    /// challenge.
     pub(crate) const fn allows_challenges(&self) -> bool {
         matches!(self, Self::Plain | Self::Separate { .. })
     }
 
     pub(super) fn session(&self) -> Option<Box<MsChapSession>> {
-        if let Self::Recovered { session, .. } = self { session.clone() } else { None }
+        if let Self::RecoveredFromHash { session, .. } = self { session.clone() } else { None }
     }
 }

@@ -1,4 +1,5 @@
-//! Converts the other forms of a credential to PIN plus OTP: OpenVPN's static challenge, `password,123456`, and CHAP.
+//! Converts alternative credential formats (OpenVPN's static challenge, `password,123456` and CHAP) into the standard
+//! format of PIN plus OTP.
 
 use std::borrow::Cow;
 
@@ -20,7 +21,7 @@ use crate::policy::value::OtpSeparator;
 use crate::record::TokenType;
 use crate::secret::SecretText;
 
-/// The words that request a challenge from one type of token.
+/// Keywords that a user can enter to request a challenge from a specific token type.
 const METHODS: [(&str, TokenType); 4] = [
     ("push", TokenType::Push),
     ("sms", TokenType::Sms),
@@ -28,18 +29,19 @@ const METHODS: [(&str, TokenType); 4] = [
     ("phone", TokenType::Voice),
 ];
 
-/// sshd overwrites the input with repetitions of this if the account may not log in to the host.
-const SSHD_DUMMY: &[u8] = b"\x08\n\r\x7fINCORRECT";
+/// If the account is not allowed to log in to the host, sshd overwrites the password with repetitions of this byte
+/// string.
+const SSHD_DUMMY_PASSWORD: &[u8] = b"\x08\n\r\x7fINCORRECT";
 
 /// A credential whose two parts the user entered separately.
-pub(super) struct Parts {
+pub(super) struct CredentialParts {
     password: SecretText,
-    /// An OTP, one of the [`METHODS`], or nothing.
+    /// The user's second-factor input: an OTP, the name of one of the [`METHODS`], or an empty string.
     answer: SecretText,
 }
 
-/// Returns the request with its credential as PIN plus OTP. Returns `None`, and audits the reason, if the request must
-/// be rejected without counting a failure.
+/// Returns the request with its credential decoded into the plain PIN+OTP form. If the request must be rejected without
+/// counting as a failed attempt, writes the reason to the audit log and returns `None`.
 pub(super) fn decode<'c>(
     cx: &mut Context<'_>,
     check: &'c Check,
@@ -48,12 +50,12 @@ pub(super) fn decode<'c>(
     if let CredentialForm::Chap(response) = &check.form {
         return Ok(chap::decode(cx, check, user, response)?.map(Cow::Owned));
     }
-    if check.pass.as_ref().is_some_and(|pass| is_sshd_dummy(pass.expose())) {
+    if check.pass.as_ref().is_some_and(|pass| is_sshd_dummy_password(pass.expose())) {
         cx.note("sshd replaced the input, because the account may not log in to that host");
-        cx.note_failure(FailureReason::UnreadableInput);
+        cx.record_failure_reason(FailureReason::UnreadableInput);
         return Ok(None);
     }
-    let Some(Parts { password, answer }) = parts(cx, check, user)? else {
+    let Some(CredentialParts { password, answer }) = credential_parts(cx, check, user)? else {
         return Ok(Some(Cow::Borrowed(check)));
     };
     let method = find_method(answer.expose());
@@ -62,7 +64,7 @@ pub(super) fn decode<'c>(
         pieces.reverse();
     }
     let pass = Some(SecretText::new(pieces.concat()));
-    // The user's choice must not lift a restriction that the client has set.
+    // The token type chosen by the user must not override a restriction that the client has set.
     let token_type =
         non_empty(check.token_type.as_deref()).or(method.map(TokenType::name)).map(str::to_owned);
     Ok(Some(Cow::Owned(Check {
@@ -73,12 +75,13 @@ pub(super) fn decode<'c>(
     })))
 }
 
-/// Splits a static challenge, or input that uses the separator of the user's policy.
-pub(super) fn parts(
+/// Splits the input into its parts if it is in OpenVPN's static challenge format or contains the separator set by the
+/// user's policy.
+pub(super) fn credential_parts(
     cx: &mut Context<'_>,
     check: &Check,
     user: Option<&KnownUser>,
-) -> Result<Option<Parts>, Stop> {
+) -> Result<Option<CredentialParts>, Stop> {
     let Some(text) = check.pass.as_ref().map(SecretText::expose) else { return Ok(None) };
     if let Some(parts) = parse_static_challenge(text) {
         return Ok(Some(parts));
@@ -91,11 +94,11 @@ pub(super) fn parts(
     let answer = answer.trim();
     // Otherwise the separator is just a character of the password.
     let is_answer = find_method(answer).is_some() || OtpFormat::any_fits(&otp_formats(cx, user), answer);
-    Ok(is_answer.then(|| Parts { password: password.into(), answer: answer.into() }))
+    Ok(is_answer.then(|| CredentialParts { password: password.into(), answer: answer.into() }))
 }
 
 /// Parses `SCRV1:<password>:<answer>`, whose fields are in base64.
-fn parse_static_challenge(text: &str) -> Option<Parts> {
+fn parse_static_challenge(text: &str) -> Option<CredentialParts> {
     let decode = |field: &str| {
         let bytes = Zeroizing::new(BASE64.decode(field.as_bytes()).ok()?);
         let text = str::from_utf8(&bytes)
@@ -103,14 +106,15 @@ fn parse_static_challenge(text: &str) -> Option<Parts> {
         Some(SecretText::new(text.into_owned()))
     };
     let (password, answer) = text.strip_prefix("SCRV1:")?.split_once(':')?;
-    Some(Parts { password: decode(password)?, answer: decode(answer)?.expose().trim().into() })
+    Some(CredentialParts { password: decode(password)?, answer: decode(answer)?.expose().trim().into() })
 }
 
 fn find_method(word: &str) -> Option<TokenType> {
     METHODS.into_iter().find_map(|(name, token_type)| name.eq_ignore_ascii_case(word).then_some(token_type))
 }
 
-/// Returns the formats of the user's OTPs. A user without tokens may have one that is unassigned or on another server.
+/// Returns the formats of the user's OTPs. A user with no assigned tokens may still enter an OTP from an unassigned
+/// token or from a token on another server.
 fn otp_formats(cx: &mut Context<'_>, user: &KnownUser) -> Vec<OtpFormat> {
     let serials = tokens_of(cx, user);
     let mut formats: Vec<OtpFormat> = serials
@@ -120,11 +124,15 @@ fn otp_formats(cx: &mut Context<'_>, user: &KnownUser) -> Vec<OtpFormat> {
         })
         .collect();
     if formats.is_empty() {
-        formats.extend(OtpFormat::COMMON);
+        formats.extend(OtpFormat::COMMON_FORMATS);
     }
     formats
 }
 
-fn is_sshd_dummy(text: &str) -> bool {
-    !text.is_empty() && text.as_bytes().chunks(SSHD_DUMMY.len()).all(|chunk| SSHD_DUMMY.starts_with(chunk))
+fn is_sshd_dummy_password(text: &str) -> bool {
+    !text.is_empty()
+        && text
+            .as_bytes()
+            .chunks(SSHD_DUMMY_PASSWORD.len())
+            .all(|chunk| SSHD_DUMMY_PASSWORD.starts_with(chunk))
 }

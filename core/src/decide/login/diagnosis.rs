@@ -39,7 +39,7 @@ pub struct Diagnose {
 
 /// The reason a user or token cannot log in.
 ///
-/// Variants are ordered from least to most severe. If the user has several tokens, the least severe is reported.
+/// Variants are ordered from least to most severe. If the user has several tokens, the least severe reason is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DiagnosisReason {
     /// No problem: the correct PIN and OTP will be accepted.
@@ -71,7 +71,7 @@ pub enum DiagnosisReason {
     ResolverUnavailable,
     AccountDisabled,
     AccountExpired,
-    /// This and the following reasons apply only if logins need the directory password.
+    /// The account is locked. This variant and the ones below apply only if logins require the directory password.
     AccountLocked,
     PasswordExpired,
     PasswordMustChange,
@@ -159,7 +159,8 @@ pub struct Diagnosis {
     /// The realm the user logs in to, if there is one.
     pub realm: Option<RealmName>,
     pub reason: DiagnosisReason,
-    /// Why Active Directory rejects the user's password, even if logins do not need it.
+    /// The reason why Active Directory rejects the user's password. Reported even if the user's logins do not require
+    /// the password.
     pub password_problem: Option<DiagnosisReason>,
     /// The settings and policy actions that let this user log in despite being unknown or having no token.
     pub rules: Vec<&'static str>,
@@ -323,7 +324,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::decide::fixtures::{add_admins, add_policy, add_policy_for, add_token, root};
+    use crate::decide::fixtures::{add_admins, add_policy, add_policy_for, add_token, root_admin};
     use crate::record::{InfoValue, Key, PolicyV1, Record, TokenV1};
     use crate::test_state::TestState;
     use crate::user::PolicyName;
@@ -342,8 +343,8 @@ mod tests {
         found
     }
 
-    /// Applies `change` to token A1 and returns the reasons for alice and her tokens.
-    fn diagnose_after(change: impl FnOnce(&mut TokenV1)) -> (DiagnosisReason, Vec<DiagnosisReason>) {
+    /// Applies `change` to token A1 and returns the diagnosis reasons for alice and her tokens.
+    fn diagnose_after_change(change: impl FnOnce(&mut TokenV1)) -> (DiagnosisReason, Vec<DiagnosisReason>) {
         let mut state = state();
         state.change_token("A1", change);
         let found = run_diagnosis(&mut state, "alice", "");
@@ -353,15 +354,15 @@ mod tests {
     #[test]
     fn each_token_state_maps_to_a_reason() {
         let info = |key: &'static str, value: &'static str| {
-            diagnose_after(move |token| {
+            diagnose_after_change(move |token| {
                 token.info.insert(key.into(), InfoValue::Text(value.into()));
             })
         };
         for (found, expected) in [
-            (diagnose_after(|_| {}), DiagnosisReason::Ready),
-            (diagnose_after(|token| token.active = false), DiagnosisReason::Disabled),
+            (diagnose_after_change(|_| {}), DiagnosisReason::Ready),
+            (diagnose_after_change(|token| token.active = false), DiagnosisReason::Disabled),
             // A token with a failure limit of zero is locked.
-            (diagnose_after(|token| token.fail_count_max = 0), DiagnosisReason::Locked),
+            (diagnose_after_change(|token| token.fail_count_max = 0), DiagnosisReason::Locked),
             (info("validity_period_end", "01/01/20 00:00"), DiagnosisReason::Expired),
             (info("validity_period_start", "01/01/60 00:00"), DiagnosisReason::NotYetValid),
             (info("validity_period_end", "soon"), DiagnosisReason::Corrupt),
@@ -407,7 +408,7 @@ mod tests {
         assert_eq!((found.reason, found.rules), (DiagnosisReason::UnknownUser, vec![]));
         state.set("PassOnUserNotFound", "True");
         assert_eq!(run_diagnosis(&mut state, "eve", "").rules, ["PassOnUserNotFound"]);
-        state.unavailable.insert(TestState::spec("staff"));
+        state.unavailable_resolvers.insert(TestState::spec("staff"));
         assert_eq!(run_diagnosis(&mut state, "eve", "").reason, DiagnosisReason::ResolverUnavailable);
     }
 
@@ -440,7 +441,7 @@ mod tests {
     fn requires_permission_in_the_users_realm() {
         let mut state = state();
         add_admins(&mut state);
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         assert!(run_diagnosis(&mut state, "alice", "").can_view_audit_log);
         add_policy_for(&mut state, "a", "audit", "view", "eve");
         assert!(!run_diagnosis(&mut state, "alice", "").can_view_audit_log);

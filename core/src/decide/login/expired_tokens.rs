@@ -30,12 +30,12 @@ pub(crate) fn retire(
         | UnusableReason::OutOfScope
         | UnusableReason::NotYetValid => return Ok(false),
     }
-    if applies(cx, &DELETE_ON_AUTHENTICATION_EXCEED, user, token)? {
+    if policy_action_applies(cx, &DELETE_ON_AUTHENTICATION_EXCEED, user, token)? {
         cx.note(&format!("token {serial} was deleted"));
         remove_token(cx, serial);
         return Ok(true);
     }
-    if applies(cx, &DISABLE_ON_AUTHENTICATION_EXCEED, user, token)? {
+    if policy_action_applies(cx, &DISABLE_ON_AUTHENTICATION_EXCEED, user, token)? {
         cx.note(&format!("token {serial} was disabled"));
         change_token(cx, serial, |token| token.active = false);
     }
@@ -44,7 +44,7 @@ pub(crate) fn retire(
 
 /// Returns true if the action is enabled. Without a user, checks each of the token's realms, or the default realm if it
 /// has none.
-fn applies(
+fn policy_action_applies(
     cx: &mut Context<'_>,
     action: &Action<bool>,
     user: Option<&KnownUser>,

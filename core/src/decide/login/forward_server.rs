@@ -47,16 +47,16 @@ pub(crate) fn try_forward_without_token(
 fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result<Option<Verdict>, Stop> {
     let Some(urls) = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))? else { return Ok(None) };
     let Some(pass) = &check.pass else {
-        cx.note_failure(FailureReason::MissingPass);
+        cx.record_failure_reason(FailureReason::MissingPass);
         return Ok(Some(Verdict::default()));
     };
     if has_encoding_errors(cx, pass.expose()) {
-        cx.note_failure(FailureReason::NotForwarded);
+        cx.record_failure_reason(FailureReason::NotForwarded);
         return Ok(Some(Verdict::default()));
     }
     let servers = usable_servers(cx, &urls)?;
     if servers.is_empty() {
-        cx.note_failure(FailureReason::ForwardMisconfigured);
+        cx.record_failure_reason(FailureReason::ForwardMisconfigured);
         return Ok(Some(Verdict::default()));
     }
     let login = ForwardedLogin {
@@ -71,13 +71,13 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
         Err(problem) => {
             let problem = problem.to_owned();
             cx.note(&problem);
-            cx.note_failure(FailureReason::ForwardUnavailable);
+            cx.record_failure_reason(FailureReason::ForwardUnavailable);
             return Ok(Some(Verdict::default()));
         }
     };
     let verdict = verdict_from_reply(cx, &reply);
     if verdict.accepted {
-        cx.verified = Some(crate::decision::LoginSubject::User(user.owner.clone()));
+        cx.verified_subject = Some(crate::decision::LoginSubject::User(user.owner.clone()));
     }
     Ok(Some(verdict))
 }
@@ -148,7 +148,7 @@ fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
     all
 }
 
-/// Converts the server's reply to a verdict. Its details are passed to the client unchanged.
+/// Converts the server's reply to a verdict. The reply's details are passed to the client unchanged.
 fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
     let (accepted, remote_detail) = match reply {
         RemoteReply::Accepted => (true, None),
@@ -173,7 +173,7 @@ fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
     if accepted {
         append_audit_detail(cx, "Forwarded, result True");
     } else {
-        cx.note_failure(FailureReason::ForwardRejected);
+        cx.record_failure_reason(FailureReason::ForwardRejected);
     }
     Verdict { accepted, detail: remote_detail.map(LoginDetail::Remote), ..Verdict::default() }
 }

@@ -1,8 +1,8 @@
 //! `Idempotency-Key`: lets a client safely retry a check whose outcome it does not know.
 //!
 //! If a node dies between commit and reply, another node would reject the retried OTP as a replay. The transaction that
-//! advances the counter therefore also stores the reply. It is returned only to the same client address, for an
-//! identical request including the password, and only for [`REPLY_TTL_SECONDS`].
+//! advances the counter therefore also stores the reply. The stored reply is returned only to the same client address,
+//! for an identical request including the password, and only for [`REPLY_TTL_SECONDS`].
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::decide::auth_context::CallingStation;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
 use crate::decide::directory::user::UserParams;
 use crate::decision::{Effect, Refusal, Stop};
-use crate::record::{ChallengeAttributeV1, ChallengedV1, Key, Record, ReplyV1, TokenType};
+use crate::record::{ChallengeAttributeV1, IssuedChallengeV1, Key, Record, ReplyV1, TokenType};
 use crate::secret::SecretText;
 use crate::token::challenge::Attribute;
 use crate::user::{Serial, TransactionId};
@@ -76,7 +76,7 @@ pub(super) fn with_idempotency(
     let Some(key) = &check.idempotency_key else { return decide(cx) };
     // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match. Nodes
     // below this format level ignore the Calling-Station-Id.
-    let station = check.source.station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
+    let station = check.source.calling_station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
     let key = reply_key(&cx.facts.caller.client, key, station);
     let request = fingerprint(check, kind);
     if let Some(Record::Reply(stored)) = cx.view.get(&key)
@@ -99,14 +99,14 @@ pub(super) fn with_idempotency(
     Ok(verdict)
 }
 
-/// Removes challenges whose message could not be delivered. Waits for messages still in flight, as the first attempt
-/// did.
+/// Removes challenges whose message could not be delivered. Like the original request, the retry waits for messages
+/// that are still being delivered.
 fn drop_undelivered(cx: &mut Context<'_>, mut verdict: Verdict) -> Verdict {
     let ids: Vec<TransactionId> =
         verdict.challenges().iter().map(|token| token.transaction_id.clone()).collect();
     for id in ids {
         if cx.view.get(&Key::Message(id.clone())).is_some() {
-            cx.effects.push(Effect::Await(id));
+            cx.effects.push(Effect::AwaitDelivery(id));
         } else if cx.view.get(&Key::Challenge(id.clone())).is_none() {
             verdict = verdict.without_challenge(&id);
         }
@@ -136,11 +136,11 @@ fn to_record(
         Some(ChallengeReply::Several { transaction_id, .. }) => Some(transaction_id.clone()),
         Some(ChallengeReply::One(_)) | None => None,
     };
-    let challenges: Option<Vec<ChallengedV1>> = verdict
+    let challenges: Option<Vec<IssuedChallengeV1>> = verdict
         .challenges()
         .iter()
         .map(|token| {
-            Some(ChallengedV1 {
+            Some(IssuedChallengeV1 {
                 transaction_id: token.transaction_id.clone(),
                 message: token.message.as_str().into(),
                 serial: token.serial.clone(),

@@ -22,7 +22,7 @@ pub struct OfflineData {
 
 /// Returns a token's offline data, if its type has any and a policy allows it. For a forward token, the policy must
 /// list `forward` rather than the target's type.
-pub(crate) fn data_for_token(
+pub(crate) fn offline_data_for_token(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
     serial: &Serial,

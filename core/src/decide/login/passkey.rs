@@ -102,11 +102,12 @@ impl Ticket {
 /// `validate/check` with a passkey instead of user and `pass`.
 #[derive(Clone, Debug, Default)]
 pub struct CheckPasskey {
-    /// `transaction_id`: the challenge.
+    /// `transaction_id`: identifies the challenge being answered.
     pub transaction_id: Option<String>,
     /// The browser's assertion, as JSON.
     pub answer: SecretText,
-    /// The expected owner, if any. It must match, because on success the client logs in the user that it named.
+    /// The expected owner of the passkey, if any. The actual owner must match, because on success the client logs in
+    /// the user named in its request.
     pub user: UserParams,
     pub serial: Option<String>,
     /// Whether the encoded challenge string was signed instead of its raw bytes, as privacyIDEA's plugins do.
@@ -140,7 +141,7 @@ impl Request for CheckPasskey {
 }
 
 impl CheckPasskey {
-    /// Also returns the passkey's owner, as found in the realm of the login.
+    /// Logs in with a passkey. Also returns the passkey's owner, looked up in the realm of the login.
     pub(super) fn log_in(
         &self,
         cx: &mut Context<'_>,
@@ -169,7 +170,7 @@ impl CheckPasskey {
             | UserResolution::NoUser
             | UserResolution::Unknown(_)
             | UserResolution::Ambiguous(_) => {
-                cx.note_failure(FailureReason::PasskeyOwnerUnknown);
+                cx.record_failure_reason(FailureReason::PasskeyOwnerUnknown);
                 return Ok((PasskeyVerdict::default(), None));
             }
         };
@@ -190,7 +191,7 @@ impl CheckPasskey {
         };
         let Some((user, serial)) = self.find_owner(cx, entry)? else { return Ok(None) };
         (cx.audit.user, cx.audit.realm) = (user.login.as_str().into(), user.realm.as_str().into());
-        cx.note_login_token(&serial);
+        cx.record_login_token(&serial);
         Ok(self.check(cx, entry, &ticket, &user, &serial)?.accepted.then_some(user))
     }
 
@@ -218,11 +219,11 @@ impl CheckPasskey {
             }
             question => question?,
         };
-        let data = question.to_data(&json!({}));
+        let data = question.to_challenge_data(&json!({}));
         let login = LoginInput {
             stateless_challenge: Some(AnsweredChallenge {
                 data: &data,
-                by_transaction: true,
+                found_by_transaction_id: true,
                 issued_at: ticket.issued_at,
             }),
             ..LoginInput::new(AuthContext::direct(cx, entry, Some(user)), &self.answer)
@@ -237,15 +238,15 @@ impl CheckPasskey {
     /// Returns the ticket if it is authentic, unexpired and unused.
     fn validate_ticket(&self, cx: &mut Context<'_>, transaction: &str) -> Result<Option<Ticket>, Stop> {
         let Some(ticket) = Ticket::read(transaction, cx.facts.keyring)? else {
-            cx.note_failure_with(FailureReason::UnknownTransaction, transaction);
+            cx.note_failure_with_value(FailureReason::UnknownTransaction, transaction);
             return Ok(None);
         };
         if expiry(cx, &ticket) < cx.facts.now {
-            cx.note_failure(FailureReason::ChallengeExpired);
+            cx.record_failure_reason(FailureReason::ChallengeExpired);
             return Ok(None);
         }
         if cx.view.get(&Key::Challenge(ticket.id())).is_some() {
-            cx.note_failure(FailureReason::ChallengeAlreadyAnswered);
+            cx.record_failure_reason(FailureReason::ChallengeAlreadyAnswered);
             return Ok(None);
         }
         Ok(Some(ticket))
@@ -257,28 +258,28 @@ impl CheckPasskey {
         entry: EntryPoint,
     ) -> Result<Option<(KnownUser, Serial)>, Stop> {
         let Some(answer) = Assertion::read(self.answer.expose()) else {
-            cx.note_failure(FailureReason::PasskeyMalformed);
+            cx.record_failure_reason(FailureReason::PasskeyMalformed);
             return Ok(None);
         };
-        // WebAuthn section 7.2 requires the user handle unless the user is already identified. privacyIDEA does not, so
-        // its plugins cannot be relied on to pass it on.
+        // WebAuthn section 7.2 requires the user handle unless the user is already identified. privacyIDEA does not
+        // require the user handle, so its plugins may not forward it.
         let is_identified = !self.user.user.is_empty() || self.serial.is_some();
         if answer.user_handle.is_none() && !is_identified && entry != EntryPoint::Plugin {
-            cx.note_failure(FailureReason::PasskeyMalformed);
+            cx.record_failure_reason(FailureReason::PasskeyMalformed);
             cx.note("a login without a username requires userHandle");
             return Ok(None);
         }
         let id = base64url::encode(&answer.id);
         let tokens = cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into()));
         let [Key::Token(serial)] = tokens.as_slice() else {
-            cx.note_failure(FailureReason::PasskeyUnknown);
+            cx.record_failure_reason(FailureReason::PasskeyUnknown);
             return Ok(None);
         };
         cx.audit.serial = serial.as_str().into();
         cx.audit.token_type = TokenType::Fido2.stored_name().into();
         let Some(token) = cx.view.token(serial) else { return Ok(None) };
         let Some(owner) = resolve_owner(cx, &token)? else {
-            cx.note_failure(FailureReason::PasskeyOwnerUnknown);
+            cx.record_failure_reason(FailureReason::PasskeyOwnerUnknown);
             return Ok(None);
         };
         Ok(Some((owner, serial.clone())))
@@ -292,7 +293,7 @@ fn expiry(cx: &mut Context<'_>, ticket: &Ticket) -> UnixMillis {
     ticket.issued_at.plus_seconds(seconds.into())
 }
 
-/// Records a challenge as answered until it expires.
+/// Marks a challenge as answered. The marker is kept until the challenge expires.
 fn mark_used(cx: &mut Context<'_>, ticket: &Ticket, serial: &Serial) {
     let record = ChallengeV1 {
         serial: serial.clone(),
@@ -323,7 +324,7 @@ impl Request for RelatedOrigins {
         let configuration = cx.view.configuration();
         let mut origins: Vec<String> = Vec::new();
         for policy in configuration.policies.iter().filter(|policy| policy.fields.active) {
-            let raw = policy.items().ok().and_then(|items| items.get(FIDO2_ORIGINS.name));
+            let raw = policy.parsed_actions().ok().and_then(|items| items.get(FIDO2_ORIGINS.name));
             let text = raw.filter(|_| policy.scope == Some(Scope::Enrollment)).and_then(Box::<str>::read);
             origins.extend(words(&text.unwrap_or_default()).map(str::to_owned));
         }

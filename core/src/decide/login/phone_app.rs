@@ -41,10 +41,9 @@ impl Request for Pair {
             crate::algo::phone::PhoneTokenType::Push => TokenType::Push,
         };
         let now = cx.facts.now;
-        let token = cx
-            .view
-            .token(&serial)
-            .filter(|token| token.token_type == expected_type && pairing::accepts(token, partition, now));
+        let token = cx.view.token(&serial).filter(|token| {
+            token.token_type == expected_type && pairing::accepts_pairing_response(token, partition, now)
+        });
         // Return the same error in every case, to prevent serial enumeration.
         let Some(token) = token else {
             cx.note("the token does not exist, has a different pairing URL, or its pairing has expired");
@@ -87,7 +86,7 @@ impl Request for LinotpPushResponse {
             found.record.open && token.is_some_and(|token| token.token_type == TokenType::Push)
         });
         let (Some(found), None) = (pending.next(), pending.next()) else {
-            cx.note_failure_with(FailureReason::UnknownTransaction, transaction);
+            cx.note_failure_with_value(FailureReason::UnknownTransaction, transaction);
             return Ok(false);
         };
         let (id, serial) = (found.id.clone(), found.record.serial.clone());
@@ -206,7 +205,7 @@ pub struct PrivacyideaPushResponse {
     /// `presence_answer`: the button that was pressed.
     pub answer: Option<String>,
     /// Whether `decline` was sent.
-    pub declines: bool,
+    pub is_declined: bool,
     /// The `decline_reason` parameter.
     pub reason: Option<String>,
 }
@@ -229,7 +228,7 @@ impl Request for PrivacyideaPushResponse {
         let serial = Serial::from(self.serial.as_str());
         let token = cx.view.token(&serial).filter(|token| token.token_type == TokenType::Push);
         let Some(token) = token else {
-            cx.note_failure(FailureReason::NoMatchingToken);
+            cx.record_failure_reason(FailureReason::NoMatchingToken);
             return Ok(PushResponseResult::default());
         };
         let found = challenge::unexpired_for_token(cx, &serial, &token, None).into_iter().find_map(|found| {
@@ -237,7 +236,7 @@ impl Request for PrivacyideaPushResponse {
             (!self.nonce.is_empty() && request.nonce() == self.nonce).then_some((found, request))
         });
         let Some((found, request)) = found else {
-            cx.note_failure(FailureReason::PushUnknownRequest);
+            cx.record_failure_reason(FailureReason::PushUnknownRequest);
             return Ok(PushResponseResult::default());
         };
         let phone = Phone { serial: &serial, token: &token };
@@ -254,11 +253,11 @@ impl Request for PrivacyideaPushResponse {
             }
         }
         if !found.record.open {
-            cx.note_failure(FailureReason::PushAlreadyAnswered);
+            cx.record_failure_reason(FailureReason::PushAlreadyAnswered);
             return Ok(PushResponseResult::default());
         }
         let signature = Some(self.signature.clone());
-        let response = match self.declines {
+        let response = match self.is_declined {
             true => {
                 PushResponse { reject: signature, reason: self.reason.clone(), ..PushResponse::default() }
             }
@@ -278,7 +277,7 @@ impl PrivacyideaPushResponse {
             Some(answer) => format!("{}|{}|{answer}", self.nonce, self.serial),
             None => format!("{}|{}", self.nonce, self.serial),
         };
-        !self.declines && phone.verify_signature(&text, &self.signature)
+        !self.is_declined && phone.verify_signature(&text, &self.signature)
     }
 }
 
@@ -297,7 +296,7 @@ fn show_code(
     Ok(PushResponseResult { is_accepted: true, code: Some(code) })
 }
 
-/// Reports a phone's new push service address. Tessera does not use it, but the app expects an acknowledgment.
+/// Reports a phone's new push service address. Tessera does not use the address, but the app expects an acknowledgment.
 #[derive(Clone, Debug, Default)]
 pub struct UpdatePushAddress {
     pub serial: String,

@@ -35,7 +35,7 @@ pub enum Credential {
     UserOrSerial(Check),
     /// A serial and an OTP without the PIN, sent by a service account.
     OtpOnly(Check),
-    /// A passkey without a user name.
+    /// A passkey login without a username.
     Passkey(CheckPasskey),
 }
 
@@ -79,23 +79,29 @@ impl Request for PrivacyideaCheck {
     fn decide(&self, cx: &mut Context<'_>) -> Result<PrivacyideaVerdict, Stop> {
         let (verdict, serial, user, submitted) = match &self.credential {
             Credential::UserOrSerial(check) => {
-                // `PassOnUserNoToken` would accept a request with neither user nor serial.
+                // Reject a request that has neither a user nor a serial, because `PassOnUserNoToken` would otherwise
+                // accept it.
                 if check.user.user.is_empty() && non_empty(check.serial.as_deref()).is_none() {
                     return Err(Refusal::NoSelection.into());
                 }
-                check.audit_source(cx);
+                check.add_source_to_audit_row(cx);
                 let privacyidea_check = Check { source: privacyidea_source(&check.source), ..check.clone() };
                 let (verdict, login_user) = privacyidea_check.restrict_to_push(cx).check_and_authorize(cx)?;
                 let serial = verdict.token.as_ref().map(|used| used.serial.clone());
                 let verdict = add_detail(cx, &login_user, verdict)?;
-                (check.with_push_wait(cx, verdict)?, serial, login_user.known().cloned(), check.pass.as_ref())
+                (
+                    check.with_push_wait(cx, verdict)?,
+                    serial,
+                    login_user.as_known_user().cloned(),
+                    check.pass.as_ref(),
+                )
             }
             Credential::OtpOnly(check) => {
-                check.audit_source(cx);
+                check.add_source_to_audit_row(cx);
                 let check = Check { source: privacyidea_source(&check.source), ..check.clone() };
                 let (verdict, login_user) = otp_only::check(cx, &check)?;
                 let serial = verdict.token.as_ref().map(|used| used.serial.clone());
-                (add_detail(cx, &login_user, verdict)?, serial, login_user.known().cloned(), None)
+                (add_detail(cx, &login_user, verdict)?, serial, login_user.as_known_user().cloned(), None)
             }
             Credential::Passkey(check) => {
                 // Plugins read only the login name from the reply, so a user of the same name in another realm must be
@@ -129,7 +135,8 @@ impl Request for PrivacyideaCheck {
 }
 
 /// `validate/triggerchallenge`: challenges the tokens of a user whose password the caller has already verified.
-/// Requires a permission, because the response needs no PIN.
+///
+/// The caller needs a permission for this, because the challenge can be answered without the PIN.
 #[derive(Clone, Debug)]
 pub struct TriggerChallenge(pub Check);
 
@@ -148,7 +155,7 @@ impl Request for TriggerChallenge {
         let params = &self.0.user;
         let login_user = LoginUser::find(cx, params)?;
         require_user(cx, &TRIGGER_CHALLENGE, params, &login_user.resolution)?;
-        let user = login_user.known().ok_or_else(|| match params.user.as_str() {
+        let user = login_user.as_known_user().ok_or_else(|| match params.user.as_str() {
             "" => Refusal::MissingParameter("user"),
             login => Refusal::UnknownUser(login.to_owned()),
         })?;
@@ -159,7 +166,7 @@ impl Request for TriggerChallenge {
         let tokens: Vec<TokenToChallenge> =
             serials.into_iter().filter_map(|serial| challenge_target(cx, user, serial)).collect();
         if tokens.is_empty() {
-            cx.note_failure(FailureReason::NoMatchingToken);
+            cx.record_failure_reason(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
         }
         let source = privacyidea_source(&self.0.source);
@@ -179,11 +186,11 @@ fn challenge_target(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> O
     let token = cx.view.token(&serial)?;
     let profile = effective_token(cx, &token).token_type.rules().profile();
     let can_be_challenged =
-        profile.is_challenged_by_pin && !matches!(profile.modes, LoginModes::Authenticate);
+        profile.pin_triggers_challenge && !matches!(profile.modes, LoginModes::Authenticate);
     (can_be_challenged && is_usable_by(cx, user, &serial)).then_some(TokenToChallenge {
         serial,
         token,
-        prepared: None,
+        prepared_challenge: None,
     })
 }
 

@@ -39,7 +39,7 @@ pub struct RadiusLogin {
     /// The State attribute, which identifies the challenge being answered.
     pub state: Option<String>,
     /// The Calling-Station-Id attribute.
-    pub station: Option<String>,
+    pub calling_station: Option<String>,
     pub nas_identifier: Option<String>,
     /// Deduplication key, which is the same for all retransmissions of a request.
     pub idempotency_key: Option<String>,
@@ -79,18 +79,18 @@ impl Request for RadiusLogin {
             idempotency_key: self.idempotency_key.clone(),
             source: LoginSource {
                 entry: EntryPoint::Radius,
-                radius_client: Some(self.gateway(cx)),
-                station: self.station.as_deref().and_then(CallingStation::new),
+                radius_client: Some(self.effective_client_name(cx)),
+                calling_station: self.calling_station.as_deref().and_then(CallingStation::new),
                 is_text_only: true,
             },
             ..Check::default()
         };
-        check.audit_source(cx);
+        check.add_source_to_audit_row(cx);
         if let Some(identifier) = &self.nas_identifier {
             cx.note(&format!("NAS-Identifier {identifier}"));
         }
         let verdict = with_idempotency(cx, &check, "radius", |cx| self.log_in(cx, &check))?;
-        let verdict = chap::restore_session(cx, &check, verdict)?;
+        let verdict = chap::rederive_session_keys(cx, &check, verdict)?;
         check.with_push_wait(cx, verdict)
     }
 }
@@ -98,7 +98,7 @@ impl Request for RadiusLogin {
 impl RadiusLogin {
     /// Returns the name that challenges and cached logins are bound to. A NAS-Identifier with its own policies counts
     /// as a separate gateway, so that a login cannot start under one set of rules and finish under another.
-    fn gateway(&self, cx: &mut Context<'_>) -> String {
+    fn effective_client_name(&self, cx: &mut Context<'_>) -> String {
         match self.nas_identifier.as_ref().zip(cx.nas) {
             Some((identifier, nas)) if cx.view.configuration().policies.mentions_nas(nas) => {
                 format!("{}/{}", self.radius_client, identifier.to_lowercase())
@@ -120,10 +120,11 @@ impl RadiusLogin {
     }
 
     fn log_in(&self, cx: &mut Context<'_>, check: &Check) -> Result<Verdict, Stop> {
-        // Reject these early, because some settings would accept a request without a user or password.
+        // Reject a request without a user or password early, because some settings would otherwise cause it to be
+        // accepted.
         if self.user.is_empty() || (self.password.is_none() && self.chap.is_none()) {
             LoginUser::find(cx, &check.user)?;
-            cx.note_failure(if self.is_password_too_long {
+            cx.record_failure_reason(if self.is_password_too_long {
                 FailureReason::RadiusPasswordTooLong
             } else {
                 FailureReason::RadiusPapRequired
@@ -136,10 +137,11 @@ impl RadiusLogin {
         }
         match attributes(cx, &login_user)? {
             Ok(attributes) => verdict.attributes = attributes,
-            // The attributes may restrict the user's access, so never accept without them.
+            // The attributes may restrict the user's access, so never send an Access-Accept without them.
             Err(problem) => {
                 cx.audit.success = false;
-                cx.audit.action_detail = FailureReason::RadiusReplyInvalid.sentence_with(&problem).into();
+                cx.audit.action_detail =
+                    FailureReason::RadiusReplyInvalid.message_with_value(&problem).into();
                 verdict = Verdict::default();
             }
         }

@@ -8,7 +8,8 @@ use crate::decide::policy_lookup::all_values;
 use crate::decision::Stop;
 use crate::policy::catalogue::authorization::RADIUS_REPLY;
 
-/// Maximum size in bytes of policy-defined attributes. The rest of the packet is reserved for proxies.
+/// Maximum size in bytes of policy-defined attributes. The rest of the packet is reserved for attributes that proxies
+/// add.
 const ATTRIBUTE_BYTES_MAX: usize = PACKET_MAX - 512;
 
 /// Returns the attributes that policies add to an Access-Accept, or the reason they cannot be sent.
@@ -22,7 +23,7 @@ pub(super) fn attributes(
         all_values(cx, &RADIUS_REPLY, login_user.policy_subject())?.into_iter().flat_map(|reply| reply.0)
     {
         let attribute = template.attribute;
-        let expansion = template.expand(login_user.known().map(|user| &*user.entry));
+        let expansion = template.expand(login_user.as_known_user().map(|user| &*user.entry));
         if !expansion.omitted.is_empty() {
             cx.note(&format!(
                 "{} omits values that contain a separator: {:?}",

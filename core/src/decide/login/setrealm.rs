@@ -1,7 +1,7 @@
 //! The `setrealm` policy, which moves a login to another realm.
 
 use crate::context::Context;
-use crate::decide::directory::user::{UserParams, UserResolution, identify};
+use crate::decide::directory::user::{UserParams, UserResolution, identify_user};
 use crate::decide::policy_lookup::{PolicyTarget, has_explicit_realm, value};
 use crate::decision::Stop;
 use crate::policy::Identity;
@@ -9,9 +9,11 @@ use crate::policy::catalogue::authorization::SETREALM;
 use crate::user::RealmName;
 use crate::user_input::to_nfc;
 
-/// Applies `setrealm` to a domain part that is not a realm. LinOTP sites use such policies in place of aliases.
+/// Applies the `setrealm` policy when the domain part of a login name is not a known realm. LinOTP installations use
+/// such policies instead of realm aliases.
 ///
-/// If the default realm knows the full name, only a policy that names the domain moves the login.
+/// If the default realm has a user whose login is the full name including the domain, the realm is changed only by a
+/// policy that lists that domain explicitly.
 pub(super) fn map_unknown_domain(
     cx: &mut Context<'_>,
     params: &UserParams,
@@ -30,7 +32,8 @@ pub(super) fn map_unknown_domain(
     map_user(cx, params, target, &[params.user.trim(), &login])
 }
 
-/// Tries each spelling in the realm that a policy selects for `target`. Returns `None` if the realm does not change.
+/// Looks up each variant of the login name in the realm that a policy selects for `target`. Returns `None` if the realm
+/// does not change.
 pub(super) fn map_user(
     cx: &mut Context<'_>,
     params: &UserParams,
@@ -44,7 +47,7 @@ pub(super) fn map_user(
         return Ok(None);
     }
     let mut resolution = None;
-    // End with the first spelling again, so that an unknown user is reported and audited under it.
+    // Try the first spelling again at the end, so that an unknown user is reported and audited under that spelling.
     let spellings = spellings.iter().filter(|spelling| !spelling.is_empty());
     for spelling in spellings.clone().chain(spellings.take(1)) {
         let mapped = UserParams {
@@ -52,7 +55,7 @@ pub(super) fn map_user(
             realm: Some(String::from(&*realm)),
             res_conf: params.res_conf.clone(),
         };
-        resolution = Some(identify(cx, &mapped)?);
+        resolution = Some(identify_user(cx, &mapped)?);
         if !matches!(resolution, Some(UserResolution::Unknown(_))) {
             break;
         }

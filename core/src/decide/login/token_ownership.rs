@@ -1,4 +1,5 @@
-//! Determines whether a person has a second factor. Every rule that waives a factor or issues a token uses this.
+//! Determines whether a person has a second factor. Every rule that waives a factor or issues a token relies on this
+//! module.
 //!
 //! Accounts in different resolvers belong to the same person if both the user ID and the login name match. A globally
 //! unique ID is enough on its own. Disabled and locked tokens count as a second factor; otherwise an attacker who knows
@@ -15,8 +16,8 @@ use crate::decision::Stop;
 use crate::policy::catalogue::Action;
 use crate::policy::value::ActionValue;
 use crate::record::{IndexKey, Key, TokenV1};
-use crate::resolver_name::is_local_admins;
-use crate::token::phone::WAS_PAIRED;
+use crate::resolver_name::is_local_admin_resolver;
+use crate::token::phone::WAS_PAIRED_KEY;
 use crate::user::{Owner, Serial};
 
 /// Minimum length of a globally unique id, such as a GUID or DN. Shorter ids can collide across resolvers.
@@ -30,18 +31,19 @@ pub(crate) enum TokenOwnership {
     OtherRealms,
     /// A resolver is unavailable, or another user with this name in the realm has a token. MFA stays required.
     Unknown,
-    /// At least one token is in this realm, or in a realm where its owner cannot log in. Moving a token must never
-    /// waive the second factor.
+    /// At least one token is in this realm, or in a realm where its owner cannot log in. The latter case is included
+    /// because moving a token to another realm must never exempt its owner from the second factor.
     ThisRealm,
 }
 
 impl TokenOwnership {
-    /// Returns true if settings for users without a token apply. They never apply to administrators.
+    /// Returns true if this user is subject to the settings for users without a token. Those settings never apply to
+    /// administrators.
     pub(crate) fn is_tokenless(self, user: &KnownUser) -> bool {
         self == Self::NoTokens && !user.is_administrator()
     }
 
-    /// Returns true if a policy action for users without a token applies.
+    /// Returns true if the given policy action, which is intended for users without a token, applies to this user.
     ///
     /// If the person has a token in another realm, the policy must name this realm explicitly. Otherwise the token
     /// could be bypassed through any realm that has the same users.
@@ -61,12 +63,13 @@ impl TokenOwnership {
 /// A person's tokens across all resolvers and realms.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Enrollment {
-    /// Ownership based on all confirmed tokens. Used for logins.
+    /// The user's token ownership status, taking all confirmed tokens into account. Used for logins.
     pub(crate) any: TokenOwnership,
-    /// Like `any`, but excludes devices that were never paired. Used for self-service, where users pair them.
+    /// Like `any`, but excludes devices that were never paired. Used for self-service, because that is where users pair
+    /// their devices.
     pub(crate) completed: TokenOwnership,
     in_other_realms: Vec<(Serial, Arc<TokenV1>)>,
-    in_realm: Vec<Serial>,
+    serials_in_realm: Vec<Serial>,
 }
 
 impl Enrollment {
@@ -87,14 +90,14 @@ impl Enrollment {
         Ok(found)
     }
 
-    /// Returns the tokens that can prove the person's identity: those in this realm, or else those in the realm of the
-    /// oldest token.
+    /// Returns the tokens that can prove the user's identity: the tokens in this realm or, if there are none, the
+    /// tokens in the same realm as the user's oldest token.
     ///
     /// Newer tokens are not trusted, because their realm's policy may allow enrollment with only a password.
     pub(crate) fn trusted_tokens(&self) -> Vec<Serial> {
         let oldest = self.in_other_realms.iter().min_by_key(|(_, token)| token.created_at);
         let Some((_, oldest)) = oldest.filter(|_| self.completed == TokenOwnership::OtherRealms) else {
-            return self.in_realm.clone();
+            return self.serials_in_realm.clone();
         };
         let is_trusted = |token: &TokenV1| {
             token.owner == oldest.owner
@@ -127,7 +130,7 @@ impl Enrollment {
                 LoginMatch::One(UserLookup::Entry(entry)) => {
                     let same_name = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
                     tokens(cx, &same_name).iter().for_each(|(_, token)| {
-                        self.merge_ownership(TokenOwnership::Unknown, is_finished(token));
+                        self.merge_ownership(TokenOwnership::Unknown, has_completed_enrollment(token));
                     });
                 }
                 LoginMatch::Ambiguous => self.merge_ownership(TokenOwnership::Unknown, true),
@@ -161,7 +164,7 @@ impl Enrollment {
             let in_other_realm = !token.realms.contains(&user.realm)
                 && token.realms.iter().any(|realm| owner_realms.contains(realm));
             if token.realms.is_empty() || token.realms.contains(&user.realm) {
-                self.in_realm.push(serial.clone());
+                self.serials_in_realm.push(serial.clone());
             }
             self.add(
                 if in_other_realm { TokenOwnership::OtherRealms } else { TokenOwnership::ThisRealm },
@@ -171,8 +174,8 @@ impl Enrollment {
     }
 
     fn add(&mut self, ownership: TokenOwnership, (serial, token): (Serial, Arc<TokenV1>)) {
-        self.merge_ownership(ownership, is_finished(&token));
-        if ownership == TokenOwnership::OtherRealms && is_finished(&token) {
+        self.merge_ownership(ownership, has_completed_enrollment(&token));
+        if ownership == TokenOwnership::OtherRealms && has_completed_enrollment(&token) {
             self.in_other_realms.push((serial, token));
         }
     }
@@ -188,8 +191,8 @@ impl Enrollment {
 /// Returns true if an account in another resolver has tokens and may belong to the same person. That resolver is
 /// queried only if such tokens exist, so that an unrelated outage does not block the login.
 fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Result<bool, Stop> {
-    if is_local_admins(&other.resolver)
-        || is_local_admins(&user.owner.resolver)
+    if is_local_admin_resolver(&other.resolver)
+        || is_local_admin_resolver(&user.owner.resolver)
         || tokens(cx, other).is_empty()
     {
         return Ok(false);
@@ -217,6 +220,6 @@ fn tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
     keys.into_iter().filter_map(read).collect()
 }
 
-fn is_finished(token: &TokenV1) -> bool {
-    token.token_type.rules().pending_state(&token.info).is_none() || token.info.contains_key(WAS_PAIRED)
+fn has_completed_enrollment(token: &TokenV1) -> bool {
+    token.token_type.rules().pending_state(&token.info).is_none() || token.info.contains_key(WAS_PAIRED_KEY)
 }

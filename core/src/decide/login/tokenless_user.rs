@@ -38,7 +38,7 @@ pub(crate) fn decide_login(
             return Ok(accept_with_detail(cx, "Authenticated against Resolver"));
         }
         Some(OtpBypass::Passthru) => {
-            cx.note_failure(password_failure(cx, Some(user)));
+            cx.record_failure_reason(password_failure(cx, Some(user)));
             return Ok(Verdict::default());
         }
         Some(OtpBypass::PassOnNoToken) => {
@@ -56,7 +56,7 @@ pub(crate) fn decide_login(
     } else if ownership == TokenOwnership::Unknown && !cx.resolver_unavailable {
         cx.note("another user of the same name in the realm has a token");
     }
-    cx.note_failure(FailureReason::UserHasNoToken);
+    cx.record_failure_reason(FailureReason::UserHasNoToken);
     Ok(Verdict::default())
 }
 
@@ -81,14 +81,14 @@ impl OtpBypass {
     }
 }
 
-/// Returns the first bypass that applies to the user.
+/// Returns the first rule that lets the user log in without an OTP.
 fn find_bypass(
     cx: &mut Context<'_>,
     user: &KnownUser,
     ownership: TokenOwnership,
 ) -> Result<Option<OtpBypass>, Stop> {
     let target = PolicyTarget::user(user);
-    if ownership.is_tokenless(user) && cx.view.configuration().settings.passes_users_without_token() {
+    if ownership.is_tokenless(user) && cx.view.configuration().settings.allows_users_without_token() {
         return Ok(Some(OtpBypass::Setting));
     }
     if is_set(cx, &PASSTHRU, target)? && ownership.permits(cx, user, &PASSTHRU)? {
@@ -99,8 +99,8 @@ fn find_bypass(
     Ok(is_enabled.then_some(OtpBypass::PassOnNoToken))
 }
 
-/// Returns the settings and policy actions that may admit a user with no token in this realm, in evaluation order.
-/// The list ends at the first rule that always decides the login.
+/// Returns the settings and policy actions that can allow a user to log in without having a token in this realm, in
+/// evaluation order. The list ends at the first rule that always decides the login.
 pub(super) fn tokenless_rules(
     cx: &mut Context<'_>,
     user: &KnownUser,

@@ -9,7 +9,7 @@ use crate::decide::login::verdict::UsedToken;
 use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
 
-use super::attempt::{LoginInput, check_if_decodable};
+use super::attempt::{LoginInput, check_login_if_decodable};
 use super::authorize::{LoginUser, add_detail};
 use super::offline;
 use super::validate::filter_by_type;
@@ -53,7 +53,7 @@ pub enum TransactionVerdict {
     OtherType(Option<LoginDetail>),
     Checked {
         verdict: Box<Verdict>,
-        /// The serial and type name of the token that matched, or else of the last one checked.
+        /// The serial and type name of the token that matched, or of the last token checked if none matched.
         token: (Serial, &'static str),
         /// The token's fail counter after the check.
         fail_count: u32,
@@ -78,12 +78,12 @@ impl Request for CheckTransaction {
         let anonymous = LoginUser::anonymous(cx);
         let Some(last) = serials.last().cloned() else {
             if challenged.is_empty() {
-                cx.note_failure_with(FailureReason::UnknownTransaction, requested);
+                cx.note_failure_with_value(FailureReason::UnknownTransaction, requested);
                 return Ok(TransactionVerdict::Unknown(
                     add_detail(cx, &anonymous, Verdict::default())?.detail,
                 ));
             }
-            cx.note_failure(FailureReason::NoMatchingToken);
+            cx.record_failure_reason(FailureReason::NoMatchingToken);
             return Ok(TransactionVerdict::OtherType(add_detail(cx, &anonymous, Verdict::default())?.detail));
         };
         let login = LoginInput {
@@ -95,7 +95,7 @@ impl Request for CheckTransaction {
         };
         let verdict = match super::autoenroll::continue_enrollment(cx, auth, &last, requested, submitted)? {
             Some(verdict) => verdict,
-            None => check_if_decodable(cx, login, &serials)?,
+            None => check_login_if_decodable(cx, login, &serials)?,
         };
         let used = verdict.token.as_ref().filter(|_| verdict.accepted);
         let serial = used.map_or(last, |used| used.serial.clone());
@@ -163,7 +163,7 @@ pub struct ChallengeStatus {
     pub serial: Serial,
     pub token_type: &'static str,
     /// Offline verification data, as a JSON object.
-    pub offline: Option<serde_json::Value>,
+    pub offline_data: Option<serde_json::Value>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -190,7 +190,7 @@ impl Request for CheckStatus {
         });
         cx.audit.success = !challenges.is_empty();
         if challenges.is_empty() {
-            cx.note_failure(FailureReason::ChallengeNotVisible);
+            cx.record_failure_reason(FailureReason::ChallengeNotVisible);
         } else if answered.is_none() {
             return Ok(TransactionStatus { challenges, detail: None });
         }
@@ -217,7 +217,7 @@ impl CheckStatus {
         let mut challenges = challenge::find_by_transaction(cx, requested);
         challenges.retain(|found| origin::may_poll(cx, &found.id, auth));
         let serials: Vec<Serial> = challenges.iter().map(|found| found.record.serial.clone()).collect();
-        serials.iter().for_each(|serial| cx.note_login_token(serial));
+        serials.iter().for_each(|serial| cx.record_login_token(serial));
         // Without a user, the token's own PIN is checked regardless of the `otppin` policy.
         let mode = if user.is_some() { otp_pin_mode(cx, auth, &serials)? } else { OtpPinMode::default() };
         let mut pins = PinCheck::new(mode, user);
@@ -236,7 +236,8 @@ impl CheckStatus {
             {
                 let mut status = status(&found, token.token_type.stored_name());
                 if self.offline && !found.record.open && found.record.valid {
-                    status.offline = offline::data_for_token(cx, user, &serial)?.map(|offline| offline.info);
+                    status.offline_data =
+                        offline::offline_data_for_token(cx, user, &serial)?.map(|offline| offline.info);
                 }
                 responses.push(status);
             }
@@ -257,7 +258,7 @@ pub(crate) fn status(found: &StoredChallenge, token_type: &'static str) -> Chall
         confirmed: record.confirmed,
         serial: record.serial.clone(),
         token_type,
-        offline: None,
+        offline_data: None,
     }
 }
 
@@ -286,12 +287,12 @@ impl Request for CheckYubikey {
         let mut serials = candidate_serials(strip_whitespace(submitted.expose()).expose());
         serials.retain(|serial| cx.view.token(serial).is_some());
         let verdict = if serials.is_empty() {
-            cx.note_failure(FailureReason::NoMatchingToken);
+            cx.record_failure_reason(FailureReason::NoMatchingToken);
             Verdict::default()
         } else {
             let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
             let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
-            check_if_decodable(cx, login, &serials)?
+            check_login_if_decodable(cx, login, &serials)?
         };
         let anonymous = LoginUser::anonymous(cx);
         let used = verdict.token.clone();

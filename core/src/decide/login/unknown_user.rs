@@ -1,4 +1,4 @@
-//! `PassOnUserNotFound`, which accepts users who do not exist.
+//! The `PassOnUserNotFound` setting, which accepts logins by users who do not exist.
 
 use std::collections::BTreeSet;
 
@@ -6,21 +6,23 @@ use crate::context::Context;
 use crate::decide::directory::user::{RequestUser, UserLookup, split_login};
 use crate::decide::directory::{LoginMatch, match_login, prefetch_login};
 use crate::decision::Stop;
-use crate::resolver_name::{ADMIN_REALM, is_local_admins};
+use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use crate::user::ResolverSpec;
 
 const SEPARATORS: [char; 2] = ['@', '\\'];
-/// Names with more separators are never accepted, which bounds the number of lookups.
+/// Maximum number of domain separators in a login name. Names with more are never accepted, which bounds the number of
+/// lookups.
 const SEPARATORS_MAX: usize = 2;
 
 /// Returns true if `PassOnUserNotFound` accepts this user.
 ///
-/// A gateway may treat `CORP\anna` as `anna` even if no realm or resolver recognizes the domain. A name with an
-/// unrecognized domain or realm is therefore accepted only if no realm has that user, with or without the domain.
+/// A client such as a VPN gateway may treat `CORP\anna` as `anna` even if no realm or resolver recognizes the domain. A
+/// name with an unrecognized domain or realm is therefore accepted only if no realm has that user, with or without the
+/// domain.
 pub(super) fn is_accepted(cx: &mut Context<'_>, user: &RequestUser) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let separators = user.login.matches(SEPARATORS).count();
-    if !configuration.settings.passes_unknown_users()
+    if !configuration.settings.accepts_unknown_users()
         || cx.resolver_unavailable
         || user.realm.as_ref().is_some_and(|realm| realm.as_str() == ADMIN_REALM)
         || separators > SEPARATORS_MAX
@@ -32,8 +34,9 @@ pub(super) fn is_accepted(cx: &mut Context<'_>, user: &RequestUser) -> Result<bo
     }
     let resolvers: BTreeSet<&ResolverSpec> =
         configuration.realms.values().flat_map(|realm| &realm.resolvers).collect();
-    let resolvers: Vec<&ResolverSpec> = resolvers.into_iter().filter(|spec| !is_local_admins(spec)).collect();
-    for spelling in spellings(&user.login) {
+    let resolvers: Vec<&ResolverSpec> =
+        resolvers.into_iter().filter(|spec| !is_local_admin_resolver(spec)).collect();
+    for spelling in name_variants(&user.login) {
         prefetch_login(cx, &resolvers, spelling)?;
         for spec in &resolvers {
             if match_login(cx, spec, spelling)? != LoginMatch::One(UserLookup::Absent) {
@@ -47,8 +50,8 @@ pub(super) fn is_accepted(cx: &mut Context<'_>, user: &RequestUser) -> Result<bo
     Ok(true)
 }
 
-/// Returns the name with none, one and both of its domain parts removed.
-fn spellings(name: &str) -> BTreeSet<&str> {
+/// Returns the variants of a login name: unchanged, with one domain part removed, and with both domain parts removed.
+fn name_variants(name: &str) -> BTreeSet<&str> {
     let without_prefix = name.split_once('\\').map_or(name, |(_, login)| login);
     [name, without_prefix, split_login(name).0]
         .into_iter()

@@ -13,7 +13,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use self::by_serial::find_by_serial;
-use super::attempt::{LoginInput, accept_with_detail, check_if_decodable, trigger};
+use super::attempt::{LoginInput, accept_with_detail, check_login_if_decodable, trigger_token_challenges};
 use super::auth_cache::CacheSlot;
 use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
 pub use super::check_request::{Check, CredentialForm};
@@ -45,7 +45,8 @@ pub struct SamlVerdict {
     pub attributes: BTreeMap<&'static str, Option<String>>,
 }
 
-/// The default `push_wait` for a static challenge or `password,push`, whose clients cannot prompt a second time.
+/// The default `push_wait` for logins that use a static challenge or `password,push`. Clients that send these formats
+/// cannot prompt the user a second time.
 const SINGLE_PROMPT_WAIT_SECONDS: i64 = 30;
 
 const SAML_ATTRIBUTES: [&str; 5] = ["surname", "mobile", "phone", "givenname", "email"];
@@ -80,7 +81,7 @@ impl Request for Check {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        self.audit_source(cx);
+        self.add_source_to_audit_row(cx);
         let verdict = with_idempotency(cx, self, "check", |cx| self.log_in(cx).map(|(verdict, _)| verdict))?;
         self.with_push_wait(cx, verdict)
     }
@@ -103,9 +104,9 @@ impl Check {
         login_user.record_login(cx);
         let mut verdict = Verdict::default();
         if may_log_in(cx, &login_user)?
-            && let Some(request) = credential::decode(cx, self, login_user.known())?
+            && let Some(request) = credential::decode(cx, self, login_user.as_known_user())?
         {
-            verdict = match CacheSlot::find(cx, &request, login_user.known())? {
+            verdict = match CacheSlot::find(cx, &request, login_user.as_known_user())? {
                 Some(cached) => cached.get_or_check(cx, |cx| request.check(cx, &login_user.resolution))?,
                 None => request.check(cx, &login_user.resolution)?,
             };
@@ -116,8 +117,8 @@ impl Check {
     }
 
     /// Adds the RADIUS client and the Calling-Station-Id to the audit row.
-    pub(super) fn audit_source(&self, cx: &mut Context<'_>) {
-        match (&self.source.radius_client, self.source.station.as_ref().map(CallingStation::as_str)) {
+    pub(super) fn add_source_to_audit_row(&self, cx: &mut Context<'_>) {
+        match (&self.source.radius_client, self.source.calling_station.as_ref().map(CallingStation::as_str)) {
             (Some(gateway), Some(station)) => cx.note(&format!("gateway {gateway}, called from {station}")),
             (Some(gateway), None) => cx.note(&format!("gateway {gateway}")),
             (None, Some(station)) => cx.note(&format!("called from {station}")),
@@ -140,8 +141,8 @@ impl Check {
         }
     }
 
-    /// If the response is empty and the transaction includes push tokens, checks only those. Otherwise the empty
-    /// response would count as a wrong code for the other tokens.
+    /// If the response is empty and the transaction includes push tokens, restricts the check to the push tokens.
+    /// Otherwise the empty response would count as a wrong code for the other tokens.
     pub(super) fn restrict_to_push(&self, cx: &mut Context<'_>) -> Cow<'_, Self> {
         let is_empty =
             self.pass.as_ref().is_some_and(|pass| pass.expose().is_empty()) && self.token_type.is_none();
@@ -155,8 +156,8 @@ impl Check {
         }
     }
 
-    /// Sets the push wait time. Requests that have a transaction id or only trigger a challenge do not wait, since
-    /// their clients can poll.
+    /// Sets how long to wait for push confirmation. A request does not wait if it has a transaction ID or only triggers
+    /// a challenge, because its client can poll instead.
     pub(super) fn with_push_wait(&self, cx: &mut Context<'_>, verdict: Verdict) -> Result<Verdict, Stop> {
         let is_login = self.pass.is_some() && non_empty(self.transaction_id.as_deref()).is_none();
         let wait = if is_login { self.push_wait_seconds(cx, &verdict)? } else { None };
@@ -172,7 +173,9 @@ impl Check {
         let target = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
         let seconds = match value(cx, &PUSH_WAIT, target)? {
             Some(seconds) => seconds,
-            None if credential::parts(cx, self, owner.as_ref())?.is_some() => SINGLE_PROMPT_WAIT_SECONDS,
+            None if credential::credential_parts(cx, self, owner.as_ref())?.is_some() => {
+                SINGLE_PROMPT_WAIT_SECONDS
+            }
             None => 0,
         };
         Ok(u64::try_from(seconds).ok().filter(|seconds| *seconds > 0))
@@ -189,9 +192,10 @@ impl Check {
                 return Ok(Verdict::default());
             }
         };
-        if let (CredentialForm::Recovered { tokens, .. }, Some(submitted)) = (&self.form, &self.pass) {
+        if let (CredentialForm::RecoveredFromHash { tokens, .. }, Some(submitted)) = (&self.form, &self.pass)
+        {
             let login = self.login_input(cx, user, submitted);
-            return check_if_decodable(cx, login, tokens);
+            return check_login_if_decodable(cx, login, tokens);
         }
         if let Some(user) = user {
             if let Some(verdict) = try_forward(cx, user, self)? {
@@ -210,7 +214,7 @@ impl Check {
             return Ok(Verdict::default());
         };
         let login = self.login_input(cx, user, submitted);
-        check_if_decodable(cx, login, &serials)
+        check_login_if_decodable(cx, login, &serials)
     }
 
     /// Returns the user's tokens, filtered by serial and type. Unlike in LinOTP, another user's token is never
@@ -240,14 +244,18 @@ impl Check {
             }
         }
         let is_anonymous = user.is_none() && non_empty(self.serial.as_deref()).is_none();
-        if is_anonymous && cx.view.configuration().settings.passes_users_without_token() {
+        if is_anonymous && cx.view.configuration().settings.allows_users_without_token() {
             return Ok(accept_with_detail(cx, "authenticated by PassOnUserNoToken"));
         }
         let usable = match user {
             Some(user) => !tokens_of(cx, user).is_empty(),
             None => true,
         };
-        cx.note_failure(if usable { FailureReason::NoMatchingToken } else { FailureReason::UserHasNoToken });
+        cx.record_failure_reason(if usable {
+            FailureReason::NoMatchingToken
+        } else {
+            FailureReason::UserHasNoToken
+        });
         Ok(Verdict::default())
     }
 }
@@ -264,7 +272,7 @@ impl Request for CheckSaml {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SamlVerdict, Stop> {
-        self.0.audit_source(cx);
+        self.0.add_source_to_audit_row(cx);
         let (verdict, login_user) = self.0.log_in(cx)?;
         let verdict = self.0.with_push_wait(cx, verdict)?;
         // LinOTP compares this value case-sensitively.
@@ -294,10 +302,10 @@ impl Request for CheckSerial {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        self.0.audit_source(cx);
+        self.0.add_source_to_audit_row(cx);
         let verdict = with_idempotency(cx, &self.0, "check_s", |cx| {
             let login_user = LoginUser::find(cx, &self.0.user)?;
-            let verdict = match credential::decode(cx, &self.0, login_user.known())? {
+            let verdict = match credential::decode(cx, &self.0, login_user.as_known_user())? {
                 Some(request) => Self(request.into_owned()).check(cx, &login_user.resolution)?,
                 None => Verdict::default(),
             };
@@ -311,10 +319,10 @@ impl CheckSerial {
     fn check(&self, cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Verdict, Stop> {
         let mut serials = match non_empty(self.0.serial.as_deref()) {
             Some(serial) => find_by_serial(cx, serial),
-            None => only_token(cx, resolution)?.into_iter().collect(),
+            None => sole_token_serial(cx, resolution)?.into_iter().collect(),
         };
-        // If the request names a user, the token must belong to that user, because the client will log them in.
-        // An unknown user fails this check.
+        // If the request names a user, the token must belong to that user, because the client will grant access to that
+        // user. An unknown user fails this check.
         if *resolution != UserResolution::NoUser {
             let belongs_to_user = |owner: &Owner| matches!(resolution, UserResolution::Known(user) if user.matches_owner(owner));
             serials.retain(|serial| {
@@ -324,10 +332,10 @@ impl CheckSerial {
         filter_by_type(cx, &mut serials, self.0.token_type.as_deref());
         let Some(submitted) = &self.0.pass else {
             let auth = AuthContext::new(cx, &self.0.source, None);
-            return trigger(cx, auth, &serials, &self.0.options);
+            return trigger_token_challenges(cx, auth, &serials, &self.0.options);
         };
         if serials.is_empty() {
-            cx.note_failure(FailureReason::NoMatchingToken);
+            cx.record_failure_reason(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
         }
         if let Some(token) = serials.first().and_then(|serial| cx.view.token(serial)) {
@@ -335,12 +343,12 @@ impl CheckSerial {
         }
         // Omit the user, so that only the token's realms apply.
         let login = self.0.login_input(cx, None, submitted);
-        check_if_decodable(cx, login, &serials)
+        check_login_if_decodable(cx, login, &serials)
     }
 }
 
 /// Returns the user's only token. The reason for a failure goes only to the audit log, to prevent user enumeration.
-fn only_token(cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Option<Serial>, Stop> {
+fn sole_token_serial(cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Option<Serial>, Stop> {
     let problem = match resolution {
         UserResolution::NoUser => return Err(Refusal::NoSelection.into()),
         UserResolution::Unknown(user) => Refusal::UnknownUser(user.login.clone()).to_string(),
@@ -365,7 +373,7 @@ fn handle_unknown_user(
     if params.resolver().is_none() && unknown_user::is_accepted(cx, user)? {
         return Ok(accept_with_detail(cx, "authenticated by PassOnUserNotFound"));
     }
-    cx.note_failure(FailureReason::UnknownUser);
+    cx.record_failure_reason(FailureReason::UnknownUser);
     Ok(Verdict::default())
 }
 

@@ -18,7 +18,8 @@ use crate::user::{Serial, TransactionId};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verdict {
     pub accepted: bool,
-    /// `detail.auth_info`: `pin_length` and `otp_length` in characters, in the order they were sent.
+    /// `detail.auth_info`: `pin_length` and `otp_length` in characters, in the order in which the PIN and the OTP were
+    /// submitted.
     pub auth_info: Option<Vec<(String, u32)>>,
     /// The challenges that were triggered. If set, `accepted` is false.
     pub challenge: Option<ChallengeReply>,
@@ -29,7 +30,7 @@ pub struct Verdict {
     pub offline: Option<OfflineData>,
     /// Attribute names and values for a RADIUS Access-Accept.
     pub attributes: Vec<(String, String)>,
-    /// The proof and keys for an accepted MS-CHAPv2 login. Never stored.
+    /// The authenticator response and session keys for an accepted MS-CHAPv2 login. They are never stored.
     pub ms_chap: Option<Box<MsChapSession>>,
     /// How long to hold the request for a push response, in seconds.
     pub wait: Option<u64>,
@@ -50,8 +51,8 @@ impl Verdict {
         self.one_tap_challenge().zip(self.wait)
     }
 
-    /// Returns a push challenge that the user can approve with a single tap. Other kinds cannot be awaited, because the
-    /// user must first see the letter or prompt in the reply.
+    /// Returns a push challenge that the user can approve with a single tap. The server cannot wait for other kinds of
+    /// challenge, because the user must first see the prompt or the letter to select, which is sent in the reply.
     pub(super) fn one_tap_challenge(&self) -> Option<&ChallengedToken> {
         let is_one_tap = |token: &&ChallengedToken| {
             token.effective_type() == Some(TokenType::Push)

@@ -7,7 +7,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::login::attempt::check_if_decodable;
+use crate::decide::login::attempt::check_login_if_decodable;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::pending;
@@ -47,9 +47,9 @@ pub(crate) fn check(
     transaction: Option<&str>,
 ) -> Result<Verdict, Stop> {
     let login = LoginInput { transaction, is_second_step: true, ..LoginInput::new(auth, response) };
-    let [serial] = serials else { return check_if_decodable(cx, login, serials) };
+    let [serial] = serials else { return check_login_if_decodable(cx, login, serials) };
     let Some(token) = cx.view.token(serial) else {
-        cx.note_failure(FailureReason::NoMatchingToken);
+        cx.record_failure_reason(FailureReason::NoMatchingToken);
         return Ok(Verdict::default());
     };
     let submitted = &strip_pin(cx, &token, response);
@@ -57,7 +57,7 @@ pub(crate) fn check(
     if is_first_use {
         change_token(cx, serial, |token| token.active = true);
     }
-    let verdict = check_if_decodable(cx, LoginInput { submitted, ..login }, serials)?;
+    let verdict = check_login_if_decodable(cx, LoginInput { submitted, ..login }, serials)?;
     if let Some(user) = auth.user.filter(|_| is_first_use && verdict.accepted) {
         pending::finish(cx, user, serial)?;
     } else if is_first_use {
@@ -66,7 +66,7 @@ pub(crate) fn check(
     Ok(verdict)
 }
 
-/// Strips the PIN from the input. It is not required here, but users and LinOTP's frontend often include it.
+/// Strips the PIN from the input. The PIN is not required here, but users and LinOTP's frontend often include it.
 fn strip_pin(cx: &mut Context<'_>, token: &Arc<TokenV1>, submitted: &SecretText) -> SecretText {
     let (token, prepends) = (effective_token(cx, token), cx.view.configuration().settings.prepends_pin());
     let split = token.token_type.rules().split(&token, OtpPinMode::IgnorePin, prepends, submitted.expose());

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, resolve_owner, value};
 use crate::decision::{Refusal, Stop};
-use crate::message::template::{CallText, MailText, OTP, SmsText};
+use crate::message::template::{MailText, OTP_PLACEHOLDER, SmsText, VoiceCallText};
 use crate::policy::action_syntax::RawValue;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::access::AUTOENROLLMENT as NOTIFY_AUTOENROLLMENT;
@@ -145,7 +145,8 @@ pub fn sms_text(
     {
         return Ok(SmsText::new(client_text));
     }
-    let policy_text = value(cx, &SMSTEXT, recipient.policy_subject())?.filter(|text| &**text != OTP);
+    let policy_text =
+        value(cx, &SMSTEXT, recipient.policy_subject())?.filter(|text| &**text != OTP_PLACEHOLDER);
     let challenge = options.get("challenge").map(String::as_str);
     Ok(SmsText::new(policy_text.as_deref().or(challenge).unwrap_or_default()))
 }
@@ -160,12 +161,12 @@ pub fn mail_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<MailText
     })
 }
 
-pub fn voice_call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<CallText, Stop> {
+pub fn voice_call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<VoiceCallText, Stop> {
     let mut lookup = |action: &Action<Box<str>>| -> Result<Option<Box<str>>, Stop> {
         Ok(value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty()))
     };
     let message = lookup(&VOICE_MESSAGE)?.unwrap_or_else(|| "{otp}".into());
-    Ok(CallText { message, language: lookup(&VOICE_LANGUAGE)? })
+    Ok(VoiceCallText { message, language: lookup(&VOICE_LANGUAGE)? })
 }
 
 /// Returns the provider for auto-enrollment notifications: the first `email::<provider>` in the policy. Fails if that
@@ -209,7 +210,7 @@ pub fn may_trigger_sms(cx: &mut Context<'_>, token: &TokenV1) -> Result<bool, St
 /// Returns the providers that a policy refers to, in the order they are tried.
 #[must_use]
 pub fn providers_in_policy(policy: &Policy, channel: Channel) -> Vec<&str> {
-    let Ok(items) = policy.items() else { return Vec::new() };
+    let Ok(items) = policy.parsed_actions() else { return Vec::new() };
     match policy.scope {
         Some(Scope::Authentication) => match items.get(provider_action(channel).name) {
             Some(RawValue::Text(text)) => words(text).collect(),

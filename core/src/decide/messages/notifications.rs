@@ -60,7 +60,7 @@ pub(crate) fn notify_owner(
 }
 
 /// Builds the email for a link that is valid for `hours`. Returns `None` if there is no provider or address.
-pub(crate) fn link_email(
+pub(crate) fn compose_link_email(
     cx: &mut Context<'_>,
     user: &KnownUser,
     challenge_ref: (&Serial, &TransactionId),
@@ -109,5 +109,5 @@ fn build_email(
         transaction: id.to_string(),
         wording: MessageBody::Notice(text),
     };
-    Ok(Some(PreparedMessage { channel: Channel::Email, providers, content, enrolled: None }))
+    Ok(Some(PreparedMessage { channel: Channel::Email, providers, content, enrolled_serial: None }))
 }

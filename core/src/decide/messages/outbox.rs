@@ -2,8 +2,8 @@
 //! by a second transaction.
 //!
 //! Only one node holds the claim on a message at a time. The node that received the request delivers it immediately. If
-//! that node dies, the leader takes over when the claim expires. A message is sent twice only if the first outcome is
-//! unknown, and both copies are identical.
+//! that node dies, the leader takes over when the claim expires. A message is sent twice only if the outcome of the
+//! first delivery attempt is unknown, and both copies are identical.
 
 use crate::record::{ChallengeV1, Channel, IndexKey, Key, MessageV1, Record, TokenV1};
 use std::collections::BTreeMap;
@@ -25,14 +25,14 @@ use crate::secret::{Purpose, Sealed, SecretText};
 use crate::token_info;
 use crate::user::{ProviderName, Serial, TransactionId};
 
-pub const DELIVERY_SECONDS: u64 = 10;
+pub const DELIVERY_TIMEOUT_SECONDS: u64 = 10;
 /// Duration of a node's claim on a message. Must exceed the delivery timeout.
-const CLAIM_TTL_SECONDS: u64 = DELIVERY_SECONDS + 3;
+const CLAIM_TTL_SECONDS: u64 = DELIVERY_TIMEOUT_SECONDS + 3;
 /// Messages older than this are dropped.
 const MESSAGE_TTL_SECONDS: u64 = 120;
 
 /// Subject of the message that tells users the PIN of a token enrolled for them.
-const PIN_SUBJECT: &str = "Your new token";
+const PIN_EMAIL_SUBJECT: &str = "Your new token";
 const PIN_TEXT: &str = "The token <serial> was enrolled for you. Its PIN is: <otp>";
 
 #[derive(Debug)]
@@ -72,13 +72,13 @@ pub(crate) fn send(
         transaction: id.to_string(),
         wording: compose(cx, &recipient)?,
     };
-    // Background messages need no quota: each one follows a successful login.
+    // Messages sent in the background are exempt from the quota, because each one is triggered by a successful login.
     if mode == DeliveryMode::BeforeReply && channel != Channel::Push {
         Quota::for_token(serial, token).consume(cx, QuotaKind::Message)?;
     }
-    let exists = cx.view.unrecorded().record(&Key::Token(serial.clone())).is_some();
+    let exists = cx.view.untracked_state().record(&Key::Token(serial.clone())).is_some();
     let enrolled = (mode == DeliveryMode::BeforeReply && !exists).then(|| serial.clone());
-    enqueue(cx, PreparedMessage { channel, providers: names, content, enrolled }, mode)
+    enqueue(cx, PreparedMessage { channel, providers: names, content, enrolled_serial: enrolled }, mode)
 }
 
 #[derive(Debug)]
@@ -87,7 +87,7 @@ pub(crate) struct PreparedMessage {
     pub(crate) providers: Vec<ProviderName>,
     pub(crate) content: Content,
     /// A newly enrolled token, which is deleted if delivery fails.
-    pub(crate) enrolled: Option<Serial>,
+    pub(crate) enrolled_serial: Option<Serial>,
 }
 
 pub(crate) fn enqueue(
@@ -95,7 +95,7 @@ pub(crate) fn enqueue(
     prepared: PreparedMessage,
     mode: DeliveryMode,
 ) -> Result<(), Stop> {
-    let PreparedMessage { channel, providers: names, content, enrolled } = prepared;
+    let PreparedMessage { channel, providers: names, content, enrolled_serial: enrolled } = prepared;
     let id = &TransactionId::from(content.transaction.as_str());
     let sealed = seal(cx, id, &content)?;
     let now = cx.facts.now;
@@ -129,8 +129,8 @@ fn seal(cx: &mut Context<'_>, id: &TransactionId, content: &Content) -> Result<S
 
 /// Emails a user the PIN of a token that was enrolled for them.
 ///
-/// The leader sends it after a delay, by which time either the first OTP has been delivered or the token has been
-/// deleted.
+/// The leader sends the email after a delay, by which time either the first OTP has been delivered or the token has
+/// been deleted.
 ///
 /// # Errors
 /// Fails if the user has no email address.
@@ -148,7 +148,7 @@ pub(crate) fn send_pin_email(
     }
     let id = fresh_id(cx, 0)?;
     let text = MailText {
-        subject: Some(PIN_SUBJECT.into()),
+        subject: Some(PIN_EMAIL_SUBJECT.into()),
         body: Some(PIN_TEXT.into()),
         attributes: user.entry.attributes.clone(),
     };
@@ -241,14 +241,14 @@ fn delivery_failure_row(cx: &mut Context<'_>, serial: &Serial) -> AuditRowV1 {
     row
 }
 
-/// Lets the leader take over a message whose claim has expired.
+/// Lets the leader take over the delivery of a message once the previous sender's claim on it has expired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClaimMessage {
     pub id: TransactionId,
 }
 
 impl Request for ClaimMessage {
-    /// The message to deliver, or `None` if another node is handling it or already has.
+    /// The message to deliver, or `None` if another node is handling it or has already handled it.
     type Reply = Option<Box<OutgoingMessage>>;
     const AUDITED: bool = false;
 
@@ -285,7 +285,10 @@ impl Request for ClaimMessage {
 
 /// Returns the messages whose claim has expired, as candidates for [`ClaimMessage`].
 #[must_use]
-pub fn unclaimed(state: &dyn crate::state::StateRead, now: crate::time::UnixMillis) -> Vec<TransactionId> {
+pub fn unclaimed_messages(
+    state: &dyn crate::state::StateRead,
+    now: crate::time::UnixMillis,
+) -> Vec<TransactionId> {
     if state.index_len(&IndexKey::Outbox) == 0 {
         return Vec::new();
     }

@@ -1,7 +1,8 @@
 //! Remembers just enough about a user's password to find it in their next input.
 //!
-//! A tag is a keyed hash of a text's length plus eight bits of a keyed hash of the text. It is useless without the
-//! cluster key. Even with the key it cannot confirm a guess: one in 256 texts of the right length matches.
+//! A tag is made of two parts: a keyed hash of a string's length, and eight bits of a keyed hash of the string itself.
+//! A tag is useless without the cluster key. Even with the key, it cannot confirm a guess, because one in 256 strings
+//! of the right length matches.
 
 use std::sync::Arc;
 
@@ -13,11 +14,12 @@ use crate::secret::{Keyring, SealError};
 use crate::time::UnixMillis;
 use crate::user::Owner;
 
-/// How long the tag of an accepted password is kept. A login renews it after half that time.
-const ACCEPTED_SECONDS: u64 = 360 * 86_400;
-/// How long failed attempts are remembered, counted from the first.
-const ATTEMPTS_SECONDS: u64 = 15 * 60;
-const REJECTED_MAX: usize = 4;
+/// How long the tag that identifies an accepted password is kept. A login renews the tag once half of this time has
+/// passed.
+const ACCEPTED_TAG_TTL_SECONDS: u64 = 360 * 86_400;
+/// How long failed attempts are remembered, measured from the first failure.
+const FAILED_ATTEMPTS_TTL_SECONDS: u64 = 15 * 60;
+const REJECTED_HINTS_MAX: usize = 4;
 
 pub(super) struct Hints<'a> {
     owner: Arc<str>,
@@ -28,7 +30,7 @@ pub(super) struct Hints<'a> {
 }
 
 impl<'a> Hints<'a> {
-    /// Returns `None` if some members of the cluster cannot read the record yet.
+    /// Loads the user's password hints. Returns `None` if some cluster members do not support this record type yet.
     pub(super) fn load(cx: &mut Context<'a>, owner: &Owner) -> Option<Self> {
         if format_level(cx) < GUARDS_LEVEL {
             return None;
@@ -68,34 +70,37 @@ impl<'a> Hints<'a> {
     /// Records an ambiguous input. Returns true if it repeats the previous one.
     pub(super) fn record_input(&mut self, text: &str) -> Result<bool, SealError> {
         let tag = self.tag(text)?;
-        self.start_attempts();
+        self.start_attempt_window();
         Ok(self.current.last_input.replace(tag) == Some(tag))
     }
 
-    /// Records the resolver's answer for a candidate.
+    /// Records whether the resolver accepted a candidate password.
     pub(super) fn record_result(&mut self, candidate: &str, is_correct: bool) -> Result<(), SealError> {
         let tag = self.tag(candidate)?;
         if is_correct {
             self.current.accepted = Some(tag);
-            if self.current.expires_at < self.now.plus_seconds(ACCEPTED_SECONDS / 2) {
-                self.current.expires_at = self.now.plus_seconds(ACCEPTED_SECONDS);
+            if self.current.expires_at < self.now.plus_seconds(ACCEPTED_TAG_TTL_SECONDS / 2) {
+                self.current.expires_at = self.now.plus_seconds(ACCEPTED_TAG_TTL_SECONDS);
             }
         } else {
-            self.start_attempts();
+            self.start_attempt_window();
             self.current.rejected.insert(0, tag);
-            self.current.rejected.truncate(REJECTED_MAX);
+            self.current.rejected.truncate(REJECTED_HINTS_MAX);
         }
         Ok(())
     }
 
-    /// Records the password that authenticated the user, and forgets the attempts that led up to it.
+    /// Records the password that authenticated the user, and clears the attempts that preceded the successful login.
     pub(super) fn record_login(&mut self, password: &str) -> Result<(), SealError> {
         self.clear_attempts();
         self.record_result(password, true)
     }
 
-    fn start_attempts(&mut self) {
-        let end = *self.current.attempts_expire_at.get_or_insert(self.now.plus_seconds(ATTEMPTS_SECONDS));
+    fn start_attempt_window(&mut self) {
+        let end = *self
+            .current
+            .attempts_expire_at
+            .get_or_insert(self.now.plus_seconds(FAILED_ATTEMPTS_TTL_SECONDS));
         self.current.expires_at = self.current.expires_at.max(end);
     }
 

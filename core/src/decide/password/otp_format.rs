@@ -2,7 +2,7 @@
 
 use crate::record::{TokenType, TokenV1};
 
-/// The maximum number of characters to consider as an OTP. A Yubikey's has at most 64.
+/// The maximum number of characters to consider as an OTP. A YubiKey OTP has at most 64 characters.
 const OTP_CHARS_MAX: usize = 72;
 /// Longer OTPs from a remote server are not assumed to be numeric.
 const NUMERIC_CHARS_MAX: usize = 10;
@@ -24,7 +24,7 @@ pub(crate) struct OtpFormat {
 
 impl OtpFormat {
     /// The formats to assume if the user's token is not known.
-    pub(crate) const COMMON: [Self; 2] =
+    pub(crate) const COMMON_FORMATS: [Self; 2] =
         [Self { length: 6, alphabet: Alphabet::Digits }, Self { length: 8, alphabet: Alphabet::Digits }];
 
     /// Returns `None` if the token has no OTP that users type together with their password.
@@ -55,7 +55,7 @@ impl OtpFormat {
         Some(Self { length, alphabet })
     }
 
-    /// Returns true if `text` has one of the formats, or is one character short of the shortest.
+    /// Returns true if `text` matches one of the formats, or is one character shorter than the shortest format.
     pub(crate) fn any_fits(formats: &[Self], text: &str) -> bool {
         let chars = || text.chars().filter(|c| !c.is_whitespace());
         let count = chars().count();
@@ -64,7 +64,7 @@ impl OtpFormat {
         count > 0 && (lengths().any(|length| length == count) || lengths().min() == Some(count + 1))
     }
 
-    /// Returns true if `text` is long enough to be an OTP and has no foreign characters.
+    /// Returns true if `text` is long enough to be an OTP and contains only characters from this format's alphabet.
     pub(crate) fn matches(self, text: &str) -> bool {
         text.chars().count() >= self.length.max(1) && text.chars().all(|c| self.allows(c))
     }
@@ -83,12 +83,13 @@ impl OtpFormat {
 #[derive(Clone, Copy)]
 pub(super) struct PasswordPart<'t> {
     pub(super) text: &'t str,
-    /// False if the OTP could just as well start at another position.
+    /// False if another start position for the OTP is equally plausible.
     pub(super) is_likely: bool,
 }
 
-/// Removes one character after another from the OTP's end of `text`. Returns each with the text that remains.
-pub(super) fn splits(text: &str, password_first: bool) -> Vec<(char, &str)> {
+/// Removes characters one at a time from the side of `text` that contains the OTP. Returns each removed character
+/// together with the remaining text.
+pub(super) fn candidate_splits(text: &str, password_first: bool) -> Vec<(char, &str)> {
     let mut chars = text.chars();
     let remove = || {
         let removed = if password_first { chars.next_back() } else { chars.next() }?;
@@ -97,13 +98,14 @@ pub(super) fn splits(text: &str, password_first: bool) -> Vec<(char, &str)> {
     std::iter::from_fn(remove).take(OTP_CHARS_MAX).collect()
 }
 
-/// Strips what looks like an OTP, which may lack one character. Returns `None` if nothing does.
+/// Strips the part of `text` that looks like an OTP, even if that part is one character too short. Returns `None` if no
+/// part looks like an OTP.
 pub(super) fn split_by_format<'t>(
     text: &'t str,
     formats: &[OtpFormat],
     password_first: bool,
 ) -> Option<PasswordPart<'t>> {
-    let mut splits = splits(text, password_first);
+    let mut splits = candidate_splits(text, password_first);
     splits.retain(|(removed, _)| !removed.is_whitespace());
     let mut readings = Vec::new();
     for format in formats.iter().filter(|format| format.alphabet != Alphabet::Any) {

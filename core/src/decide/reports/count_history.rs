@@ -20,8 +20,8 @@ use crate::record::{IndexKey, Key, Record, ReportFloorsV1, TokenHead, TokenType,
 use crate::user::RealmName;
 use crate::view::TokenChange;
 
-/// Records token counts if a request changed them: `tokennum` in the audit row of administrative calls, and the report
-/// rows that policies require.
+/// Records the token counts if a request changed them. Sets `tokennum` in the audit row of an administrative call, and
+/// writes the report rows that policies require.
 pub(crate) fn record_count_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let changes: Vec<TokenChange> = cx.view.token_changes().into_iter().filter(affects_counts).collect();
     if changes.is_empty() {
@@ -31,7 +31,7 @@ pub(crate) fn record_count_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
         audit_token_count(cx, &changes);
     }
     let configuration = cx.view.configuration();
-    if !configuration.policies.has_active(Scope::Reporting) {
+    if !configuration.policies.has_active_policy(Scope::Reporting) {
         return Ok(());
     }
     // The method name is used only to label the report rows.
@@ -77,7 +77,7 @@ fn counted_realms(token: &TokenV1) -> Vec<RealmName> {
 
 /// Returns the total number of tokens in this node's state.
 pub(crate) fn token_count(cx: &Context<'_>) -> usize {
-    let state = cx.view.unrecorded();
+    let state = cx.view.untracked_state();
     TokenType::ALL.iter().map(|known| state.index_len(&IndexKey::TokensOfType(*known))).sum()
 }
 
@@ -96,14 +96,15 @@ fn audit_token_count(cx: &mut Context<'_>, changes: &[TokenChange]) {
         if detail.is_empty() { number.into() } else { format!("{detail}, {number}").into() };
 }
 
-/// Returns a realm's counts after the request. The reads are not preconditions, so a concurrent change may be missed.
+/// Returns a realm's counts after the request. The reads are not recorded as transaction preconditions, so a concurrent
+/// change may be missed.
 fn count(
     cx: &Context<'_>,
     realm: &RealmName,
     statuses: &BTreeSet<TokenStatus>,
     changes: &[TokenChange],
 ) -> Counts {
-    let state = cx.view.unrecorded();
+    let state = cx.view.untracked_state();
     let in_realm = |token: &Option<Arc<TokenV1>>| {
         token.as_deref().is_some_and(|token| is_in_realm(&TokenHead::from(token), realm))
     };
@@ -129,7 +130,7 @@ fn count(
     tally.counts(statuses)
 }
 
-/// Returns the statuses that policies report for a realm or [`NO_REALM`].
+/// Returns the token statuses that policies select for reporting, for a realm or [`NO_REALM`].
 ///
 /// Policies for the realm take precedence over wildcard policies. Policies with equal precedence are combined.
 pub(crate) fn reported_statuses(
@@ -140,9 +141,9 @@ pub(crate) fn reported_statuses(
     let lookup = Lookup {
         scope: Scope::Reporting,
         action: None,
-        set_only: false,
-        selection: Precedence::Strict,
-        all_conditions: false,
+        skip_false_actions: false,
+        precedence: Precedence::Strict,
+        check_all_conditions: false,
     };
     // Omit user and client, because the report does not depend on who changed the token.
     let subject = Subject { realm: Some(realm.as_str()), time: Some(local_time(cx)), ..Subject::default() };
@@ -275,7 +276,7 @@ mod tests {
 
     fn enroll(state: &mut TestState, serial: &str, login: &str) {
         state.caller.action = "admin/init".to_owned();
-        state.caller.administrator = Some(crate::decide::fixtures::root());
+        state.caller.administrator = Some(crate::decide::fixtures::root_admin());
         let (user, seed) = (UserParams::login(login), SeedSource { provided: None, generate: true });
         let init = Init { serial: Some(serial.to_owned()), seed, user, ..Init::default() };
         state.run(&init).unwrap();

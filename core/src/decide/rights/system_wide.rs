@@ -13,7 +13,8 @@ use crate::policy::catalogue::{Action, access, cluster, definitions};
 pub enum Right {
     /// A session is enough, because the call affects only the caller or returns nothing confidential.
     Session,
-    /// The request checks the permission itself, usually because only it knows the realms involved.
+    /// The request performs its own permission check, usually because the realms involved are only known while it is
+    /// being handled.
     CheckedByRequest,
     /// A global permission, checked by [`Permission`] before the call is processed.
     Global(&'static Action<bool>),
@@ -81,7 +82,7 @@ fn is_granted(cx: &mut Context<'_>, action: &Action<bool>) -> Result<bool, Stop>
     if action.scope == Scope::Cluster {
         return has_cluster_right(cx, action.name);
     }
-    if !configuration.policies.has_active(action.scope) {
+    if !configuration.policies.has_active_policy(action.scope) {
         return Ok(true);
     }
     let facts = cx.facts;
@@ -92,9 +93,10 @@ fn is_granted(cx: &mut Context<'_>, action: &Action<bool>) -> Result<bool, Stop>
 
 /// Returns true if the caller has a permission in scope `cluster`.
 ///
-/// This scope is enforced as soon as any administrator scope has an active policy, so that restrictions that predate it
-/// still hold. Administrators with read and write access to the configuration are always allowed, since they could edit
-/// the policies anyway. API keys are limited by their own scopes instead.
+/// This scope is enforced as soon as any administrator scope has an active policy, so that restrictions configured
+/// before the `cluster` scope was introduced still apply. Administrators with read and write access to the
+/// configuration are always allowed, since they could edit the policies anyway. API keys are limited by their own
+/// scopes instead.
 pub(crate) fn has_cluster_right(cx: &mut Context<'_>, action: &str) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
@@ -124,7 +126,7 @@ pub(crate) fn has_cluster_right(cx: &mut Context<'_>, action: &str) -> Result<bo
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::fixtures::{add_policy, add_policy_for, as_root, root};
+    use super::super::super::fixtures::{add_policy, add_policy_for, as_root, root_admin};
     use super::*;
     use crate::decide::admins::api_key;
     use crate::facts::Administrator;
@@ -192,7 +194,7 @@ mod tests {
             realm: api_key::REALM.to_owned(),
             resolver: crate::facts::API_KEY_RESOLVER_SPEC.into(),
         };
-        state.caller.administrator = Some(Administrator { resolver: root().resolver, ..key.clone() });
+        state.caller.administrator = Some(Administrator { resolver: root_admin().resolver, ..key.clone() });
         assert!(
             allowed_actions(&mut state).is_empty(),
             "the realm name alone does not make the caller an API key"

@@ -8,7 +8,7 @@ use super::granted_realms;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{
-    UserLookup, UserParams, UserResolution, identify, tokens_of, user_by_id,
+    UserLookup, UserParams, UserResolution, identify_user, tokens_of, user_by_id,
 };
 use crate::decision::Stop;
 use crate::policy::catalogue::Action;
@@ -32,7 +32,7 @@ pub struct Selection {
 pub struct SerialRange {
     /// `None` to start at the beginning.
     pub after: Option<Serial>,
-    /// `None` to continue to the end.
+    /// The last serial of the range, or `None` if the range has no upper bound.
     pub last: Option<Serial>,
 }
 
@@ -45,8 +45,8 @@ pub trait ChangesTokens: Request {
 #[derive(Clone, Debug)]
 pub struct SplitSelection {
     pub selection: Selection,
-    /// The required permissions; see [`ChangesTokens`]. If one is missing for a token, the result is a single batch
-    /// with just that token, so that the request fails before anything is changed.
+    /// The required permissions; see [`ChangesTokens`]. If the caller lacks any of these permissions for a selected
+    /// token, the result is a single batch with just that token, so that the request fails before anything is changed.
     pub actions: Vec<&'static Action<bool>>,
 }
 
@@ -62,12 +62,12 @@ pub struct SelectedTokens {
 pub struct ChangeCount {
     pub tokens: u32,
     /// Set if a serial or user was given but no token was changed.
-    pub missing: Option<NoMatch>,
+    pub missing: Option<UnmatchedSelector>,
 }
 
 /// The selector that matched no tokens, reported in `detail.message`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NoMatch {
+pub enum UnmatchedSelector {
     Serial(String),
     User(String),
 }
@@ -159,11 +159,11 @@ impl Selection {
 
     /// Resolves the selection, records the tokens as read and adds them to the audit row.
     ///
-    /// If both parameters are given, the result is the serial's matches followed by the user's tokens that match the
-    /// serial. Fails if the login is ambiguous.
+    /// If both parameters are given, the result is the tokens that match the serial, followed by the user's tokens that
+    /// match the serial. Fails if the login is ambiguous.
     pub fn resolve(&self, cx: &mut Context<'_>) -> Result<SelectedTokens, Stop> {
-        let user = identify(cx, &self.user)?;
-        let known = user.clone().known()?;
+        let user = identify_user(cx, &self.user)?;
+        let known = user.clone().into_known_user()?;
         let requested = self.serial_pattern();
         let mut serials =
             requested.map_or_else(Vec::new, |serial| select_by_serial(cx, serial, self.range.as_ref()));
@@ -186,8 +186,8 @@ impl Selection {
     #[must_use]
     pub fn count(&self, tokens: usize) -> ChangeCount {
         let missing = match (tokens, self.serial_pattern(), self.user.user.as_str()) {
-            (0, Some(serial), _) => Some(NoMatch::Serial(serial.to_owned())),
-            (0, None, user) if !user.is_empty() => Some(NoMatch::User(user.to_owned())),
+            (0, Some(serial), _) => Some(UnmatchedSelector::Serial(serial.to_owned())),
+            (0, None, user) if !user.is_empty() => Some(UnmatchedSelector::User(user.to_owned())),
             _ => None,
         };
         ChangeCount { tokens: u32::try_from(tokens).unwrap_or(u32::MAX), missing }
@@ -216,7 +216,7 @@ fn scan(
     let prefix = pattern.split('*').next().unwrap_or_default();
     let after = part.and_then(|part| part.after.as_ref()).map(Serial::as_str);
     let last = part.and_then(|part| part.last.as_ref()).map(Serial::as_str);
-    cx.view.unrecorded().tokens(after.unwrap_or(prefix), &mut |serial, _, token, _| {
+    cx.view.untracked_state().tokens(after.unwrap_or(prefix), &mut |serial, _, token, _| {
         if !serial.starts_with(prefix) || last.is_some_and(|last| serial > last) {
             return ControlFlow::Break(());
         }
@@ -250,7 +250,7 @@ pub(crate) fn audit_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(
     Ok(())
 }
 
-/// Adds the realms of a token to an audit row, unless the request names one.
+/// Adds the realms of a token to an audit row, unless the request specifies a realm.
 pub(crate) fn audit_realms(row: &mut AuditRowV1, token: &TokenV1) {
     if row.realm.is_empty() {
         let realms: Vec<&str> = token.realms.iter().map(RealmName::as_str).collect();
@@ -287,7 +287,7 @@ const AUDITED_TOKENS_MAX: usize = 32;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_token, four_tokens, selection};
+    use crate::decide::fixtures::{add_token, selection, state_with_four_tokens};
     use crate::decision::Refusal;
     use crate::policy::catalogue::admin;
     use crate::wildcard::matches_ignore_case;
@@ -324,7 +324,7 @@ mod tests {
             ("H1", "nobody", &["H1"]),
         ];
         for (serial, user, expected) in table {
-            let selected = four_tokens().run(&Probe(selection(serial, user))).unwrap();
+            let selected = state_with_four_tokens().run(&Probe(selection(serial, user))).unwrap();
             let serials: Vec<&str> = selected.serials.iter().map(Serial::as_str).collect();
             assert_eq!(serials, expected, "serial '{serial}' user '{user}'");
         }
@@ -332,7 +332,7 @@ mod tests {
 
     #[test]
     fn batches_cover_each_token_exactly_once() {
-        let mut state = four_tokens();
+        let mut state = state_with_four_tokens();
         for number in 0..2 * BATCH_SIZE {
             add_token(&mut state, &format!("M{number:05}"), None, &["corp"]);
         }
@@ -359,7 +359,7 @@ mod tests {
 
     #[test]
     fn ambiguous_login_is_rejected() {
-        let mut state = four_tokens();
+        let mut state = state_with_four_tokens();
         state.add_realm("corp", &["staff", "guests"]);
         state.add_user("guests", "alice", "u9");
         assert_eq!(state.run(&Probe(selection("", "alice"))), Err(Refusal::AmbiguousUser("alice".into())));
@@ -368,7 +368,7 @@ mod tests {
 
     #[test]
     fn the_audit_row_names_each_token_once() {
-        let mut state = four_tokens();
+        let mut state = state_with_four_tokens();
         state.run(&Probe(selection("H*", "alice"))).unwrap();
         assert_eq!(&*state.last_audit().serial, "H1 H2 H3");
         assert_eq!(&*state.last_audit().token_type, "HMAC");
@@ -378,8 +378,8 @@ mod tests {
     #[test]
     fn zero_count_reports_the_unmatched_selector() {
         let missing = |serial, user, tokens| selection(serial, user).count(tokens).missing;
-        assert_eq!(missing("S", "u", 0), Some(NoMatch::Serial("S".into())));
-        assert_eq!(missing("", "u", 0), Some(NoMatch::User("u".into())));
+        assert_eq!(missing("S", "u", 0), Some(UnmatchedSelector::Serial("S".into())));
+        assert_eq!(missing("", "u", 0), Some(UnmatchedSelector::User("u".into())));
         assert_eq!(missing("", "", 0), None);
         assert_eq!(missing("S", "u", 1), None);
     }

@@ -1,4 +1,4 @@
-//! Reports operations that used to need no permission and are denied after an upgrade.
+//! Reports operations that previously required no permission and are denied after an upgrade.
 
 use std::collections::BTreeSet;
 
@@ -8,13 +8,13 @@ use crate::user::PolicyName;
 
 /// Returns messages that describe the access lost by upgrading from a version without the `cluster` scope.
 ///
-/// This covers cluster operations and token changes that needed no permission. There is one message per affected
-/// policy, with the command that restores access. Administrators who appear in no policy are not listed. An extra
-/// message is added if no administrator could manage the cluster.
+/// This covers cluster operations and token changes that previously required no permission. There is one message per
+/// affected policy, with the command that restores access. Administrators who appear in no policy are not listed. An
+/// extra message is added if no administrator could manage the cluster.
 #[must_use]
 pub fn lost_access_warnings(policies: &PolicySet) -> Vec<String> {
     let mut messages = lost_cluster_access(policies);
-    messages.extend(lost_token_access(policies));
+    messages.extend(lost_token_access_warnings(policies));
     messages
 }
 
@@ -38,7 +38,7 @@ fn lost_cluster_access(policies: &PolicySet) -> Vec<String> {
     }
     let mut reported = BTreeSet::new();
     for policy in admin_policies(policies) {
-        let Some(users) = cluster_admins.missing(&policy.fields.user) else { continue };
+        let Some(users) = cluster_admins.missing_names(&policy.fields.user) else { continue };
         if !reported.insert(users.clone()) {
             continue;
         }
@@ -54,8 +54,8 @@ fn lost_cluster_access(policies: &PolicySet) -> Vec<String> {
     messages
 }
 
-/// Reports administrators who have realm permissions but lack `set`.
-fn lost_token_access(policies: &PolicySet) -> Vec<String> {
+/// Reports administrators who have realm permissions but lack the `set` permission.
+fn lost_token_access_warnings(policies: &PolicySet) -> Vec<String> {
     let mut messages = Vec::new();
     for policy in admin_policies(policies).filter(|policy| policy.scope == Some(Scope::Admin)) {
         let realms = names(&policy.fields.realm);
@@ -64,8 +64,9 @@ fn lost_token_access(policies: &PolicySet) -> Vec<String> {
             let other_realms = names(&other.fields.realm);
             other_realms.contains("*") || other_realms.is_superset(&realms)
         });
-        let Some(users) = Grantees::of(realm_policies).missing(&policy.fields.user) else { continue };
-        // A policy for specific users shadows wildcard policies, so it must include their realms too.
+        let Some(users) = Grantees::of(realm_policies).missing_names(&policy.fields.user) else { continue };
+        // A policy for specific users overrides the wildcard policies, so it must also include the realms of those
+        // policies.
         let wildcard_policies = set_policies().filter(|other| names(&other.fields.user).contains("*"));
         let realms: BTreeSet<&str> = realms
             .into_iter()
@@ -98,7 +99,7 @@ fn policies_granting<'a>(
 ) -> impl Iterator<Item = &'a Policy> {
     let grants = move |policy: &&Policy| match action {
         Some(action) => policy.grants(action),
-        None => policy.items().is_ok_and(|items| items.iter().any(|(key, _)| policy.grants(key))),
+        None => policy.parsed_actions().is_ok_and(|items| items.iter().any(|(key, _)| policy.grants(key))),
     };
     policies
         .iter()
@@ -129,7 +130,7 @@ impl<'a> Grantees<'a> {
     }
 
     /// Returns the names in `users` that are not in this set.
-    fn missing(&self, users: &str) -> Option<String> {
+    fn missing_names(&self, users: &str) -> Option<String> {
         let missing: Vec<&str> =
             Self::parse_names(users).into_iter().filter(|name| !self.has(name)).collect();
         (!missing.is_empty()).then(|| missing.join(", "))
@@ -141,7 +142,7 @@ fn names(column: &str) -> BTreeSet<&str> {
     column.split(',').map(str::trim).filter(|name| !name.is_empty()).collect()
 }
 
-/// Builds the command that creates a policy, adjusting the name if it is taken.
+/// Builds the CLI command that creates a policy. Picks a different policy name if `preferred_name` is taken.
 fn command(policies: &PolicySet, preferred_name: &str, columns: &[&str]) -> String {
     let sanitize = |c: char| if c.is_ascii_alphanumeric() { c } else { '_' };
     let mut name: String = preferred_name.chars().map(sanitize).collect();
@@ -177,13 +178,13 @@ mod tests {
         }))
     }
 
-    fn commands(policies: &[[&str; 5]]) -> Vec<String> {
+    fn suggested_commands(policies: &[[&str; 5]]) -> Vec<String> {
         let messages = lost_access_warnings(&compile(policies));
         let command = |text: String| text.split_once(": tessera policy set ").unwrap().1.to_owned();
         messages.into_iter().map(command).collect()
     }
 
-    const ROOT: [&str; 5] = ["root", "system", "*", "*", "admin"];
+    const ROOT_POLICY: [&str; 5] = ["root", "system", "*", "*", "admin"];
 
     #[test]
     fn no_warnings_for_unrestricted_administrators() {
@@ -191,7 +192,7 @@ mod tests {
         let tokens = ["tokens", "admin", "*", "*", "admin"];
         let read = ["reader", "system", "read", "*", "eve, bob"];
         let write = ["writer", "system", "write", "*", "bob, eve"];
-        for policies in [&[][..], &[users], &[ROOT], &[ROOT, tokens], &[read, write]] {
+        for policies in [&[][..], &[users], &[ROOT_POLICY], &[ROOT_POLICY, tokens], &[read, write]] {
             assert!(lost_access_warnings(&compile(policies)).is_empty(), "{policies:?}");
         }
     }
@@ -200,7 +201,7 @@ mod tests {
     fn suggests_a_command_per_affected_policy() {
         let helpdesk = ["helpdesk", "admin", "enable, set=false", "Office", "eve, *@helpdesk"];
         assert_eq!(
-            commands(&[ROOT, helpdesk]),
+            suggested_commands(&[ROOT_POLICY, helpdesk]),
             [
                 "helpdesk_cluster --scope cluster --action '*' --admin '*@helpdesk, eve'",
                 "helpdesk_set --scope admin --action set --realm office --admin '*@helpdesk, eve'",
@@ -209,7 +210,7 @@ mod tests {
         let cluster_policy = ["orders", "cluster", "backup", "*", "eve"];
         let set = ["set", "admin", "set", "office, lab", "*@helpdesk"];
         assert_eq!(
-            commands(&[ROOT, helpdesk, cluster_policy, set]),
+            suggested_commands(&[ROOT_POLICY, helpdesk, cluster_policy, set]),
             [
                 "helpdesk_cluster --scope cluster --action '*' --admin '*@helpdesk'",
                 "helpdesk_set --scope admin --action set --realm office --admin eve",
@@ -221,7 +222,7 @@ mod tests {
     fn cluster_lockout_is_reported_first() {
         let auditor = ["see", "audit", "view", "*", "o'neill, !bob"];
         assert_eq!(
-            commands(&[auditor, ["cluster", "authentication", "otppin=1", "*", "*"]]),
+            suggested_commands(&[auditor, ["cluster", "authentication", "otppin=1", "*", "*"]]),
             [
                 "cluster_ --scope cluster --action '*' --admin '*'",
                 r"see_cluster --scope cluster --action '*' --admin 'o'\''neill, !bob'",
@@ -229,14 +230,14 @@ mod tests {
         );
     }
 
-    /// A user-specific policy for one realm would shadow the wildcard policy for another.
+    /// A user-specific policy for one realm would shadow the wildcard policy for another realm.
     #[test]
     fn suggestion_preserves_wildcard_grants() {
         let all = ["all", "admin", "set", "lab", "*"];
         let eve = ["eve", "admin", "enable", "office", "eve"];
         let cluster_policy = ["orders", "cluster", "read", "*", "*"];
         assert_eq!(
-            commands(&[ROOT, cluster_policy, all, eve]),
+            suggested_commands(&[ROOT_POLICY, cluster_policy, all, eve]),
             ["eve_set --scope admin --action set --realm 'lab, office' --admin eve"]
         );
     }

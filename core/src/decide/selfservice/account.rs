@@ -20,7 +20,7 @@ use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decision::Stop;
 use crate::policy::Scope;
-use crate::policy::catalogue::enrollment::{FIDO2_RP_ID, MAXTOKEN, max_token_of_type};
+use crate::policy::catalogue::enrollment::{FIDO2_RP_ID, MAXTOKEN, max_token_action_for_type};
 use crate::policy::catalogue::selfservice::{DELETE, HISTORY};
 use crate::policy::catalogue::{Action, definitions};
 use crate::policy::value::ValueType;
@@ -46,7 +46,7 @@ pub struct Account {
     pub stage: SessionStage,
     /// The tokens, oldest first.
     pub tokens: Vec<OwnToken>,
-    /// The tokens that the user can verify as a second factor. They may be in another realm.
+    /// The tokens that the user can use as a second factor. They may be in another realm.
     pub second_factors: Vec<OwnToken>,
     pub actions: BTreeSet<&'static str>,
     /// The subset of `actions` reported to LinOTP's frontends.
@@ -166,8 +166,12 @@ impl SelfServiceAction for ShowAccount {
         }
         let mut type_limits = BTreeMap::new();
         for token_type in TokenType::ALL {
-            let limit =
-                named_value::<i64>(cx, Scope::Enrollment, &max_token_of_type(token_type.name()), target)?;
+            let limit = named_value::<i64>(
+                cx,
+                Scope::Enrollment,
+                &max_token_action_for_type(token_type.name()),
+                target,
+            )?;
             type_limits.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
         }
         let has_rp_id = value(cx, &FIDO2_RP_ID, target)?.is_some();
@@ -201,7 +205,8 @@ impl SelfServiceAction for ShowAccount {
     }
 }
 
-/// `userservice/usertokenlist`. Available after the password step, because it is needed to choose a second factor.
+/// `userservice/usertokenlist`. Available after the password step, because the user needs the token list to choose a
+/// second factor.
 #[derive(Clone, Copy, Debug)]
 pub struct ListTokens;
 
@@ -226,7 +231,7 @@ impl SelfServiceAction for AuthorizeHistoryView {
     type Reply = KnownUser;
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<KnownUser, Stop> {
-        session.require(cx, HISTORY.name)?;
+        session.require_permission(cx, HISTORY.name)?;
         cx.audit.success = true;
         Ok(session.user.clone())
     }

@@ -23,10 +23,10 @@ use crate::record::{SessionStage, TokenType, TokenV1};
 use crate::secret::SecretText;
 use crate::user::Serial;
 
-/// Changes one of the user's tokens. The reply is false only if a resync fails to match the two codes.
+/// Changes one of the user's tokens. The reply is false only if the two OTPs given for a resync do not match the token.
 #[derive(Clone, Debug)]
 pub struct ChangeToken {
-    /// Not needed for changes that apply to all tokens.
+    /// The serial of the token to change. Not needed for changes that apply to all tokens.
     pub serial: Option<String>,
     pub change: Change,
 }
@@ -49,9 +49,9 @@ pub enum Change {
     Description(Option<String>),
     /// Resynchronizes the token from two consecutive codes.
     Resync(Option<SecretText>, Option<SecretText>),
-    /// Resynchronizes whichever token matches, and unlocks it if permitted. Allowed after the password step, because an
-    /// out-of-sync token cannot complete a sign-in.
-    ResyncAny(SecretText, SecretText),
+    /// Resynchronizes whichever token matches, and unlocks it if permitted. This is allowed once the user has passed
+    /// the password step, because an out-of-sync token cannot complete a sign-in.
+    ResyncAnyToken(SecretText, SecretText),
 }
 
 impl Change {
@@ -69,7 +69,7 @@ impl Change {
             Self::Pin(_) | Self::AllPins(_) => (SET_OTP_PIN.name, true, Some(TokenEvent::PinChanged)),
             Self::DevicePin(_) => (SET_MOTP_PIN.name, true, Some(TokenEvent::PinChanged)),
             Self::Description(_) => (SET_DESCRIPTION.name, false, None),
-            Self::Resync(..) | Self::ResyncAny(..) => (RESYNC.name, false, None),
+            Self::Resync(..) | Self::ResyncAnyToken(..) => (RESYNC.name, false, None),
         }
     }
 }
@@ -78,14 +78,14 @@ impl SelfServiceAction for ChangeToken {
     type Reply = bool;
 
     fn is_allowed_at(&self, stage: SessionStage) -> bool {
-        stage == SessionStage::Password && matches!(self.change, Change::ResyncAny(..))
+        stage == SessionStage::Password && matches!(self.change, Change::ResyncAnyToken(..))
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<bool, Stop> {
         let (right, needs_factor, event) = self.change.requirements();
         cx.audit.serial = self.serial.as_deref().unwrap_or_default().into();
-        session.require(cx, right)?;
-        let tokens = match matches!(self.change, Change::AllPins(_) | Change::ResyncAny(..)) {
+        session.require_permission(cx, right)?;
+        let tokens = match matches!(self.change, Change::AllPins(_) | Change::ResyncAnyToken(..)) {
             true => session.tokens(cx)?,
             false => vec![session.token(cx, self.serial.as_deref())?],
         };
@@ -161,7 +161,7 @@ impl ChangeToken {
                     require_param(second.as_ref(), "otp2")?,
                 );
             }
-            Change::ResyncAny(first, second) => {
+            Change::ResyncAnyToken(first, second) => {
                 if !token.active || !resync(cx, serial, first, second)? {
                     return Ok(false);
                 }

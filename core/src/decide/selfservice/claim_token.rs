@@ -29,7 +29,7 @@ impl SelfServiceAction for ClaimToken {
     type Reply = ();
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<(), Stop> {
-        session.require(cx, ASSIGN.name)?;
+        session.require_permission(cx, ASSIGN.name)?;
         let (serial, user) =
             (Serial::from(required(self.serial.as_deref(), "serial")?.trim()), &session.user);
         cx.audit.serial = serial.as_str().into();
@@ -68,16 +68,16 @@ impl SelfServiceAction for ClaimToken {
 /// `userservice/getSerialByOtp`: finds the unassigned token in the user's realm that matches an OTP, without consuming
 /// the OTP.
 #[derive(Clone, Debug, Default)]
-pub struct FindUnassigned {
+pub struct FindUnassignedToken {
     pub otp: Option<SecretText>,
     pub token_type: Option<String>,
 }
 
-impl SelfServiceAction for FindUnassigned {
+impl SelfServiceAction for FindUnassignedToken {
     type Reply = Option<Serial>;
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Option<Serial>, Stop> {
-        session.require(cx, GET_SERIAL.name)?;
+        session.require_permission(cx, GET_SERIAL.name)?;
         let otp = required(self.otp.as_ref().map(SecretText::expose), "otp")?;
         let search = SerialByOtp {
             token_type: self.token_type.clone(),

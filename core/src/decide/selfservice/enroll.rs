@@ -38,7 +38,8 @@ pub enum EnrollmentStep {
         /// The token to delete once enrollment completes.
         replaces: Option<String>,
     },
-    /// `userservice/fido2_activate_begin`, or a restart in the portal: reissues the setup data for a pending token.
+    /// Reissues the setup data for a pending token. Used by `userservice/fido2_activate_begin`, and when the user
+    /// restarts an enrollment in the portal.
     Renew(Option<String>),
     /// `userservice/fido2_activate_finish`.
     Register {
@@ -129,7 +130,7 @@ fn pending_token(
 ) -> Result<(Serial, Arc<TokenV1>), Stop> {
     let (serial, token) = session.token(cx, serial)?;
     if !session.is_enrolling(&serial, &token) {
-        session.require(cx, &rights::enroll_action(TokenType::Fido2))?;
+        session.require_permission(cx, &rights::enroll_action(TokenType::Fido2))?;
         if token.token_type != TokenType::Fido2
             || token.token_type.rules().pending_state(&token.info).is_none()
         {
@@ -179,7 +180,7 @@ fn begin(
     let init = sanitize_params(cx, session, params)?;
     let token_type = init.requested_type()?;
     if let Some(right) = rights::activate_action(token_type) {
-        session.require(cx, right)?;
+        session.require_permission(cx, right)?;
     }
     let mut others = session.tokens(cx)?;
     let is_recovery_codes = token_type == TokenType::Tan;
@@ -188,7 +189,7 @@ fn begin(
             others.iter().find(|(_, token)| token.token_type == TokenType::Tan).cloned()
         }
         Some(serial) => {
-            session.require(cx, DELETE.name)?;
+            session.require_permission(cx, DELETE.name)?;
             Some(session.token(cx, Some(serial))?)
         }
         None => None,
@@ -225,7 +226,7 @@ fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Re
     required(params.token_type.as_deref(), "type")?;
     let (token_type, params) = (params.requested_type()?, params.clone());
     cx.audit.token_type = token_type.stored_name().into();
-    session.require(cx, &rights::enroll_action(token_type))?;
+    session.require_permission(cx, &rights::enroll_action(token_type))?;
     session.require_recent_mfa(cx)?;
     pending::discard(cx, &session.user, &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login])?;
     let mut init = Init {
@@ -260,15 +261,15 @@ fn sanitize_params(cx: &mut Context<'_>, session: &Session, params: &Init) -> Re
             );
             return Err(Refusal::NotAllowed(text).into());
         }
-        // Ignore a user-supplied seed, since anyone who knows it can compute the codes without the phone.
+        // Ignore a user-supplied seed, since anyone who knows the seed can compute the codes without the phone.
         init.seed = SeedSource::default();
     }
     apply_otp_policies(cx, session.policy_subject(), token_type, &mut init)?;
     Ok(init)
 }
 
-/// Applies the policies for OTP length, hash and time step. As in LinOTP, they are only defaults for HOTP but are
-/// enforced for TOTP.
+/// Applies the policies for OTP length, hash and time step. As in LinOTP, the policy values are enforced for TOTP
+/// tokens but only serve as defaults for HOTP tokens.
 fn apply_otp_policies(
     cx: &mut Context<'_>,
     target: PolicyTarget<'_>,
@@ -298,7 +299,8 @@ fn apply_otp_policies(
     Ok(())
 }
 
-/// For SMS and email tokens, returns the policy action that lets users choose an address, and the address on record.
+/// For SMS and email tokens, returns two values: the policy action that lets users choose an address, and the user's
+/// stored address.
 pub(super) fn stored_address(
     user: &KnownUser,
     token_type: TokenType,
@@ -318,7 +320,7 @@ fn activate_ocra(
     code: Option<&SecretText>,
 ) -> Result<EnrolledToken, Stop> {
     if !session.is_permitted(cx, ACTIVATE_QR2.name)? {
-        session.require(cx, ACTIVATE_OCRA2.name)?;
+        session.require_permission(cx, ACTIVATE_OCRA2.name)?;
     }
     let (serial, _) = session.token(cx, serial)?;
     let activation_code = Some(code.ok_or(Refusal::MissingParameter("activationcode"))?.clone());

@@ -34,7 +34,7 @@ pub struct LoginPageInfo {
     pub auto_enrolls: bool,
     pub footer: Option<Box<str>>,
     pub imprint: Option<Box<str>>,
-    pub privacy: Option<Box<str>>,
+    pub privacy_notice: Option<Box<str>>,
     pub helpdesk: Option<Box<str>>,
     /// A challenge for usernameless sign-in, if passkeys are configured.
     pub passkey: Option<PasskeyChallenge>,
@@ -69,12 +69,13 @@ impl LoginPageInfo {
             realms: settings.flag("selfservice.realmbox", false).then(|| realms.cloned().collect()),
             requires_mfa: allows(cx, any_user, MFA_LOGIN.name)?,
             has_code_field: allows(cx, any_user, MFA_3_FIELDS.name)?,
-            // LinOTP reads these two from the `selfservice` scope, although they take effect in `enrollment`.
+            // LinOTP reads these two policy actions from the `selfservice` scope, although they take effect in
+            // `enrollment`.
             auto_assigns: allows(cx, any_user, AUTOASSIGNMENT.name)?,
             auto_enrolls: allows(cx, any_user, AUTOENROLLMENT.name)?,
             footer: value(cx, &FOOTER_TEXT, any_user)?,
             imprint: value(cx, &IMPRINT_URL, any_user)?,
-            privacy: value(cx, &PRIVACY_NOTICE_URL, any_user)?,
+            privacy_notice: value(cx, &PRIVACY_NOTICE_URL, any_user)?,
             helpdesk: value(cx, &HELPDESK_TEXT, any_user)?,
             passkey: None,
         })

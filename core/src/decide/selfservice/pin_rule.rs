@@ -32,10 +32,10 @@ pub struct PinRule {
     pub min_length: usize,
     pub max_length: Option<usize>,
     /// The listed character classes: `c` letters, `n` digits, `s` special characters, `o` others.
-    pub groups: String,
+    pub character_classes: String,
     /// Whether every listed class is required, rather than at least one.
-    pub requires_all: bool,
-    pub forbids_other_classes: bool,
+    pub requires_all_classes: bool,
+    pub forbids_other_character_classes: bool,
 }
 
 impl PinRule {
@@ -45,9 +45,9 @@ impl PinRule {
         Ok(Self {
             min_length: length(value(cx, &OTP_PIN_MIN_LENGTH, target)?).unwrap_or(0),
             max_length: length(value(cx, &OTP_PIN_MAX_LENGTH, target)?),
-            groups: "cnso".chars().filter(|group| contents.contains(*group)).collect(),
-            requires_all: !contents.starts_with('+'),
-            forbids_other_classes: contents.starts_with(['+', '-']),
+            character_classes: "cnso".chars().filter(|group| contents.contains(*group)).collect(),
+            requires_all_classes: !contents.starts_with('+'),
+            forbids_other_character_classes: contents.starts_with(['+', '-']),
         })
     }
 
@@ -64,20 +64,21 @@ impl PinRule {
         if let Some(max) = self.max_length.filter(|max| length > *max) {
             return invalid(format!("the PIN is too long: the maximum is {max} characters"));
         }
-        if self.groups.is_empty() {
-            if self.forbids_other_classes {
+        if self.character_classes.is_empty() {
+            if self.forbids_other_character_classes {
                 return invalid(format!("policy action {} allows no characters", OTP_PIN_CONTENTS.name));
             }
             return Ok(());
         }
         let found = char_classes(settings, &pin)?;
-        if let Some(other) =
-            found.iter().find(|group| self.forbids_other_classes && !self.groups.contains(**group))
+        if let Some(other) = found
+            .iter()
+            .find(|group| self.forbids_other_character_classes && !self.character_classes.contains(**group))
         {
             return invalid(format!("the PIN must not contain {}", name(*other)));
         }
-        match self.groups.chars().find(|group| !found.contains(group)) {
-            Some(missing) if self.requires_all || found.is_empty() => {
+        match self.character_classes.chars().find(|group| !found.contains(group)) {
+            Some(missing) if self.requires_all_classes || found.is_empty() => {
                 invalid(format!("the PIN must contain {}", name(missing)))
             }
             Some(_) | None => Ok(()),
@@ -121,7 +122,7 @@ pub(super) fn set_pin(
     serial: &Serial,
     pin: &SecretText,
 ) -> Result<(), Stop> {
-    session.require(cx, SET_OTP_PIN.name)?;
+    session.require_permission(cx, SET_OTP_PIN.name)?;
     PinRule::of(cx, session.policy_subject())?.check(&cx.view.configuration().settings, pin)?;
     let scope = EnrollmentScope::of(cx, Some(&session.user), &UserParams::default());
     let pin = stored_pin(cx, &scope, serial, pin, PinStorage::default())?;

@@ -12,15 +12,18 @@ use crate::record::TokenType;
 
 /// Returns true if a matching policy enables the action.
 pub(super) fn allows(cx: &mut Context<'_>, target: PolicyTarget<'_>, action: &str) -> Result<bool, Stop> {
-    let lookup =
-        Lookup { set_only: true, selection: Precedence::Lazy, ..Lookup::strict(Scope::Selfservice, action) };
+    let lookup = Lookup {
+        skip_false_actions: true,
+        precedence: Precedence::Lazy,
+        ..Lookup::strict(Scope::Selfservice, action)
+    };
     let (configuration, subject) = (cx.view.configuration(), subject(cx, target)?);
     let found = configuration.policies.select(&lookup, &subject, cx)?;
-    Ok(found.iter().any(|found| found.policy.items().is_ok_and(|items| items.get(action).is_some())))
+    Ok(found.iter().any(|found| found.policy.parsed_actions().is_ok_and(|items| items.get(action).is_some())))
 }
 
-/// Returns the actions of the user's most specific policies. LinOTP's frontends offer only these, although actions from
-/// more general policies are also allowed.
+/// Returns the actions of the user's most specific policies. LinOTP's frontends offer only these actions, although
+/// actions from more general policies are also allowed.
 pub(super) fn most_specific_actions(
     cx: &mut Context<'_>,
     target: PolicyTarget<'_>,
@@ -28,7 +31,7 @@ pub(super) fn most_specific_actions(
     let lookup = Lookup { action: None, ..Lookup::strict(Scope::Selfservice, "") };
     let (configuration, subject) = (cx.view.configuration(), subject(cx, target)?);
     let found = configuration.policies.select(&lookup, &subject, cx)?;
-    let items = found.iter().filter_map(|found| found.policy.items().ok());
+    let items = found.iter().filter_map(|found| found.policy.parsed_actions().ok());
     Ok(items.flat_map(|items| items.iter().map(|(name, _)| name.to_owned())).collect())
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status;
-use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
+use crate::decide::directory::user::{KnownUser, UserParams, identify_user, tokens_of};
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
@@ -82,7 +82,7 @@ impl<E: SelfServiceAction> Request for InSession<E> {
 pub struct Session {
     pub(super) user: KnownUser,
     pub(super) kind: SessionKind,
-    /// Saved after the action if it has changed.
+    /// The session record. It is saved after the self-service action if it has changed.
     pub(super) record: SessionV1,
     key: Key,
 }
@@ -95,7 +95,8 @@ impl Session {
         let key = kind.key(secret);
         let record = Arc::unwrap_or_clone(sessions::get_unexpired(cx, &key).ok_or(Refusal::NoSession)?);
         // LinOTP's cookie is readable by scripts and appears in URLs, so it is bound to the client address. The
-        // portal's cookie is not bound: it has neither weakness, and a phone's address changes often.
+        // portal's cookie is not bound to an address, because it has neither weakness and a phone's IP address changes
+        // often.
         if *kind == SessionKind::Userservice && *record.client != cx.facts.caller.client {
             return Err(Refusal::NoSession.into());
         }
@@ -105,19 +106,20 @@ impl Session {
             res_conf: None,
         };
         let owns_session = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
-        let found = match identify(cx, &params)?.known() {
+        let found = match identify_user(cx, &params)?.into_known_user() {
             Ok(found) => found,
-            // Two Windows domains in one realm can share a login name. The user signed in with the domain.
+            // The login name alone can be ambiguous if the realm contains two Windows domains. The user specified the
+            // domain when signing in, so repeat the lookup in the session's resolver.
             Err(_) => {
                 let res_conf = Some(record.owner.resolver.resolver().to_string());
-                identify(cx, &UserParams { res_conf, ..params })?.known().ok().flatten()
+                identify_user(cx, &UserParams { res_conf, ..params })?.into_known_user().ok().flatten()
             }
         };
         let Some(user) = found.filter(owns_session) else {
             let unavailable = Refusal::Other("the resolver is unavailable".to_owned());
             return Err(if cx.resolver_unavailable { unavailable } else { Refusal::NoSession }.into());
         };
-        if !account_status::allows(cx, &user)? {
+        if !account_status::account_status_allows(cx, &user)? {
             return Err(Refusal::NoSession.into());
         }
         cx.session = Some(key.clone());
@@ -156,7 +158,7 @@ impl Session {
         PolicyTarget::user(&self.user)
     }
 
-    pub(super) fn auth<'a>(&'a self, cx: &Context<'a>) -> AuthContext<'a> {
+    pub(super) fn auth_context<'a>(&'a self, cx: &Context<'a>) -> AuthContext<'a> {
         AuthContext::direct(cx, self.kind.entry(), Some(&self.user))
     }
 
@@ -164,7 +166,7 @@ impl Session {
         allows(cx, self.policy_subject(), action)
     }
 
-    pub(super) fn require(&self, cx: &mut Context<'_>, action: &str) -> Result<(), Stop> {
+    pub(super) fn require_permission(&self, cx: &mut Context<'_>, action: &str) -> Result<(), Stop> {
         if self.is_permitted(cx, action)? {
             return Ok(());
         }
@@ -179,8 +181,8 @@ impl Session {
         self.record.setting_up.as_ref() == Some(serial) && is_pending(token)
     }
 
-    /// Returns the tokens this session can access, oldest first. Excludes enrollments started by other sessions, which
-    /// may be more strongly authenticated.
+    /// Returns the tokens this session can access, oldest first. Excludes enrollments started by other sessions,
+    /// because those sessions may have used stronger authentication.
     pub(super) fn tokens(&self, cx: &mut Context<'_>) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
         if self.record.stage == SessionStage::Password {
             return self.second_factors(cx);

@@ -6,7 +6,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status::{self, BlockReason};
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, split_login};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, split_login};
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::passkey::CheckPasskey;
 use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
@@ -41,7 +41,7 @@ pub enum Credentials {
 
 #[derive(Clone, Debug, Default)]
 pub struct SignInFields {
-    /// The login, possibly with its realm.
+    /// The login name, which may include a realm.
     pub login: String,
     pub realm: Option<String>,
     pub password: SecretText,
@@ -120,14 +120,15 @@ impl SignInFields {
         single_step: bool,
     ) -> Result<Option<(KnownUser, AuthLevel)>, Stop> {
         let Some(user) = self.user(cx)?.filter(is_regular_user) else {
-            cx.note_failure(FailureReason::UnknownUser);
+            cx.record_failure_reason(FailureReason::UnknownUser);
             return Ok(None);
         };
         if let Some(block_reason) = BlockReason::check_user(cx, &user)? {
             if block_reason == BlockReason::Expired && entry == EntryPoint::Portal {
-                // The sign-in fails either way. The directory's answer decides whether the portal says why.
+                // The sign-in fails regardless of the password. The result of the password check only determines
+                // whether the portal shows the reason.
                 password::verify(cx, &user, self.password.expose())?;
-                cx.verified = None;
+                cx.verified_subject = None;
             }
             block_reason.record(cx);
             return Ok(None);
@@ -135,7 +136,7 @@ impl SignInFields {
         // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would reveal
         // which names exist, and anyone who can reach the portal could block the user's other logins.
         if !password::verify(cx, &user, self.password.expose())?.is_correct() {
-            cx.note_failure(account_status::password_failure(cx, Some(&user)));
+            cx.record_failure_reason(account_status::password_failure(cx, Some(&user)));
             return Ok(None);
         }
         // The login page needs this before the user is known, so it cannot vary by user.
@@ -190,7 +191,7 @@ impl SignInFields {
                 false => in_realm(login, realm),
             });
         for params in chosen.map(|realm| in_realm(&self.login, realm)).into_iter().chain(qualified) {
-            if let UserResolution::Known(user) = identify(cx, &params)? {
+            if let UserResolution::Known(user) = identify_user(cx, &params)? {
                 return Ok(Some(user));
             }
         }

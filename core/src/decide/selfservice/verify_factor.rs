@@ -34,7 +34,7 @@ const PROMPT: &str = "Please enter your otp";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VerifyPurpose {
-    /// The second step of sign-in, or a later step-up.
+    /// The second step of sign-in, or a later step-up authentication.
     SignIn,
     /// `verify`: checks that a token works.
     Test,
@@ -51,7 +51,7 @@ pub enum VerifyStep {
     /// Submits an OTP or a passkey assertion.
     Answer(SecretText),
     /// Collects a response that the phone sent directly to the server.
-    Collect,
+    CollectPhoneResponse,
 }
 
 #[derive(Clone, Debug)]
@@ -82,7 +82,7 @@ pub struct FactorPrompt {
     pub challenge: Option<ChallengeReply>,
     /// The prompt for a token that needs no challenge.
     pub prompt: &'static str,
-    /// The token types that can respond.
+    /// The token types that the user can respond with.
     pub types: Vec<TokenType>,
 }
 
@@ -126,7 +126,7 @@ impl SelfServiceAction for VerifyFactor {
             VerifyStep::Answer(_) if self.purpose != VerifyPurpose::SignIn => self.transaction.clone(),
             VerifyStep::Answer(_) if !is_userservice_login && self.transaction.is_none() => None,
             // Accept only this session's transaction, because any other belongs to a different login.
-            VerifyStep::Answer(_) | VerifyStep::Collect => session_transaction,
+            VerifyStep::Answer(_) | VerifyStep::CollectPhoneResponse => session_transaction,
         };
         let transaction = transaction.as_deref();
         let tokens = self.tokens(cx, session, transaction)?;
@@ -143,7 +143,7 @@ impl SelfServiceAction for VerifyFactor {
             VerifyStep::Answer(submitted) => {
                 self.check_response(cx, session, &tokens, submitted, transaction)?
             }
-            VerifyStep::Collect => collect_phone_response(cx, session, &tokens, transaction)?,
+            VerifyStep::CollectPhoneResponse => collect_phone_response(cx, session, &tokens, transaction)?,
         };
         let mut outcome = VerifyOutcome { accepted: verdict.accepted, ..VerifyOutcome::default() };
         if let [(serial, token)] = tokens.as_slice() {
@@ -223,17 +223,17 @@ impl VerifyFactor {
         let is_unfinished = token.token_type.rules().pending_state(&token.info).is_some();
         match (self.purpose, rights::activate_action(token.token_type)) {
             (VerifyPurpose::FinishOcra, _) if token.token_type == TokenType::Ocra2 => {
-                session.require(cx, &rights::enroll_action(TokenType::Ocra2))
+                session.require_permission(cx, &rights::enroll_action(TokenType::Ocra2))
             }
             // Anyone who knows the serial can pair LinOTP's app, so activation is the step that adds a login method.
             (VerifyPurpose::Activate | VerifyPurpose::Test, Some(right)) if is_unfinished => {
-                session.require(cx, right)?;
+                session.require_permission(cx, right)?;
                 session.require_recent_mfa(cx)
             }
-            (VerifyPurpose::Activate, Some(right)) => session.require(cx, right),
+            (VerifyPurpose::Activate, Some(right)) => session.require_permission(cx, right),
             (VerifyPurpose::Activate | VerifyPurpose::FinishOcra, _) => Err(unsupported.into()),
             (VerifyPurpose::Test | VerifyPurpose::SignIn, _) if is_unverified(&token.info) => Ok(()),
-            (VerifyPurpose::Test | VerifyPurpose::SignIn, _) => session.require(cx, VERIFY.name),
+            (VerifyPurpose::Test | VerifyPurpose::SignIn, _) => session.require_permission(cx, VERIFY.name),
         }
     }
 
@@ -249,7 +249,7 @@ impl VerifyFactor {
             let active_token =
                 TokenV1 { active: token.active || is_unverified(&token.info), ..TokenV1::clone(token) };
             if let Some(reason) = unusable_reason(cx, serial, &active_token) {
-                cx.note_failure(reason.reason().unwrap_or(FailureReason::NoMatchingToken));
+                cx.record_failure_reason(reason.reason().unwrap_or(FailureReason::NoMatchingToken));
                 continue;
             }
             // Set a message only for devices with a display. For SMS tokens, it would replace the text from the policy.
@@ -272,13 +272,13 @@ impl VerifyFactor {
             to_challenge.push(TokenToChallenge {
                 serial: serial.clone(),
                 token: token.clone(),
-                prepared: None,
+                prepared_challenge: None,
             });
         }
         if to_challenge.is_empty() {
             return Ok(Verdict::default());
         }
-        let auth = session.auth(cx);
+        let auth = session.auth_context(cx);
         let challenge = challenge::create(cx, &to_challenge, auth, &options)?;
         cx.audit.action_detail = CHALLENGE_CREATED.into();
         Ok(Verdict { challenge: Some(challenge), ..Verdict::default() })
@@ -307,11 +307,11 @@ impl VerifyFactor {
             .iter()
             .any(|(_, token)| without_pin::effective_token(cx, token).token_type == TokenType::Push);
         if submitted.expose().trim().is_empty() || (is_other_transaction && is_push) {
-            cx.note_failure(FailureReason::UnreadableInput);
+            cx.record_failure_reason(FailureReason::UnreadableInput);
             return Ok(Verdict::default());
         }
         let serials: Vec<Serial> = tokens.iter().map(|(serial, _)| serial.clone()).collect();
-        let auth = session.auth(cx);
+        let auth = session.auth_context(cx);
         without_pin::check(cx, auth, &serials, submitted, transaction)
     }
 }
@@ -323,7 +323,7 @@ fn challenges(
     token: (&Serial, &TokenV1),
     transaction: Option<&str>,
 ) -> Vec<StoredChallenge> {
-    let auth = session.auth(cx);
+    let auth = session.auth_context(cx);
     origin::eligible_challenges(cx, (auth, Responder::Client), token, transaction)
 }
 
@@ -344,7 +344,7 @@ fn collect_phone_response(
         }
         if effective_type == TokenType::Push {
             // This consumes the confirmation.
-            let auth = session.auth(cx);
+            let auth = session.auth_context(cx);
             return without_pin::check(
                 cx,
                 auth,
@@ -359,7 +359,7 @@ fn collect_phone_response(
         }
         return Ok(accept_with_detail(cx, "confirmed on the phone"));
     }
-    cx.note_failure(FailureReason::PushNotConfirmed);
+    cx.record_failure_reason(FailureReason::PushNotConfirmed);
     Ok(Verdict::default())
 }
 
@@ -370,8 +370,8 @@ pub struct PollChallenges {
     pub transaction: Option<String>,
     /// `use_offline`: whether to return data for offline use.
     pub offline: bool,
-    /// Whether this is part of a sign-in. If so, the password suffices, and only the session's own transaction is
-    /// visible.
+    /// Whether this is part of a sign-in. If so, the session only needs to have passed the password step, and only the
+    /// session's own transaction is visible.
     pub is_sign_in: bool,
 }
 
@@ -379,8 +379,8 @@ pub struct PollChallenges {
 pub struct PollResult {
     /// The unexpired challenges, answered ones first.
     pub challenges: Vec<ChallengeStatus>,
-    /// Whether the phone has responded for this session. If so, the next step is [`VerifyStep::Collect`].
-    pub can_collect: bool,
+    /// Whether the phone has responded for this session. If so, the next step is [`VerifyStep::CollectPhoneResponse`].
+    pub phone_has_responded: bool,
 }
 
 impl SelfServiceAction for PollChallenges {
@@ -404,13 +404,16 @@ impl SelfServiceAction for PollChallenges {
             for found in challenges(cx, session, (&serial, &token), requested) {
                 let mut status = status(&found, token.token_type.stored_name());
                 let is_answered = status.valid && !status.open;
-                result.can_collect |= is_answered
+                result.phone_has_responded |= is_answered
                     && requested == own_id
                     && responds_out_of_band(without_pin::effective_token(cx, &token).token_type);
                 if self.offline && is_answered {
-                    let data =
-                        crate::decide::login::offline::data_for_token(cx, Some(&session.user), &serial)?;
-                    status.offline = data.map(|data| data.info);
+                    let data = crate::decide::login::offline::offline_data_for_token(
+                        cx,
+                        Some(&session.user),
+                        &serial,
+                    )?;
+                    status.offline_data = data.map(|data| data.info);
                 }
                 result.challenges.push(status);
             }

@@ -20,7 +20,7 @@ const NOTICES_MAX: usize = 30;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum QuotaKind {
     Prompt,
-    /// An SMS, an email or a call with an OTP or a link.
+    /// An SMS, email or voice call that delivers an OTP or a link.
     Message,
     /// An email about a change to the user's tokens.
     Notice,
@@ -67,8 +67,8 @@ impl Quota {
         Ok(())
     }
 
-    /// Records an answered challenge and refunds one message. Resetting the whole quota would let an attacker answer
-    /// one code on their own phone and then send many more to other numbers.
+    /// Records an answered challenge and credits one message back to the quota. Resetting the whole quota would let an
+    /// attacker answer one challenge on their own phone and then send many more messages to other numbers.
     pub(crate) fn record_answer(self, cx: &mut Context<'_>) {
         self.change(cx, |quota| {
             quota.prompts.clear();
@@ -93,7 +93,8 @@ impl Quota {
     }
 
     fn read(&self, cx: &mut Context<'_>) -> Option<QuotaV1> {
-        // A transaction's read set is written to the log, and older members cannot decode this key.
+        // A transaction's read set is written to the log, and members that run an older version cannot decode the key
+        // of the quota record.
         if format_level(cx) < GUARDS_LEVEL {
             return None;
         }

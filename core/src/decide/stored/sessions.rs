@@ -5,7 +5,7 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
-use crate::context::{Context, SESSIONS_LEVEL, format_level};
+use crate::context::{Context, SESSIONS_FORMAT_LEVEL, format_level};
 use crate::decide::directory::user::KnownUser;
 use crate::decision::Refusal;
 use crate::record::{EntryPoint, IndexKey, Key, Record, SessionStage, SessionV1};
@@ -49,7 +49,7 @@ impl SessionKind {
 /// The secret of a new session, for a cookie or a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IssuedSession {
-    /// 64 hexadecimal digits.
+    /// The session secret, as 64 hexadecimal digits.
     pub secret: SecretText,
     pub expires_at: UnixMillis,
 }
@@ -71,7 +71,7 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: SessionStage, secon
 
 /// Fails unless every cluster member can read session records.
 pub(crate) fn require_session_support(cx: &mut Context<'_>) -> Result<(), Refusal> {
-    if format_level(cx) < SESSIONS_LEVEL {
+    if format_level(cx) < SESSIONS_FORMAT_LEVEL {
         return Err(Refusal::Other(
             "self-service will be available once all nodes run this version".to_owned(),
         ));
@@ -103,7 +103,7 @@ pub(crate) fn get_unexpired(cx: &mut Context<'_>, key: &Key) -> Option<Arc<Sessi
     (cx.facts.now < session.expires_at).then_some(session)
 }
 
-/// Returns a user's unexpired sessions and links.
+/// Returns a user's unexpired sessions and enrollment links.
 pub(crate) fn list_by_owner(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Key, Arc<SessionV1>)> {
     let keys = cx.view.index(&IndexKey::SessionsOfOwner(owner.clone()));
     keys.into_iter().filter_map(|key| get_unexpired(cx, &key).map(|session| (key, session))).collect()

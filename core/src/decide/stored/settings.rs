@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// The key of the configuration's last-modified timestamp.
 pub(crate) const MODIFIED_KEY: &str = "Config";
 
-pub(crate) fn set_plain(cx: &mut Context<'_>, key: &str, value: &str) {
+pub(crate) fn set_plaintext_setting(cx: &mut Context<'_>, key: &str, value: &str) {
     let setting = SettingV1 {
         value: SettingValue::Plain(value.into()),
         kind: Box::default(),
@@ -41,7 +41,7 @@ pub(crate) fn remove_setting(cx: &mut Context<'_>, key: &str) {
 /// Updates the configuration's last-modified timestamp, which monitoring reports.
 pub(crate) fn mark_modified(cx: &mut Context<'_>) {
     let text = format_timestamp(cx.facts.now);
-    set_plain(cx, MODIFIED_KEY, &text);
+    set_plaintext_setting(cx, MODIFIED_KEY, &text);
 }
 
 /// Formats as `YYYY-MM-DD HH:MM:SS.mmm000` in UTC.

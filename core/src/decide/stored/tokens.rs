@@ -5,7 +5,7 @@ use crate::decide::usage::lockout;
 use crate::record::{IndexKey, Key, TokenV1};
 use crate::user::Serial;
 
-/// Removes a token, its usage and its challenges.
+/// Removes a token, its usage record and its challenges.
 pub(crate) fn remove_token(cx: &mut Context<'_>, serial: &Serial) {
     for challenge in cx.view.index(&IndexKey::ChallengesOfToken(serial.clone())) {
         cx.view.delete(challenge);
@@ -16,7 +16,7 @@ pub(crate) fn remove_token(cx: &mut Context<'_>, serial: &Serial) {
     cx.view.delete(Key::Token(serial.clone()));
 }
 
-/// Applies `change` to a token and writes it back if it differs.
+/// Applies `change` to a token and writes it back if the token was modified.
 pub(crate) fn change_token(cx: &mut Context<'_>, serial: &Serial, change: impl FnOnce(&mut TokenV1)) {
     let Some(stored) = cx.view.token(serial) else { return };
     let mut token = TokenV1::clone(&stored);
@@ -31,7 +31,7 @@ pub(crate) fn clear_failures(cx: &mut Context<'_>, serial: &Serial) {
     let stored = cx.view.usage(serial);
     if lockout::has_failures(&stored) {
         let mut usage = crate::record::UsageV1::clone(&stored);
-        lockout::clear(&mut usage);
+        lockout::clear_lockout(&mut usage);
         cx.view.put_usage(serial, usage);
     }
 }

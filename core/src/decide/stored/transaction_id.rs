@@ -31,8 +31,9 @@ pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<Transact
 }
 
 fn random_numeric_id(random: &mut Random, length: u32) -> TransactionId {
-    let digit =
-        |random: &mut Random, from: u32| char::from_digit(from + random.below(10 - from), 10).unwrap_or('1');
+    let digit = |random: &mut Random, from: u32| {
+        char::from_digit(from + random.next_below(10 - from), 10).unwrap_or('1')
+    };
     let first = digit(random, 1);
     let rest = (1..length).map(|_| digit(random, 0));
     TransactionId::from(std::iter::once(first).chain(rest).collect::<String>())

@@ -16,7 +16,7 @@ pub use self::cluster::{
     BACKUP_AGE_DAYS_MAX, CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, NodeFacts, check_cluster,
 };
 pub use self::finding::{
-    Administrators, Certificate, Finding, PolicyRisk, SafeDefault, Severity, SharedResolver, Tokens,
+    Administrators, AffectedTokens, Certificate, Finding, PolicyRisk, SafeDefault, Severity, SharedResolver,
 };
 pub use self::tokens::check_tokens;
 use crate::configuration::Configuration;
@@ -30,7 +30,7 @@ pub struct ViewFindings;
 
 impl Request for ViewFindings {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         cx.audit.success = true;
@@ -47,8 +47,8 @@ impl Request for CheckConfiguration {
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
     /// Slow because it lists the users of every resolver in the admin realm.
-    const SLOW: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const NEEDS_LONG_TIMEOUT: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
         let configuration = cx.view.configuration();
@@ -63,8 +63,8 @@ impl Request for CheckConfiguration {
 }
 
 fn permissive_settings(Configuration { settings, .. }: &Configuration) -> Vec<Finding> {
-    let unknown_user = settings.passes_unknown_users().then_some(Finding::PassOnUserNotFound);
-    let no_token = settings.passes_users_without_token().then_some(Finding::PassOnUserNoToken);
+    let unknown_user = settings.accepts_unknown_users().then_some(Finding::PassOnUserNotFound);
+    let no_token = settings.allows_users_without_token().then_some(Finding::PassOnUserNoToken);
     unknown_user.into_iter().chain(no_token).collect()
 }
 

@@ -1,7 +1,7 @@
 //! Cluster maintenance: history retention, format level and log levels.
 
 use crate::context::{Context, Request, format_level};
-use crate::decide::stored::settings::{remove_setting, set_plain};
+use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
 use crate::record::{HistoryAnchorV1, Key, Record};
 
@@ -89,12 +89,12 @@ impl Request for SetLogLevel {
         };
         match self.level {
             0 => remove_setting(cx, &key),
-            1..=9 => set_plain(cx, &key, "trace"),
-            10..=19 => set_plain(cx, &key, "debug"),
-            20..=29 => set_plain(cx, &key, "info"),
-            30..=39 => set_plain(cx, &key, "warn"),
-            40..=49 => set_plain(cx, &key, "error"),
-            50.. => set_plain(cx, &key, "off"),
+            1..=9 => set_plaintext_setting(cx, &key, "trace"),
+            10..=19 => set_plaintext_setting(cx, &key, "debug"),
+            20..=29 => set_plaintext_setting(cx, &key, "info"),
+            30..=39 => set_plaintext_setting(cx, &key, "warn"),
+            40..=49 => set_plaintext_setting(cx, &key, "error"),
+            50.. => set_plaintext_setting(cx, &key, "off"),
         }
         Ok(())
     }

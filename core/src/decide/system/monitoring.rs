@@ -63,7 +63,7 @@ impl Request for CountTokens {
         let mut summary = TokenCounter::default();
         let mut tallies: Vec<(RealmName, TokenCounter)> =
             realms.into_iter().map(|realm| (realm, TokenCounter::default())).collect();
-        for_each_token(cx.view.unrecorded(), &mut |_, token| {
+        for_each_token(cx.view.untracked_state(), &mut |_, token| {
             let mut counted = false;
             for (realm, tally) in &mut tallies {
                 if is_in_realm(token, realm) {
@@ -88,12 +88,12 @@ pub struct CountConfig;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConfigStats {
     pub now: UnixMillis,
-    /// Entries that `system/getConfig` lists.
+    /// Number of entries that `system/getConfig` returns.
     pub total: usize,
     pub ldap: usize,
     /// SQL resolvers, including those for local administrators and imported users.
-    pub sql: usize,
-    pub passwd: usize,
+    pub sql_resolvers: usize,
+    pub passwd_resolvers: usize,
     pub policies: usize,
     pub realms: usize,
     /// Entries that are not part of a resolver, policy or realm. LinOTP calls this `netto`.
@@ -114,8 +114,8 @@ impl Request for CountConfig {
             now: cx.facts.now,
             total: flat_config(&configuration).len(),
             ldap: count_of(ResolverKind::Ldap),
-            sql: count_of(ResolverKind::Sql),
-            passwd: count_of(ResolverKind::Passwd),
+            sql_resolvers: count_of(ResolverKind::Sql),
+            passwd_resolvers: count_of(ResolverKind::Passwd),
             policies: configuration.policies.iter().count(),
             realms: configuration.realms.len(),
             settings: configuration.settings.iter().count(),
@@ -157,7 +157,7 @@ pub enum LicenseUsage {
     /// No license is installed, and none is required.
     None,
     Invalid(String),
-    /// The licensed volume and its usage, or `None` if the license has no limit.
+    /// The licensed limit and the current usage, or `None` if the license has no limit.
     Valid(Option<(Volume, u64)>),
 }
 
@@ -173,7 +173,7 @@ impl Request for CheckLicense {
         if let Some(problem) = license_problem(cx, &license)? {
             return Ok(LicenseUsage::Invalid(problem));
         }
-        let state = cx.view.unrecorded();
+        let state = cx.view.untracked_state();
         Ok(LicenseUsage::Valid(license.volume().map(|volume| (volume, count_usage(state, volume)))))
     }
 }
@@ -225,7 +225,7 @@ impl Request for CountActiveUsers {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let visible = visible_realms(cx, &ACTIVE_USERS, &self.realms)?;
-        let state = cx.view.unrecorded();
+        let state = cx.view.untracked_state();
         let mut all_owners: BTreeSet<Owner> = BTreeSet::new();
         let mut counts = UserCounts::new();
         for realm in visible {
@@ -261,7 +261,7 @@ mod tests {
         state
     }
 
-    fn numbers(counts: &Counts) -> Vec<(&'static str, u64)> {
+    fn named_counts(counts: &Counts) -> Vec<(&'static str, u64)> {
         counts.iter().map(|(status, count)| (status.name(), *count)).collect()
     }
 
@@ -271,9 +271,12 @@ mod tests {
         let request =
             CountTokens { realms: "corp,lab,nowhere".to_owned(), status: "unassigned&active".to_owned() };
         let found = state.run(&request).unwrap();
-        assert_eq!(numbers(&found.summary), [("total", 3), ("active&unassigned", 1), ("total users", 1)]);
+        assert_eq!(
+            named_counts(&found.summary),
+            [("total", 3), ("active&unassigned", 1), ("total users", 1)]
+        );
         let realms: Vec<_> =
-            found.realms.iter().map(|(realm, counts)| (realm.as_str(), numbers(counts))).collect();
+            found.realms.iter().map(|(realm, counts)| (realm.as_str(), named_counts(counts))).collect();
         assert_eq!(
             realms,
             [
@@ -282,7 +285,7 @@ mod tests {
             ]
         );
         let all = state.run(&CountTokens { realms: "*".to_owned(), ..CountTokens::default() }).unwrap();
-        assert_eq!(numbers(&all.summary), [("total", 4), ("total users", 1)]);
+        assert_eq!(named_counts(&all.summary), [("total", 4), ("total users", 1)]);
         assert_eq!(all.realms.last().map(|(realm, _)| realm.as_str()), Some("/:no realm:/"));
         assert!(state.run(&CountTokens { status: "lost".to_owned(), ..CountTokens::default() }).is_err());
         let unknown = CountTokens { realms: "nowhere".to_owned(), ..CountTokens::default() };
@@ -296,7 +299,7 @@ mod tests {
             assert!(TokenStatus::is_contradictory(status), "{status}");
             let request = CountTokens { realms: "corp".to_owned(), status: status.to_owned() };
             let summary = state().run(&request).unwrap().summary;
-            assert_eq!(numbers(&summary), [("total", 2), ("total users", 1)], "{status}");
+            assert_eq!(named_counts(&summary), [("total", 2), ("total users", 1)], "{status}");
         }
         for status in ["active&assigned", "active&active", "lost&active&inactive", "total", ""] {
             assert!(!TokenStatus::is_contradictory(status), "{status}");

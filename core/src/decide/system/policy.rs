@@ -58,7 +58,7 @@ pub struct SetPolicy {
 pub struct DelPolicy {
     /// `name`: a comma-separated list of policy names.
     pub name: Option<String>,
-    /// Skips the lockout check.
+    /// Skips the check that prevents administrators from locking themselves out.
     pub enforce: bool,
 }
 
@@ -91,12 +91,12 @@ impl ImportedPolicies {
 }
 
 /// Writes policies, checking each one against the earlier changes in the same request.
-struct Writer {
+struct PolicyWriter {
     configuration: Arc<Configuration>,
     changed: PolicyChanges,
 }
 
-impl Writer {
+impl PolicyWriter {
     fn new(cx: &mut Context<'_>) -> Self {
         Self { configuration: cx.view.configuration(), changed: PolicyChanges::new() }
     }
@@ -141,7 +141,7 @@ impl Writer {
             return Err(invalid(cause.to_string()).into());
         }
         let strict = self.configuration.settings.validates_policy_actions();
-        if let Ok(items) = policy.items() {
+        if let Ok(items) = policy.parsed_actions() {
             check_actions(&policy.fields.scope, items, strict)
                 .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
         }
@@ -191,7 +191,7 @@ fn redacted_error(error: &InvalidAction, action: &str) -> String {
         InvalidAction::Unknown { .. }
         | InvalidAction::Scope(_)
         | InvalidAction::MissingValue(_)
-        | InvalidAction::Value { .. } => error.to_string(),
+        | InvalidAction::InvalidValue { .. } => error.to_string(),
     }
 }
 
@@ -262,7 +262,7 @@ impl SetPolicy {
 
 impl Request for SetPolicy {
     type Reply = String;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;
@@ -274,7 +274,7 @@ impl Request for SetPolicy {
                 return Err(Refusal::MissingParameter(name).into());
             }
         }
-        Writer::new(cx).write(cx, name, self.record(), self.enforce)?;
+        PolicyWriter::new(cx).write(cx, name, self.record(), self.enforce)?;
         mark_modified(cx);
         cx.audit.success = true;
         Ok(name.to_owned())
@@ -284,17 +284,17 @@ impl Request for SetPolicy {
 impl Request for DelPolicy {
     /// The names of the deleted policies.
     type Reply = Vec<String>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<String>, Stop> {
         let missing = || Refusal::Other("the 'name' parameter is missing".to_owned());
         let names = self.name.as_deref().filter(|names| !names.trim().is_empty()).ok_or_else(missing)?;
         let names: Vec<&str> = names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
         if let Some(invalid) = names.iter().find(|name| !is_valid_name(name)) {
-            return Err(Refusal::PolicyName(invalid.chars().take(NAME_BYTES_MAX).collect()).into());
+            return Err(Refusal::InvalidPolicyName(invalid.chars().take(NAME_BYTES_MAX).collect()).into());
         }
         cx.note(&names.join(", "));
-        let mut writer = Writer::new(cx);
+        let mut writer = PolicyWriter::new(cx);
         let mut deleted = Vec::new();
         for name in names {
             if writer.delete(cx, name, self.enforce)? {
@@ -311,12 +311,12 @@ impl Request for DelPolicy {
 
 impl Request for ImportPolicy {
     type Reply = ImportedPolicies;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ImportedPolicies, Stop> {
         let file = self.file.as_deref().ok_or(Refusal::MissingParameter("file"))?;
         let policies = import_export::import(file).map_err(|error| Refusal::Other(error.to_string()))?;
-        let mut writer = Writer::new(cx);
+        let mut writer = PolicyWriter::new(cx);
         let mut imported = ImportedPolicies::default();
         for (name, record) in policies {
             let record = rename_legacy_actions(record);

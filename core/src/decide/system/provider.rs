@@ -16,20 +16,20 @@ pub use self::list::{ListProviders, ListedProvider, ProviderUsage};
 use self::validation::{check_format_level, check_settings};
 use crate::context::{Context, Request};
 use crate::decide::messages::compose::policies_using_provider;
-use crate::decide::stored::settings::{mark_modified, set_plain};
+use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
 use crate::fields::secret_masking::{mask, unmask};
 use crate::message::provider_class::ProviderClass;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, ProviderV1, Record, SettingV1, SettingValue};
-use crate::sealed_fields::{provider_context, provider_password_context};
+use crate::sealed_fields::{provider_encryption_context, provider_password_context};
 use crate::secret::{Purpose, Sealed, SecretText, constant_time_eq};
 use crate::user::{ProviderName, SettingKey};
 
 /// Maximum length of a provider name in bytes.
 const NAME_MAX: usize = 255;
 /// Maximum size of a provider configuration in bytes.
-const CONFIG_MAX: usize = 64 * 1024;
+const CONFIG_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Clone, Debug, Default)]
 pub struct ProviderParams {
@@ -50,7 +50,7 @@ pub struct SetProvider {
     pub timeout: Option<String>,
     /// A JSON object. Masked passwords keep their stored values.
     pub config: Option<SecretText>,
-    /// `default`: makes it the default provider of its type.
+    /// `default`: makes this provider the default for its type.
     pub default: bool,
 }
 
@@ -98,14 +98,14 @@ impl ProviderParams {
         Ok(ProviderName::from(name))
     }
 
-    /// Returns the stored definition. Fails if it is managed and the password is wrong.
+    /// Returns the stored provider definition. Fails if the provider is managed and the supplied password is wrong.
     fn stored(&self, cx: &mut Context<'_>) -> Result<Option<Arc<ProviderV1>>, Stop> {
         let (channel, name) = (self.channel()?, self.name()?);
         let Some(stored) = cx.view.configuration().providers.get(&(channel, name.clone())).cloned() else {
             return Ok(None);
         };
         if let Some(password) = &stored.managed {
-            let seal_context = provider_password_context(&provider_context(channel, &name));
+            let seal_context = provider_password_context(&provider_encryption_context(channel, &name));
             let opened = cx.facts.keyring.open(Purpose::Provider, &seal_context, password)?;
             let sent = self.managed.as_ref().map(|sent| sent.expose().as_bytes()).unwrap_or_default();
             if !constant_time_eq(sent, &opened) {
@@ -119,13 +119,13 @@ impl ProviderParams {
 
 impl Request for SetProvider {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let (name, channel) = (self.params.name()?, self.params.channel()?);
         let definition = Arc::new(self.definition(cx)?);
         if is_legacy_provider(channel, &name) {
-            set_plain(cx, channel.config_key(), &definition.class);
+            set_plaintext_setting(cx, channel.config_key(), &definition.class);
         }
         cx.view.put(Key::Provider(channel, name.clone()), Record::Provider(definition));
         // The first provider of a type becomes its default.
@@ -147,7 +147,7 @@ impl SetProvider {
         let known_class = check_class(channel, class)?;
         check_timeout(timeout)?;
         let stored = self.params.stored(cx)?;
-        let seal_context = provider_context(channel, &name);
+        let seal_context = provider_encryption_context(channel, &name);
         let before = match &stored {
             Some(stored) => Some(cx.facts.keyring.open(Purpose::Provider, &seal_context, &stored.config)?),
             None => None,
@@ -156,7 +156,8 @@ impl SetProvider {
             before.and_then(|before| serde_json::from_slice(&before).ok()).unwrap_or_default();
         let config = self.config(&before)?;
         check_format_level(cx, known_class, &config)?;
-        // Legacy scripts set the class separately, possibly after the settings.
+        // Legacy scripts set the provider class in a separate request, possibly after they have set the provider's
+        // settings.
         let fits_any_class = || {
             ProviderClass::of_channel(channel)
                 .any(|class| check_settings(class, &config, &Value::Null).is_ok())
@@ -179,7 +180,7 @@ impl SetProvider {
     fn config(&self, before: &Value) -> Result<Value, Refusal> {
         let text = self.config.as_ref().map_or("{}", SecretText::expose);
         let invalid = |problem: &str| Refusal::invalid("config", problem);
-        if text.len() > CONFIG_MAX {
+        if text.len() > CONFIG_BYTES_MAX {
             return Err(invalid("must not exceed 64 KiB"));
         }
         let mut config: Value = serde_json::from_str(if text.trim().is_empty() { "{}" } else { text })
@@ -197,7 +198,8 @@ impl SetProvider {
 /// Serializes `config`, keeping the formatting of `original` if it has the same content.
 fn config_text(config: &Value, original: &str) -> String {
     let compact = config.to_string();
-    // Parsing drops duplicate keys, so a secret in one would escape masking. Every key adds a colon.
+    // Parsing drops duplicate keys, so a secret stored under a duplicate key would not be masked. Each key is followed
+    // by a colon, so comparing the colon counts detects dropped keys.
     let has_duplicates = original.matches(':').count() != compact.matches(':').count();
     let is_same = serde_json::from_str::<Value>(original).is_ok_and(|parsed| parsed == *config);
     if is_same && !has_duplicates { original.to_owned() } else { compact }
@@ -227,17 +229,20 @@ fn seal(cx: &mut Context<'_>, seal_context: &str, text: &str) -> Result<Sealed, 
 fn set_default(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
     let value = SettingValue::Plain(name.as_str().into());
     let setting = SettingV1 { value, kind: "".into(), description: "".into() };
-    cx.view.put(Key::Setting(SettingKey::from(channel.default_key())), Record::Setting(Arc::new(setting)));
+    cx.view.put(
+        Key::Setting(SettingKey::from(channel.default_provider_key())),
+        Record::Setting(Arc::new(setting)),
+    );
 }
 
 fn audit_success(cx: &mut Context<'_>, channel: Channel, name: &ProviderName) {
     cx.audit.success = true;
-    cx.note(&provider_context(channel, name));
+    cx.note(&provider_encryption_context(channel, name));
 }
 
 impl Request for GetProvider {
     type Reply = BTreeMap<String, ProviderView>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let channel = self.0.channel()?;
@@ -249,7 +254,7 @@ impl Request for GetProvider {
             if *provider_channel != channel || requested.is_some_and(|requested| requested != name.as_str()) {
                 continue;
             }
-            let view = view(cx, channel, name, provider)?;
+            let view = provider_view(cx, channel, name, provider)?;
             views.insert(
                 name.to_string(),
                 ProviderView { is_default: default.as_ref() == Some(name), ..view },
@@ -261,7 +266,7 @@ impl Request for GetProvider {
 }
 
 /// Builds the masked view of a provider. The caller sets `is_default`.
-fn view(
+fn provider_view(
     cx: &Context<'_>,
     channel: Channel,
     name: &ProviderName,
@@ -270,7 +275,7 @@ fn view(
     let config = match provider.managed {
         Some(_) => None,
         None => {
-            let seal_context = provider_context(channel, name);
+            let seal_context = provider_encryption_context(channel, name);
             let opened = cx.facts.keyring.open(Purpose::Provider, &seal_context, &provider.config)?;
             let mut config: Value = serde_json::from_slice(&opened).unwrap_or_default();
             mask(&mut config);
@@ -283,7 +288,7 @@ fn view(
 
 impl Request for DelProvider {
     type Reply = ProviderChangeOutcome;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
@@ -308,7 +313,7 @@ impl Request for DelProvider {
                 let text = format!("provider {name} is the default; set another default first");
                 return Ok(ProviderChangeOutcome::Rejected(text));
             }
-            cx.view.delete(Key::Setting(SettingKey::from(channel.default_key())));
+            cx.view.delete(Key::Setting(SettingKey::from(channel.default_provider_key())));
         }
         cx.view.delete(Key::Provider(channel, name.clone()));
         mark_modified(cx);
@@ -319,7 +324,7 @@ impl Request for DelProvider {
 
 impl Request for SetDefaultProvider {
     type Reply = ProviderChangeOutcome;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);

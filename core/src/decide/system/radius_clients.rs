@@ -56,11 +56,11 @@ fn is_valid_name(text: &str, max_len: usize) -> bool {
 impl Request for SetRadiusClient {
     /// The generated secret, if any. It cannot be retrieved later.
     type Reply = Option<SecretText>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let name = RadiusClientName::from(self.name.trim());
-        let existing = self.existing(cx, &name)?;
+        let existing = self.existing_client(cx, &name)?;
         let networks = match (&self.addresses, &existing) {
             (None, Some(existing)) => existing.networks.clone(),
             (text, _) => parse_networks(text.as_deref().unwrap_or_default())?,
@@ -110,7 +110,7 @@ impl Request for SetRadiusClient {
 
 impl SetRadiusClient {
     /// Checks that a client with this name may be created or updated, and returns the existing client, if any.
-    fn existing(
+    fn existing_client(
         &self,
         cx: &mut Context<'_>,
         name: &RadiusClientName,
@@ -223,7 +223,7 @@ pub struct ListRadiusClients;
 
 impl Request for ListRadiusClients {
     type Reply = Vec<RadiusClientEntry>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         cx.audit.success = true;
@@ -236,7 +236,7 @@ pub struct RemoveRadiusClient(pub String);
 
 impl Request for RemoveRadiusClient {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let name = find_radius_client(&cx.view.configuration(), &self.0)?.name.clone();
@@ -247,15 +247,15 @@ impl Request for RemoveRadiusClient {
     }
 }
 
-/// Tests a RADIUS client by running a real login as if it came from the client's first configured address.
-/// The NAS-Identifier defaults to the client's.
+/// Tests a RADIUS client by running a real login as if it came from the client's first configured address. The
+/// NAS-Identifier defaults to the one configured for the client.
 #[derive(Clone, Debug)]
 pub struct TestRadiusClient(pub RadiusLogin);
 
 impl Request for TestRadiusClient {
     /// The login result and the reason recorded in the audit log.
     type Reply = (Verdict, String);
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn on_delivery_failure((verdict, reason): Self::Reply, challenge: &TransactionId) -> Self::Reply {
         (verdict.without_challenge(challenge), reason)

@@ -21,7 +21,7 @@ use crate::settings::{check, is_always_secret, stored_key, stored_value};
 use crate::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;
 
-const KEY_MAX: usize = 255;
+const KEY_LEN_MAX: usize = 255;
 
 /// Replaces a secret value in replies and audit rows.
 const MASK: &str = "XXXXXXXX";
@@ -93,7 +93,7 @@ pub struct SetDefault {
 pub struct GetConfig {
     pub key: Option<String>,
     /// Whether parameters other than the control parameters were sent.
-    pub other_parameters: bool,
+    pub has_other_parameters: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,7 +101,7 @@ pub enum ConfigView {
     /// All entries, sorted, without the `linotp.` prefix.
     All(BTreeMap<String, String>),
     /// The requested entry, with its key spelled as in the request.
-    One(String, Option<String>),
+    SingleEntry(String, Option<String>),
 }
 
 /// `system/delConfig`. Unknown keys are ignored.
@@ -119,7 +119,7 @@ struct Entry<'a> {
 }
 
 impl Entry<'_> {
-    /// A value that was stored encrypted stays encrypted, even if the client no longer requests it.
+    /// A value that was stored encrypted stays encrypted, even if the client no longer requests encryption.
     fn is_secret(&self) -> bool {
         matches!(self.kind, "password" | "encrypted_data")
             || is_always_secret(self.key)
@@ -172,19 +172,19 @@ fn writable_key(key: &str) -> Result<&str, Refusal> {
         RESERVED_PREFIXES.iter().find(|(prefixes, _)| prefixes.iter().any(|text| stored.starts_with(text)));
     let problem = if stored.is_empty() {
         "the key must not be empty"
-    } else if stored.len() > KEY_MAX {
+    } else if stored.len() > KEY_LEN_MAX {
         "the key must not exceed 255 characters"
     } else if let Some((_, hint)) = reserved_prefix {
         hint
     } else {
         return Ok(stored);
     };
-    Err(Refusal::invalid(key.chars().take(KEY_MAX).collect::<String>(), problem))
+    Err(Refusal::invalid(key.chars().take(KEY_LEN_MAX).collect::<String>(), problem))
 }
 
 impl Request for SetConfig {
     type Reply = SetConfigReply;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SetConfigReply, Stop> {
         // Rejected requests are audited too, so only masked values are added to the audit row.
@@ -256,7 +256,7 @@ fn set_all(cx: &mut Context<'_>, parameters: &BTreeMap<String, String>) -> Resul
 impl Request for SetDefault {
     /// The keys that were set, in the order of `DEFAULTS`. The API reports each as `set <key>`.
     type Reply = Vec<&'static str>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<&'static str>, Stop> {
         let mut set = Vec::new();
@@ -282,7 +282,7 @@ impl Request for SetDefault {
 impl Request for DelConfig {
     /// The key as spelled in the request. The API reports it as `delConfig <key>`.
     type Reply = String;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         let key = required(self.key.as_deref(), "key")?;
@@ -307,7 +307,7 @@ fn remove(cx: &mut Context<'_>, key: &str) -> Result<(), Stop> {
 
 impl Request for GetConfig {
     type Reply = ConfigView;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigView, Stop> {
@@ -315,9 +315,9 @@ impl Request for GetConfig {
         let reply = match self.key.as_deref().filter(|key| !key.is_empty()) {
             Some(key) => {
                 cx.note(key);
-                ConfigView::One(key.to_owned(), value(&configuration, key))
+                ConfigView::SingleEntry(key.to_owned(), value(&configuration, key))
             }
-            None if self.other_parameters => return Err(Refusal::MissingParameter("key").into()),
+            None if self.has_other_parameters => return Err(Refusal::MissingParameter("key").into()),
             None => ConfigView::All(flat_config(&configuration)),
         };
         cx.audit.success = true;
@@ -333,7 +333,7 @@ mod tests {
     use crate::configuration::Configuration;
     use crate::test_state::TestState;
 
-    fn single(key: &str, value: &str, kind: &str) -> SetConfig {
+    fn set_entry_request(key: &str, value: &str, kind: &str) -> SetConfig {
         let (value, kind) = (Some(value.to_owned()), Some(kind.to_owned()));
         SetConfig::Single { key: key.to_owned(), value, kind, description: None }
     }
@@ -345,8 +345,8 @@ mod tests {
     }
 
     fn get(state: &mut TestState, key: &str) -> Option<String> {
-        match state.run(&GetConfig { key: Some(key.to_owned()), other_parameters: false }).unwrap() {
-            ConfigView::One(name, value) => {
+        match state.run(&GetConfig { key: Some(key.to_owned()), has_other_parameters: false }).unwrap() {
+            ConfigView::SingleEntry(name, value) => {
                 assert_eq!(name, key);
                 value
             }
@@ -357,14 +357,14 @@ mod tests {
     fn all(state: &mut TestState) -> BTreeMap<String, String> {
         match state.run(&GetConfig::default()).unwrap() {
             ConfigView::All(all) => all,
-            ConfigView::One(..) => panic!("expected all entries, got one"),
+            ConfigView::SingleEntry(..) => panic!("expected all entries, got one"),
         }
     }
 
     #[test]
     fn keys_work_with_and_without_the_prefix() {
         let mut state = TestState::new();
-        let reply = state.run(&single("linotp.DefaultOtpLen", "8", ""));
+        let reply = state.run(&set_entry_request("linotp.DefaultOtpLen", "8", ""));
         assert_eq!(reply.unwrap().names, ["setConfig linotp.DefaultOtpLen"]);
         assert_eq!(&*state.last_audit().info, "linotp.DefaultOtpLen=8");
         assert_eq!(get(&mut state, "DefaultOtpLen").as_deref(), Some("8"));
@@ -382,29 +382,29 @@ mod tests {
         let mut state = TestState::new();
         let no_value = SetConfig::Single { key: "k".to_owned(), value: None, kind: None, description: None };
         assert_eq!(state.run(&no_value), Err(Refusal::MissingParameter("value")));
-        assert_eq!(state.run(&single("", "v", "")), Err(Refusal::MissingParameter("key")));
-        assert_eq!(state.run(&single("empty", "", "")).unwrap().names, ["setConfig empty"]);
-        let other = GetConfig { key: None, other_parameters: true };
+        assert_eq!(state.run(&set_entry_request("", "v", "")), Err(Refusal::MissingParameter("key")));
+        assert_eq!(state.run(&set_entry_request("empty", "", "")).unwrap().names, ["setConfig empty"]);
+        let other = GetConfig { key: None, has_other_parameters: true };
         assert_eq!(state.run(&other), Err(Refusal::MissingParameter("key")));
     }
 
-    /// Forms resubmit the displayed value.
+    /// A form sends back the masked value that it displayed, which must not overwrite the stored secret.
     #[test]
     fn resubmitting_a_masked_secret_keeps_it() {
         let mut state = TestState::with_users();
         let opened = |state: &TestState| {
             let settings = Configuration::load(state).settings;
-            settings.decrypted("radius.secret", &state.keyring).unwrap().unwrap().expose().to_owned()
+            settings.decrypted_value("radius.secret", &state.keyring).unwrap().unwrap().expose().to_owned()
         };
-        state.run(&single("radius.secret", "", "password")).unwrap();
+        state.run(&set_entry_request("radius.secret", "", "password")).unwrap();
         assert_eq!(get(&mut state, "radius.secret"), None, "an empty secret is not stored");
-        state.run(&single("radius.secret", "hidden", "")).unwrap();
+        state.run(&set_entry_request("radius.secret", "hidden", "")).unwrap();
         let displayed = get(&mut state, "radius.secret").unwrap();
         for sent in [displayed.as_str(), ""] {
-            state.run(&single("radius.secret", sent, "")).unwrap();
+            state.run(&set_entry_request("radius.secret", sent, "")).unwrap();
             assert_eq!(opened(&state), "hidden");
         }
-        state.run(&single("radius.secret", "other", "")).unwrap();
+        state.run(&set_entry_request("radius.secret", "other", "")).unwrap();
         assert_eq!(opened(&state), "other");
         assert!(!state.last_audit().info.contains("other"), "the value stays secret");
     }
@@ -445,21 +445,22 @@ mod tests {
     fn setting_the_time_zone_returns_the_local_time() {
         let mut state = TestState::new();
         for (request, hour) in [
-            (single("policy_time_zone", "UTC+1", ""), 21),
+            (set_entry_request("policy_time_zone", "UTC+1", ""), 21),
             (bulk_request(&[("linotp.policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3")]), 21),
-            (single("policy_time_zone", "EST5EDT,M3.2.0,M11.1.0", ""), 15),
+            (set_entry_request("policy_time_zone", "EST5EDT,M3.2.0,M11.1.0", ""), 15),
         ] {
             let clock = state.run(&request).unwrap().policy_clock.unwrap();
             assert_eq!((clock.hour, clock.minute), (hour, 30), "{request:?}");
         }
-        assert_eq!(state.run(&single("other", "UTC+1", "")).unwrap().policy_clock, None);
-        state.run(&single("policy_time_zone", "UTC+1", "")).unwrap();
+        assert_eq!(state.run(&set_entry_request("other", "UTC+1", "")).unwrap().policy_clock, None);
+        state.run(&set_entry_request("policy_time_zone", "UTC+1", "")).unwrap();
         assert_eq!(
             all(&mut state)["policy_time_zone"],
             "<+01>-1",
             "stored in a format that all versions can read"
         );
-        let refusal = state.run(&single("policy_time_zone", "UTC+25", "")).unwrap_err().to_string();
+        let refusal =
+            state.run(&set_entry_request("policy_time_zone", "UTC+25", "")).unwrap_err().to_string();
         assert!(refusal.contains("a time zone such as UTC, UTC+1"), "{refusal}");
     }
 
@@ -467,7 +468,7 @@ mod tests {
     fn secrets_are_sealed_and_returned_as_ciphertext() {
         let mut state = TestState::new();
         for (key, kind) in [("a", "password"), ("linotp.b", "encrypted_data")] {
-            state.run(&single(key, "hunter2", kind)).unwrap();
+            state.run(&set_entry_request(key, "hunter2", kind)).unwrap();
             let displayed = get(&mut state, key).unwrap();
             let (nonce, ciphertext) = displayed.split_once(':').unwrap();
             assert_eq!(HEXLOWER.decode(nonce.as_bytes()).unwrap().len(), 12);
@@ -504,7 +505,7 @@ mod tests {
             (&long, "v"),
         ];
         for (key, value) in table {
-            for request in [single(key, value, ""), bulk_request(&[("aaa", "1"), (key, value)])] {
+            for request in [set_entry_request(key, value, ""), bulk_request(&[("aaa", "1"), (key, value)])] {
                 let refusal = state.run(&request);
                 assert!(matches!(refusal, Err(Refusal::InvalidParameter { .. })), "{key}: {refusal:?}");
                 assert!(all(&mut state).is_empty(), "{key}");
@@ -524,7 +525,7 @@ mod tests {
         ] {
             for refusal in [
                 state.run(&DelConfig { key: Some(key.to_owned()) }).unwrap_err(),
-                state.run(&single(key, "v", "")).unwrap_err(),
+                state.run(&set_entry_request(key, "v", "")).unwrap_err(),
             ] {
                 assert!(refusal.to_string().contains(named), "{key}: {refusal}");
             }
@@ -533,7 +534,7 @@ mod tests {
     }
 
     #[test]
-    fn default_names_are_case_insensitive() {
+    fn set_default_parameter_names_are_case_insensitive() {
         let mut state = TestState::new();
         let set = |names: &[(&str, &str)]| SetDefault {
             parameters: names.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect(),

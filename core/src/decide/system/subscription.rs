@@ -6,7 +6,7 @@
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 
 use crate::context::{Context, Request};
-use crate::decide::stored::settings::{mark_modified, set_plain, set_secret};
+use crate::decide::stored::settings::{mark_modified, set_plaintext_setting, set_secret};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
 use crate::license::{License, Volume, count_usage};
@@ -19,7 +19,7 @@ const LICENSE_KEY: &str = "license";
 /// For licenses that expire N days after installation, this setting holds the signature prefix and installation date.
 const INSTALL_DATE_KEY: &str = "license_duration";
 /// Setting that holds the trusted public keys in PEM format. If it is empty, signatures are not verified.
-const PUBLIC_KEY: &str = "license.public_key";
+const PUBLIC_KEY_SETTING: &str = "license.public_key";
 
 /// Length of the signature prefix that identifies a file.
 const SIGNATURE_PREFIX_LEN: usize = 500;
@@ -43,7 +43,7 @@ pub struct ShowSubscription;
 pub struct Subscription {
     pub license: License,
     /// The licensed volume and its usage, or `None` if there is no limit.
-    pub used: Option<(Volume, u64)>,
+    pub volume_usage: Option<(Volume, u64)>,
     /// The start of the last valid day, or `None` if the subscription never expires.
     pub last_day: Option<UnixMillis>,
     /// The reason the subscription is invalid, if any.
@@ -100,14 +100,14 @@ impl Request for ShowSubscription {
         let Some(license) = installed_license(&configuration.settings) else { return Ok(None) };
         let problem = license_problem(cx, &license)?;
         let last_day = license.last_day(installation_date(cx, &license)?);
-        let used = license.volume().map(|volume| (volume, count_usage(cx.view.unrecorded(), volume)));
-        Ok(Some(Subscription { license, used, last_day, problem }))
+        let used = license.volume().map(|volume| (volume, count_usage(cx.view.untracked_state(), volume)));
+        Ok(Some(Subscription { license, volume_usage: used, last_day, problem }))
     }
 }
 
 impl Request for SetSupport {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     /// A read barrier is needed because validation scans the tokens.
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -121,7 +121,7 @@ impl Request for SetSupport {
         if let Some(problem) = license_problem(cx, &license)? {
             return Err(refuse(&problem).into());
         }
-        set_plain(cx, LICENSE_KEY, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
+        set_plaintext_setting(cx, LICENSE_KEY, &HEXLOWER_PERMISSIVE.encode(text.as_bytes()));
         set_secret(cx, INSTALL_DATE_KEY, &format!("{}:{}", signature_prefix(&license), format_date(day)))?;
         mark_modified(cx);
         cx.audit.success = true;
@@ -132,10 +132,12 @@ impl Request for SetSupport {
 /// Returns the reason why a license is invalid, or `None` if it is valid.
 pub(crate) fn license_problem(cx: &mut Context<'_>, license: &License) -> Result<Option<String>, Stop> {
     let configuration = cx.view.configuration();
-    if let Some(public_key) = configuration.settings.text(PUBLIC_KEY).filter(|key| !key.trim().is_empty()) {
+    if let Some(public_key) =
+        configuration.settings.text(PUBLIC_KEY_SETTING).filter(|key| !key.trim().is_empty())
+    {
         let question = Question::VerifySignature {
             public_key: public_key.to_owned(),
-            message: license.signed.clone(),
+            message: license.signed_text.clone(),
             signature: license.signature.clone(),
         };
         if !cx.ask_bool(question)? {
@@ -143,7 +145,7 @@ pub(crate) fn license_problem(cx: &mut Context<'_>, license: &License) -> Result
         }
     }
     let day = installation_date(cx, license)?;
-    Ok(license.problem(cx.view.unrecorded(), cx.facts.now, day))
+    Ok(license.problem(cx.view.untracked_state(), cx.facts.now, day))
 }
 
 fn signature_prefix(license: &License) -> String {
@@ -152,10 +154,11 @@ fn signature_prefix(license: &License) -> String {
     signature
 }
 
-/// Returns the day a file was installed: today, unless the same file was installed before.
+/// Returns the installation date of a subscription file. This is today's date, unless the same file was installed
+/// before.
 fn installation_date(cx: &mut Context<'_>, license: &License) -> Result<UnixMillis, Stop> {
     let configuration = cx.view.configuration();
-    let known = configuration.settings.decrypted(INSTALL_DATE_KEY, cx.facts.keyring)?;
+    let known = configuration.settings.decrypted_value(INSTALL_DATE_KEY, cx.facts.keyring)?;
     let day = known.as_ref().and_then(|text| {
         let (signature, day) = text.expose().rsplit_once(':')?;
         (signature == signature_prefix(license)).then(|| parse_date(day)).flatten()
@@ -187,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_subscription_is_valid() {
+    fn having_no_subscription_is_valid() {
         let mut state = TestState::with_users();
         assert_eq!(state.run(&GetSupportInfo), Ok(Vec::new()));
         assert_eq!(state.run(&IsSupportValid), Ok(None));
@@ -197,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn checks_volume_and_expiry() {
+    fn checks_licensed_volume_and_expiry() {
         let mut state = TestState::with_users();
         set(&mut state, "token-num=1\nexpire=10 days").unwrap();
         let entries = state.run(&GetSupportInfo).unwrap();
@@ -210,8 +213,11 @@ mod tests {
         let problem = "there are 4 active tokens, but the subscription covers 1".to_owned();
         assert_eq!(state.run(&IsSupportValid), Ok(Some(problem.clone())));
         let subscription = state.run(&ShowSubscription).unwrap().unwrap();
-        assert_eq!((subscription.used, subscription.problem), (Some((Volume::Tokens(1), 4)), Some(problem)));
-        // `date -u -d '2026-11-21 + 10 days' +%s`
+        assert_eq!(
+            (subscription.volume_usage, subscription.problem),
+            (Some((Volume::Tokens(1), 4)), Some(problem))
+        );
+        // The expected value was computed with `date -u -d '2026-11-21 + 10 days' +%s`.
         assert_eq!(subscription.last_day, Some(UnixMillis::from_seconds(1_796_083_200)));
         state.change_token("A4", |token| token.active = false);
         state.now = state.now.plus_seconds(11 * 86_400);
@@ -226,11 +232,11 @@ mod tests {
     #[test]
     fn signature_is_verified_if_a_public_key_is_configured() {
         let mut state = TestState::with_users();
-        state.set(PUBLIC_KEY, "key");
+        state.set(PUBLIC_KEY_SETTING, "key");
         let license = License::parse(&file("expire=never")).unwrap();
         let question = Question::VerifySignature {
             public_key: "key".to_owned(),
-            message: license.signed,
+            message: license.signed_text,
             signature: license.signature,
         };
         state.answers = vec![(question.clone(), Answer::Verdict(false))];

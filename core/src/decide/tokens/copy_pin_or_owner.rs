@@ -3,7 +3,7 @@
 use super::losttoken::copy_pin;
 use crate::context::{Context, Request};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{granted_realms, require_tokens};
+use crate::decide::rights::{granted_realms, require_permission_for_tokens};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Stop, required};
 use crate::policy::catalogue::{Action, admin};
@@ -28,7 +28,7 @@ impl CopyParams {
         let from = required(self.from.as_deref(), "from")?;
         let to = required(self.to.as_deref(), "to")?;
         let serials = [Serial::from(from), Serial::from(to)];
-        require_tokens(cx, right, &serials)?;
+        require_permission_for_tokens(cx, right, &serials)?;
         for serial in &serials {
             cx.existing_token(serial)?;
         }
@@ -59,9 +59,9 @@ impl Request for CopyUser {
         if let (Some(source), Some(target)) = (cx.view.token(&from), cx.view.token(&to)) {
             let action = admin::COPY_TOKEN_USER.name;
             let granted = granted_realms(cx, &[action])?;
-            granted.check_move(action, &target, &source.realms)?;
+            granted.check_realm_change(action, &target, &source.realms)?;
             // Also check the realms that the target token is added to.
-            granted.check_move(action, &source, &target.realms)?;
+            granted.check_realm_change(action, &source, &target.realms)?;
             change_token(cx, &to, |token| {
                 token.owner.clone_from(&source.owner);
                 token.realms.clone_from(&source.realms);
@@ -75,7 +75,7 @@ impl Request for CopyUser {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root_admin};
     use crate::decision::Refusal;
     use crate::secret::SecretText;
     use crate::test_state::TestState;
@@ -107,7 +107,7 @@ mod tests {
     #[test]
     fn copy_requires_permission_in_all_affected_realms() {
         let mut state = state();
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         add_token(&mut state, "BOTH", None, &["corp", "lab"]);
         add_token(&mut state, "H3", None, &["corp"]);
         add_policy(&mut state, "p", "admin", "copytokenuser", "corp");

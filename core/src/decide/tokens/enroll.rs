@@ -9,7 +9,7 @@ use super::enrollment_policies::{
 };
 use super::verify_enrollment;
 use crate::context::{Context, Request, format_level};
-use crate::decide::directory::user::{KnownUser, identify, queue_key};
+use crate::decide::directory::user::{KnownUser, identify_user, queue_key};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::{GrantedRealms, require_enroll_permission};
 use crate::decide::usage::limits::scope_paths;
@@ -31,14 +31,14 @@ pub struct EnrolledToken {
     pub serial: Serial,
     /// The provided or generated seed (`seed://…`), if the token type reveals it.
     pub seed_text: Option<SecretText>,
-    /// The `otpauth://` URI, which contains the seed, for the types that have one.
+    /// The `otpauth://` URI, if the token type has one. The URI contains the seed.
     pub otpauth_url: Option<SecretText>,
     /// Type-specific reply fields, by name.
     pub detail: Vec<(&'static str, EnrollmentDetail)>,
 }
 
 /// Maximum description length in characters. Longer descriptions are truncated.
-pub(super) const DESCRIPTION_MAX: usize = 80;
+pub(super) const DESCRIPTION_LEN_MAX: usize = 80;
 const ROLLOUT_SCOPE: &str = r#"{"path":["userservice"]}"#;
 
 impl Request for Init {
@@ -50,7 +50,7 @@ impl Request for Init {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<EnrolledToken, Stop> {
         let token_type = self.supported_type(cx)?;
-        let identified = identify(cx, &self.user)?;
+        let identified = identify_user(cx, &self.user)?;
         let serial = self.serial(cx, token_type)?;
         cx.audit.serial = serial.as_str().into();
         let existing = cx.view.token(&serial);
@@ -131,10 +131,10 @@ impl Init {
         let policy_scope = EnrollmentScope::of(cx, user, &self.user);
         self.set_common_fields(&mut draft.token)?;
         draft.token.realms = self.realms(cx, user, granted);
-        let action = admin::init(token_type.name());
+        let action = admin::init_action_name(token_type.name());
         granted.check_empty_realm_list(&action, &draft.token.realms)?;
         if let Some(existing) = existing {
-            granted.check_move(&action, existing, &draft.token.realms)?;
+            granted.check_realm_change(&action, existing, &draft.token.realms)?;
         }
         self.set_pin(cx, &policy_scope, &serial, &mut draft.token)?;
         if self.needs_verification(cx, token_type, &policy_scope)? {
@@ -311,7 +311,7 @@ pub(crate) fn store(cx: &mut Context<'_>, draft: TokenDraft) -> Result<Arc<Token
         let sealed = cx.seal(Purpose::Seed, serial.as_str(), seed.expose().as_bytes())?;
         token.seed = Some(sealed);
         usage.next_counter = 0;
-        lockout::clear(&mut usage);
+        lockout::clear_lockout(&mut usage);
         usage.auto_resync = None;
     }
     if let Some(pin) = device_pin {
@@ -324,5 +324,5 @@ pub(crate) fn store(cx: &mut Context<'_>, draft: TokenDraft) -> Result<Arc<Token
 }
 
 pub(crate) fn truncate_description(description: &str) -> Box<str> {
-    description.chars().take(DESCRIPTION_MAX).collect::<String>().into()
+    description.chars().take(DESCRIPTION_LEN_MAX).collect::<String>().into()
 }

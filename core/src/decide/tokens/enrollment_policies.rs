@@ -12,7 +12,7 @@ use crate::policy::Scope;
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::enrollment::{
     MAXTOKEN, OTP_PIN_ENCRYPT, OTP_PIN_RANDOM, OTP_PIN_RANDOM_CONTENT, TOKENCOUNT, TOKENISSUER, TOKENLABEL,
-    max_token_of_type,
+    max_token_action_for_type,
 };
 use crate::policy::value::ActionValue;
 use crate::random_text;
@@ -34,8 +34,8 @@ const MAILED_PIN_LENGTH: i64 = 6;
 
 /// The user and realms that enrollment policies are evaluated for.
 ///
-/// The realms are the first available of: the user's realm, the requested realm, the realms of the requested resolver,
-/// the default realm.
+/// The realms come from the first of these sources that is available: the user's realm, the requested realm, the realms
+/// of the requested resolver, the default realm.
 #[derive(Clone, Debug)]
 pub(crate) struct EnrollmentScope {
     user: Option<KnownUser>,
@@ -68,7 +68,7 @@ impl EnrollmentScope {
             [] => configuration.settings.default_realm().into_iter().collect(),
             realms => realms.to_vec(),
         };
-        let needs_owner = configuration.policies.has_active(Scope::Enrollment);
+        let needs_owner = configuration.policies.has_active_policy(Scope::Enrollment);
         let user = if needs_owner { resolve_owner(cx, token)? } else { None };
         Ok(Self { user, realms })
     }
@@ -111,7 +111,7 @@ pub(crate) fn check_owner_limits(
     incoming: &BTreeMap<Serial, TokenType>,
 ) -> Result<(), Stop> {
     let Some(user) = &policy_scope.user else { return Ok(()) };
-    if !cx.view.configuration().policies.has_active(Scope::Enrollment) {
+    if !cx.view.configuration().policies.has_active_policy(Scope::Enrollment) {
         return Ok(());
     }
     let mut all = incoming.clone();
@@ -124,11 +124,11 @@ pub(crate) fn check_owner_limits(
     let type_count = |token_type: &TokenType| all.values().filter(|other| *other == token_type).count();
     let types: BTreeMap<TokenType, usize> =
         incoming.values().map(|token_type| (*token_type, type_count(token_type))).collect();
-    check_owner_counts(cx, policy_scope, all.len(), types)
+    check_owner_token_limits(cx, policy_scope, all.len(), types)
 }
 
 /// Checks an owner's total and per-type token counts against the limits.
-pub(crate) fn check_owner_counts(
+pub(crate) fn check_owner_token_limits(
     cx: &mut Context<'_>,
     policy_scope: &EnrollmentScope,
     total: usize,
@@ -140,7 +140,7 @@ pub(crate) fn check_owner_counts(
     }
     for (token_type, count) in counts_by_type {
         let name = token_type.name();
-        if exceeds_limit(cx, policy_scope, &max_token_of_type(name), count)? {
+        if exceeds_limit(cx, policy_scope, &max_token_action_for_type(name), count)? {
             let text = format!("user {login} has reached the limit for {name} tokens");
             return Err(Refusal::TooManyTokensOfType(text).into());
         }
@@ -205,7 +205,7 @@ pub(crate) fn count_active_tokens(
         let active = if exact {
             cx.view.token(serial).is_some_and(|token| token.active)
         } else {
-            is_active(cx.view.unrecorded(), &key)
+            is_active(cx.view.untracked_state(), &key)
         };
         count += usize::from(active);
     }

@@ -1,4 +1,4 @@
-//! Finds the token that generated an OTP, or the time at which it did.
+//! Finds the token that generated an OTP, or the time at which the OTP was generated.
 //!
 //! `admin/getSerialByOtp` and `admin/totp_lookup` are read-only, so the OTP stays valid for a login.
 
@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_id};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{require_realm, require_tokens};
+use crate::decide::rights::{require_permission_for_tokens, require_realm};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::record::{Key, Record, TokenType, TokenV1, UsageV1};
@@ -89,7 +89,8 @@ impl SerialByOtp {
         TokenType::find(name).map(Some).ok_or_else(|| Refusal::UnknownTokenType(name.to_owned()))
     }
 
-    /// Returns the tokens that accept `otp`. The scan is not recorded, because no write depends on it.
+    /// Returns the tokens that accept `otp`. The scan is not recorded as a transaction precondition, because no write
+    /// depends on it.
     pub(crate) fn matching_tokens(
         &self,
         cx: &mut Context<'_>,
@@ -98,7 +99,7 @@ impl SerialByOtp {
         realm: Option<&RealmName>,
     ) -> Vec<(Serial, Arc<TokenV1>)> {
         let mut hits = Vec::new();
-        let state = cx.view.unrecorded();
+        let state = cx.view.untracked_state();
         let configuration = cx.view.configuration();
         state.tokens("", &mut |serial, _, token, usage| {
             let is_candidate = token.token_type.rules().profile().supports_otp_lookup
@@ -111,7 +112,8 @@ impl SerialByOtp {
             let serial = Serial::from(serial);
             let stored = state.record(&Key::Token(serial.clone())).map(|slot| slot.record);
             if let Some(Record::Token(token)) = stored {
-                // Ignore any auto-resync in progress, which would also accept its second OTP.
+                // Ignore any auto-resync in progress. Otherwise the second OTP that the resync is waiting for would
+                // also match.
                 let usage = UsageV1 { auto_resync: None, ..usage() };
                 let candidate = TokenV1 { count_window: WINDOW, ..TokenV1::clone(&token) };
                 let otp = token.token_type.rules().normalize_otp(otp);
@@ -166,7 +168,7 @@ impl Request for TotpLookup {
         if window > LOOKUP_WINDOW_MAX {
             return Err(invalid("the search is limited to 31 days").into());
         }
-        require_tokens(cx, &admin::TOTP_LOOKUP, std::slice::from_ref(&serial))?;
+        require_permission_for_tokens(cx, &admin::TOTP_LOOKUP, std::slice::from_ref(&serial))?;
         let token = cx.existing_token(&serial)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         let configuration = cx.view.configuration();

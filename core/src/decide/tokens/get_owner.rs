@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::show::NO_USER_INFO;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
-use crate::decide::rights::require_tokens;
+use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
@@ -23,14 +23,15 @@ impl Request for TokenOwner {
     fn decide(&self, cx: &mut Context<'_>) -> Result<BTreeMap<String, String>, Stop> {
         let serial = self.serial.as_deref().filter(|serial| !serial.is_empty());
         let serial = Serial::from(serial.ok_or_else(|| Refusal::Other("the serial is missing".to_owned()))?);
-        require_tokens(cx, &admin::TOKEN_OWNER, std::slice::from_ref(&serial))?;
+        require_permission_for_tokens(cx, &admin::TOKEN_OWNER, std::slice::from_ref(&serial))?;
         let token = cx.existing_token(&serial)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         let attributes = match &token.owner {
             None => BTreeMap::new(),
             Some(owner) => match user_by_id(cx, owner)? {
                 UserLookup::Entry(entry) => entry.attributes.clone(),
-                // An empty reply would make the token look unassigned.
+                // Report the owner even though the user no longer exists, because an empty reply would make the token
+                // look unassigned.
                 UserLookup::Absent => BTreeMap::from([
                     ("userid".to_owned(), owner.user_id.to_string()),
                     ("username".to_owned(), NO_USER_INFO.to_owned()),
@@ -49,7 +50,7 @@ impl Request for TokenOwner {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root_admin};
     use crate::test_state::TestState;
 
     fn owner_name(state: &mut TestState, serial: &str) -> Result<Option<String>, Refusal> {
@@ -74,7 +75,7 @@ mod tests {
     #[test]
     fn requires_permission_in_the_token_realms() {
         let mut state = TestState::with_users();
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         add_token(&mut state, "A1", Some(("staff", "u1")), &["corp"]);
         add_policy(&mut state, "p", "admin", "tokenowner", "lab");
         assert!(matches!(owner_name(&mut state, "A1"), Err(Refusal::NotAllowed(_))));

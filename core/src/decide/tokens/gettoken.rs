@@ -11,7 +11,7 @@ use std::sync::Arc;
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::rights::token_selection::{Selection, audit_tokens};
-use crate::decide::rights::{require_selection, require_tokens};
+use crate::decide::rights::{require_permission_for_selection, require_permission_for_tokens};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenV1};
@@ -24,7 +24,7 @@ const OTPS_MAX: u32 = 10_000;
 /// `gettoken/getotp`: returns a token's current OTP.
 #[derive(Clone, Debug, Default)]
 pub struct GetOtp {
-    /// Selects a token by serial, or by a user who owns exactly one.
+    /// Selects a token by serial, or by a user who owns exactly one token.
     pub selection: Selection,
 }
 
@@ -45,13 +45,13 @@ pub enum GetOtpReply {
 
 impl Request for GetOtp {
     type Reply = GetOtpReply;
-    /// A wildcard requires a token scan.
+    /// A read barrier is needed because a serial with a wildcard requires a scan of the tokens.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<GetOtpReply, Stop> {
         require_getotp_enabled(cx)?;
         let selected = self.selection.resolve(cx)?;
-        require_selection(cx, &admin::GETOTP, &self.selection, &selected)?;
+        require_permission_for_selection(cx, &admin::GETOTP, &self.selection, &selected)?;
         let mut serials = selected.serials;
         serials.sort_unstable();
         serials.dedup();
@@ -109,7 +109,7 @@ impl Request for GetOtps {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let requested = self.count.filter(|count| *count > 0);
         let requested = requested.ok_or_else(|| Refusal::Other("No count specified".to_owned()))?;
-        require_tokens(cx, &admin::GETOTP, std::slice::from_ref(&serial))?;
+        require_permission_for_tokens(cx, &admin::GETOTP, std::slice::from_ref(&serial))?;
         let token = cx.existing_token(&serial)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         let allowed = u32::try_from(otp_limit(cx, &token)?.max(0)).unwrap_or(u32::MAX);
@@ -130,7 +130,7 @@ fn require_getotp_enabled(cx: &mut Context<'_>) -> Result<(), Refusal> {
 
 /// Returns how many OTPs the caller may read: the lowest limit among the token's realms, or -1 if none sets one.
 fn otp_limit(cx: &mut Context<'_>, token: &TokenV1) -> Result<i64, Stop> {
-    let Some(action) = token.token_type.rules().profile().listing_limit else {
+    let Some(action) = token.token_type.rules().profile().otp_listing_limit else {
         let name = token.token_type.stored_name();
         return Err(Refusal::NotAllowed(format!("reading OTPs is not supported for {name} tokens")).into());
     };

@@ -15,7 +15,7 @@ use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
 use crate::decide::reports::count_history::{format_token_count, token_count};
-use crate::decide::rights::{GrantedRealms, denied, granted_realms};
+use crate::decide::rights::{GrantedRealms, granted_realms, permission_denied};
 use crate::decision::{Refusal, Stop};
 use crate::import::{ImportProblem, Row};
 use crate::policy::catalogue::admin;
@@ -54,7 +54,7 @@ pub struct BatchReport {
 }
 
 /// The target realm, owners and permissions for a batch.
-struct Target<'r> {
+struct ImportTarget<'r> {
     /// The realm of tokens without an owner.
     realm: Option<RealmName>,
     owners: ResolvedOwners<'r>,
@@ -82,10 +82,12 @@ impl Request for ImportBatch {
     type Reply = BatchReport;
     /// The request itself is not audited, because each token gets its own audit row.
     const AUDITED: bool = false;
-    /// Each row may name a user, who is looked up in every resolver of the realm in up to two spellings.
+    /// Each row may name a user, and each user is looked up in every resolver of the realm, using up to two spellings
+    /// of the name.
     const QUESTIONS_MAX: usize = 100_000;
 
-    /// Serializes imports on a node. With so many preconditions, concurrent imports would conflict.
+    /// Runs the imports on a node one at a time. Import transactions have so many preconditions that concurrent imports
+    /// would conflict.
     fn queue_key(&self) -> Option<String> {
         Some("import".to_owned())
     }
@@ -93,18 +95,18 @@ impl Request for ImportBatch {
     fn decide(&self, cx: &mut Context<'_>) -> Result<BatchReport, Stop> {
         let import = granted_realms(cx, &[admin::IMPORT.name])?;
         if import.is_empty() {
-            return Err(denied(admin::IMPORT.name, "any realm"));
+            return Err(permission_denied(admin::IMPORT.name, "any realm"));
         }
         let realm = self.target(cx, &import)?;
-        let rights = Rights { import: &import, assign: &granted_realms(cx, &[admin::ASSIGN.name])? };
+        let rights = Rights { import: &import, assign_realms: &granted_realms(cx, &[admin::ASSIGN.name])? };
         let owners = ResolvedOwners::resolve(cx, &self.rows, self.realm.as_ref(), &rights)?;
-        let target = Target { realm, owners, import };
+        let target = ImportTarget { realm, owners, import };
         self.import(cx, &target)
     }
 }
 
 impl ImportBatch {
-    fn import(&self, cx: &mut Context<'_>, target: &Target<'_>) -> Result<BatchReport, Stop> {
+    fn import(&self, cx: &mut Context<'_>, target: &ImportTarget<'_>) -> Result<BatchReport, Stop> {
         let mut limits = Limits::new(cx, &self.added_earlier);
         let mut reports = Vec::with_capacity(self.rows.len());
         let mut stored = token_count(cx);
@@ -128,7 +130,7 @@ impl ImportBatch {
         if self.dry_run {
             cx.view.discard_writes();
         }
-        Ok(BatchReport { rows: reports, added: limits.into_added() })
+        Ok(BatchReport { rows: reports, added: limits.into_added_tokens() })
     }
 
     /// Returns the target realm. For a restricted administrator, it defaults to the first realm they may import into.
@@ -154,12 +156,12 @@ impl ImportBatch {
         }
     }
 
-    /// Imports one token, running all checks before any write. Overwriting a token requires permission on it, because
-    /// whoever sets its seed can log in as its owner.
+    /// Imports one token, running all checks before any write. Overwriting a token requires permission for that token,
+    /// because whoever sets its seed can log in as its owner.
     fn enroll(
         &self,
         cx: &mut Context<'_>,
-        target: &Target<'_>,
+        target: &ImportTarget<'_>,
         (row, serial): (&Row, &str),
         limits: &mut Limits<'_>,
     ) -> Result<ImportOutcome, Stop> {
@@ -169,7 +171,7 @@ impl ImportBatch {
         let configuration = cx.view.configuration();
         let stored = cx.view.token(&serial);
         if stored.as_ref().is_some_and(|token| !target.import.covers_token(token)) {
-            return Err(denied(admin::IMPORT.name, &format!("token {serial}")));
+            return Err(permission_denied(admin::IMPORT.name, &format!("token {serial}")));
         }
         let mut draft = init.draft(cx, token_type, &serial, &configuration.settings)?;
         init.set_common_fields(&mut draft.token)?;
@@ -185,7 +187,7 @@ impl ImportBatch {
         let realm = user.map(|user| &user.realm).or(target.realm.as_ref());
         draft.token.realms = realm.into_iter().cloned().collect();
         if let Some(stored) = &stored {
-            target.import.check_move(admin::IMPORT.name, stored, &draft.token.realms)?;
+            target.import.check_realm_change(admin::IMPORT.name, stored, &draft.token.realms)?;
         }
         let params = UserParams { realm: realm.map(ToString::to_string), ..UserParams::default() };
         let policy_scope = EnrollmentScope::of(cx, user, &params);
@@ -233,7 +235,7 @@ fn counts_toward_realm_limit(stored: Option<&TokenV1>, realm: &RealmName) -> boo
     stored.is_some_and(|stored| stored.active && stored.realms.contains(realm))
 }
 
-fn audit_row(row: &Row, report: &RowReport, target: &Target<'_>) -> AuditRowV1 {
+fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditRowV1 {
     let token_type = TokenType::find(&row.token.token_type);
     let info = match &report.outcome {
         ImportOutcome::Created => "imported".to_owned(),
@@ -256,7 +258,7 @@ fn audit_row(row: &Row, report: &RowReport, target: &Target<'_>) -> AuditRowV1 {
     }
 }
 
-/// Rejects an unusable seed. Single enrollments do the same check when they build the QR code.
+/// Rejects an unusable seed. When a single token is enrolled, the same check runs while the QR code is built.
 fn check_seed(token_type: TokenType, draft: &TokenDraft) -> Result<(), Refusal> {
     let Some(seed) = &draft.seed else { return Ok(()) };
     if !matches!(token_type, TokenType::Hmac | TokenType::Totp | TokenType::Ocra2) {

@@ -2,8 +2,8 @@
 
 use super::pending;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{KnownUser, identify};
-use crate::decide::messages::notifications::link_email;
+use crate::decide::directory::user::{KnownUser, identify_user};
+use crate::decide::messages::notifications::compose_link_email;
 use crate::decide::messages::outbox::{DeliveryMode, enqueue};
 use crate::decide::rights::require_enroll_permission;
 use crate::decide::stored::sessions;
@@ -57,7 +57,7 @@ impl Request for Invite {
         token.token_type.get_or_insert_with(|| TokenType::Totp.name().to_owned());
         token.seed = SeedSource { provided: None, generate: true };
         let token_type = token.requested_type()?;
-        let identified = identify(cx, &token.user)?;
+        let identified = identify_user(cx, &token.user)?;
         require_enroll_permission(cx, token_type, &token.user, &identified, None)?;
         if !INVITABLE_TYPES.contains(&token_type) {
             return Err(Refusal::Unsupported { operation: "invite", token_type: token_type.name() }.into());
@@ -74,7 +74,7 @@ impl Request for Invite {
         let id = fresh_id(cx, 0)?;
         if self.send_email
             && let Some(message) =
-                link_email(cx, &user, (&invitation.serial, &id), &invitation.link, LIFETIME_HOURS)?
+                compose_link_email(cx, &user, (&invitation.serial, &id), &invitation.link, LIFETIME_HOURS)?
         {
             invitation.sent_to = Some(message.content.to.clone());
             enqueue(cx, message, DeliveryMode::BeforeReply)?;

@@ -13,11 +13,12 @@ use super::revocation::user::block;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::verify_enrollment::activate;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserParams, UserResolution, identify, queue_key, tokens_of};
+use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::token_selection::{ChangeCount, ChangesTokens, Selection, audit_tokens};
 use crate::decide::rights::{
-    granted_realms, require_card_access, require_selection, require_tokens, require_user,
+    granted_realms, require_permission_for_selection, require_permission_for_tokens,
+    require_smart_card_access, require_user,
 };
 use crate::policy::catalogue::{Action, admin};
 use crate::record::{Pin, TokenType, TokenV1};
@@ -25,18 +26,19 @@ use crate::secret::SecretText;
 use crate::token::init::CardPins;
 use crate::user::{RealmName, Serial};
 
-/// `admin/remove`: removes tokens with their usage and challenges.
+/// `admin/remove`: removes tokens along with their usage records and challenges.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Remove {
     /// Serials, without wildcards.
     pub serials: Vec<String>,
-    /// Removes this user's tokens as well, and ends the user's sessions and links.
+    /// Removes this user's tokens as well, ends the user's sessions and invalidates their enrollment links.
     pub user: UserParams,
 }
 
 /// `admin/enable` and `admin/disable`. The count includes tokens that were already in that state.
 ///
-/// Disabling by user also ends all of the user's sessions and links, even if the user has no tokens.
+/// Disabling by user also ends all of the user's sessions and invalidates their enrollment links, even if the user has
+/// no tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetActive {
     pub selection: Selection,
@@ -86,13 +88,13 @@ impl Request for Remove {
         if self.serials.is_empty() && self.user.user.is_empty() {
             return Err(Refusal::MissingParameter("user or serial").into());
         }
-        require_tokens(cx, &admin::REMOVE, &to_serials(&self.serials))?;
+        require_permission_for_tokens(cx, &admin::REMOVE, &to_serials(&self.serials))?;
         let mut serials = existing_serials(cx, &self.serials)?;
-        let user = identify(cx, &self.user)?;
+        let user = identify_user(cx, &self.user)?;
         if user != UserResolution::NoUser {
             require_user(cx, &admin::REMOVE, &self.user, &user)?;
         }
-        let user = user.known()?;
+        let user = user.into_known_user()?;
         if let Some(user) = &user {
             serials.extend(tokens_of(cx, user));
         }
@@ -162,7 +164,7 @@ impl Request for SetActive {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeCount, Stop> {
         let action = if self.active { &admin::ENABLE } else { &admin::DISABLE };
         let selected = self.selection.resolve(cx)?;
-        require_selection(cx, action, &self.selection, &selected)?;
+        require_permission_for_selection(cx, action, &self.selection, &selected)?;
         if let Some(serial) = self.selection.exact_serial()
             && self.active
         {
@@ -215,8 +217,8 @@ impl Request for Assign {
             cx.audit.success = true;
             return Ok(0);
         }
-        let user = identify(cx, &self.user)?;
-        require_tokens(cx, &admin::ASSIGN, &to_serials(&self.serials))?;
+        let user = identify_user(cx, &self.user)?;
+        require_permission_for_tokens(cx, &admin::ASSIGN, &to_serials(&self.serials))?;
         if user != UserResolution::NoUser {
             require_user(cx, &admin::ASSIGN, &self.user, &user)?;
         }
@@ -227,7 +229,7 @@ impl Request for Assign {
         let granted = granted_realms(cx, &[admin::ASSIGN.name])?;
         for serial in &serials {
             let Some(token) = cx.view.token(serial) else { continue };
-            granted.check_move(admin::ASSIGN.name, &token, &realms)?;
+            granted.check_realm_change(admin::ASSIGN.name, &token, &realms)?;
         }
         let policy_scope = EnrollmentScope::of(cx, owner.as_ref(), &self.user);
         check_assignment_limits(cx, &policy_scope, &serials, &realms)?;
@@ -275,7 +277,7 @@ impl Request for Unassign {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let serial = required(self.serial.as_deref(), "serial")?;
-        require_tokens(cx, &admin::UNASSIGN, &[Serial::from(serial)])?;
+        require_permission_for_tokens(cx, &admin::UNASSIGN, &[Serial::from(serial)])?;
         existing_token(cx, serial)?;
         let serial = Serial::from(serial);
         audit_tokens(cx, std::slice::from_ref(&serial))?;
@@ -292,7 +294,7 @@ impl Request for Unassign {
 
 impl Request for Reset {
     type Reply = ChangeCount;
-    /// A wildcard requires a token scan.
+    /// A wildcard serial requires a scan of the tokens, which must see the latest state.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn queue_key(&self) -> Option<String> {
@@ -301,7 +303,7 @@ impl Request for Reset {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeCount, Stop> {
         let selected = self.selection.resolve(cx)?;
-        require_selection(cx, &admin::RESET, &self.selection, &selected)?;
+        require_permission_for_selection(cx, &admin::RESET, &self.selection, &selected)?;
         let serials = selected.serials;
         for serial in &serials {
             clear_failures(cx, serial);
@@ -355,8 +357,8 @@ impl Request for SetPin {
         let serial = Serial::from(serial);
         if let Some(token) = cx.view.token(&serial) {
             match device_pin_right(token.token_type) {
-                Some(action) => require_tokens(cx, action, std::slice::from_ref(&serial))?,
-                None => require_card_access(cx, &serial, &token)?,
+                Some(action) => require_permission_for_tokens(cx, action, std::slice::from_ref(&serial))?,
+                None => require_smart_card_access(cx, &serial, &token)?,
             }
         }
         let mut token = existing_token(cx, serial.as_str())?;

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::show::{TokenRow, row_without_owner};
 use crate::context::{Context, Request};
 use crate::decide::challenge::{StoredChallenge, all_for_token, find_by_transaction};
-use crate::decide::directory::user::{UserParams, UserResolution, identify, tokens_of};
+use crate::decide::directory::user::{UserParams, UserResolution, identify_user, tokens_of};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{denied, granted_realms, require_tokens, require_user};
+use crate::decide::rights::{granted_realms, permission_denied, require_permission_for_tokens, require_user};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::ChallengeV1;
@@ -61,7 +61,7 @@ impl Request for CheckStatus {
         }
         let mut found: Vec<StoredChallenge> = Vec::new();
         if let Some(serial) = serial.map(Serial::from) {
-            require_tokens(cx, &admin::CHECK_STATUS, std::slice::from_ref(&serial))?;
+            require_permission_for_tokens(cx, &admin::CHECK_STATUS, std::slice::from_ref(&serial))?;
             found.extend(all_for_token(cx, &serial));
         }
         if let Some(transaction) = &transaction {
@@ -86,22 +86,22 @@ impl CheckStatus {
         transaction: &str,
     ) -> Result<Vec<StoredChallenge>, Stop> {
         if granted_realms(cx, &[admin::CHECK_STATUS.name])?.is_empty() {
-            return Err(denied(admin::CHECK_STATUS.name, "any realm"));
+            return Err(permission_denied(admin::CHECK_STATUS.name, "any realm"));
         }
         let found = find_by_transaction(cx, transaction);
         let serials: Vec<Serial> = found.iter().map(|challenge| challenge.record.serial.clone()).collect();
-        require_tokens(cx, &admin::CHECK_STATUS, &serials)?;
+        require_permission_for_tokens(cx, &admin::CHECK_STATUS, &serials)?;
         Ok(found)
     }
 
     fn select_by_user(&self, cx: &mut Context<'_>) -> Result<Vec<StoredChallenge>, Stop> {
-        let user = identify(cx, &self.user)?;
+        let user = identify_user(cx, &self.user)?;
         if user == UserResolution::NoUser {
             return Ok(Vec::new());
         }
         require_user(cx, &admin::CHECK_STATUS, &self.user, &user)?;
         let mut found = Vec::new();
-        if let Some(user) = user.known()? {
+        if let Some(user) = user.into_known_user()? {
             for serial in tokens_of(cx, &user) {
                 found.extend(all_for_token(cx, &serial));
             }
@@ -137,7 +137,7 @@ fn group_by_token(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_challenge, add_policy, add_token, root};
+    use crate::decide::fixtures::{add_challenge, add_policy, add_token, root_admin};
     use crate::record::{Key, Record};
     use crate::state::StateRead;
     use crate::test_state::TestState;
@@ -202,7 +202,7 @@ mod tests {
     #[test]
     fn requires_permission_in_the_token_realms() {
         let mut state = state();
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         add_policy(&mut state, "p", "admin", "checkstatus", "lab");
         let request = |serial: Option<&str>, transaction: Option<&str>| CheckStatus {
             serial: serial.map(str::to_owned),

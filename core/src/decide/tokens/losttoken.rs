@@ -10,7 +10,7 @@ use super::revocation::revoke_inactive;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{granted_realms, require_tokens};
+use crate::decide::rights::{granted_realms, require_permission_for_tokens};
 use crate::decide::stored::tokens::{change_token, clear_failures};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
@@ -37,7 +37,7 @@ pub struct LostToken {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replacement {
-    /// `lost` followed by the lost token's serial.
+    /// The replacement token's serial: the prefix `lost` followed by the lost token's serial.
     pub serial: Serial,
     /// The type name used in the API.
     pub token_type: &'static str,
@@ -51,18 +51,18 @@ pub struct Replacement {
 struct ReplacementRules {
     length: u32,
     /// Character classes to use in the generated password.
-    contents: Box<str>,
+    character_classes: Box<str>,
     validity: IntOrDuration,
 }
 
 /// Looks up the settings for a lost token's owner and realms. Invalid numbers are ignored.
-fn rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<ReplacementRules, Stop> {
+fn replacement_rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<ReplacementRules, Stop> {
     let policy_scope = EnrollmentScope::for_token(cx, lost)?;
     let length =
         policy_scope.first_value(cx, &LOST_TOKEN_PW_LEN)?.and_then(|length| u32::try_from(length).ok());
     Ok(ReplacementRules {
         length: length.filter(|length| *length > 0).unwrap_or(DEFAULT_LENGTH),
-        contents: policy_scope.first_value(cx, &LOST_TOKEN_PW_CONTENTS)?.unwrap_or_default(),
+        character_classes: policy_scope.first_value(cx, &LOST_TOKEN_PW_CONTENTS)?.unwrap_or_default(),
         // A negative number of days means the default.
         validity: policy_scope.first_value(cx, &LOST_TOKEN_VALID)?.unwrap_or(IntOrDuration::Int(-1)),
     })
@@ -78,18 +78,19 @@ impl Request for LostToken {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Replacement, Stop> {
         let requested = self.serial.as_deref().filter(|serial| !serial.is_empty());
         let lost_serial = Serial::from(requested.ok_or(Refusal::Other("the serial is missing".to_owned()))?);
-        require_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&lost_serial))?;
+        require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&lost_serial))?;
         let lost =
             cx.view.token(&lost_serial).ok_or_else(|| Refusal::UnknownSerial(lost_serial.to_string()))?;
         audit_tokens(cx, std::slice::from_ref(&lost_serial))?;
         let owner = owner_of(cx, &lost, &lost_serial)?;
-        let ReplacementRules { length, contents, validity } = rules(cx, &lost)?;
+        let ReplacementRules { length, character_classes: contents, validity } =
+            replacement_rules(cx, &lost)?;
         let serial = serial::parse(&format!("lost{lost_serial}"))?;
         if let Some(earlier) = cx.view.token(&serial) {
             // A replacement token may already exist, and may since have been assigned to another user.
-            require_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&serial))?;
+            require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&serial))?;
             let action = admin::LOST_TOKEN.name;
-            granted_realms(cx, &[action])?.check_move(action, &earlier, &lost.realms)?;
+            granted_realms(cx, &[action])?.check_realm_change(action, &earlier, &lost.realms)?;
         }
         let password = random_text::generate(&mut cx.random, length, &random_text::alphabet(&contents));
         let (token_type, init, display_text) = self.choose_replacement(&owner, password);

@@ -55,7 +55,7 @@ pub(crate) fn is_pending(token: &TokenV1) -> bool {
     verify_enrollment::is_unverified(&token.info) && token.info.contains_key(ORIGIN_KEY)
 }
 
-/// Removes a user's unfinished enrollments with the given origins, and their links.
+/// Removes a user's unfinished enrollments with the given origins, along with their enrollment links.
 pub(crate) fn discard(
     cx: &mut Context<'_>,
     user: &KnownUser,

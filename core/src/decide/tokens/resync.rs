@@ -7,7 +7,7 @@ use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::challenge;
 use crate::decide::directory::user::queue_key;
-use crate::decide::rights::require_selection;
+use crate::decide::rights::require_permission_for_selection;
 use crate::decide::rights::token_selection::Selection;
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
@@ -18,7 +18,7 @@ use crate::secret::{SealError, SecretText};
 use crate::token::{Attempt, OtpPair, TokenError};
 use crate::user::Serial;
 
-/// Resynchronizes the selected tokens. The reply is true if at least one succeeded.
+/// Resynchronizes the selected tokens. The reply is true if at least one token was resynchronized.
 #[derive(Clone, Debug, Default)]
 pub struct Resync {
     pub selection: Selection,
@@ -38,7 +38,7 @@ impl Request for Resync {
     /// Tries every selected token, so that tokens with the same seed are all resynchronized.
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let selected = self.selection.resolve(cx)?;
-        require_selection(cx, &admin::RESYNC, &self.selection, &selected)?;
+        require_permission_for_selection(cx, &admin::RESYNC, &self.selection, &selected)?;
         let mut resynced = false;
         for serial in selected.serials.iter().collect::<BTreeSet<_>>() {
             resynced |= self.resync_token(cx, serial)?;
@@ -105,7 +105,7 @@ impl Resync {
         let should_reset = configuration.settings.resets_fail_count();
         let updated = Arc::make_mut(&mut usage);
         if rules.profile().resync_resets_failures && should_reset && token.active && is_unlocked {
-            lockout::clear(updated);
+            lockout::clear_lockout(updated);
         }
         rules.advance(updated, proof);
         cx.view.put_usage(serial, Arc::unwrap_or_clone(usage));

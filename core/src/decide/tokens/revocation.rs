@@ -30,13 +30,14 @@ const PAIRING_WITHDRAWN: &str = "pairing_withdrawn";
 #[derive(Default)]
 struct RevokedTokens {
     serials: BTreeSet<Serial>,
-    /// The previous owners of those tokens.
+    /// The previous owners of the tokens in `serials`.
     owners: BTreeSet<Owner>,
     /// Tokens whose device is no longer trusted. This also affects tokens that forward to them.
-    devices: BTreeSet<Serial>,
+    untrusted_device_tokens: BTreeSet<Serial>,
 }
 
-/// Ends the sessions, links and cached logins of the tokens that a decision revokes. Reads nothing if there are none.
+/// Invalidates the sessions, links and cached logins associated with the tokens that the current request revokes. Does
+/// not read the state if no tokens are revoked.
 pub(crate) fn revoke_changed_tokens(cx: &mut Context<'_>) -> Result<(), Stop> {
     let mut revoked = RevokedTokens::default();
     for TokenChange { serial, before, after } in cx.view.token_changes() {
@@ -46,7 +47,7 @@ pub(crate) fn revoke_changed_tokens(cx: &mut Context<'_>) -> Result<(), Stop> {
         }
         let Some(kind) = revocation_kind(cx, &serial, &before, after.as_deref()) else { continue };
         if kind == RevocationKind::Device {
-            revoked.devices.insert(serial.clone());
+            revoked.untrusted_device_tokens.insert(serial.clone());
         }
         if before.active {
             revoked.add(serial, &before);
@@ -66,7 +67,7 @@ pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Resul
         if !is_enrolled(&token) {
             cancel_enrollment(cx, serial, &token);
         } else if !token.active {
-            revoked.devices.insert(serial.clone());
+            revoked.untrusted_device_tokens.insert(serial.clone());
             revoked.add(serial.clone(), &token);
         }
     }
@@ -103,7 +104,7 @@ fn cancel_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     }
 }
 
-/// Allows pairing again after it was withdrawn.
+/// Allows the token to be paired again after permission to pair it was withdrawn.
 pub(super) fn allow_pairing(token: &mut TokenV1) {
     if token_info::text(&token.info, PAIRING_STATE_KEY) == Some(PAIRING_WITHDRAWN)
         && let Some(unpaired) = token.token_type.rules().unpair(token)
@@ -119,13 +120,13 @@ impl RevokedTokens {
     }
 
     fn apply(mut self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        for (serial, token) in forwarding_tokens(cx, &self.devices) {
+        for (serial, token) in forwarding_tokens(cx, &self.untrusted_device_tokens) {
             self.add(serial, &token);
         }
         clear_cached_logins(cx, &self.serials);
         if !self.owners.is_empty() {
             let users = user_aliases::add_aliases(cx, self.owners)?;
-            sessions::end(cx, &users, LinkScope::UserCreated);
+            sessions::end_sessions_of_users(cx, &users, LinkScope::UserCreated);
         }
         Ok(())
     }
@@ -133,14 +134,15 @@ impl RevokedTokens {
 
 /// Reads a token without recording a precondition.
 fn stored_token(cx: &Context<'_>, key: Key) -> Option<(Serial, Arc<TokenV1>)> {
-    let (Record::Token(token), Key::Token(serial)) = (cx.view.unrecorded().record(&key)?.record, key) else {
+    let (Record::Token(token), Key::Token(serial)) = (cx.view.untracked_state().record(&key)?.record, key)
+    else {
         return None;
     };
     Some((serial, token))
 }
 
-/// Returns the active tokens that forward to any of `targets`. The read need not be a precondition, because a token
-/// created concurrently has no sessions yet.
+/// Returns the active tokens that forward to any of `targets`. This read does not have to be recorded as a precondition
+/// of the transaction, because a token created concurrently has no sessions yet.
 fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Serial, Arc<TokenV1>)> {
     if targets.is_empty() {
         return Vec::new();
@@ -149,7 +151,7 @@ fn forwarding_tokens(cx: &Context<'_>, targets: &BTreeSet<Serial>) -> Vec<(Seria
         token_info::text(&token.info, FORWARD_SERIAL)
             .is_some_and(|target| targets.contains(&Serial::from(target)))
     };
-    let (_, keys) = cx.view.unrecorded().index(&IndexKey::TokensOfType(TokenType::Forward));
+    let (_, keys) = cx.view.untracked_state().index(&IndexKey::TokensOfType(TokenType::Forward));
     let tokens = keys.into_iter().filter_map(|key| stored_token(cx, key));
     tokens.filter(|(_, token)| token.active && forwards_to_target(token)).collect()
 }
@@ -160,7 +162,7 @@ fn clear_cached_logins(cx: &mut Context<'_>, serials: &BTreeSet<Serial>) {
     if serials.is_empty() {
         return;
     }
-    cx.view.unrecorded().scan(&Key::CachedLogin("".into()), &mut |key, slot| {
+    cx.view.untracked_state().scan(&Key::CachedLogin("".into()), &mut |key, slot| {
         let Record::CachedLogin(login) = &slot.record else { return ControlFlow::Break(()) };
         if serials.contains(&login.serial) {
             cx.view.delete(key.clone());

@@ -1,9 +1,9 @@
 //! `admin/set`: changes individual token properties.
 
-use super::enroll::DESCRIPTION_MAX;
+use super::enroll::DESCRIPTION_LEN_MAX;
 use super::enrollment_policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::context::{Context, Request};
-use crate::decide::rights::require_selection;
+use crate::decide::rights::require_permission_for_selection;
 use crate::decide::rights::token_selection::{ChangesTokens, Selection};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
@@ -47,7 +47,7 @@ pub enum TokenProperty {
     CountAuthMax(u32),
     CountAuthSuccess(u32),
     CountAuthSuccessMax(u32),
-    /// `validityPeriodStart`, `DD/MM/YY HH:MM`.
+    /// `validityPeriodStart`: the start of the validity period, in the format `DD/MM/YY HH:MM`.
     ValidityPeriodStart(String),
     /// `validityPeriodEnd`, `DD/MM/YY HH:MM`.
     ValidityPeriodEnd(String),
@@ -55,7 +55,7 @@ pub enum TokenProperty {
 }
 
 /// The `admin/set` parameters, in processing order.
-const NAMES: [&str; 17] = [
+const PROPERTY_NAMES: [&str; 17] = [
     "pin",
     "MaxFailCount",
     "SyncWindow",
@@ -78,13 +78,15 @@ const NAMES: [&str; 17] = [
 impl TokenProperty {
     /// Parses a request parameter with a case-insensitive name. Returns `None` for unknown names.
     pub fn parse(name: &str, value: &str) -> Result<Option<Self>, Refusal> {
-        let Some(name) = NAMES.iter().find(|known| known.eq_ignore_ascii_case(name)) else { return Ok(None) };
+        let Some(name) = PROPERTY_NAMES.iter().find(|known| known.eq_ignore_ascii_case(name)) else {
+            return Ok(None);
+        };
         let number = || parse_int(name, value, u32::MAX);
         Ok(Some(match *name {
             "pin" => Self::Pin(SecretText::from(value)),
             "MaxFailCount" => Self::MaxFailCount(number()?),
             "SyncWindow" => Self::SyncWindow(parse_int(name, value, WINDOW_MAX)?),
-            "description" => Self::Description(value.chars().take(DESCRIPTION_MAX).collect()),
+            "description" => Self::Description(value.chars().take(DESCRIPTION_LEN_MAX).collect()),
             "CounterWindow" => Self::CounterWindow(parse_int(name, value, WINDOW_MAX)?),
             "OtpLen" => Self::OtpLen(parse_int(name, value, DIGITS_MAX)?),
             "hashlib" => Self::Hashlib(hash_name(name, value)?),
@@ -109,7 +111,7 @@ impl TokenProperty {
     /// Returns the parameter name, which the API reports as `set <name>`.
     #[must_use]
     pub fn name(&self) -> &'static str {
-        NAMES.get(self.position()).copied().unwrap_or_default()
+        PROPERTY_NAMES.get(self.position()).copied().unwrap_or_default()
     }
 
     const fn position(&self) -> usize {
@@ -178,7 +180,7 @@ fn parse_date(name: &str, value: &str) -> Result<String, Refusal> {
 impl Request for SetProperties {
     /// Each property name with the number of tokens changed, in processing order.
     type Reply = Vec<(&'static str, u32)>;
-    /// A wildcard requires a token scan.
+    /// A wildcard requires scanning all tokens, so the state must be up to date.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn queue_key(&self) -> Option<String> {
@@ -193,7 +195,7 @@ impl Request for SetProperties {
         changes.sort_by_key(|change| change.position());
         let selected = self.selection.resolve(cx)?;
         for action in self.actions() {
-            require_selection(cx, action, &self.selection, &selected)?;
+            require_permission_for_selection(cx, action, &self.selection, &selected)?;
         }
         let serials = selected.serials;
         let mut results = Vec::with_capacity(changes.len());
@@ -345,7 +347,7 @@ fn update_usage(cx: &mut Context<'_>, serial: &Serial, change: impl FnOnce(&mut 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root_admin};
     use crate::record::{Pin, TokenType};
     use crate::test_state::TestState;
 
@@ -397,7 +399,7 @@ mod tests {
                 ("pin", "1234"),
             ],
         );
-        let order: Vec<&str> = NAMES.iter().copied().filter(|name| *name != "timeStep").collect();
+        let order: Vec<&str> = PROPERTY_NAMES.iter().copied().filter(|name| *name != "timeStep").collect();
         let reply = state.run(&request).unwrap();
         assert_eq!(reply, order.iter().map(|name| (*name, 1)).collect::<Vec<_>>());
         let token = state.token("H1");
@@ -504,10 +506,10 @@ mod tests {
     #[test]
     fn every_property_requires_realm_permission() {
         let mut state = state();
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         add_token(&mut state, "L1", None, &["lab"]);
         let is_denied = |result| matches!(result, Err(Refusal::NotAllowed(_)));
-        for name in NAMES {
+        for name in PROPERTY_NAMES {
             let value = if name.starts_with("validity") { "01/01/30 00:00" } else { "1" };
             let value = if name == "hashlib" { "sha1" } else { value };
             let right = if name == "pin" { "setOTPPIN" } else { "set" };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::context::{Context, Request};
-use crate::decide::rights::require_tokens;
+use crate::decide::rights::require_permission_for_tokens;
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
@@ -17,7 +17,7 @@ use crate::validity_date::format_validity;
 const UNLIMITED: &str = "unlimited";
 
 /// Dates are stored with a two-digit year, and 69 or above means the 1900s.
-const YEARS: std::ops::RangeInclusive<u64> = 1970..=2068;
+const VALID_YEARS: std::ops::RangeInclusive<u64> = 1970..=2068;
 
 /// Maps lower-case parameter names to token info keys.
 const LIMITS: [(&str, &str); 4] = [
@@ -29,7 +29,8 @@ const LIMITS: [(&str, &str); 4] = [
 
 /// Sets usage limits, which requires the `set` permission on each token.
 ///
-/// Unknown serials are ignored. Callers restricted to certain realms are denied instead, to hide which serials exist.
+/// Unknown serials are ignored. If the caller is restricted to certain realms, an unknown serial is denied instead, so
+/// that the caller cannot discover which serials exist.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetValidity {
     /// `tokens`: serials, without wildcards.
@@ -61,7 +62,7 @@ impl Limit {
         };
         let value = if key.starts_with("validity") {
             let instant = value.parse().map(UnixMillis::from_seconds).ok();
-            let instant = instant.filter(|at| YEARS.contains(&DateTime::of(*at).year));
+            let instant = instant.filter(|at| VALID_YEARS.contains(&DateTime::of(*at).year));
             let instant =
                 instant.ok_or_else(|| invalid("a number of seconds since 1970, up to the year 2068"))?;
             InfoValue::Text(format_validity(instant).into())
@@ -95,7 +96,7 @@ impl Request for SetValidity {
         let limits: Vec<Limit> = limits.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect();
         let mut serials: Vec<Serial> =
             self.serials.iter().map(|serial| Serial::from(serial.as_str())).collect();
-        require_tokens(cx, &admin::SET, &serials)?;
+        require_permission_for_tokens(cx, &admin::SET, &serials)?;
         serials.retain(|serial| cx.view.token(serial).is_some());
         audit_tokens(cx, &serials)?;
         if serials.is_empty() {
@@ -114,7 +115,7 @@ impl Request for SetValidity {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root_admin};
     use crate::test_state::TestState;
 
     fn params(parameters: &[(&str, &str)]) -> BTreeMap<String, String> {
@@ -133,7 +134,7 @@ mod tests {
             serials: vec!["A1".into(), "NOPE".into()],
             parameters: params(&[
                 ("countAuthMax", "7"),
-                // date -u -d '2026-12-01 23:59:30' +%s
+                // Computed with `date -u -d '2026-12-01 23:59:30' +%s`.
                 ("validityPeriodEnd", "1796169570"),
                 ("tokens", "A1"),
             ]),
@@ -152,7 +153,7 @@ mod tests {
     #[test]
     fn one_forbidden_token_fails_the_whole_request() {
         let mut state = TestState::with_users();
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         add_token(&mut state, "A1", None, &["corp"]);
         add_token(&mut state, "L1", None, &["lab"]);
         add_policy(&mut state, "p", "admin", "set", "corp");

@@ -1,7 +1,8 @@
 //! `admin/show`: the token list.
 //!
 //! The state is scanned once and filtered before anything is copied, then paginated. Owners are looked up only for the
-//! current page, unless the filter needs them. A large page is kept as serials, and its rows are built while streaming.
+//! current page, unless the filter needs them. For a large page, only the serials are kept in memory, and the rows are
+//! built while the response is streamed.
 
 mod filter;
 mod owner_names;
@@ -53,7 +54,7 @@ pub struct ShowTokens {
     pub descending: bool,
     /// `page`: the 1-based page number. Invalid values default to 1.
     pub page: Option<String>,
-    /// `pagesize`; ignored without `page`.
+    /// The `pagesize` parameter. It is ignored unless `page` is also set.
     pub page_size: Option<String>,
     /// `user_fields`: owner attributes to add to each row.
     pub user_fields: Vec<String>,
@@ -64,8 +65,9 @@ pub struct ShowTokens {
     /// Rejects a realm that the administrator cannot access, instead of ignoring it.
     pub strict: bool,
     /// Returns an empty page instead of an error if `page` is past the end.
-    pub allow_past_end: bool,
-    /// If set, counts tokens by state and keeps only these states. An empty list keeps all.
+    pub allow_page_past_end: bool,
+    /// If set, tokens are counted by state, and only tokens in these states are listed. An empty list selects all
+    /// states.
     pub groups: Option<Vec<TokenGroup>>,
     /// Owners whose names match the text filter. Their tokens match as well.
     pub matching_owners: Vec<Owner>,
@@ -118,7 +120,7 @@ impl<R> TokenPage<R> {
             page_size: page.size,
             tokens: page.tokens,
             page: page.number,
-            groups: GroupCounts(page.groups),
+            groups: GroupCounts(page.counts_by_state),
         }
     }
 
@@ -152,10 +154,10 @@ impl ShowTokens {
                 let owner_hits: BTreeSet<OwnerHead<'_>> =
                     self.matching_owners.iter().map(OwnerHead::from).collect();
                 let passes = |serial: &str, token: &TokenHead<'_>| {
-                    realms.passes(token)
+                    realms.matches_token(token)
                         && owners.may_match(token)
                         && self.matches_owner(token)
-                        && (text.passes(serial, token)
+                        && (text.matches_token(serial, token)
                             || token.owner.is_some_and(|owner| owner_hits.contains(&owner)))
                         && granted.covers_token_head(token)
                 };
@@ -244,8 +246,8 @@ impl ShowTokens {
         requested.is_empty() || requested.contains(&group)
     }
 
-    /// Returns the tokens that match `serial`, the owner filter and `passes`, sorted by serial. Stops once `limit` is
-    /// exceeded.
+    /// Returns the tokens that match `serial`, the owner filter and the `passes` predicate, sorted by serial. Stops
+    /// once `limit` is exceeded.
     fn candidates<'a>(
         &self,
         cx: &Context<'a>,
@@ -254,7 +256,7 @@ impl ShowTokens {
         passes: &dyn Fn(&str, &TokenHead<'_>) -> bool,
         groups: &mut GroupCounts,
     ) -> Vec<Candidate<'a>> {
-        let (state, now) = (cx.view.unrecorded(), cx.facts.now);
+        let (state, now) = (cx.view.untracked_state(), cx.facts.now);
         let requested = self.serial.as_deref().filter(|serial| !serial.is_empty());
         let mut found = Vec::new();
         let mut consider = |serial: &'a str, created: u64, token: &TokenHead<'a>, read: ReadUsage<'_>| {
@@ -287,7 +289,7 @@ impl ShowTokens {
         }
         let prefix = requested.and_then(|pattern| pattern.split('*').next()).unwrap_or_default();
         state.tokens(prefix, &mut |serial, created, token, usage| {
-            // Skip the comparison if the prefix is empty, because it can account for most of the scan time.
+            // Skip the comparison if the prefix is empty, because the comparison can account for most of the scan time.
             if !prefix.is_empty() && !serial.starts_with(prefix) {
                 return ControlFlow::Break(());
             }

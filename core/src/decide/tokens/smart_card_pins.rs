@@ -18,12 +18,12 @@ const SEPARATOR: char = '\n';
 impl CardPins {
     #[must_use]
     pub const fn from_user_pin(pin: SecretText) -> Self {
-        Self { user: Some(pin), security_officer: None }
+        Self { user: Some(pin), security_officer_pin: None }
     }
 
     #[must_use]
     pub const fn is_empty(&self) -> bool {
-        self.user.is_none() && self.security_officer.is_none()
+        self.user.is_none() && self.security_officer_pin.is_none()
     }
 
     /// Joins both PINs into one string for encryption.
@@ -31,13 +31,13 @@ impl CardPins {
         let text = |pin: &Option<SecretText>| {
             pin.as_ref().map_or_else(String::new, |pin| pin.expose().replace(SEPARATOR, ""))
         };
-        SecretText::new(format!("{}{SEPARATOR}{}", text(&self.user), text(&self.security_officer)))
+        SecretText::new(format!("{}{SEPARATOR}{}", text(&self.user), text(&self.security_officer_pin)))
     }
 
     fn split(text: &str) -> Self {
         let (user, officer) = text.split_once(SEPARATOR).unwrap_or((text, ""));
         let pin = |text: &str| (!text.is_empty()).then(|| SecretText::from(text));
-        Self { user: pin(user), security_officer: pin(officer) }
+        Self { user: pin(user), security_officer_pin: pin(officer) }
     }
 
     /// Replaces the given PINs and keeps the others.
@@ -50,7 +50,7 @@ impl CardPins {
         let stored = Self::of(cx, serial, token)?;
         let all = Self {
             user: self.user.or(stored.user),
-            security_officer: self.security_officer.or(stored.security_officer),
+            security_officer_pin: self.security_officer_pin.or(stored.security_officer_pin),
         };
         Ok(store_device_pin(cx, serial, &all.joined())?)
     }
@@ -71,10 +71,10 @@ mod tests {
     fn pins_round_trip() {
         for (user, officer) in [("1234", "987654"), ("1234", ""), ("", "987654"), ("", "")] {
             let pin = |text: &str| (!text.is_empty()).then(|| SecretText::from(text));
-            let pins = CardPins { user: pin(user), security_officer: pin(officer) };
+            let pins = CardPins { user: pin(user), security_officer_pin: pin(officer) };
             assert_eq!(CardPins::split(pins.joined().expose()), pins);
         }
-        let with_newline = CardPins { user: Some(SecretText::from("12\n34")), security_officer: None };
+        let with_newline = CardPins { user: Some(SecretText::from("12\n34")), security_officer_pin: None };
         assert_eq!(CardPins::split(with_newline.joined().expose()).user, Some(SecretText::from("1234")));
     }
 }

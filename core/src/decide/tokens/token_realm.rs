@@ -6,7 +6,7 @@ use super::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, queue_key};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{denied, granted_realms, require_tokens};
+use crate::decide::rights::{granted_realms, permission_denied, require_permission_for_tokens};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
@@ -37,11 +37,11 @@ impl Request for SetTokenRealms {
         realms.retain(|realm| configuration.realms.contains_key(realm));
         realms.sort_unstable();
         realms.dedup();
-        require_tokens(cx, &admin::MANAGE_TOKEN, std::slice::from_ref(&serial))?;
+        require_permission_for_tokens(cx, &admin::MANAGE_TOKEN, std::slice::from_ref(&serial))?;
         let token = cx.existing_token(&serial)?;
         let granted = granted_realms(cx, &[admin::MANAGE_TOKEN.name])?;
         if let Some(realm) = token.realms.iter().chain(&realms).find(|realm| !granted.has_realm(realm)) {
-            return Err(denied(admin::MANAGE_TOKEN.name, &format!("realm {realm}")));
+            return Err(permission_denied(admin::MANAGE_TOKEN.name, &format!("realm {realm}")));
         }
         granted.check_empty_realm_list(admin::MANAGE_TOKEN.name, &realms)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
@@ -62,7 +62,7 @@ impl Request for SetTokenRealms {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, add_token, root};
+    use crate::decide::fixtures::{add_policy, add_token, root_admin};
     use crate::test_state::TestState;
 
     fn set_realms_request(serial: &str, realms: &str) -> SetTokenRealms {
@@ -96,7 +96,7 @@ mod tests {
     #[test]
     fn requires_permission_in_old_and_new_realms() {
         let mut state = state();
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         add_policy(&mut state, "p", "admin", "manageToken", "corp");
         let is_denied = |result| matches!(result, Err(Refusal::NotAllowed(_)));
         assert!(is_denied(state.run(&set_realms_request("A1", "corp,lab"))));

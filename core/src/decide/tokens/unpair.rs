@@ -1,7 +1,7 @@
 //! `admin/unpair`: unpairs a token from the app that holds its key.
 
 use crate::context::{Context, Request};
-use crate::decide::rights::require_selection;
+use crate::decide::rights::require_permission_for_selection;
 use crate::decide::rights::token_selection::{Selection, audit_tokens};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
@@ -14,12 +14,12 @@ pub struct Unpair {
 
 impl Request for Unpair {
     type Reply = ();
-    /// A wildcard requires a token scan.
+    /// A read barrier is needed because a wildcard serial requires scanning the tokens.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let selected = self.selection.resolve(cx)?;
-        require_selection(cx, &admin::UNPAIR, &self.selection, &selected)?;
+        require_permission_for_selection(cx, &admin::UNPAIR, &self.selection, &selected)?;
         let [serial] = selected.serials.as_slice() else {
             let text = format!("expected exactly one token, but {} matched", selected.serials.len());
             return Err(Refusal::Other(text).into());

@@ -9,7 +9,7 @@ use super::enrollment_policies::check_enable_limits;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{denied, granted_realms};
+use crate::decide::rights::{granted_realms, permission_denied};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
@@ -62,9 +62,9 @@ impl Request for VerifyEnrollment {
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let token = cx.existing_token(&serial)?;
         // Permission to enroll this token type includes permission to verify it.
-        let action = admin::init(token.token_type.name());
+        let action = admin::init_action_name(token.token_type.name());
         if !granted_realms(cx, &[&action])?.covers_token(&token) {
-            return Err(denied(&action, &format!("token {serial}")));
+            return Err(permission_denied(&action, &format!("token {serial}")));
         }
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         if !is_unverified(&token.info) {

@@ -18,10 +18,10 @@ pub(crate) fn access_time_to_record(settings: &Settings, now: UnixMillis) -> Opt
 
 #[derive(Clone, Copy, Default)]
 struct FormatFields {
-    year: bool,
-    month: bool,
+    has_year: bool,
+    has_month: bool,
     day: bool,
-    hour: bool,
+    has_hour: bool,
     hour12: bool,
     am_pm: bool,
     minute: bool,
@@ -43,11 +43,11 @@ impl FormatFields {
 
     fn add(&mut self, directive: char) -> Option<()> {
         match directive {
-            'Y' | 'y' => self.year = true,
-            'm' | 'b' | 'B' => self.month = true,
+            'Y' | 'y' => self.has_year = true,
+            'm' | 'b' | 'B' => self.has_month = true,
             'd' => self.day = true,
-            'j' => (self.month, self.day) = (true, true),
-            'H' => self.hour = true,
+            'j' => (self.has_month, self.day) = (true, true),
+            'H' => self.has_hour = true,
             'I' => self.hour12 = true,
             'p' => self.am_pm = true,
             'M' => self.minute = true,
@@ -58,7 +58,7 @@ impl FormatFields {
                 self.add_date();
                 self.add_time();
             }
-            // Valid, but these do not affect the parsed time.
+            // These format specifiers are valid, but do not affect the parsed time.
             'a' | 'A' | 'w' | 'f' | 'U' | 'W' | 'Z' | 'z' | '%' => {}
             _ => return None,
         }
@@ -66,24 +66,24 @@ impl FormatFields {
     }
 
     const fn add_date(&mut self) {
-        (self.year, self.month, self.day) = (true, true, true);
+        (self.has_year, self.has_month, self.day) = (true, true, true);
     }
 
     const fn add_time(&mut self) {
-        (self.hour, self.minute, self.second) = (true, true, true);
+        (self.has_hour, self.minute, self.second) = (true, true, true);
     }
 
     fn truncate(self, time: DateTime) -> DateTime {
         let keep = |included: bool, value: u64, default: u64| if included { value } else { default };
-        let hour = match (self.hour, self.hour12, self.am_pm) {
+        let hour = match (self.has_hour, self.hour12, self.am_pm) {
             (true, ..) | (_, true, true) => time.hour,
             (false, true, false) => time.hour % 12,
             (false, false, _) => 0,
         };
         DateTime {
             // Year 0 is not a date; without a year there is nothing useful to record.
-            year: keep(self.year, time.year, 0),
-            month: keep(self.month, time.month, 1),
+            year: keep(self.has_year, time.year, 0),
+            month: keep(self.has_month, time.month, 1),
             day: keep(self.day, time.day, 1),
             hour,
             minute: keep(self.minute, time.minute, 0),
@@ -100,7 +100,7 @@ mod tests {
     use crate::record::{SettingV1, SettingValue};
     use crate::user::SettingKey;
 
-    /// 2026-11-21T20:30:16.789Z; expected values from `date -u -d`.
+    /// The test time is 2026-11-21T20:30:16.789Z. The expected values were computed with `date -u -d`.
     #[track_caller]
     fn check(setting: &str, expected: Option<u64>) {
         let mut settings = Settings::default();

@@ -2,8 +2,8 @@
 //!
 //! A token is locked while its fail counter is at the limit. By default, the lock lasts until the counter is reset. If
 //! a policy makes locks temporary, the failure that locks the token also stores an expiry time. After that time the
-//! counter is treated as a few attempts below the limit, without any write. All code that reads a fail counter must
-//! therefore use [`effective_fail_count`].
+//! counter is treated as a few attempts below the limit, although the stored value is not updated. All code that reads
+//! a fail counter must therefore use [`effective_fail_count`].
 //!
 //! The lock state lives in the usage record's `info` map. Older nodes preserve these entries and keep the token locked.
 
@@ -30,7 +30,8 @@ const LOCK_COUNT_KEY: &str = "lock.count";
 /// attempt and sometimes a third.
 pub const TRIES_AFTER_LOCK: u32 = 3;
 
-/// Maximum lock duration, so that an attacked user can log in the next day. A policy may set a longer initial lock.
+/// Maximum lock duration, so that a user who was locked out by an attack can log in again the next day. A policy may
+/// set a longer initial lock.
 pub const LOCK_SECONDS_MAX: u64 = 86_400;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,14 +64,16 @@ impl Lock {
     }
 }
 
-/// Returns the effective fail counter. Once a lock has expired, it is a few attempts below the limit.
+/// Returns the effective fail counter. Once a lock has expired, the effective counter is a few attempts below the
+/// limit.
 #[must_use]
 pub fn effective_fail_count(limit: u32, usage: &UsageV1, now: UnixMillis) -> u32 {
     let has_ended = usage.fail_count >= limit && stored_expiry(limit, usage).is_some_and(|end| end <= now);
     if has_ended { limit.saturating_sub(TRIES_AFTER_LOCK) } else { usage.fail_count }
 }
 
-/// Returns the stored expiry. A limit of zero locks the token permanently, regardless of any earlier expiry.
+/// Returns the stored expiry time of the lockout. A failure limit of zero locks the token permanently, even if an
+/// expiry time was stored earlier.
 fn stored_expiry(limit: u32, usage: &UsageV1) -> Option<UnixMillis> {
     if limit == 0 { None } else { get_number(&usage.info, EXPIRY_KEY).map(UnixMillis) }
 }
@@ -92,7 +95,7 @@ pub fn is_lock_state_key(key: &str) -> bool {
     matches!(key, EXPIRY_KEY | LOCK_COUNT_KEY)
 }
 
-/// Returns the usage record with its effective fail counter. Every update must start from this.
+/// Returns the usage record with its effective fail counter. Every update must start from the returned record.
 #[must_use]
 pub(crate) fn effective_usage(token: &TokenV1, mut usage: Arc<UsageV1>, now: UnixMillis) -> Arc<UsageV1> {
     let failures = effective_fail_count(token.fail_count_max, &usage, now);
@@ -111,7 +114,7 @@ pub(crate) fn has_failures(usage: &UsageV1) -> bool {
 }
 
 /// Clears all failures and locks. Called after a success, a manual reset or a new seed.
-pub(crate) fn clear(usage: &mut UsageV1) {
+pub(crate) fn clear_lockout(usage: &mut UsageV1) {
     usage.fail_count = 0;
     usage.info.remove(EXPIRY_KEY);
     usage.info.remove(LOCK_COUNT_KEY);
@@ -148,13 +151,14 @@ pub(crate) fn record_failure(
     Ok(())
 }
 
-/// Returns the lock duration in seconds: `first * 2^before`, capped. `before` counts the preceding consecutive locks.
+/// Returns the lock duration in seconds: `base_seconds * 2^prior_locks`, up to a maximum. `prior_locks` is the number
+/// of preceding consecutive locks.
 fn lock_seconds(base_seconds: u64, prior_locks: u64) -> u64 {
     let factor = 2_u64.saturating_pow(u32::try_from(prior_locks).unwrap_or(u32::MAX));
     base_seconds.saturating_mul(factor).min(LOCK_SECONDS_MAX.max(base_seconds))
 }
 
-/// Returns the duration of a token's first lock, from policies or else from the settings.
+/// Returns the duration of a token's first lockout. The value comes from the policies, falling back to the settings.
 fn initial_lock_seconds(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
@@ -176,7 +180,8 @@ fn initial_lock_seconds(
     }
 }
 
-/// Returns the lock duration that policies set for the token's owner, or for its realms if it is unassigned.
+/// Returns the lock duration that policies set for the token's owner, or for the token's realms if the token is
+/// unassigned.
 ///
 /// If the resolver is unavailable, no expiry is set, because a policy for the owner might make the lock permanent. The
 /// lookup is retried at the next login.

@@ -1,6 +1,8 @@
 //! Realms and the default realm.
 
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admins, name_of, parse_spec, spec};
+use crate::resolver_name::{
+    ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, parse_spec, spec,
+};
 use std::sync::Arc;
 
 use super::realm_aliases;
@@ -8,7 +10,7 @@ use super::resolver::check_loadable;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::rights::granted_realms;
-use crate::decide::stored::settings::{mark_modified, remove_setting, set_plain};
+use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
@@ -23,7 +25,7 @@ pub struct GetRealms {
     pub realm: Option<String>,
 }
 
-/// `system/getDefaultRealm`: the default realm, or all realms if there is none.
+/// `system/getDefaultRealm`: returns the default realm, or all realms if no default is set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GetDefaultRealm;
 
@@ -72,7 +74,7 @@ fn realm_views(configuration: &Configuration) -> Vec<RealmView> {
     configuration.realms.iter().map(view).collect()
 }
 
-/// Returns the matching realm, or all realms if there is none, as LinOTP does.
+/// Returns the matching realm, or all realms if none matches, as LinOTP does.
 fn matching_or_all(all: Vec<RealmView>, predicate: impl Fn(&RealmView) -> bool) -> Vec<RealmView> {
     match all.iter().find(|realm| predicate(realm)) {
         Some(one) => vec![one.clone()],
@@ -82,7 +84,7 @@ fn matching_or_all(all: Vec<RealmView>, predicate: impl Fn(&RealmView) -> bool) 
 
 impl Request for GetRealms {
     type Reply = Vec<RealmView>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<RealmView>, Stop> {
@@ -95,7 +97,7 @@ impl Request for GetRealms {
 
 impl Request for GetDefaultRealm {
     type Reply = Vec<RealmView>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<RealmView>, Stop> {
@@ -107,7 +109,7 @@ impl Request for GetDefaultRealm {
 
 impl Request for SetRealm {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let name = required(self.realm.as_deref(), "realm")?;
@@ -119,14 +121,14 @@ impl Request for SetRealm {
         realm_aliases::check_unused(&configuration, &name)?;
         let resolvers = parse_resolver_list(&configuration, list)?;
         check_lockout(cx, &name, &resolvers)?;
-        for spec in resolvers.iter().filter(|spec| !is_local_admins(spec)) {
+        for spec in resolvers.iter().filter(|spec| !is_local_admin_resolver(spec)) {
             if let Some(source) = configuration.sources.get(spec) {
                 check_loadable(cx, source.clone())?;
             }
         }
         cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
         if configuration.settings.default_realm().is_none() && name.as_str() != ADMIN_REALM {
-            set_plain(cx, DEFAULT_REALM, name.as_str());
+            set_plaintext_setting(cx, DEFAULT_REALM, name.as_str());
         }
         mark_modified(cx);
         cx.audit.success = true;
@@ -160,7 +162,7 @@ fn parse_resolver_list(configuration: &Configuration, list: &str) -> Result<Vec<
 /// The admin realm must keep the local administrators, who can log in even if every other resolver is down or empty.
 /// Administrators also cannot remove the resolver that authenticated them from their own realm.
 fn check_lockout(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec]) -> Result<(), Refusal> {
-    if name.as_str() == ADMIN_REALM && !resolvers.iter().any(is_local_admins) {
+    if name.as_str() == ADMIN_REALM && !resolvers.iter().any(is_local_admin_resolver) {
         return Err(Refusal::Other(format!(
             "realm {name} must include the resolver {LOCAL_ADMIN_RESOLVER}; otherwise you would lock yourself out \
              if the other resolvers fail"
@@ -179,7 +181,7 @@ fn check_lockout(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec])
 impl Request for DelRealm {
     /// Whether the realm existed.
     type Reply = bool;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let name = RealmName::normalized(required(self.realm.as_deref(), "realm")?);
@@ -213,7 +215,7 @@ impl Request for DelRealm {
 impl Request for SetDefaultRealm {
     /// Whether a default realm is set after the change.
     type Reply = bool;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let name = cx.view.configuration().canonical_realm(self.realm.as_deref().unwrap_or_default());
@@ -226,7 +228,7 @@ impl Request for SetDefaultRealm {
         if !cx.view.configuration().realms.contains_key(&name) {
             return Ok(false);
         }
-        set_plain(cx, DEFAULT_REALM, name.as_str());
+        set_plaintext_setting(cx, DEFAULT_REALM, name.as_str());
         mark_modified(cx);
         cx.audit.success = true;
         Ok(true)
@@ -236,7 +238,7 @@ impl Request for SetDefaultRealm {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_token, as_root, root, with_admins};
+    use crate::decide::fixtures::{add_token, as_root, root_admin, state_with_admins};
     use crate::facts::Administrator;
     use crate::test_state::TestState;
 
@@ -255,10 +257,10 @@ mod tests {
         state.run(&GetRealms { realm: Some(realm.to_owned()) }).unwrap()
     }
 
-    /// An unknown realm name returns all realms.
+    /// Requesting an unknown realm name returns all realms.
     #[test]
     fn realms_are_listed() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         let one = RealmView {
             name: RealmName::from("corp"),
             entry: "linotp.useridresolver.group.corp".into(),
@@ -300,7 +302,7 @@ mod tests {
     #[test]
     fn rejects_invalid_realms() {
         let mut state = TestState::with_users();
-        state.unavailable.insert(TestState::spec("guests"));
+        state.unavailable_resolvers.insert(TestState::spec("guests"));
         let table = [
             (set("", STAFF), "Missing parameter: 'realm'"),
             (set("new", ""), "not a resolver specification"),
@@ -322,9 +324,9 @@ mod tests {
 
     #[test]
     fn first_non_admin_realm_becomes_the_default() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         state.set("DefaultRealm", "");
-        let admins = format!("{},{STAFF}", root().resolver);
+        let admins = format!("{},{STAFF}", root_admin().resolver);
         state.run(&set("linotp_admins", &admins)).unwrap();
         assert_eq!(state.run(&GetDefaultRealm).unwrap().len(), 3);
         state.run(&set("first", STAFF)).unwrap();
@@ -337,18 +339,19 @@ mod tests {
         let mut state = as_root();
         let text = state.run(&set("linotp_admins", STAFF)).unwrap_err().to_string();
         assert!(text.contains("lock yourself out"), "{text}");
-        assert_eq!(state.run(&set("linotp_admins", &format!("{STAFF},{}", root().resolver))), Ok(()));
+        assert_eq!(state.run(&set("linotp_admins", &format!("{STAFF},{}", root_admin().resolver))), Ok(()));
         assert_eq!(state.run(&set("corp", GUESTS)), Ok(()));
     }
 
-    /// No caller can remove the local resolver: not an external administrator, an API key or the cluster itself.
+    /// No caller can remove the local administrators' resolver. This applies to external administrators, API keys and
+    /// the cluster itself.
     #[test]
     fn local_administrators_can_always_log_in() {
-        let key = Administrator { realm: "api-keys".to_owned(), ..root() };
-        let member = Administrator { resolver: TestState::spec("staff"), ..root() };
+        let key = Administrator { realm: "api-keys".to_owned(), ..root_admin() };
+        let member = Administrator { resolver: TestState::spec("staff"), ..root_admin() };
         for caller in [Some(member), Some(key), None] {
-            let mut state = with_admins();
-            let local = root().resolver;
+            let mut state = state_with_admins();
+            let local = root_admin().resolver;
             state.run(&set("linotp_admins", &format!("{STAFF},{local}"))).unwrap();
             state.caller.administrator = caller;
             let text = state.run(&set("Linotp_Admins", STAFF)).unwrap_err().to_string();
@@ -359,7 +362,7 @@ mod tests {
 
     #[test]
     fn deleting_a_realm_updates_tokens_and_the_default() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         add_token(&mut state, "H1", Some(("staff", "u1")), &["corp", "lab"]);
         let delete = |realm: &str| DelRealm { realm: Some(realm.to_owned()) };
         assert_eq!(state.run(&delete("CORP")), Ok(true));

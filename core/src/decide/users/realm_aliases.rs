@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::configuration::{ALIAS_PREFIX, Configuration};
 use crate::context::{ALIASES_LEVEL, Context, Request, format_level};
-use crate::decide::stored::settings::{mark_modified, remove_setting, set_plain};
+use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::resolver_name::ADMIN_REALM;
@@ -12,7 +12,8 @@ use crate::user::RealmName;
 
 /// Maximum number of aliases per realm.
 const ALIASES_MAX: usize = 100;
-/// Leaves room for the prefix in a configuration key.
+/// Maximum length of an alias. The alias becomes part of a configuration key, so the limit leaves room for the key's
+/// prefix.
 const ALIAS_LEN_MAX: usize = 200;
 
 /// `system/changeRealmAliases`: removes and then adds aliases. Repeating a request has no further effect.
@@ -26,7 +27,7 @@ pub struct ChangeRealmAliases {
 impl Request for ChangeRealmAliases {
     /// The realm's aliases after the change.
     type Reply = BTreeSet<RealmName>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let realm = RealmName::normalized(required(self.realm.as_deref(), "realm")?);
@@ -59,7 +60,7 @@ impl Request for ChangeRealmAliases {
             cx.note(&format!("removed {alias}"));
         }
         for alias in after.difference(&before) {
-            set_plain(cx, &setting_key(alias), realm.as_str());
+            set_plaintext_setting(cx, &setting_key(alias), realm.as_str());
             cx.note(&format!("added {alias}"));
         }
         mark_modified(cx);

@@ -97,7 +97,7 @@ pub(crate) fn display_parameter(parameter: &Parameter) -> String {
 
 impl Request for GetResolvers {
     type Reply = Vec<ResolverView>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ResolverView>, Stop> {
@@ -110,7 +110,7 @@ impl Request for GetResolvers {
 impl Request for GetResolver {
     /// `None` for an unknown name, which is not an error.
     type Reply = Option<ResolverView>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<ResolverView>, Stop> {
@@ -131,7 +131,7 @@ impl Request for GetResolver {
 impl Request for DelResolver {
     /// Whether the resolver existed.
     type Reply = bool;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let name = required(self.resolver.as_deref(), "resolver")?;

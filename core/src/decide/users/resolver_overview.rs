@@ -10,7 +10,7 @@ use crate::decision::Stop;
 use crate::facts::Question;
 use crate::policy::catalogue::access::SystemRight;
 use crate::resolver_failure::ResolverFailure;
-use crate::resolver_name::is_local_admins;
+use crate::resolver_name::is_local_admin_resolver;
 use crate::user::{RealmName, ResolverSpec};
 
 /// The login that health checks look up. It need not exist, since any answer shows that the resolver works.
@@ -28,12 +28,12 @@ pub struct ResolverOverview {
     /// Each resolver and the realms that use it.
     pub resolvers: Vec<(ResolverView, Vec<RealmName>)>,
     pub realms: Vec<RealmView>,
-    pub unavailable: BTreeMap<ResolverSpec, ResolverFailure>,
+    pub unavailable_resolvers: BTreeMap<ResolverSpec, ResolverFailure>,
 }
 
 impl Request for GetResolverOverview {
     type Reply = ResolverOverview;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ResolverOverview, Stop> {
@@ -43,7 +43,7 @@ impl Request for GetResolverOverview {
         let should_probe = |name: &str| self.probe_only.as_deref().is_none_or(|requested| requested == name);
         let questions: Vec<(ResolverSpec, Question)> = resolvers
             .iter()
-            .filter(|(view, _)| should_probe(&view.name) && !is_local_admins(&view.spec))
+            .filter(|(view, _)| should_probe(&view.name) && !is_local_admin_resolver(&view.spec))
             .filter_map(|(view, _)| {
                 let mut resolver = configuration.sources.get(&view.spec).cloned()?;
                 resolver.max_age = resolver.max_age.map(|_| 0);
@@ -57,29 +57,29 @@ impl Request for GetResolverOverview {
                 unavailable.insert(spec, failure);
             }
         }
-        Ok(ResolverOverview { resolvers, realms, unavailable })
+        Ok(ResolverOverview { resolvers, realms, unavailable_resolvers: unavailable })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::with_admins;
+    use crate::decide::fixtures::state_with_admins;
     use crate::test_state::TestState;
 
     #[test]
     fn reports_unavailable_resolvers_with_the_reason() {
-        let mut state = with_admins();
-        state.unavailable.insert(TestState::spec("guests"));
+        let mut state = state_with_admins();
+        state.unavailable_resolvers.insert(TestState::spec("guests"));
         let all = state.run(&GetResolverOverview::default()).unwrap();
         let names: Vec<&str> = all.resolvers.iter().map(|(view, _)| view.name.as_str()).collect();
         assert_eq!(names, ["LinOTP_local_admins", "guests", "staff"]);
         assert_eq!(all.realms.len(), 3);
-        assert_eq!(all.unavailable.keys().collect::<Vec<_>>(), [&TestState::spec("guests")]);
-        assert!(all.unavailable[&TestState::spec("guests")].message.contains("does not answer"));
+        assert_eq!(all.unavailable_resolvers.keys().collect::<Vec<_>>(), [&TestState::spec("guests")]);
+        assert!(all.unavailable_resolvers[&TestState::spec("guests")].message.contains("does not answer"));
         assert_eq!(state.max_concurrent_questions, 2, "resolvers are probed concurrently");
 
         let staff_only = state.run(&GetResolverOverview { probe_only: Some("staff".to_owned()) }).unwrap();
-        assert!(staff_only.unavailable.is_empty());
+        assert!(staff_only.unavailable_resolvers.is_empty());
     }
 }

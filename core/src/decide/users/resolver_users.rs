@@ -80,7 +80,7 @@ impl Request for ResolverUser {
 
 impl Request for ListResolvers {
     type Reply = Vec<(ResolverView, Vec<RealmName>)>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
@@ -101,7 +101,7 @@ impl Request for ListResolvers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, root};
+    use crate::decide::fixtures::{add_policy, root_admin};
     use crate::test_state::TestState;
 
     fn users(state: &mut TestState, resolver: &str) -> Result<Vec<String>, Refusal> {
@@ -124,7 +124,7 @@ mod tests {
     #[test]
     fn requires_permission_in_a_realm_of_the_resolver() {
         let mut state = TestState::with_users();
-        state.caller.administrator = Some(root());
+        state.caller.administrator = Some(root_admin());
         add_policy(&mut state, "p", "admin", "userlist", "lab");
         assert_eq!(users(&mut state, "guests").unwrap(), ["carol"]);
         assert!(matches!(users(&mut state, "staff"), Err(Refusal::NotAllowed(_))));

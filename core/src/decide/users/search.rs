@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::context::{Context, Request};
 use crate::decide::directory::user_listing::list_users;
-use crate::decide::rights::{denied, granted_realms};
+use crate::decide::rights::{granted_realms, permission_denied};
 use crate::decision::Stop;
 use crate::facts::SearchTerm;
 use crate::policy::catalogue::admin;
@@ -35,17 +35,17 @@ pub struct UserSearchHit {
 pub struct UserSearchResult {
     /// The matching users, ordered by realm.
     pub users: Vec<UserSearchHit>,
-    pub unavailable: Vec<String>,
+    pub unavailable_resolvers: Vec<String>,
 }
 
 impl Request for FindUsers {
     type Reply = UserSearchResult;
-    const SLOW: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<UserSearchResult, Stop> {
         let granted = granted_realms(cx, &[admin::USERLIST.name])?;
         if granted.is_empty() {
-            return Err(denied(admin::USERLIST.name, "any realm"));
+            return Err(permission_denied(admin::USERLIST.name, "any realm"));
         }
         cx.note(&format!("search: {}", self.text));
         let configuration = cx.view.configuration();
@@ -71,7 +71,7 @@ impl Request for FindUsers {
         let mut result = UserSearchResult::default();
         for (spec, realm) in resolver_realms {
             let Some(entries) = list_users(cx, spec, &terms)? else {
-                result.unavailable.push(name_of(spec).to_owned());
+                result.unavailable_resolvers.push(name_of(spec).to_owned());
                 continue;
             };
             result.users.extend(entries.into_iter().map(|entry| UserSearchHit {
@@ -96,7 +96,7 @@ mod tests {
         let request = FindUsers { text: text.to_owned(), realm: realm.map(str::to_owned) };
         let result = state.run(&request).unwrap();
         let name = |hit: &UserSearchHit| format!("{}@{}", hit.entry.login, hit.realm);
-        (result.users.iter().map(name).collect(), result.unavailable)
+        (result.users.iter().map(name).collect(), result.unavailable_resolvers)
     }
 
     #[test]
@@ -113,7 +113,7 @@ mod tests {
     #[test]
     fn reports_unavailable_resolvers() {
         let mut state = TestState::with_users();
-        state.unavailable.insert(TestState::spec("staff"));
+        state.unavailable_resolvers.insert(TestState::spec("staff"));
         assert_eq!(search(&mut state, "", None), (vec!["carol@lab".to_owned()], vec!["staff".to_owned()]));
     }
 }

@@ -32,7 +32,7 @@ pub struct ListedUser {
 impl Request for UserList {
     /// All matching users, in realm and resolver order. The caller paginates.
     type Reply = Vec<ListedUser>;
-    const SLOW: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ListedUser>, Stop> {
         let configuration = cx.view.configuration();
@@ -86,7 +86,7 @@ impl UserList {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::with_admins;
+    use crate::decide::fixtures::state_with_admins;
     use crate::facts::Question;
     use crate::record::Key;
     use crate::test_state::TestState;
@@ -116,7 +116,7 @@ mod tests {
             ("x", "", "", &["alice", "bob"]),
         ];
         for (user, realm, res_conf, expected) in table {
-            let mut state = with_admins();
+            let mut state = state_with_admins();
             // A resolver that no longer belongs to any realm.
             state.add_realm("old", &["fresh"]);
             state.delete(Key::Realm(RealmName::from("old")));
@@ -169,7 +169,7 @@ mod tests {
             ("email", "*@example.com", 0),
             ("unknown", "x", 1),
         ] {
-            let mut state = with_admins();
+            let mut state = state_with_admins();
             let terms = vec![SearchTerm { field: field.into(), pattern: pattern.into() }];
             let request = UserList { terms, ..list("", "linotp_admins", "") };
             assert_eq!(state.run(&request).unwrap().len(), found, "{field}={pattern}");
@@ -179,7 +179,7 @@ mod tests {
     #[test]
     fn unavailable_resolver_does_not_fail_the_list() {
         let mut state = TestState::with_users();
-        state.unavailable.insert(TestState::spec("guests"));
+        state.unavailable_resolvers.insert(TestState::spec("guests"));
         let listed = state.run(&list("", "*", "")).unwrap();
         assert_eq!(listed.len(), 2);
         assert!(state.last_audit().action_detail.contains("Failed to connect to:"));

@@ -86,26 +86,26 @@ fn password_protected_file() -> String {
     )
 }
 
-fn key() -> Protection {
-    Protection::Key(SecretText::from("12345678901234567890123456789012"))
+fn key() -> KeyProtection {
+    KeyProtection::Key(SecretText::from("12345678901234567890123456789012"))
 }
 
 #[track_caller]
-fn first_error(text: &str, protection: &Protection) -> String {
+fn first_error(text: &str, protection: &KeyProtection) -> String {
     match parse(text, protection, false) {
         Err(problem) => problem.to_string(),
-        Ok(parsed) => parsed.failed.first().unwrap().to_string(),
+        Ok(parsed) => parsed.failures.first().unwrap().to_string(),
     }
 }
 
 #[test]
 fn parses_plaintext_secrets() {
-    let parsed = parse(PLAIN_FILE, &Protection::Plain, false).unwrap();
+    let parsed = parse(PLAIN_FILE, &KeyProtection::Plain, false).unwrap();
     assert_eq!(summarize(&parsed), [format!("3 hmac 987654321 {SEED} len=8 count=42 desc=imported")]);
     let without_device = PLAIN_FILE
         .replace("<SerialNo>987654321</SerialNo>", "")
         .replace("<Manufacturer>Manufacturer</Manufacturer>", "");
-    let parsed = parse(&without_device, &Protection::Plain, false).unwrap();
+    let parsed = parse(&without_device, &KeyProtection::Plain, false).unwrap();
     assert!(summarize(&parsed)[0].contains("hmac 12345678 "), "{:?}", summarize(&parsed));
 }
 
@@ -113,31 +113,31 @@ fn parses_plaintext_secrets() {
 fn decrypts_secrets_with_key() {
     let expected = [format!("11 totp 987654321 {SEED} len=8 hash=sha256 step=60 desc=imported")];
     assert_eq!(summarize(&parse(&key_protected_file(), &key(), false).unwrap()), expected);
-    let wrong = Protection::Key(SecretText::from("12345678901234567890123456789013"));
+    let wrong = KeyProtection::Key(SecretText::from("12345678901234567890123456789013"));
     assert!(first_error(&key_protected_file(), &wrong).contains("The MAC value for 987654321 does not fit"));
-    assert!(first_error(&key_protected_file(), &Protection::Plain).contains("is encrypted"));
+    assert!(first_error(&key_protected_file(), &KeyProtection::Plain).contains("is encrypted"));
     assert!(
-        first_error(&key_protected_file(), &Protection::Key(SecretText::from("xyz")))
+        first_error(&key_protected_file(), &KeyProtection::Key(SecretText::from("xyz")))
             .contains("not hexadecimal")
     );
     assert!(
-        first_error(&key_protected_file(), &Protection::Key(SecretText::from("1234")))
+        first_error(&key_protected_file(), &KeyProtection::Key(SecretText::from("1234")))
             .contains("16, 24 or 32")
     );
     assert!(
-        first_error(&key_protected_file(), &Protection::Password(SecretText::from("qwerty")))
+        first_error(&key_protected_file(), &KeyProtection::Password(SecretText::from("qwerty")))
             .contains("with a key")
     );
 }
 
 #[test]
 fn decrypts_secrets_with_password() {
-    let password = Protection::Password(SecretText::from("qwerty"));
+    let password = KeyProtection::Password(SecretText::from("qwerty"));
     assert!(summarize(&parse(&password_protected_file(), &password, false).unwrap())[0].contains(SEED));
-    let wrong = Protection::Password(SecretText::from("qwertz"));
+    let wrong = KeyProtection::Password(SecretText::from("qwertz"));
     assert!(first_error(&password_protected_file(), &wrong).contains("does not fit"));
     for bad_password in ["short", &"x".repeat(65), "passwörd"] {
-        let bad_password = Protection::Password(SecretText::from(bad_password));
+        let bad_password = KeyProtection::Password(SecretText::from(bad_password));
         assert!(first_error(&password_protected_file(), &bad_password).contains("6 to 64 ASCII"));
     }
     assert!(first_error(&password_protected_file(), &key()).contains("with a password"));
@@ -164,7 +164,7 @@ fn supports_longer_keys_and_other_hashes() {
             "EBESExQVFhcYGRobHB0eH99RytHxNNpTWW24syty5l6V0/RSLBmTlvbErvaSl7lV",
         )
         .replace("LP6xMvjtypbfT9PdkJhBZ+D6O4w=", "HAa8vfTNL244oZlBgvZoiLJ/eaQ=");
-    let password = Protection::Password(SecretText::from("qwerty"));
+    let password = KeyProtection::Password(SecretText::from("qwerty"));
     assert!(summarize(&parse(&text, &password, false).unwrap())[0].contains(SEED));
     let unknown = text.replace("hmac-sha256\"/>", "hmac-md5\"/>");
     assert!(first_error(&unknown, &password).contains("'hmac-md5' is not supported"));
@@ -172,10 +172,10 @@ fn supports_longer_keys_and_other_hashes() {
 
 /// The first example in RFC 6030 also omits the algorithm parameters.
 #[test]
-fn a_key_without_parameters_has_six_digits() {
+fn a_key_without_parameters_defaults_to_six_digit_otps() {
     let parameters =
         "<AlgorithmParameters><ResponseFormat Length=\"8\" Encoding=\"DECIMAL\"/></AlgorithmParameters>";
-    let parsed = parse(&PLAIN_FILE.replace(parameters, ""), &Protection::Plain, false).unwrap();
+    let parsed = parse(&PLAIN_FILE.replace(parameters, ""), &KeyProtection::Plain, false).unwrap();
     assert_eq!(summarize(&parsed), [format!("3 hmac 987654321 {SEED} len=6 count=42 desc=imported")]);
 }
 
@@ -217,7 +217,7 @@ fn parses_ocra_suite() {
     )
     .replace("pskc:totp\"", "pskc:OCRA\"")
     .replace("HMAC-SHA256", "OCRA-1:HOTP-SHA1-6:QN08");
-    let key = Protection::Key(SecretText::from("4A057F6AB6FCB57AB5408E46A9835E68"));
+    let key = KeyProtection::Key(SecretText::from("4A057F6AB6FCB57AB5408E46A9835E68"));
     let expected = "11 ocra2 987654321 ec63936268e7e86637e72c81d0a54e3b649754c8 suite=OCRA-1:HOTP-SHA1-6:QN08 \
                     desc=imported";
     assert_eq!(summarize(&parse(&text, &key, false).unwrap()), [expected]);
@@ -246,9 +246,9 @@ fn errors_name_the_unsupported_feature() {
         "</PlainValue><EncryptedValue><CipherData><CipherValue>AAAA</CipherValue></CipherData></EncryptedValue>\
          </Secret>",
     );
-    assert_eq!(parse(&both, &Protection::Plain, false).unwrap().skipped.len(), 1);
+    assert_eq!(parse(&both, &KeyProtection::Plain, false).unwrap().skipped.len(), 1);
     let broken = PLAIN_FILE.replace("MTIz", "M!Iz");
-    assert_eq!(first_error(&broken, &Protection::Plain), "line 6: Data/Secret/PlainValue is not base64");
+    assert_eq!(first_error(&broken, &KeyProtection::Plain), "line 6: Data/Secret/PlainValue is not base64");
 }
 
 #[test]
@@ -256,7 +256,7 @@ fn serials_are_checked_on_request() {
     let with_serial = |serial: &str| PLAIN_FILE.replace("987654321", serial);
     for (serial, rows) in [("FT1a0123abCD", 1), ("FT1a0123abC", 0), ("F-1a0123abCD", 0), ("FT1a0123abCX", 0)]
     {
-        let parsed = parse(&with_serial(serial), &Protection::Plain, true).unwrap();
+        let parsed = parse(&with_serial(serial), &KeyProtection::Plain, true).unwrap();
         assert_eq!((parsed.rows.len(), parsed.skipped.len()), (rows, 1 - rows), "{serial}");
     }
 }

@@ -51,7 +51,7 @@ actions! { REPORTING_ACCESS in ReportingAccess;
     SHOW: bool = "show";
     /// Administrators may delete all reports.
     DELETE_ALL: bool = "delete_all";
-    /// Administrators may delete reports before a date.
+    /// Administrators may delete reports older than a given date.
     DELETE_BEFORE: bool = "delete_before";
 }
 
@@ -60,8 +60,8 @@ actions! { REPORTING in Reporting;
     TOKEN_TOTAL: bool = "token_total";
     /// The number of users with tokens is recorded whenever it changes.
     TOKEN_USER_TOTAL: bool = "token_user_total";
-    /// Records the number of tokens in a state whenever it changes: active, inactive, assigned, unassigned, or two of
-    /// these joined by '&'. May be repeated.
+    /// Records the number of tokens in a given state whenever that number changes. The state is active, inactive,
+    /// assigned, unassigned, or two of these joined by '&'. May be repeated.
     TOKEN_STATUS: Text = "token_status";
 }
 

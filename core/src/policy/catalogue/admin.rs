@@ -22,7 +22,7 @@ actions! { DEFINITIONS in Admin;
     LOST_TOKEN: bool = "losttoken";
     /// Administrators may copy the PIN of a token to another one.
     COPY_TOKEN_PIN: bool = "copytokenpin";
-    /// Administrators may copy the owner of a token to another one.
+    /// Administrators may copy the owner of one token to another token.
     COPY_TOKEN_USER: bool = "copytokenuser";
     /// Administrators may unpair a token from its app.
     UNPAIR: bool = "unpair";
@@ -54,7 +54,7 @@ actions! { DEFINITIONS in Admin;
     USERLIST: bool = "userlist";
     /// Administrators may fetch OTP values of tokens.
     GETOTP: bool = "getotp";
-    /// Administrators may list tokens. Any other action in the realm implies this one.
+    /// Administrators may list tokens. Granting any other admin action in a realm also grants this action.
     SHOW: bool = "show";
 }
 
@@ -65,7 +65,7 @@ family! { INIT in Admin, "init": bool, "Administrators may enroll tokens of type
 
 /// Returns the `init<TYPE>` action name for a token type.
 #[must_use]
-pub fn init(token_type: &str) -> String {
+pub fn init_action_name(token_type: &str) -> String {
     format!("init{}", token_type.to_uppercase())
 }
 

@@ -1,6 +1,6 @@
 //! Scope `authentication`: how users are authenticated.
 
-use super::AllowedValues::{ListOf, OneOf, Within};
+use super::AllowedValues::{ListOf, OneOf, Range};
 use super::actions;
 use crate::policy::scope::Scope::Authentication;
 use crate::policy::value::{AuthCache, LockDuration, OtpPinMode, OtpSeparator, WordList};
@@ -12,11 +12,11 @@ actions! { DEFINITIONS in Authentication;
     /// nothing (2, `only_otp`), or anything (3, `ignore_pin`).
     OTPPIN: OtpPinMode = "otppin",
         OneOf(&["0", "1", "2", "3", "token_pin", "password", "only_otp", "ignore_pin"]);
-    /// A character, such as "," in quotes, after which users may append their OTP to the PIN or password, or request a
-    /// challenge with push, sms, email or phone.
+    /// A separator character, such as "," (written in quotes). After the PIN or password, users may type the separator
+    /// followed by their OTP, or by push, sms, email or phone to request a challenge.
     OTP_SEPARATOR: OtpSeparator = "otp_separator";
-    /// Space-separated protocols that RADIUS clients may use besides PAP. They work only for HOTP and TOTP tokens with
-    /// no PIN or an encrypted one.
+    /// Space-separated protocols that RADIUS clients may use besides PAP. They work only for HOTP and TOTP tokens that
+    /// either have no PIN or store their PIN encrypted.
     RADIUS_CHAP: WordList = "radius_chap", ListOf(&["chap", "mschapv2"]);
     /// Users without a token log in with their resolver password.
     PASSTHRU: bool = "passthru";
@@ -48,7 +48,7 @@ actions! { DEFINITIONS in Authentication;
     LOCK_ENDS: LockDuration = "lock_ends";
     /// A token that has reached its usage limit or the end of its validity is disabled at the next attempt.
     DISABLE_ON_AUTHENTICATION_EXCEED: bool = "disable_on_authentication_exceed";
-    /// A token that has reached its usage limit or the end of its validity is deleted at the next attempt.
+    /// A token that has reached its usage limit or the end of its validity is deleted at the next login attempt.
     DELETE_ON_AUTHENTICATION_EXCEED: bool = "delete_on_authentication_exceed";
     /// Forward tokens do not change their target's fail counter.
     NO_FAILCOUNTER_FORWARDING: bool = "forwardtoken:no_failcounter_forwarding";
@@ -84,14 +84,15 @@ actions! { MESSAGES in Authentication;
     VOICE_MESSAGE: Text = "voice_message";
     /// The language of voice calls.
     VOICE_LANGUAGE: Text = "voice_language";
-    /// Call the user's number in the resolver instead of the number stored in the token.
+    /// Call the phone number that the resolver returns for the user, instead of the number stored in the token.
     VOICE_DYNAMIC_MOBILE_NUMBER: bool = "voice_dynamic_mobile_number";
     /// Space-separated push providers, tried in order.
     PUSH_PROVIDER: Text = "push_provider";
 }
 
 actions! { APPS in Authentication;
-    /// The URL that receives pairing responses for QR tokens. Enrollment requires this or the SMS number.
+    /// The URL that receives pairing responses for QR tokens. Enrollment requires either this URL or the SMS callback
+    /// number.
     QRTOKEN_PAIRING_URL: Text = "qrtoken_pairing_callback_url";
     /// The SMS number that receives pairing responses for QR tokens.
     QRTOKEN_PAIRING_SMS: Text = "qrtoken_pairing_callback_sms";
@@ -110,7 +111,7 @@ actions! { APPS in Authentication;
     /// single tap (plain), or by typing a code from the phone (code), which suits VPNs.
     PUSH_CONFIRMATION: WordList = "push_confirmation", OneOf(&["presence", "plain", "code"]);
     /// How many seconds a login waits for confirmation, for clients that cannot poll.
-    PUSH_WAIT: i64 = "push_wait", Within(0, 60);
+    PUSH_WAIT: i64 = "push_wait", Range(0, 60);
     /// A push token is disabled when its owner reports a login attempt as fraudulent.
     PUSH_ALARM: bool = "push_alarm";
 }

@@ -1,6 +1,6 @@
 //! Scope `enrollment`: properties of new tokens and limits on their number.
 
-use super::AllowedValues::{ListOf, OneOf, Within};
+use super::AllowedValues::{ListOf, OneOf, Range};
 use super::{Action, actions, family};
 use crate::policy::scope::Scope::Enrollment;
 use crate::policy::value::{IntOrDuration, WordList};
@@ -13,14 +13,14 @@ actions! { DEFINITIONS in Enrollment;
     /// Maximum number of tokens per user, in any state; -1 means no limit.
     MAXTOKEN: i64 = "maxtoken";
     /// The length of a random PIN that replaces the one given when a token is enrolled or assigned.
-    OTP_PIN_RANDOM: i64 = "otp_pin_random", Within(0, 99);
+    OTP_PIN_RANDOM: i64 = "otp_pin_random", Range(0, 99);
     /// The character classes of a random PIN: c lowercase, C uppercase, n digits, s special characters.
     OTP_PIN_RANDOM_CONTENT: Text = "otp_pin_random_content";
     /// If 1, PINs are stored encrypted instead of hashed.
     OTP_PIN_ENCRYPT: i64 = "otp_pin_encrypt", OneOf(&["0", "1"]);
     /// The token's label in an app. Placeholders: `<u>` login, `<r>` realm, `<s>` serial and `<d>` description.
     TOKENLABEL: Text = "tokenlabel";
-    /// The issuer of a token in an app, with the same placeholders as tokenlabel.
+    /// The issuer name that authenticator apps show for a token. Supports the same placeholders as `tokenlabel`.
     TOKENISSUER: Text = "tokenissuer";
     /// Users without a token who send the correct password get a new token and a challenge. List the types in order of
     /// preference: sms, email, totp or fido2. '*' means sms and email.
@@ -29,7 +29,7 @@ actions! { DEFINITIONS in Enrollment;
     AUTOENROLLMENT_LINK: bool = "autoenrollment_link";
     /// Users without a token who send their password and an OTP get the matching unassigned token in their realm.
     AUTOASSIGNMENT: bool = "autoassignment";
-    /// Users without a token who send an OTP get the matching unassigned token.
+    /// If a user who has no token sends an OTP, the unassigned token that matches the OTP is assigned to that user.
     AUTOASSIGNMENT_WITHOUT_PASSWORD: bool = "autoassignment_without_password";
     /// The realm to take unassigned tokens from, instead of the user's realm.
     AUTOASSIGNMENT_FROM_REALM: Text = "autoassignment_from_realm";
@@ -61,8 +61,8 @@ actions! { AUTHENTICATORS in Enrollment;
     FIDO2_RP_ID: Text = "fido2_rp_id";
     /// The relying party's name as authenticators show it.
     FIDO2_RP_NAME: Text = "fido2_rp_name";
-    /// The attestation requested from FIDO2 authenticators. Defaults to direct if the allowed models are restricted,
-    /// otherwise none.
+    /// The attestation requested from FIDO2 authenticators. Defaults to 'direct' if the allowed models are restricted,
+    /// and to 'none' otherwise.
     FIDO2_ATTESTATION: WordList = "fido2_attestation_conveyance", OneOf(&["direct", "indirect", "none", "enterprise"]);
     /// Whether FIDO2 authenticators verify their user at enrollment.
     FIDO2_USER_VERIFICATION: WordList = "fido2_user_verification_requirement",
@@ -84,12 +84,12 @@ family! { MAX_TOKEN_OF_TYPE in Enrollment, "maxtoken": i64, "Maximum number of "
     "U2F" "VOICE" "YUBICO" "YUBIKEY"
 }
 
-/// Selects the server key pair for QR and push tokens. As in LinOTP, it is unlisted and rejected when action validation
-/// is on.
+/// Selects the server key pair for QR and push tokens. As in LinOTP, this action is not in the list of known actions,
+/// so it is rejected when action validation is enabled.
 pub const PARTITION: Action<i64> = Action::new(Enrollment, "partition");
 
 /// Returns the `maxtoken<TYPE>` action name for a token type.
 #[must_use]
-pub fn max_token_of_type(token_type: &str) -> String {
+pub fn max_token_action_for_type(token_type: &str) -> String {
     format!("maxtoken{}", token_type.to_uppercase())
 }

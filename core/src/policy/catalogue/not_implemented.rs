@@ -21,7 +21,7 @@ const ACTIONS: [(Scope, Feature, &[&str]); 1] =
     [(Scope::Notification, Feature::Notifications, &["enrollment", "setPin"])];
 
 /// Returns the unimplemented feature that an action depends on.
-pub(super) fn feature(scope: Scope, name: &str) -> Option<Feature> {
+pub(super) fn unimplemented_feature(scope: Scope, name: &str) -> Option<Feature> {
     let single = ACTIONS.iter().find(|(waiting, _, names)| *waiting == scope && names.contains(&name));
     single.map(|(_, feature, _)| *feature)
 }

@@ -1,6 +1,6 @@
 //! Scope `selfservice`: what users may do with their own tokens. Everything is denied unless a policy allows it.
 
-use super::AllowedValues::{OneOf, Within};
+use super::AllowedValues::{OneOf, Range};
 use super::{actions, family};
 use crate::policy::scope::Scope::Selfservice;
 use crate::policy::value::IntOrDuration;
@@ -46,18 +46,18 @@ actions! { DEFINITIONS in Selfservice;
 
 actions! { SETTINGS in Selfservice;
     /// Minimum length of a PIN that users set.
-    OTP_PIN_MIN_LENGTH: i64 = "otp_pin_minlength", Within(0, 99);
+    OTP_PIN_MIN_LENGTH: i64 = "otp_pin_minlength", Range(0, 99);
     /// Maximum length of a PIN that users set.
-    OTP_PIN_MAX_LENGTH: i64 = "otp_pin_maxlength", Within(0, 99);
+    OTP_PIN_MAX_LENGTH: i64 = "otp_pin_maxlength", Range(0, 99);
     /// The character classes that a PIN must contain: c letters, n digits, s special characters, o others.
     ///
     /// A leading '-' forbids all other characters. With a leading '+', one character from any listed class is enough.
     OTP_PIN_CONTENTS: Text = "otp_pin_contents";
-    /// The number of digits of HMAC tokens that users enroll.
+    /// The OTP length of HMAC tokens that users enroll themselves.
     HMAC_OTPLEN: i64 = "hmac_otplen", OneOf(&["6", "8"]);
     /// The hash algorithm for HMAC tokens that users enroll: 1 SHA-1, 2 SHA-256, 3 SHA-512.
     HMAC_HASHLIB: i64 = "hmac_hashlib", OneOf(&["1", "2", "3"]);
-    /// The number of digits of TOTP tokens that users enroll.
+    /// The OTP length of TOTP tokens that users enroll themselves.
     TOTP_OTPLEN: i64 = "totp_otplen", OneOf(&["6", "8"]);
     /// The hash algorithm for TOTP tokens that users enroll: 1 SHA-1, 2 SHA-256, 3 SHA-512.
     TOTP_HASHLIB: i64 = "totp_hashlib", OneOf(&["1", "2", "3"]);
@@ -73,8 +73,8 @@ actions! { SETTINGS in Selfservice;
     MFA_3_FIELDS: bool = "mfa_3_fields";
     /// Users without a token log in with just their password, even if an OTP is otherwise required.
     MFA_PASS_ON_NO_TOKEN: bool = "mfa_passOnNoToken";
-    /// How long after verifying a second factor users may add, remove or unlock tokens and set PINs, such as 10m. 0
-    /// disables the check.
+    /// Users may add, remove or unlock tokens and set PINs only if they have verified a second factor within this
+    /// period (for example, 10m). A value of 0 disables the check.
     ///
     /// The default is five minutes in the portal and no check for /userservice.
     FRESH_FACTOR: IntOrDuration = "fresh_factor";

@@ -51,11 +51,11 @@ fn split_nas(text: &str) -> Option<(&str, Option<NasKey>)> {
 impl Entry {
     fn parse(is_negated: bool, text: &str) -> Option<Self> {
         let (address, nas) = split_nas(text)?;
-        let network = if address.is_empty() && nas.is_some() { None } else { Some(network(address)?) };
+        let network = if address.is_empty() && nas.is_some() { None } else { Some(parse_network(address)?) };
         Some(Self { is_negated, network, nas })
     }
 
-    /// A simulated request without an address is in every network that is not excluded.
+    /// A simulated request without a client address matches every network that is not excluded.
     fn matches(&self, client: RequestClient) -> bool {
         let contains_client =
             |network: IpNet| client.address.map_or(!self.is_negated, |address| network.contains(&address));
@@ -71,7 +71,7 @@ impl Entry {
 pub struct InvalidClient(Box<str>);
 
 /// Parses an address, or a network with a prefix length or netmask.
-fn network(text: &str) -> Option<IpNet> {
+fn parse_network(text: &str) -> Option<IpNet> {
     let (address, size) = match text.split_once('/') {
         Some((address, size)) => (address.trim().parse().ok()?, size.trim()),
         None => return text.parse::<IpAddr>().ok().map(IpNet::from),

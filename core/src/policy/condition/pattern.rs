@@ -33,7 +33,7 @@ enum Matcher {
     Glob(Vec<Box<str>>),
     Expression {
         expression: Regex,
-        ends: Affixes,
+        affixes: Affixes,
     },
 }
 
@@ -70,11 +70,11 @@ impl Pattern {
     pub fn parse(text: &str, ignore_case: bool) -> Result<Self, InvalidPattern> {
         let literal: Box<str> = if ignore_case { text.to_lowercase().into() } else { text.into() };
         let matcher = if text.contains(['.', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\']) {
-            let inner = expand_stars(text);
+            let inner = expand_wildcards(text);
             let expression = compile(&format!(r"\A(?:{inner})\z"), ignore_case, text)?;
             let syntax = ParserBuilder::new().case_insensitive(ignore_case).build().parse(&inner);
-            let ends = Affixes::from_hir(&syntax.map_err(|error| invalid(text, &error))?);
-            Matcher::Expression { expression, ends }
+            let ends = Affixes::from_hir(&syntax.map_err(|error| invalid_pattern_error(text, &error))?);
+            Matcher::Expression { expression, affixes: ends }
         } else if text.contains('*') {
             Matcher::Glob(literal.split('*').map(Box::from).collect())
         } else {
@@ -95,7 +95,7 @@ impl Pattern {
             && match &self.matcher {
                 Matcher::Literal => true,
                 Matcher::Glob(pieces) => pieces.first().is_some_and(|first| !text.starts_with(&**first)),
-                Matcher::Expression { ends, .. } => ends.rules_out(text),
+                Matcher::Expression { affixes: ends, .. } => ends.rules_out(text),
             }
     }
 
@@ -108,7 +108,9 @@ impl Pattern {
         match &self.matcher {
             Matcher::Literal => false,
             Matcher::Glob(pieces) => contains_in_order(pieces, text),
-            Matcher::Expression { expression, ends } => !ends.rules_out(text) && expression.is_match(text),
+            Matcher::Expression { expression, affixes: ends } => {
+                !ends.rules_out(text) && expression.is_match(text)
+            }
         }
     }
 }
@@ -139,10 +141,10 @@ fn compile(expression: &str, ignore_case: bool, source: &str) -> Result<Regex, I
         .size_limit(EXPRESSION_BYTES_MAX)
         .dfa_size_limit(EXPRESSION_BYTES_MAX)
         .build()
-        .map_err(|error| invalid(source, &error))
+        .map_err(|error| invalid_pattern_error(source, &error))
 }
 
-fn invalid(expression: &str, error: &impl std::fmt::Display) -> InvalidPattern {
+fn invalid_pattern_error(expression: &str, error: &impl std::fmt::Display) -> InvalidPattern {
     InvalidPattern { expression: expression.into(), problem: last_line(&error.to_string()) }
 }
 
@@ -153,7 +155,7 @@ fn last_line(message: &str) -> Box<str> {
 }
 
 /// Replaces `*` with `.*`, leaving any existing `.*` unchanged.
-fn expand_stars(text: &str) -> String {
+fn expand_wildcards(text: &str) -> String {
     let mut expanded = String::with_capacity(text.len() + 4);
     for c in text.chars() {
         if c == '*' && !expanded.ends_with('.') {
@@ -255,8 +257,8 @@ mod tests {
         ] {
             for ignore_case in [false, true] {
                 let compiled = Pattern::parse(pattern, ignore_case).unwrap();
-                let regex =
-                    compile(&format!(r"\A(?:{})\z", expand_stars(pattern)), ignore_case, pattern).unwrap();
+                let regex = compile(&format!(r"\A(?:{})\z", expand_wildcards(pattern)), ignore_case, pattern)
+                    .unwrap();
                 for text in texts {
                     assert_eq!(
                         compiled.matches(text),

@@ -13,7 +13,7 @@ pub struct RealmCondition {
 }
 
 impl RealmCondition {
-    /// Parses the column, which never fails. An empty column matches nothing.
+    /// Parses a policy's realm column. Parsing never fails. An empty column matches nothing.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         let mut condition = Self::default();

@@ -19,7 +19,7 @@ pub enum InvalidTime {
     #[error(
         "'{0}' must have six fields: minute, hour, day of month, month, day of week (0 is Sunday) and year"
     )]
-    Fields(Box<str>),
+    WrongFieldCount(Box<str>),
     #[error("'{0}' must be '*', comma-separated numbers, a range a-b, or a step */n")]
     Field(Box<str>),
     /// A value is out of range.
@@ -32,10 +32,10 @@ pub enum InvalidTime {
     },
     /// A range of years that ends before it begins.
     #[error("the year range {0} ends before it begins")]
-    Years(Box<str>),
+    ReversedYearRange(Box<str>),
     /// Each field is valid, but no day matches them all.
     #[error("'{0}' never matches: no date satisfies all of its fields")]
-    Never(Box<str>),
+    NeverMatches(Box<str>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,7 +95,7 @@ impl Entry {
         if text == "*" {
             return Ok(Self::Always);
         }
-        // Unlike in the other columns, a space may follow the sign.
+        // Unlike in the other policy columns, a space may follow the negation prefix (`-` or `!`).
         let (negated, window) = match text.strip_prefix(['-', '!']) {
             Some(rest) => (true, rest),
             None => (false, text),
@@ -104,7 +104,7 @@ impl Entry {
             .split_whitespace()
             .map(|field| Field::parse(field).ok_or_else(|| InvalidTime::Field(field.into())))
             .collect::<Result<_, _>>()?;
-        let fields = <[Field; 6]>::try_from(fields).map_err(|_| InvalidTime::Fields(text.into()))?;
+        let fields = <[Field; 6]>::try_from(fields).map_err(|_| InvalidTime::WrongFieldCount(text.into()))?;
         Ok(Self::Window { negated, fields })
     }
 }

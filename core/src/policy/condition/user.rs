@@ -73,9 +73,9 @@ enum Selector {
 enum LoginPart {
     Any,
     Like {
-        written: Pattern,
+        case_sensitive: Pattern,
         /// The pattern compiled for case-insensitive resolvers, or `None` if it exceeds the regex size limit.
-        folded: Option<Box<Pattern>>,
+        case_folded: Option<Box<Pattern>>,
     },
 }
 
@@ -92,12 +92,12 @@ enum AttributeTest {
 #[derive(Clone, Debug)]
 struct Value {
     exact: Box<str>,
-    folded: String,
+    case_folded: String,
 }
 
 impl Value {
     fn new(text: &str) -> Self {
-        Self { exact: text.into(), folded: fold_case(text) }
+        Self { exact: text.into(), case_folded: fold_case(text) }
     }
 
     fn is_one_of(&self, values: &[String], ignore_case: bool) -> bool {
@@ -108,14 +108,15 @@ impl Value {
     }
 
     fn equals_folded(&self, value: &str) -> bool {
-        // Folding allocates, and a login compares every group with every group condition. Most differ in a letter.
+        // Fast path: case folding allocates, and a login compares every group with every group condition. Most pairs
+        // can be ruled out by a differing letter.
         if value.is_ascii() && !value.contains('\\') {
             let letters = value.bytes().filter(u8::is_ascii_graphic).map(|byte| byte.to_ascii_lowercase());
-            if !letters.eq(self.folded.bytes().filter(u8::is_ascii_graphic)) {
+            if !letters.eq(self.case_folded.bytes().filter(u8::is_ascii_graphic)) {
                 return false;
             }
         }
-        fold_case(value) == self.folded
+        fold_case(value) == self.case_folded
     }
 }
 
@@ -138,13 +139,13 @@ impl LoginPart {
             return Ok(Self::Any);
         }
         let case_sensitive = Pattern::parse(text, false)?;
-        Ok(Self::Like { written: case_sensitive, folded: Pattern::parse(text, true).ok().map(Box::new) })
+        Ok(Self::Like { case_sensitive, case_folded: Pattern::parse(text, true).ok().map(Box::new) })
     }
 
     fn matches(&self, identity: &Identity<'_>) -> bool {
         match self {
             Self::Any => true,
-            Self::Like { written, folded } => {
+            Self::Like { case_sensitive: written, case_folded: folded } => {
                 let folded = folded.as_deref().zip(identity.lowercase_login);
                 written.matches(identity.login)
                     || folded.is_some_and(|(pattern, login)| pattern.matches(login))
@@ -155,7 +156,7 @@ impl LoginPart {
     fn rules_out(&self, identity: &Identity<'_>) -> bool {
         match self {
             Self::Any => false,
-            Self::Like { written, folded } => {
+            Self::Like { case_sensitive: written, case_folded: folded } => {
                 let folded = folded.as_deref().zip(identity.lowercase_login);
                 written.rules_out(identity.login)
                     && folded.is_none_or(|(pattern, login)| pattern.rules_out(login))
@@ -294,7 +295,7 @@ impl AttributeTest {
 }
 
 impl UserCondition {
-    /// Parses the column; an empty one matches no user.
+    /// Parses a policy's user column. An empty column matches no user.
     pub fn parse(text: &str) -> Result<Self, InvalidUser> {
         let text = &*to_nfc(text);
         let parse = |entry: &str| -> Result<Entry, InvalidUser> {
@@ -316,7 +317,9 @@ impl UserCondition {
     #[must_use]
     pub fn coverage(&self) -> UserCoverage {
         let is_login = |entry: &&Entry| match &entry.form {
-            Matcher::Selector(Selector::Login(LoginPart::Like { written, .. })) => written.is_literal(),
+            Matcher::Selector(Selector::Login(LoginPart::Like { case_sensitive: written, .. })) => {
+                written.is_literal()
+            }
             Matcher::Selector(_) | Matcher::Attribute { .. } => false,
         };
         let matches_all_users =

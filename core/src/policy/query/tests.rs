@@ -65,7 +65,7 @@ fn precedence_matches_reference() {
 }
 
 #[test]
-fn user_beats_realm_beats_client() {
+fn precedence_is_user_then_realm_then_client() {
     for (rows, client, expected) in [
         (vec![("A", "hans", "*", "*"), ("B", "*", "r1", "*")], "10.1.1.1", vec!["A"]),
         (vec![("A", "*", "*", "10.0.0.0/8"), ("B", "*", "r1", "*")], "10.1.1.1", vec!["B"]),
@@ -81,7 +81,7 @@ fn user_beats_realm_beats_client() {
         let set = policy_set("authentication", &rows);
         let hans = subject(identity("hans", "r1", "res1"), client);
         assert_eq!(names(&set, &STRICT, &hans, &mut FakeDirectory::empty()), expected, "{rows:?}");
-        let lazy = Lookup { selection: Precedence::Lazy, ..STRICT };
+        let lazy = Lookup { precedence: Precedence::Lazy, ..STRICT };
         assert!(names(&set, &lazy, &hans, &mut FakeDirectory::empty()).len() >= expected.len());
     }
 }

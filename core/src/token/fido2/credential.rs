@@ -8,14 +8,14 @@ use crate::token::TokenError;
 use crate::{base64url, token_info};
 
 /// LinOTP's token info keys.
-pub(super) const CREDENTIAL: &str = "fido2_credential";
+pub(super) const CREDENTIAL_INFO_KEY: &str = "fido2_credential";
 pub(super) const PHASE: &str = "phase";
 pub(super) const RP_ID: &str = "rp_id";
 pub(super) const RP_NAME: &str = "rp_name";
-pub(super) const COUNTER: &str = "counter";
+pub(super) const COUNTER_KEY: &str = "counter";
 pub(in crate::token) const LAST_AUTH_AT: &str = "last_auth_at";
-pub(super) const LAST_VERIFIED: &str = "last_auth_uv";
-/// Tessera's key for the user handle, which is shared by all of an owner's tokens for a domain.
+pub(super) const LAST_USER_VERIFIED: &str = "last_auth_uv";
+/// Tessera's token info key for the WebAuthn user handle. All tokens with the same owner and domain share one handle.
 pub(super) const USER_HANDLE: &str = "user_handle";
 
 /// A credential, stored as JSON. The counter and backup flags keep the values they had at registration. Their current
@@ -47,7 +47,7 @@ pub(super) struct StoredCredential {
 impl StoredCredential {
     /// Fails if the credential is not registered yet or is corrupt.
     pub(super) fn from_token(token: &TokenV1) -> Result<Self, TokenError> {
-        let text = token_info::text(&token.info, CREDENTIAL);
+        let text = token_info::text(&token.info, CREDENTIAL_INFO_KEY);
         let text = text.ok_or(TokenError::Unusable("the passkey is not registered yet"))?;
         let stored: Self = serde_json::from_str(text).map_err(|_| CORRUPT)?;
         if stored.credential_id.is_empty() || stored.rp_id.is_empty() { Err(CORRUPT) } else { Ok(stored) }

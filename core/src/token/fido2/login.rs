@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::credential::{
-    COUNTER, LAST_AUTH_AT, LAST_VERIFIED, StoredCredential, USER_HANDLE, counter, format_timestamp,
+    COUNTER_KEY, LAST_AUTH_AT, LAST_USER_VERIFIED, StoredCredential, USER_HANDLE, counter, format_timestamp,
 };
 use super::options::RequestOptions;
 use super::origins::Origins;
@@ -52,7 +52,7 @@ impl Fido2Challenge {
         user_verification: String,
     ) -> Result<Self, Stop> {
         let stored = load_credential(token)?;
-        require_model(cx, &stored, subject)?;
+        require_allowed_authenticator_model(cx, &stored, subject)?;
         let Origins { listed, allows_subdomains } = Origins::for_login(cx, subject, &stored)?;
         let refuses_subdomains = !allows_subdomains;
         Ok(Self {
@@ -77,17 +77,17 @@ impl Fido2Challenge {
     }
 
     /// Serializes the challenge data. As in LinOTP, one JSON document is nested in another as a string.
-    pub(crate) fn to_data(&self, request: &serde_json::Value) -> String {
+    pub(crate) fn to_challenge_data(&self, request: &serde_json::Value) -> String {
         json!({ "challenge": self.to_text(), "signrequest": request }).to_string()
     }
 
     fn from_data(data: &str) -> Result<Self, TokenError> {
         #[derive(Deserialize)]
-        struct Data {
+        struct StoredChallengeData {
             challenge: String,
         }
-        let data: Option<Data> = serde_json::from_str(data).ok();
-        let question = data.and_then(|Data { challenge }| Self::read(&challenge));
+        let data: Option<StoredChallengeData> = serde_json::from_str(data).ok();
+        let question = data.and_then(|StoredChallengeData { challenge }| Self::read(&challenge));
         question.ok_or(TokenError::Unusable("the stored challenge is corrupt"))
     }
 }
@@ -107,10 +107,10 @@ pub(crate) fn require_allowed_model(
     token: &TokenV1,
     subject: PolicyTarget<'_>,
 ) -> Result<(), Stop> {
-    require_model(cx, &load_credential(token)?, subject)
+    require_allowed_authenticator_model(cx, &load_credential(token)?, subject)
 }
 
-fn require_model(
+fn require_allowed_authenticator_model(
     cx: &mut Context<'_>,
     stored: &StoredCredential,
     subject: PolicyTarget<'_>,
@@ -151,7 +151,7 @@ pub(super) fn issue_challenge(
     });
     Ok(NewChallenge {
         message,
-        data: question.to_data(&request),
+        data: question.to_challenge_data(&request),
         attributes: vec![("signrequest", Attribute::Json(request.to_string()))],
     })
 }
@@ -209,9 +209,9 @@ fn compare_counters(
     }
     let flag = |is_set: bool| InfoValue::Json(is_set.to_string().into());
     let updates = [
-        (COUNTER, InfoValue::Integer(report.counter.into())),
+        (COUNTER_KEY, InfoValue::Integer(report.counter.into())),
         (LAST_AUTH_AT, InfoValue::Text(format_timestamp(attempt.now).into())),
-        (LAST_VERIFIED, flag(report.is_verified)),
+        (LAST_USER_VERIFIED, flag(report.user_verified)),
         ("backed_up", flag(report.is_backed_up)),
     ];
     let updates = updates.map(|(key, value)| InfoUpdate { key, value }).into();

@@ -61,7 +61,7 @@ pub(super) struct AuthenticatorSelection<'a> {
 }
 
 impl<'a> AuthenticatorSelection<'a> {
-    /// Builds the selection criteria. `kinds` are the authenticator types that browsers offer first.
+    /// Builds the selection criteria. `hints` lists the authenticator types that browsers offer first.
     pub(super) fn new(hints: &[Box<str>], resident_key: &'a str, user_verification: &'a str) -> Self {
         let platform_count = hints.iter().filter(|kind| &***kind == "client-device").count();
         let authenticator_attachment = match platform_count {

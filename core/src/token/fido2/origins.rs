@@ -31,7 +31,8 @@ impl Origins {
         if is_restricted {
             allowed.extend(configuration.settings.selfservice_base_url().and_then(origin::from_url));
         }
-        let allows_subdomains = !is_restricted || !allowed.iter().any(|site| origin::is_within(site, rp_id));
+        let allows_subdomains =
+            !is_restricted || !allowed.iter().any(|site| origin::is_within_domain(site, rp_id));
         Ok(Self { listed: allowed, allows_subdomains })
     }
 

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use serde_json::json;
 
 use super::credential::{
-    COUNTER, CREDENTIAL, PHASE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE, format_timestamp,
+    COUNTER_KEY, CREDENTIAL_INFO_KEY, PHASE, RP_ID, RP_NAME, StoredCredential, USER_HANDLE, format_timestamp,
 };
 use super::login::{Fido2Challenge, is_allowed};
 use super::options::{
@@ -66,7 +66,7 @@ fn owner_of(cx: &mut Context<'_>, draft: &TokenDraft) -> Result<KnownUser, Stop>
 struct RegistrationPolicy {
     rp_id: String,
     rp_name: String,
-    verification: String,
+    user_verification: String,
     resident_key: String,
     attestation: String,
     kinds: Vec<Box<str>>,
@@ -92,7 +92,7 @@ impl RegistrationPolicy {
         Ok(Self {
             rp_id,
             rp_name: rp_name.map_or_else(|| issuer.to_owned(), String::from),
-            verification: policy_choice(cx, &FIDO2_USER_VERIFICATION, owner, "preferred")?,
+            user_verification: policy_choice(cx, &FIDO2_USER_VERIFICATION, owner, "preferred")?,
             resident_key: policy_choice(cx, &FIDO2_RESIDENT_KEY, owner, "preferred")?,
             attestation: policy_choice(
                 cx,
@@ -108,7 +108,7 @@ impl RegistrationPolicy {
 
 /// Starts registration. May be repeated until `finish` succeeds.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
-    if draft.token.info.contains_key(CREDENTIAL) {
+    if draft.token.info.contains_key(CREDENTIAL_INFO_KEY) {
         let text = format!("token {} already has a passkey: enroll another token", draft.serial);
         return Err(Refusal::Other(text).into());
     }
@@ -118,7 +118,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     let handle = handle.unwrap_or_else(|| base64url::encode(&cx.random.bytes::<RANDOM_BYTES>()));
     let question = Fido2Challenge {
         challenge: base64url::encode(&cx.random.bytes::<RANDOM_BYTES>()),
-        user_verification: policy.verification.clone(),
+        user_verification: policy.user_verification.clone(),
         allowed_algorithms: Algorithm::ALL.map(Algorithm::number).into(),
         origins: policy.origins,
         refuses_subdomains: false,
@@ -140,7 +140,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
         authenticator_selection: AuthenticatorSelection::new(
             &policy.kinds,
             &policy.resident_key,
-            &policy.verification,
+            &policy.user_verification,
         ),
         attestation: &policy.attestation,
         extensions: Extensions { cred_props: true },
@@ -219,7 +219,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     if new_credential.id != answer.id {
         return Err(refuse("the credential ID does not match the attestation".to_owned()));
     }
-    let model = format_aaguid(&new_credential.model);
+    let model = format_aaguid(&new_credential.aaguid);
     if !is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, PolicyTarget::user(&owner))?, &model) {
         return Err(Refusal::Other(format!("authenticator model {model} cannot be enrolled")).into());
     }
@@ -233,7 +233,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
         credential_id: id.clone(),
         public_key: base64url::encode(new_credential.public_key),
         sign_count: new_credential.status.counter,
-        origin: Some(new_credential.origin).filter(|site| origin::is_within(site, &rp_id)),
+        origin: Some(new_credential.origin).filter(|site| origin::is_within_domain(site, &rp_id)),
         rp_id,
         aaguid: model,
         attestation_format: new_credential.format.to_owned(),
@@ -241,7 +241,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
         auth_data_flags: new_credential.flags,
         backup_eligible: new_credential.status.may_be_backed_up,
         backed_up: new_credential.status.is_backed_up,
-        user_verified_at_reg: new_credential.status.is_verified,
+        user_verified_at_reg: new_credential.status.user_verified,
         attestation_cert_b64: new_credential.certificate.map(|bytes| data_encoding::BASE64.encode(bytes)),
         registered_at: format_timestamp(cx.facts.now),
         transports: answer.transports,
@@ -250,9 +250,9 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     let text = serde_json::to_string(&stored).map_err(|error| refuse(error.to_string()))?;
     info.remove(CHALLENGE_KEY);
     set_text(info, PHASE, "authentication");
-    set_text(info, CREDENTIAL, &text);
+    set_text(info, CREDENTIAL_INFO_KEY, &text);
     set_text(info, CREDENTIAL_ID, &id);
-    info.insert(COUNTER.into(), InfoValue::Integer(new_credential.status.counter.into()));
+    info.insert(COUNTER_KEY.into(), InfoValue::Integer(new_credential.status.counter.into()));
     draft.usage.next_counter = u64::from(new_credential.status.counter).saturating_add(1);
     draft.token.active = true;
     Ok(())

@@ -15,7 +15,7 @@ use crate::user::Serial;
 #[derive(Clone, Debug, Default)]
 pub struct CallbackParams {
     /// Whether the request disabled the callback with `no_callback`.
-    pub suppressed: bool,
+    pub callback_disabled: bool,
     /// `callback.id`: selects one of several configured URLs.
     pub id: Option<String>,
     /// `callback.user`, for the placeholder `<user>`.
@@ -29,7 +29,7 @@ impl CallbackParams {
     pub fn from_options(options: &BTreeMap<String, String>) -> Self {
         let option = |name: &str| options.get(name).filter(|text| !text.is_empty());
         Self {
-            suppressed: options.contains_key("no_callback"),
+            callback_disabled: options.contains_key("no_callback"),
             id: option("callback.id").cloned(),
             user: option("callback.user").cloned(),
             password: option("callback.password").map(|text| SecretText::from(text.as_str())),
@@ -45,7 +45,7 @@ pub(crate) fn url(
     (serial, token): (&Serial, &TokenV1),
     transaction: &str,
 ) -> Result<Option<String>, Stop> {
-    if params.suppressed {
+    if params.callback_disabled {
         return Ok(None);
     }
     let name = match &params.id {

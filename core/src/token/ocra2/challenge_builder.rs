@@ -27,7 +27,7 @@ pub(super) fn generate(
     };
     let alphabet = suite.format.alphabet().as_bytes();
     for _ in challenge.len()..length {
-        let at = random.below(u32::try_from(alphabet.len()).unwrap_or(1));
+        let at = random.next_below(u32::try_from(alphabet.len()).unwrap_or(1));
         let letter = usize::try_from(at).ok().and_then(|at| alphabet.get(at)).copied().unwrap_or(b'0');
         challenge.push(char::from(letter));
     }

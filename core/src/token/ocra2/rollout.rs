@@ -1,5 +1,5 @@
-//! The OCRA2 app rollout. The app gets a shared secret, derives its key from that and an out-of-band activation code,
-//! and then proves possession of the key by answering a challenge.
+//! The OCRA2 app rollout. The app gets a shared secret, derives its key from that secret and an out-of-band activation
+//! code, and then proves possession of the key by answering a challenge.
 
 use data_encoding::{BASE32_NOPAD, HEXLOWER};
 use zeroize::Zeroizing;
@@ -8,7 +8,7 @@ use super::{SEED_BYTES, build_url, callback, challenge_builder, challenge_data, 
 use crate::algo::ocra::Suite;
 use crate::algo::pbkdf2;
 use crate::context::Context;
-use crate::decide::directory::user::{identify, tokens_of};
+use crate::decide::directory::user::{identify_user, tokens_of};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::{QRTANURL, QRTANURL_INIT};
@@ -41,7 +41,7 @@ pub(super) fn phase(info: &TokenInfo) -> Option<&str> {
     token_info::text(info, ROLLOUT)
 }
 
-/// Returns true if the token has not been activated yet, so that no response is accepted.
+/// Returns true if the token has not been activated yet. Until activation, no response is accepted.
 pub(super) fn awaits_activation(info: &TokenInfo) -> bool {
     token_info::text(info, ROLLOUT) == Some("1")
 }
@@ -75,7 +75,7 @@ pub(super) fn reset_activation(token: &TokenV1, settings: &Settings, wrong_answe
 
 /// Finds the user's only token with a rollout in progress. Used when an activation request has no serial.
 pub(super) fn find(cx: &mut Context<'_>, request: &Init) -> Result<Serial, Stop> {
-    let Some(user) = identify(cx, &request.user)?.known()? else {
+    let Some(user) = identify_user(cx, &request.user)?.into_known_user()? else {
         return Err(Refusal::MissingParameter("serial").into());
     };
     let mut found = Vec::new();

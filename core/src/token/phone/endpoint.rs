@@ -3,13 +3,13 @@
 use crate::decision::Refusal;
 
 /// The pairing endpoint for LinOTP's app.
-pub(in crate::token) const LINOTP_PAIRING: &str = "/validate/pair";
+pub(in crate::token) const LINOTP_PAIRING_PATH: &str = "/validate/pair";
 /// The only endpoint that the privacyIDEA Authenticator uses.
 pub(in crate::token) const PRIVACYIDEA_PAIRING: &str = "/ttype/push";
 
 /// The endpoints that are likely to be entered as a callback URL.
 const KNOWN_ENDPOINTS: [&str; 9] = [
-    LINOTP_PAIRING,
+    LINOTP_PAIRING_PATH,
     PRIVACYIDEA_PAIRING,
     "/validate/accept_transaction",
     "/validate/reject_transaction",

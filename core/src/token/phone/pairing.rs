@@ -22,16 +22,18 @@ use crate::token_info;
 
 const PARTITION_KEY: &str = "partition";
 
-/// Tessera's token info key for the pairing deadline in Unix seconds. Tokens from earlier versions have no deadline.
+/// The token info key that stores the pairing deadline, in Unix seconds. It is specific to Tessera. Tokens from earlier
+/// versions have no deadline.
 pub(crate) const PAIRING_EXPIRY_KEY: &str = "pairing_until";
 
 /// The first private partition number, and also the size of the private range. Every number fits in an `i32`.
-const PRIVATE_BASE: u32 = 1 << 30;
+const FIRST_PRIVATE_PARTITION: u32 = 1 << 30;
 
 /// Name of the cluster secret from which the keys of private partitions are derived.
 const ROOT_KEY: &str = "pairing-root-key";
 
-/// Starts pairing and returns the token's partition. For a private partition, this invalidates earlier pairing URLs.
+/// Starts pairing and returns the token's key partition. For a private partition, this invalidates earlier pairing
+/// URLs.
 pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Result<u32, Stop> {
     let from_policy = match resolve_owner(cx, token)? {
         Some(owner) => value(cx, &PARTITION, PolicyTarget::user(&owner))?,
@@ -47,7 +49,7 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
                 let root = Zeroizing::new(cx.random.bytes::<32>());
                 put_cluster_secret(cx, ROOT_KEY, &*root)?;
             }
-            PRIVATE_BASE + cx.random.below(PRIVATE_BASE)
+            FIRST_PRIVATE_PARTITION + cx.random.next_below(FIRST_PRIVATE_PARTITION)
         }
     };
     let until = cx.facts.now.plus_seconds(cx.view.configuration().settings.pairing_seconds()).seconds();
@@ -58,15 +60,17 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
     Ok(partition)
 }
 
-/// If the token uses a shared key, blocks pairing until it is re-enrolled, because its serial is no longer secret.
+/// Resets the pairing state. If the token uses a shared key, it cannot be paired again until it is re-enrolled, because
+/// its serial is no longer secret.
 pub(super) fn reset(token: &mut TokenV1) {
-    if partition_of(token) < PRIVATE_BASE {
+    if partition_of(token) < FIRST_PRIVATE_PARTITION {
         token.info.insert(PAIRING_EXPIRY_KEY.into(), InfoValue::Integer(0));
     }
 }
 
-/// Returns true if the partition matches and the token is either within its pairing deadline or already paired.
-pub(crate) fn accepts(token: &TokenV1, partition: u32, now: UnixMillis) -> bool {
+/// Returns true if `partition` matches the token's pairing partition and the token is either within its pairing
+/// deadline or already paired.
+pub(crate) fn accepts_pairing_response(token: &TokenV1, partition: u32, now: UnixMillis) -> bool {
     let is_unexpired = match token_info::integer(&token.info, PAIRING_EXPIRY_KEY) {
         Ok(None) => true,
         Ok(Some(until)) => u64::try_from(until).is_ok_and(|until| now.seconds() <= until),
@@ -78,7 +82,7 @@ pub(crate) fn accepts(token: &TokenV1, partition: u32, now: UnixMillis) -> bool 
 }
 
 fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
-    if partition < PRIVATE_BASE {
+    if partition < FIRST_PRIVATE_PARTITION {
         return Ok(None);
     }
     let Some(root) = cluster_secret(cx, ROOT_KEY)? else { return Ok(None) };
@@ -86,16 +90,17 @@ fn derived_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>
     ServerKey::new(&seed).map(Some).map_err(phone_refusal)
 }
 
-/// Returns the number of the key pair that a token was paired with.
+/// Returns the partition number, which identifies the server key pair that the token was paired with.
 pub(in crate::token) fn partition_of(token: &TokenV1) -> u32 {
     let number = token_info::integer(&token.info, PARTITION_KEY).ok().flatten();
     number.and_then(|number| u32::try_from(number).ok()).unwrap_or(0)
 }
 
-/// Returns a partition's key pair, if it exists. Shared partitions use LinOTP's setting, so that keys can be migrated.
+/// Returns a partition's key pair, if it exists. Keys of shared partitions are stored in the same setting as in LinOTP,
+/// so that they can be migrated.
 pub(crate) fn existing_key(cx: &mut Context<'_>, partition: u32) -> Result<Option<ServerKey>, Stop> {
     let name = secret_name(partition);
-    let stored = cx.view.configuration().settings.decrypted(&name, cx.facts.keyring)?;
+    let stored = cx.view.configuration().settings.decrypted_value(&name, cx.facts.keyring)?;
     let Some(stored) = stored else { return derived_key(cx, partition) };
     let bytes = BASE64.decode(stored.expose().trim().as_bytes()).map(Zeroizing::new);
     // LinOTP stores the seed followed by the public key.
@@ -118,8 +123,8 @@ pub(in crate::token) fn server_key(cx: &mut Context<'_>, partition: u32) -> Resu
     }
     let seed = Zeroizing::new(cx.random.bytes::<32>());
     let key = ServerKey::new(&seed).map_err(phone_refusal)?;
-    let both = Zeroizing::new([&seed[..], key.public()].concat());
+    let both = Zeroizing::new([&seed[..], key.public_key()].concat());
     set_secret(cx, &secret_name(partition), &BASE64.encode(&both))?;
-    set_secret(cx, &format!("PublicKey.Partition.{partition}"), &BASE64.encode(key.public()))?;
+    set_secret(cx, &format!("PublicKey.Partition.{partition}"), &BASE64.encode(key.public_key()))?;
     Ok(key)
 }

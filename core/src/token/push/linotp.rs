@@ -16,7 +16,7 @@ use crate::record::{Channel, InfoValue, TokenInfo, TokenV1};
 use crate::secret::SecretText;
 use crate::token::TokenDraft;
 use crate::token::init::EnrollmentDetail;
-use crate::token::phone::endpoint::{self, LINOTP_PAIRING};
+use crate::token::phone::endpoint::{self, LINOTP_PAIRING_PATH};
 use crate::token::phone::pairing::{self, partition_of, server_key};
 use crate::token::phone::{
     CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, client_text, phone_refusal, scheme, set_state, state,
@@ -28,18 +28,19 @@ use crate::{base64url, token_info};
 const PUBLIC_KEY: &str = "user_dsa_public_key";
 const LOGIN: &str = "user_login";
 /// The phone's address at the push service.
-const ADDRESS: &str = "gda";
+const PUSH_ADDRESS: &str = "gda";
 
 /// Starts pairing and adds the pairing URL to the reply.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
     let callback = Callback::from_policies(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
-    endpoint::check(PUSHTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING)?;
+    endpoint::check(PUSHTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING_PATH)?;
     // Restart an unfinished pairing, because the phone may generate a new key when it scans again.
     if matches!(state(&draft.token.info), KEY_RECEIVED | CHALLENGE_SENT) {
         clear_pairing(&mut draft.token.info);
         set_state(&mut draft.token.info, UNPAIRED);
     }
-    // An already paired phone has pinned the server's key, so keep the partition.
+    // A phone that is already paired has pinned the server's key, so keep the token's partition, which determines that
+    // key.
     let partition = match state(&draft.token.info) {
         "" | UNPAIRED => pairing::begin(cx, &mut draft.token)?,
         _ => partition_of(&draft.token),
@@ -72,7 +73,7 @@ pub(super) fn pair(token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1,
     let refuse = |text: &str| Err(Refusal::Other(text.to_owned()).into());
     let mut token = token.clone();
     let is_other_address =
-        token_info::text(&token.info, ADDRESS).is_some_and(|known| known != paired.address);
+        token_info::text(&token.info, PUSH_ADDRESS).is_some_and(|known| known != paired.address);
     let key = BASE64.encode(&paired.public_key);
     let is_other_key = token_info::text(&token.info, PUBLIC_KEY) != Some(&key);
     match state(&token.info) {
@@ -86,7 +87,7 @@ pub(super) fn pair(token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1,
         ACTIVE | KEY_RECEIVED | CHALLENGE_SENT => {}
         _ => return refuse("the token is not awaiting pairing"),
     }
-    set_text(&mut token.info, ADDRESS, &paired.address);
+    set_text(&mut token.info, PUSH_ADDRESS, &paired.address);
     if state(&token.info) != ACTIVE {
         token.info.insert(TOKEN_ID.into(), InfoValue::Integer(paired.token_id.into()));
         set_text(&mut token.info, PUBLIC_KEY, &key);
@@ -96,7 +97,7 @@ pub(super) fn pair(token: &TokenV1, paired: &PairingResponse) -> Result<TokenV1,
 }
 
 pub(super) fn clear_pairing(info: &mut TokenInfo) {
-    for key in [TOKEN_ID, PUBLIC_KEY, LOGIN, ADDRESS] {
+    for key in [TOKEN_ID, PUBLIC_KEY, LOGIN, PUSH_ADDRESS] {
         info.remove(key);
     }
 }
@@ -144,7 +145,7 @@ pub(super) fn issue_challenge(
         .url(scheme(&settings.settings), &server, (number, &key), cx.random.bytes())
         .map_err(phone_refusal)?;
     let outgoing =
-        OtpMessage { channel: Channel::Push, trigger, otp: SecretText::new(url), address_key: ADDRESS };
+        OtpMessage { channel: Channel::Push, trigger, otp: SecretText::new(url), address_key: PUSH_ADDRESS };
     send(cx, outgoing, DeliveryMode::BeforeReply, |_, _| Ok(MessageBody::Push))?;
     Ok(BASE64.encode(&signed))
 }

@@ -7,7 +7,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{APP, PRIVACYIDEA_APP, PushChallengeData, PushResponse, UNPAIRED, append_origin};
+use super::{PRIVACYIDEA_APP, PUSH_APP_KEY, PushChallengeData, PushResponse, UNPAIRED, append_origin};
 use crate::algo::rsa::{PhoneKey, SigningKey};
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::messages::outbox::Trigger;
@@ -34,7 +34,8 @@ const URL: &str = "callback_url";
 /// Token info keys for the enrollment credential's hash and its expiry time (Unix seconds).
 const CREDENTIAL: &str = "enrollment_credential";
 const CREDENTIAL_EXPIRY: &str = "enrollment_until";
-/// Token info key for the hash of a credential that has been used. It only lets the same phone repeat its request.
+/// Token info key for the hash of a credential that has been used. The hash is kept only so that the same phone can
+/// retry its enrollment request.
 const USED_CREDENTIAL: &str = "enrollment_used";
 
 const PAIRING_MINUTES: u64 = 10;
@@ -130,7 +131,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     );
     let until = cx.facts.now.plus_seconds(PAIRING_MINUTES * 60).seconds();
     let info = &mut draft.token.info;
-    set_text(info, APP, PRIVACYIDEA_APP);
+    set_text(info, PUSH_APP_KEY, PRIVACYIDEA_APP);
     set_text(info, URL, &url);
     set_text(info, CREDENTIAL, &hash(&credential));
     info.remove(USED_CREDENTIAL);
@@ -152,7 +153,7 @@ pub(super) fn clear_pairing(info: &mut TokenInfo) {
     }
 }
 
-/// Returns the request signing key, generating it on first use. Every phone stores its public key.
+/// Returns the request signing key, generating it on first use. Every phone stores the corresponding public key.
 fn signing_key(cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
     let unusable = || Stop::from(Refusal::Other("the push signing key is corrupt".to_owned()));
     if let Some(stored) = cluster_secret(cx, SIGNING_KEY)? {
@@ -203,7 +204,7 @@ impl PhoneEnrollment<'_> {
             let problem = "expected a base64-encoded RSA key of at least 2048 bits";
             return Err(Refusal::invalid("pubkey", problem).into());
         }
-        let server = signing_key(cx)?.public();
+        let server = signing_key(cx)?.encoded_public_key();
         let mut token = token.clone();
         if is_retry {
             return Ok(Some((token, server)));
@@ -308,12 +309,13 @@ pub(super) fn issue_challenge(
         }
         _ => {
             while question.buttons.len() < BUTTON_COUNT {
-                let letter = char::from(b'A' + u8::try_from(cx.random.below(26)).unwrap_or(0)).to_string();
+                let letter =
+                    char::from(b'A' + u8::try_from(cx.random.next_below(26)).unwrap_or(0)).to_string();
                 if !question.buttons.contains(&letter) {
                     question.buttons.push(letter);
                 }
             }
-            let right = usize::try_from(cx.random.below(3)).unwrap_or(0);
+            let right = usize::try_from(cx.random.next_below(3)).unwrap_or(0);
             question.right = question.buttons.get(right).cloned();
             format!("{prompt}{BUTTON_SUFFIX}{}", question.right.as_deref().unwrap_or_default())
         }

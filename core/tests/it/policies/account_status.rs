@@ -20,7 +20,7 @@ use tessera_core::resolver_name::{is_active_directory, spec};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{AccountStatus, ResolverSpec};
 
-use super::site::{O, Site, p, pin_and_otp, request};
+use super::site::{HOTP_CODES, Site, pin_and_otp, policy_with_action, request};
 use crate::tokens::{status_request, transaction_request};
 
 const DISABLED: AccountStatus = AccountStatus { is_disabled: true, ..AccountStatus::ENABLED };
@@ -39,7 +39,8 @@ fn directory() -> ResolverSpec {
 }
 
 impl Site {
-    /// Backs realm r1 and the admin realm with Active Directory. User carl has token C1; dora has none.
+    /// Configures realm `r1` and the admin realm to use Active Directory. User `carl` has token `C1`, and user `dora`
+    /// has no token.
     fn with_directory() -> Self {
         let mut site = Self::new();
         let resolver = definition(ResolverKind::Ldap, "LOGINNAMEATTRIBUTE", "sAMAccountName");
@@ -60,7 +61,7 @@ impl Site {
     }
 
     /// Sets the status of all accounts. Later requests come from a client and not from an administrator.
-    fn set_accounts(&mut self, account: AccountStatus) {
+    fn set_account_statuses(&mut self, account: AccountStatus) {
         self.state.caller.administrator = None;
         for user in self.state.directory.iter_mut().filter(|user| user.resolver == directory()) {
             Arc::make_mut(&mut user.entry).account = account;
@@ -95,12 +96,12 @@ fn blocked_login_is_audited_and_consumes_no_otp() {
         (until(now), "the account has expired in the directory", DiagnosisReason::AccountExpired),
     ] {
         let mut site = Site::with_directory();
-        site.set_accounts(account);
+        site.set_account_statuses(account);
         assert_eq!(site.check("carl", &pin_and_otp(0), false).reason(), message);
         assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(false));
         assert_eq!((site.reason(), &*site.state.last_audit().user), (message, "carl"));
         assert_eq!((site.diagnose("carl"), site.failures("C1")), (reason, 0));
-        site.set_accounts(until(UnixMillis(now.0 + 1)));
+        site.set_account_statuses(until(UnixMillis(now.0 + 1)));
         assert_eq!(site.diagnose("carl"), DiagnosisReason::Ready);
         assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(true));
     }
@@ -110,8 +111,8 @@ fn blocked_login_is_audited_and_consumes_no_otp() {
 fn no_token_fallbacks_do_not_admit_disabled_accounts() {
     for action in ["passthru", "passOnNoToken"] {
         let mut site = Site::with_directory();
-        site.policy(p(action)).state.set("PassOnUserNotFound", "True");
-        site.check("dora", "pw-dora", true).set_accounts(DISABLED);
+        site.policy(policy_with_action(action)).state.set("PassOnUserNotFound", "True");
+        site.check("dora", "pw-dora", true).set_account_statuses(DISABLED);
         assert_eq!(site.check("dora", "pw-dora", false).reason(), DISABLED_MESSAGE);
     }
 }
@@ -119,22 +120,26 @@ fn no_token_fallbacks_do_not_admit_disabled_accounts() {
 #[test]
 fn auth_cache_rejects_disabled_accounts() {
     let mut site = Site::with_directory();
-    site.policy(p("auth_cache=1h")).check("carl", &pin_and_otp(0), true).check("carl", &pin_and_otp(0), true);
-    site.set_accounts(DISABLED);
+    site.policy(policy_with_action("auth_cache=1h")).check("carl", &pin_and_otp(0), true).check(
+        "carl",
+        &pin_and_otp(0),
+        true,
+    );
+    site.set_account_statuses(DISABLED);
     site.check("carl", &pin_and_otp(0), false);
 }
 
 #[test]
 fn open_challenge_cannot_be_answered_or_polled() {
     let mut site = Site::with_directory();
-    site.policy(p("challenge_response=HMAC"));
+    site.policy(policy_with_action("challenge_response=HMAC"));
     let id = site.challenge(&request("carl", "1234"));
     let poll = status_request(&id, "1234");
     for (account, succeeds) in [(DISABLED, false), (AccountStatus::ENABLED, true)] {
-        site.set_accounts(account);
+        site.set_account_statuses(account);
         assert_eq!(!site.state.run(&poll).unwrap().challenges.is_empty(), succeeds);
         let TransactionVerdict::Checked { verdict, .. } =
-            site.state.run(&transaction_request(&id, O[0])).unwrap()
+            site.state.run(&transaction_request(&id, HOTP_CODES[0])).unwrap()
         else {
             panic!("unknown")
         };
@@ -145,7 +150,7 @@ fn open_challenge_cannot_be_answered_or_polled() {
 #[test]
 fn privacyidea_clients_get_no_offline_codes_or_challenges() {
     let mut site = Site::with_directory();
-    site.policy(p("support_offline=hmac"));
+    site.policy(policy_with_action("support_offline=hmac"));
     let login = PrivacyideaCheck {
         credential: Credential::UserOrSerial(request("carl", &pin_and_otp(0))),
         supports_offline: true,
@@ -156,7 +161,7 @@ fn privacyidea_clients_get_no_offline_codes_or_challenges() {
         refill_token: offline.refill_token,
         pass: pin_and_otp(1).as_str().into(),
     };
-    site.set_accounts(DISABLED);
+    site.set_account_statuses(DISABLED);
     assert!(site.state.run(&refill).unwrap().is_none());
     assert_eq!(site.reason(), DISABLED_MESSAGE);
 
@@ -164,18 +169,18 @@ fn privacyidea_clients_get_no_offline_codes_or_challenges() {
     assert_eq!(site.state.run(&TriggerChallenge(request("carl", ""))).unwrap().challenge, None);
     let is_fresh = |question: &Question| matches!(question, Question::UserById { resolver, .. } if resolver.max_age.is_none_or(|age| age == 0));
     assert!(site.state.questions.iter().any(is_fresh));
-    site.set_accounts(AccountStatus::ENABLED);
+    site.set_account_statuses(AccountStatus::ENABLED);
     assert!(site.state.run(&refill).unwrap().is_some());
 }
 
 #[test]
 fn sessions_and_links_stop_working() {
     let mut site = Site::with_directory();
-    let (link, _) = site.link("dora");
+    let (link, _) = site.create_enrollment_link("dora");
     let sessions =
         [link, site.sign_in(SessionKind::Portal, "dora"), site.sign_in(SessionKind::Userservice, "dora")];
     assert!(sessions.iter().all(|session| site.is_valid_session(session)));
-    site.set_accounts(DISABLED);
+    site.set_account_statuses(DISABLED);
     assert!(!sessions.iter().any(|session| site.is_valid_session(session)));
     let typed =
         SignInFields { login: "dora".to_owned(), password: "pw-dora".into(), ..SignInFields::default() };
@@ -190,8 +195,8 @@ fn administrators_cannot_sign_in_or_keep_their_session() {
     let login = AdminLogin { login: "dora".to_owned(), password: "pw-dora".into() };
     let recheck = RevalidateAdmin(site.state.run(&login).unwrap().unwrap().administrator);
     assert!(matches!(site.state.run(&recheck), Ok(AdminStatus::Active(_))));
-    site.set_accounts(DISABLED);
-    assert_eq!(site.state.run(&recheck), Ok(AdminStatus::Gone));
+    site.set_account_statuses(DISABLED);
+    assert_eq!(site.state.run(&recheck), Ok(AdminStatus::Inactive));
     assert_eq!(site.state.run(&login), Ok(None));
     assert_eq!(site.reason(), DISABLED_MESSAGE);
 }
@@ -201,20 +206,20 @@ fn a_second_resolver_with_the_same_user_does_not_hide_the_status() {
     let mut site = Site::with_directory();
     site.add_user("res1", "carl", &[]);
     site.set_resolvers("r1", vec![directory(), crate::state::TestState::spec("res1")]);
-    site.check("carl", &pin_and_otp(0), true).set_accounts(DISABLED);
+    site.check("carl", &pin_and_otp(0), true).set_account_statuses(DISABLED);
     site.check("carl", &pin_and_otp(1), false);
 }
 
 #[test]
 fn login_by_serial_needs_the_directory_only_for_directory_users() {
     let mut site = Site::with_directory();
-    site.set_accounts(AccountStatus::ENABLED);
-    site.state.unavailable.insert(directory());
+    site.set_account_statuses(AccountStatus::ENABLED);
+    site.state.unavailable_resolvers.insert(directory());
     site.state.questions.clear();
     assert_eq!(site.check_s("H1", &pin_and_otp(0)), Ok(true));
     assert_eq!(site.state.questions, []);
     assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(false));
-    site.state.unavailable.clear();
+    site.state.unavailable_resolvers.clear();
     assert_eq!(site.check_s("C1", &pin_and_otp(0)), Ok(true));
     site.state.directory.retain(|user| user.entry.login != "carl");
     assert_eq!(site.check_s("C1", &pin_and_otp(1)), Ok(false));
@@ -223,36 +228,36 @@ fn login_by_serial_needs_the_directory_only_for_directory_users() {
 #[test]
 fn the_helpdesk_can_still_remove_the_tokens() {
     let mut site = Site::with_directory();
-    site.set_accounts(DISABLED);
+    site.set_account_statuses(DISABLED);
     let remove = Remove { user: UserParams::login("carl"), ..Remove::default() };
     assert_eq!(site.as_admin("superadmin").state.run(&remove).unwrap().tokens, 1);
 }
 
 #[test]
-fn a_locked_account_matters_only_to_logins_with_the_password() {
+fn a_locked_account_affects_only_logins_that_use_the_password() {
     let mut site = Site::with_directory();
-    site.set_accounts(AccountStatus {
+    site.set_account_statuses(AccountStatus {
         restriction: Some(AccountRestriction::Locked),
         ..AccountStatus::ENABLED
     });
     assert_eq!(site.check("carl", &pin_and_otp(0), true).diagnose("carl"), DiagnosisReason::Ready);
     assert_eq!(site.diagnose("dora"), DiagnosisReason::NoToken);
-    site.policy(p("otppin=1, passthru"));
+    site.policy(policy_with_action("otppin=1, passthru"));
     assert_eq!([site.diagnose("carl"), site.diagnose("dora")], [DiagnosisReason::AccountLocked; 2]);
-    for otp in [O[1], "000000"] {
+    for otp in [HOTP_CODES[1], "000000"] {
         site.check("carl", &format!("guess{otp}"), false);
         assert_eq!(site.reason(), "the account is locked in the directory");
     }
 }
 
 #[test]
-fn the_portal_explains_only_restrictions_that_imply_the_correct_password() {
+fn portal_explains_a_restriction_only_if_it_implies_the_password_was_correct() {
     let mut site = Site::with_directory();
     let fields =
         SignInFields { login: "dora".to_owned(), password: "other".into(), ..SignInFields::default() };
     let sign_in =
         ExplainedSignIn(SignIn { kind: SessionKind::Portal, credentials: Credentials::Password(fields) });
-    site.set_accounts(AccountStatus::ENABLED);
+    site.set_account_statuses(AccountStatus::ENABLED);
     assert_eq!(site.state.run(&sign_in), Ok(Err(SignInFailure::Undisclosed)));
     let password_check = site.state.questions.pop().unwrap();
     for (restriction, expected) in [

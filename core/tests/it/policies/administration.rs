@@ -17,11 +17,11 @@ use tessera_core::txn::Outcome;
 use tessera_core::user::PolicyName;
 
 use super::cases;
-use super::site::{P, Site, p};
-use crate::tokens::some;
+use super::site::{P, Site, policy_with_action};
+use crate::tokens::some_string;
 
-const WRITER: P<'static> = p("*").named("W").scope("system").user("superadmin");
-const READER: P<'static> = p("read").named("R").scope("system").user("adminR1");
+const WRITER: P<'static> = policy_with_action("*").named("W").scope("system").user("superadmin");
+const READER: P<'static> = policy_with_action("read").named("R").scope("system").user("adminR1");
 
 fn delete(site: &mut Site, name: &str, enforce: bool) -> Result<Vec<String>, Refusal> {
     site.state.run(&DelPolicy { name: Some(name.to_owned()), enforce })
@@ -36,7 +36,7 @@ fn names(policies: &[Arc<Policy>]) -> Vec<&str> {
 }
 
 fn all() -> GetPolicy {
-    GetPolicy { inactive: true, ..GetPolicy::default() }
+    GetPolicy { include_inactive: true, ..GetPolicy::default() }
 }
 
 fn import(site: &mut Site, file: &str) -> Result<usize, Refusal> {
@@ -47,11 +47,11 @@ fn import(site: &mut Site, file: &str) -> Result<usize, Refusal> {
 /// Returns the names of the policies `checkPolicy` finds.
 fn check(site: &mut Site, [user, realm, scope, action, client]: [&str; 5]) -> Vec<String> {
     let request = CheckPolicy {
-        user: some(user),
-        realm: some(realm),
-        scope: some(scope),
-        action: some(action),
-        client: some(client),
+        user: some_string(user),
+        realm: some_string(realm),
+        scope: some_string(scope),
+        action: some_string(action),
+        client: some_string(client),
     };
     match site.state.run(&request).unwrap() {
         PolicyCheckResult::Policies(policies) => {
@@ -90,7 +90,7 @@ cases! {
     last_write_policy_cannot_be_disabled_or_moved(site) {
         site.policy(WRITER).policy(READER);
         assert_rejected(site.set(WRITER.inactive()), "lock");
-        assert_rejected(site.set(p("*").named("W").scope("admin")), "lock");
+        assert_rejected(site.set(policy_with_action("*").named("W").scope("admin")), "lock");
     }
 
     a_system_policy_needs_a_user(site) {
@@ -101,20 +101,20 @@ cases! {
 
     names_with_dots_spaces_or_umlauts_are_rejected(site) {
         for name in ["a.b", "a b", "", "ä"] {
-            assert!(site.set(p("autosms").named(name)).is_err(), "{name}");
+            assert!(site.set(policy_with_action("autosms").named(name)).is_err(), "{name}");
         }
-        site.policy(p("autosms").named("A_9"));
+        site.policy(policy_with_action("autosms").named("A_9"));
     }
 
     a_policy_needs_an_action(site) {
         for (scope, action) in [("authentication", ""), ("system", " "), ("admin", "")] {
-            assert!(site.set(p(action).scope(scope)).is_err(), "{scope}");
+            assert!(site.set(policy_with_action(action).scope(scope)).is_err(), "{scope}");
         }
     }
 
     /// Covers new policies only. Stored ones are covered by the policy set's unit tests.
     active_accepts_boolean_words(site) {
-        let request = |active: &str| SetPolicy { active: Some(active.to_owned()), ..p("otppin=2").request() };
+        let request = |active: &str| SetPolicy { active: Some(active.to_owned()), ..policy_with_action("otppin=2").request() };
         let spellings = [("1", "755224", true), ("off", "287082", false), ("Yes", "287082", true), ("0", "359152", false)];
         for (active, otp, accepts) in spellings {
             site.state.run(&request(active)).unwrap();
@@ -127,25 +127,25 @@ cases! {
 
     /// The site's clock shows 20:30 on a Saturday.
     time_windows_span_midnight_and_invalid_ones_are_rejected(site) {
-        site.policy(p("otppin=2").time("* 20-6 * * 6-7 *"));
+        site.policy(policy_with_action("otppin=2").time("* 20-6 * * 6-7 *"));
         site.check("hans", "755224", true);
         assert_eq!(&*get(&mut site, &all())[0].fields.time, "* 20-23,0-6 * * 6,0 *");
-        site.policy(p("otppin=2").time("* 21-6 * * * *"));
+        site.policy(policy_with_action("otppin=2").time("* 21-6 * * * *"));
         site.check("hans", "287082", false);
-        assert_rejected(site.set(p("otppin=2").time("* 25 * * * *")), "time: invalid hour 25");
+        assert_rejected(site.set(policy_with_action("otppin=2").time("* 25 * * * *")), "time: invalid hour 25");
         let file = "[a]\naction = otppin=2\nscope = authentication\ntime = * * 32 * * *\n";
         assert_rejected(import(&mut site, file), "invalid day of the month 32");
     }
 
-    /// Early versions stored time windows in this form. An upgrade must not activate them.
+    /// Early versions stored time windows in this form. An upgrade must not cause these windows to start matching.
     stored_window_that_never_matches_is_explained(site) {
-        site.policy(p("otppin=2"));
+        site.policy(policy_with_action("otppin=2"));
         let key = Key::Policy(PolicyName::from("P"));
         let Some(Record::Policy(policy)) = site.state.record(&key).map(|slot| slot.record) else { panic!() };
         let old = PolicyV1 { time: "* 20-6 * * * *".into(), ..PolicyV1::clone(&policy) };
         site.state.put(key, Record::Policy(Arc::new(old)));
         site.check("hans", "755224", false);
-        let (scope, action) = (some("authentication"), some("otppin"));
+        let (scope, action) = (some_string("authentication"), some_string("otppin"));
         let explained = site.state.run(&ExplainPolicy { scope, action, ..ExplainPolicy::default() }).unwrap();
         let Applicability::NeverMatches(reason) = &explained[0].applicability else { panic!("{explained:?}") };
         assert!(reason.contains("convert it to '* 20-23,0-6 * * * *'"), "{reason}");
@@ -182,8 +182,8 @@ cases! {
     }
 
     exported_policies_can_be_imported_again(site) {
-        site.policy(p("otppin=1, smstext='say \"x\", y'").named("A").user("hans, *@r2").client("10.0.0.0/8, -10.1.1.1"));
-        site.policy(p("forward_server=radius://h/?secret=x").named("B").time("* 8-17 * * * *").inactive());
+        site.policy(policy_with_action("otppin=1, smstext='say \"x\", y'").named("A").user("hans, *@r2").client("10.0.0.0/8, -10.1.1.1"));
+        site.policy(policy_with_action("forward_server=radius://h/?secret=x").named("B").time("* 8-17 * * * *").inactive());
         site.policy(WRITER);
         let before = get(&mut site, &all());
         let file = export(before.iter().map(AsRef::as_ref));
@@ -196,52 +196,52 @@ cases! {
     }
 
     check_policy_respects_user_and_realm(site) {
-        site.policy(p("*").named("cp1").scope("admin").user("cp1_admin").realm("realm1"));
+        site.policy(policy_with_action("*").named("cp1").scope("admin").user("cp1_admin").realm("realm1"));
         assert_eq!(check(&mut site, ["cp1_admin", "realm1", "admin", "initHMAC", ""]), ["cp1"]);
         assert!(check(&mut site, ["cp1_admin", "realm2", "admin", "initHMAC", ""]).is_empty());
         assert!(check(&mut site, ["other", "realm1", "admin", "initHMAC", ""]).is_empty());
     }
 
     check_policy_finds_the_most_specific_policy(site) {
-        site.policy(p("maxtoken=3").named("A").scope("enrollment").user("user1").realm("r1"));
-        site.policy(p("maxtoken=1").named("B").scope("enrollment").user("").realm("r1"));
+        site.policy(policy_with_action("maxtoken=3").named("A").scope("enrollment").user("user1").realm("r1"));
+        site.policy(policy_with_action("maxtoken=1").named("B").scope("enrollment").user("").realm("r1"));
         assert_eq!(check(&mut site, ["user1", "r1", "enrollment", "maxtoken", ""]), ["A"]);
         assert_eq!(check(&mut site, ["user2", "r1", "enrollment", "maxtoken", ""]), ["B"]);
     }
 
     check_policy_respects_the_client(site) {
-        site.policy(p("enrollHMAC, setOTPPIN").named("A").scope("selfservice").user("user1"));
-        let b = p("enrollHMAC, setOTPPIN, enrollTOTP").named("B").scope("selfservice").user("user1");
+        site.policy(policy_with_action("enrollHMAC, setOTPPIN").named("A").scope("selfservice").user("user1"));
+        let b = policy_with_action("enrollHMAC, setOTPPIN, enrollTOTP").named("B").scope("selfservice").user("user1");
         site.policy(b.client("172.16.200.10"));
-        site.policy(p("enrollHMAC").named("C").scope("selfservice").user(""));
+        site.policy(policy_with_action("enrollHMAC").named("C").scope("selfservice").user(""));
         assert!(check(&mut site, ["user1", "", "selfservice", "enrollTOTP", "192.168.20.1"]).is_empty());
         assert_eq!(check(&mut site, ["user1", "", "selfservice", "enrollTOTP", "172.16.200.10"]), ["B"]);
         assert_eq!(check(&mut site, ["user1", "", "selfservice", "enrollHMAC", "192.168.20.1"]), ["A"]);
     }
 
     inactive_policies_are_shown_only_on_request(site) {
-        site.policy(p("autosms").inactive());
+        site.policy(policy_with_action("autosms").inactive());
         assert!(get(&mut site, &GetPolicy::default()).is_empty());
         assert_eq!(names(&get(&mut site, &all())), ["P"]);
     }
 
     policies_are_found_by_every_filter(site) {
-        site.policy(p("otppin=1, autosms").named("A").realm("r1").user("hans, eva"));
-        site.policy(p("otppin=2").named("B").realm("*"));
-        site.policy(p("*").named("C").scope("audit").user("root"));
+        site.policy(policy_with_action("otppin=1, autosms").named("A").realm("r1").user("hans, eva"));
+        site.policy(policy_with_action("otppin=2").named("B").realm("*"));
+        site.policy(policy_with_action("*").named("C").scope("audit").user("root"));
         let none = GetPolicy::default();
         for (request, expected) in [
-            (GetPolicy { name: some("A,C,NOPE"), ..none.clone() }, vec!["A", "C"]),
-            (GetPolicy { scope: some("authentication"), ..none.clone() }, vec!["A", "B"]),
-            (GetPolicy { scope: some("Authentication"), ..none.clone() }, vec![]),
-            (GetPolicy { action: some("otppin"), ..none.clone() }, vec!["A", "B", "C"]),
-            (GetPolicy { action: some("otppin=1"), ..none.clone() }, vec!["A", "B", "C"]),
-            (GetPolicy { action: some("autosms"), ..none.clone() }, vec!["A", "C"]),
-            (GetPolicy { realm: some("R1"), ..none.clone() }, vec!["A"]),
-            (GetPolicy { realm: some("r2"), ..none.clone() }, vec!["B", "C"]),
-            (GetPolicy { user: some(" hans "), ..none.clone() }, vec!["A", "B"]),
-            (GetPolicy { user: some("eva"), ..none.clone() }, vec!["B"]),
-            (GetPolicy { user: some("root"), ..none }, vec!["B", "C"]),
+            (GetPolicy { name: some_string("A,C,NOPE"), ..none.clone() }, vec!["A", "C"]),
+            (GetPolicy { scope: some_string("authentication"), ..none.clone() }, vec!["A", "B"]),
+            (GetPolicy { scope: some_string("Authentication"), ..none.clone() }, vec![]),
+            (GetPolicy { action: some_string("otppin"), ..none.clone() }, vec!["A", "B", "C"]),
+            (GetPolicy { action: some_string("otppin=1"), ..none.clone() }, vec!["A", "B", "C"]),
+            (GetPolicy { action: some_string("autosms"), ..none.clone() }, vec!["A", "C"]),
+            (GetPolicy { realm: some_string("R1"), ..none.clone() }, vec!["A"]),
+            (GetPolicy { realm: some_string("r2"), ..none.clone() }, vec!["B", "C"]),
+            (GetPolicy { user: some_string(" hans "), ..none.clone() }, vec!["A", "B"]),
+            (GetPolicy { user: some_string("eva"), ..none.clone() }, vec!["B"]),
+            (GetPolicy { user: some_string("root"), ..none }, vec!["B", "C"]),
         ] {
             assert_eq!(names(&get(&mut site, &request)), expected, "{request:?}");
         }
@@ -256,7 +256,7 @@ cases! {
     }
 
     missing_parameters_are_reported_in_order(site) {
-        let full = p("autosms").request();
+        let full = policy_with_action("autosms").request();
         for (request, missing) in [
             (SetPolicy { name: None, action: None, ..full.clone() }, "name"),
             (SetPolicy { action: None, scope: None, ..full.clone() }, "action"),
@@ -265,9 +265,9 @@ cases! {
         ] {
             assert_eq!(site.state.run(&request), Err(Refusal::MissingParameter(missing)));
         }
-        assert_rejected(site.set(p("autosms").realm("")), "realm");
-        assert_rejected(site.set(p("autosms").scope("")), "scope");
-        assert_eq!(delete(&mut site, "a b", false), Err(Refusal::PolicyName("a b".to_owned())));
+        assert_rejected(site.set(policy_with_action("autosms").realm("")), "realm");
+        assert_rejected(site.set(policy_with_action("autosms").scope("")), "scope");
+        assert_eq!(delete(&mut site, "a b", false), Err(Refusal::InvalidPolicyName("a b".to_owned())));
         assert_eq!(delete(&mut site, "NOPE", false), Ok(vec![]));
         assert!(delete(&mut site, "", false).is_err());
     }
@@ -277,12 +277,12 @@ cases! {
         for validation in ["True", "False"] {
             site.state.set("policy_action_validation", validation);
             for policy in [
-                p("smstext=It's <otp>"),
-                p("otppin=1, otppin=2"),
-                p("autosms").client("10.1"),
-                p("autosms").client("vpn.example.org"),
-                p("autosms").time("* * * * *"),
-                p("autosms").user("han[s"),
+                policy_with_action("smstext=It's <otp>"),
+                policy_with_action("otppin=1, otppin=2"),
+                policy_with_action("autosms").client("10.1"),
+                policy_with_action("autosms").client("vpn.example.org"),
+                policy_with_action("autosms").time("* * * * *"),
+                policy_with_action("autosms").user("han[s"),
             ] {
                 assert!(site.set(policy).is_err(), "{policy:?}");
             }
@@ -293,9 +293,9 @@ cases! {
     invalid_actions_are_stored_only_without_validation(site) {
         for action in ["challenge_response=HMAC,TOTP", "support_offline=totp", "smstext=Hello, your otp is <otp>"] {
             site.state.set("policy_action_validation", "True");
-            assert!(site.set(p(action)).is_err(), "{action}");
+            assert!(site.set(policy_with_action(action)).is_err(), "{action}");
             site.state.set("policy_action_validation", "False");
-            site.policy(p(action));
+            site.policy(policy_with_action(action));
         }
     }
 
@@ -321,7 +321,7 @@ cases! {
 
     unrestricted_scope_is_distinguished_from_a_denial(site) {
         let request = CheckPolicy {
-            user: some("admin"), realm: some(""), scope: some("system"), action: some("write"), client: some(""),
+            user: some_string("admin"), realm: some_string(""), scope: some_string("system"), action: some_string("write"), client: some_string(""),
         };
         assert!(matches!(site.state.run(&request), Ok(PolicyCheckResult::Unrestricted(Scope::System))));
         site.policy(WRITER);
@@ -335,7 +335,7 @@ cases! {
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
         site.policy(WRITER);
         for (stored, asked) in [(one, one), (one, two), (two, one), (two, two)] {
-            site.policy(WRITER.named("M").user(stored)).policy(p("otppin=1").named("P").user(stored));
+            site.policy(WRITER.named("M").user(stored)).policy(policy_with_action("otppin=1").named("P").user(stored));
             assert_eq!(check(&mut site, [asked, "", "system", "write", ""]), ["M"]);
             assert_eq!(check(&mut site, [asked, "", "authentication", "otppin", ""]), ["P"]);
             let found = get(&mut site, &GetPolicy { user: Some(asked.to_owned()), ..all() });
@@ -354,16 +354,16 @@ cases! {
     }
 
     every_policy_is_explained(site) {
-        site.policy(p("otppin=1").named("A").realm("r1"));
-        site.policy(p("otppin=1").named("B"));
-        site.policy(p("otppin=1").named("C").client("10.0.0.0/8"));
-        site.policy(p("otppin=1").named("D").user("eva"));
-        site.policy(p("otppin=1").named("E").time("* 3 * * * *"));
-        site.policy(p("otppin=1").named("F").inactive());
-        site.policy(p("autosms").named("G"));
+        site.policy(policy_with_action("otppin=1").named("A").realm("r1"));
+        site.policy(policy_with_action("otppin=1").named("B"));
+        site.policy(policy_with_action("otppin=1").named("C").client("10.0.0.0/8"));
+        site.policy(policy_with_action("otppin=1").named("D").user("eva"));
+        site.policy(policy_with_action("otppin=1").named("E").time("* 3 * * * *"));
+        site.policy(policy_with_action("otppin=1").named("F").inactive());
+        site.policy(policy_with_action("autosms").named("G"));
         let request = ExplainPolicy {
-            scope: some("authentication"), action: some("otppin"), user: some("hans"), realm: some("R1"),
-            client: some("192.0.2.1"), draft: None,
+            scope: some_string("authentication"), action: some_string("otppin"), user: some_string("hans"), realm: some_string("R1"),
+            client: some_string("192.0.2.1"), draft: None,
         };
         let explained = site.state.run(&request).unwrap();
         let verdicts: Vec<_> =

@@ -7,7 +7,7 @@ use tessera_core::token::init::{Init, SeedSource, UpstreamParams};
 use tessera_core::txn::Outcome;
 
 use super::cases;
-use super::site::{Site, e, init_request, pin_and_otp, request};
+use super::site::{Site, enrollment_policy, init_request, pin_and_otp, request};
 use crate::tokens::{OTPS, SEED};
 
 /// Adds an unassigned token with seed `SEED` to a realm.
@@ -25,7 +25,7 @@ cases! {
     password_and_otp_assign_the_token(site) {
         add_unassigned(&mut site, "S1", "r1");
         site.check("eva", &format!("pw-eva{}", OTPS[3]), false);
-        site.policy(e("autoassignment"));
+        site.policy(enrollment_policy("autoassignment"));
         for (pass, why) in [
             (format!("wrong{}", OTPS[3]), "the password is wrong"),
             ("pw-eva000000".to_owned(), "the OTP is wrong"),
@@ -44,7 +44,7 @@ cases! {
 
     /// The upstream server receives the login name and the full password, unchanged.
     remote_token_is_assigned_if_its_server_accepts(site) {
-        site.policy(e("autoassignment"));
+        site.policy(enrollment_policy("autoassignment"));
         for (serial, server) in [("R1", "https://one.example"), ("R2", "https://one.example"), ("R3", "https://two.example")] {
             let server = Some(server.to_owned());
             let remote = UpstreamParams { server, realm: Some("theirs".to_owned()), ..UpstreamParams::default() };
@@ -66,7 +66,7 @@ cases! {
         site.state.answers.push((question("one", "wrong123456"), yes()));
         site.check("eva", "pw-eva123456", false);
         assert!(!site.state.questions.contains(&question("one", "pw-eva123456")), "there is no policy");
-        site.policy(e("autoassignment, autoassignment_forward"));
+        site.policy(enrollment_policy("autoassignment, autoassignment_forward"));
         site.check("eva", "pw-eva654321", false).check("eva", "wrong123456", false);
         assert!(!site.state.questions.contains(&question("one", "wrong123456")), "a wrong password is not forwarded");
         assert_eq!(site.state.max_concurrent_questions, 2, "servers are queried concurrently");
@@ -83,20 +83,20 @@ cases! {
 
     wrong_otp_skips_the_password_check(site) {
         add_unassigned(&mut site, "S1", "r1");
-        site.policy(e("autoassignment")).check("eva", "pw-eva000000", false);
+        site.policy(enrollment_policy("autoassignment")).check("eva", "pw-eva000000", false);
         assert_eq!(site.password_checks(), 0);
     }
 
     the_password_becomes_the_pin_unless_a_policy_forbids_it(site) {
         add_unassigned(&mut site, "S1", "r1");
-        site.policy(e("autoassignment, ignore_autoassignment_pin"));
+        site.policy(enrollment_policy("autoassignment, ignore_autoassignment_pin"));
         site.check("eva", &format!("pw-eva{}", OTPS[0]), true);
         site.check("eva", &format!("pw-eva{}", OTPS[1]), false).check("eva", OTPS[1], true);
     }
 
     autoassignment_skips_users_who_have_a_token(site) {
         add_unassigned(&mut site, "S1", "r1");
-        site.policy(e("autoassignment, autoassignment_without_password"));
+        site.policy(enrollment_policy("autoassignment, autoassignment_without_password"));
         site.check("hans", &format!("pw-hans{}", OTPS[0]), false).check("hans", OTPS[0], false);
         assert_eq!(owner(&site, "S1"), None);
         site.state.change_token("H1", |token| token.active = false);
@@ -106,7 +106,7 @@ cases! {
 
     the_otp_alone_assigns_the_token(site) {
         add_unassigned(&mut site, "S1", "r1");
-        site.policy(e("autoassignment_without_password"));
+        site.policy(enrollment_policy("autoassignment_without_password"));
         let of_type = |name: &str, otp: &str| Check { token_type: Some(name.to_owned()), ..request("eva", otp) };
         assert!(!site.state.run(&of_type("totp", OTPS[0])).unwrap().accepted);
         let by_serial = Check { serial: Some("S1".to_owned()), ..request("eva", OTPS[0]) };
@@ -120,8 +120,8 @@ cases! {
 
     tokens_come_from_the_user_realm_or_the_policy_realm(site) {
         add_unassigned(&mut site, "S2", "r2");
-        site.policy(e("autoassignment_without_password")).check("eva", OTPS[0], false);
-        site.policy(e("autoassignment_without_password, autoassignment_from_realm=R2")).check("eva", OTPS[0], true);
+        site.policy(enrollment_policy("autoassignment_without_password")).check("eva", OTPS[0], false);
+        site.policy(enrollment_policy("autoassignment_without_password, autoassignment_from_realm=R2")).check("eva", OTPS[0], true);
         let realms: Vec<String> = site.state.token("S2").realms.iter().map(ToString::to_string).collect();
         assert_eq!(realms, ["r1"]);
     }
@@ -129,7 +129,7 @@ cases! {
     ambiguous_otp_assigns_nothing(site) {
         add_unassigned(&mut site, "S1", "r1");
         add_unassigned(&mut site, "S2", "r1");
-        site.policy(e("autoassignment_without_password")).check("eva", OTPS[0], false);
+        site.policy(enrollment_policy("autoassignment_without_password")).check("eva", OTPS[0], false);
         assert!(site.state.last_audit().info.contains("several tokens"));
         assert_eq!((owner(&site, "S1"), owner(&site, "S2")), (None, None));
         assert_eq!(site.state.usage("S1").next_counter, 0, "no OTP is consumed");
@@ -139,7 +139,7 @@ cases! {
 
     token_limits_apply_to_autoassignment(site) {
         add_unassigned(&mut site, "S1", "r1");
-        site.policy(e("autoassignment_without_password, maxtoken=0")).check("eva", OTPS[0], false);
+        site.policy(enrollment_policy("autoassignment_without_password, maxtoken=0")).check("eva", OTPS[0], false);
         assert!(site.state.last_audit().info.contains("not assigned"), "{}", site.state.last_audit().info);
         assert_eq!(owner(&site, "S1"), None);
     }
@@ -148,7 +148,7 @@ cases! {
     token_is_assigned_only_once(site) {
         add_unassigned(&mut site, "S1", "r1");
         site.add_user("res1", "otto", &[]);
-        site.policy(e("autoassignment_without_password"));
+        site.policy(enrollment_policy("autoassignment_without_password"));
         let one = site.state.decide(&request("eva", OTPS[0]));
         let other = site.state.decide(&request("otto", OTPS[0]));
         assert!(one.reply.unwrap().accepted && other.reply.unwrap().accepted);
@@ -161,13 +161,13 @@ cases! {
         let rollout = |serial: &str| Init { rollout: true, ..init_request(serial, "good", "hans", "") };
         site.init(&Init { token_type: Some("spass".to_owned()), ..rollout("R1") }).unwrap();
         site.check("hans", &pin_and_otp(0), true);
-        assert!(site.has("R1"), "not purged without a policy");
-        site.policy(e("purge_rollout_token").user("eva")).check("hans", &pin_and_otp(1), true);
-        assert!(site.has("R1"));
-        site.policy(e("purge_rollout_token")).check("hans", "1234000000", false);
-        assert!(site.has("R1"));
+        assert!(site.token_exists("R1"), "not purged without a policy");
+        site.policy(enrollment_policy("purge_rollout_token").user("eva")).check("hans", &pin_and_otp(1), true);
+        assert!(site.token_exists("R1"));
+        site.policy(enrollment_policy("purge_rollout_token")).check("hans", "1234000000", false);
+        assert!(site.token_exists("R1"));
         site.check("hans", &pin_and_otp(2), true);
-        assert!(!site.has("R1") && site.has("H1"));
+        assert!(!site.token_exists("R1") && site.token_exists("H1"));
         assert!(site.state.last_audit().info.contains("purged rollout tokens:R1"));
         site.check("hans", &pin_and_otp(3), true);
     }

@@ -9,12 +9,12 @@ use tessera_core::token::ocra2::callback::CallbackParams;
 use tessera_core::user::RealmName;
 
 use super::cases;
-use super::site::{Site, init_request, p, typed_request};
+use super::site::{Site, init_request, init_request_with_type, policy_with_action};
 
-const U1: &str = "https://s.example/validate/check_t";
+const CALLBACK_URL_1: &str = "https://s.example/validate/check_t";
 
 /// Enrolls an unassigned OCRA2 token in these realms.
-fn add_unassigned(site: &mut Site, realms: &[&str]) {
+fn add_unassigned_token(site: &mut Site, realms: &[&str]) {
     let request = init_request("O1", "1234", "", "r1");
     site.init(&Init { token_type: Some("ocra2".to_owned()), ..request }).unwrap();
     site.state.change_token("O1", |token| {
@@ -55,51 +55,52 @@ fn detail_field(detail: &[(&'static str, EnrollmentDetail)], name: &str) -> Stri
 
 cases! {
     the_app_gets_the_url_of_the_tokens_realm(site) {
-        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
+        site.init(&init_request_with_type("ocra2", "O1", "1234", "hans")).unwrap();
         let (_, message, url) = challenge(&mut site, &[]);
         assert!(url.is_empty() && !message.contains("&u="), "{message}");
-        site.policy(p(&format!("qrtanurl={U1}")).realm("r1"));
+        site.policy(policy_with_action(&format!("qrtanurl={CALLBACK_URL_1}")).realm("r1"));
         let (_, message, url) = challenge(&mut site, &[]);
-        assert_eq!(url, U1);
+        assert_eq!(url, CALLBACK_URL_1);
         assert!(message.contains("&u=https%3A%2F%2Fs.example%2Fvalidate%2Fcheck_t&si="), "{message}");
-        site.policy(p(&format!("qrtanurl={U1}")).realm("r2"));
+        site.policy(policy_with_action(&format!("qrtanurl={CALLBACK_URL_1}")).realm("r2"));
         assert_eq!(callback(&mut site, &[]), "");
     }
 
     placeholders_in_the_url_are_filled(site) {
-        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
-        site.policy(p("qrtanurl=https://s.example/<serial>/<transactionid>?u=<user>&p=<password>"));
+        site.init(&init_request_with_type("ocra2", "O1", "1234", "hans")).unwrap();
+        site.policy(policy_with_action("qrtanurl=https://s.example/<serial>/<transactionid>?u=<user>&p=<password>"));
         let (id, _, url) = challenge(&mut site, &[("callback.user", "a b"), ("callback.password", "x")]);
         assert_eq!(url, format!("https://s.example/O1/{id}?u=a%20b&p=x"));
     }
 
     a_request_can_suppress_the_url(site) {
-        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
-        site.policy(p(&format!("qrtanurl={U1}")));
+        site.init(&init_request_with_type("ocra2", "O1", "1234", "hans")).unwrap();
+        site.policy(policy_with_action(&format!("qrtanurl={CALLBACK_URL_1}")));
         assert_eq!(callback(&mut site, &[("no_callback", "")]), "");
     }
 
     a_request_can_choose_among_several_urls(site) {
-        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
-        site.policy(p("qrtanurl.app2=https://two/, qrtanurl=https://one/"));
+        site.init(&init_request_with_type("ocra2", "O1", "1234", "hans")).unwrap();
+        site.policy(policy_with_action("qrtanurl.app2=https://two/, qrtanurl=https://one/"));
         assert_eq!(callback(&mut site, &[("callback.id", "app2")]), "https://two/");
         assert_eq!(callback(&mut site, &[]), "https://one/");
         assert_eq!(callback(&mut site, &[("callback.id", "nope")]), "");
     }
 
     enrollment_has_its_own_url(site) {
-        site.policy(p("qrtanurl_init=https://init/<serial>, qrtanurl=https://one/"));
+        site.policy(policy_with_action("qrtanurl_init=https://init/<serial>, qrtanurl=https://one/"));
         let ocra = OcraParams { shared_secret: true, ..OcraParams::default() };
         let seed = SeedSource { provided: None, generate: true };
         let request = Init { token_type: Some("ocra2".to_owned()), seed, ocra, ..init_request("O1", "1234", "hans", "") };
         let detail = site.state.run(&request).unwrap().detail;
         assert_eq!(detail_field(&detail, "url"), "https://init/O1");
         assert!(detail_field(&detail, "app_import").ends_with("&u=https%3A%2F%2Finit%2FO1"));
-        let suppressed = CallbackParams { suppressed: true, ..CallbackParams::default() };
+        let suppressed = CallbackParams { callback_disabled: true, ..CallbackParams::default() };
         let ocra = OcraParams { shared_secret: true, callback: suppressed, ..OcraParams::default() };
         let detail = site.state.run(&Init { ocra, ..request.clone() }).unwrap().detail;
         assert_eq!(detail_field(&detail, "url"), "");
-        // The base32 form of "foobar" (RFC 4648 section 10), and 0x17, the XOR of its bytes.
+        // The activation code is the base32 encoding of "foobar" (RFC 4648 section 10), followed by the checksum 0x17,
+        // which is the XOR of the bytes of "foobar".
         let code = OcraParams { activation_code: Some("MZXW6YTBOI17".into()), ..OcraParams::default() };
         let activated = site.state.run(&Init { ocra: code, ..request }).unwrap().detail;
         assert_eq!(detail_field(&activated, "url"), "https://one/");
@@ -107,19 +108,19 @@ cases! {
     }
 
     a_policy_with_other_actions_does_not_hide_the_url(site) {
-        site.init(&typed_request("ocra2", "O1", "1234", "hans")).unwrap();
-        site.policy(p(&format!("qrtanurl={U1}")).named("A")).policy(p("otppin=1").named("B").realm("r1"));
-        assert_eq!(callback(&mut site, &[]), U1);
+        site.init(&init_request_with_type("ocra2", "O1", "1234", "hans")).unwrap();
+        site.policy(policy_with_action(&format!("qrtanurl={CALLBACK_URL_1}")).named("A")).policy(policy_with_action("otppin=1").named("B").realm("r1"));
+        assert_eq!(callback(&mut site, &[]), CALLBACK_URL_1);
     }
 
     an_unowned_token_needs_the_same_url_in_all_its_realms(site) {
-        add_unassigned(&mut site, &["r1", "r2"]);
-        site.policy(p(&format!("qrtanurl={U1}")));
-        assert_eq!(callback(&mut site, &[]), U1);
-        site.policy(p("qrtanurl=https://two/").named("B").realm("r2"));
+        add_unassigned_token(&mut site, &["r1", "r2"]);
+        site.policy(policy_with_action(&format!("qrtanurl={CALLBACK_URL_1}")));
+        assert_eq!(callback(&mut site, &[]), CALLBACK_URL_1);
+        site.policy(policy_with_action("qrtanurl=https://two/").named("B").realm("r2"));
         let refusal = trigger(&mut site, &[]).unwrap_err().to_string();
-        assert!(refusal.contains(U1) && refusal.contains("https://two/ in r2"), "{refusal}");
-        add_unassigned(&mut site, &[]);
-        assert_eq!(callback(&mut site, &[]), U1, "only * matches a token without realm");
+        assert!(refusal.contains(CALLBACK_URL_1) && refusal.contains("https://two/ in r2"), "{refusal}");
+        add_unassigned_token(&mut site, &[]);
+        assert_eq!(callback(&mut site, &[]), CALLBACK_URL_1, "only * matches a token without realm");
     }
 }

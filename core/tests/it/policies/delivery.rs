@@ -11,12 +11,15 @@ use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::Init;
 
 use super::cases;
-use super::site::{O, Site, answer, e, init_request, p, pin_and_otp, request, with_option};
+use super::site::{
+    HOTP_CODES, Site, answer, enrollment_policy, init_request, pin_and_otp, policy_with_action, request,
+    with_option,
+};
 
 impl Site {
-    /// Replaces hans's H1 with an SMS, email or voice token.
+    /// Replaces token H1 of user `hans` with an SMS, email or voice token.
     pub(super) fn with_message_token(&mut self, token_type: &str) -> &mut Self {
-        self.provider(token_type, "A");
+        self.add_provider(token_type, "A");
         self.remove("H1");
         let mut init = init_request("S1", "1234", "hans", "");
         if token_type == "voice" {
@@ -30,13 +33,13 @@ impl Site {
 
     /// Sets up hans without a token and enables auto-enrollment at login.
     fn with_autoenrollment(&mut self, action: &str) -> &mut Self {
-        self.provider("sms", "A");
+        self.add_provider("sms", "A");
         self.remove("H1");
-        self.policy(e(action))
+        self.policy(enrollment_policy(action))
     }
 
     /// Returns the text of every SMS sent so far.
-    pub(super) fn texts(&self) -> Vec<String> {
+    pub(super) fn sent_sms_texts(&self) -> Vec<String> {
         let all = self.state.messages.iter().map(|message| match &message.content.wording {
             MessageBody::Sms(text) => text.fill(message.content.placeholder_values()).expose().to_owned(),
             other @ (MessageBody::Mail(_)
@@ -53,10 +56,11 @@ impl Site {
     fn log_in(&mut self, options: &[(&str, &str)]) -> Vec<String> {
         let id = self.challenge(&request("hans", "1234"));
         let all = options.iter();
-        let check = all.fold(answer("hans", O[1], &id), |check, (name, text)| with_option(check, name, text));
+        let check = all
+            .fold(answer("hans", HOTP_CODES[1], &id), |check, (name, text)| with_option(check, name, text));
         assert!(self.state.run(&check).unwrap().accepted, "{}", self.reason());
         self.state.deliver_unclaimed_messages();
-        self.texts()
+        self.sent_sms_texts()
     }
 }
 
@@ -64,30 +68,30 @@ cases! {
     sms_otp_is_valid_once(site) {
         site.with_message_token("sms");
         let id = site.challenge(&request("hans", "1234"));
-        assert_eq!(site.texts(), [O[1]]);
-        assert!(site.state.run(&answer("hans", O[1], &id)).unwrap().accepted);
-        assert!(!site.state.run(&answer("hans", O[1], &id)).unwrap().accepted, "used up");
+        assert_eq!(site.sent_sms_texts(), [HOTP_CODES[1]]);
+        assert!(site.state.run(&answer("hans", HOTP_CODES[1], &id)).unwrap().accepted);
+        assert!(!site.state.run(&answer("hans", HOTP_CODES[1], &id)).unwrap().accepted, "used up");
         site.challenge(&request("hans", "1234"));
         let otp = site.received_code();
         site.check("hans", &format!("1234{otp}"), true).check("hans", &format!("1234{otp}"), false);
     }
 
     the_user_password_can_trigger_the_sms(site) {
-        site.with_message_token("sms").policy(p("otppin=1")).assert_no_challenge(&request("hans", "1234"));
+        site.with_message_token("sms").policy(policy_with_action("otppin=1")).assert_no_challenge(&request("hans", "1234"));
         site.challenge(&request("hans", "pw-hans"));
     }
 
     empty_password_triggers_the_sms_in_only_otp_mode(site) {
-        site.with_message_token("sms").policy(p("otppin=2")).challenge(&request("hans", ""));
+        site.with_message_token("sms").policy(policy_with_action("otppin=2")).challenge(&request("hans", ""));
         site.assert_no_challenge(&request("hans", "000000"));
         assert_eq!(site.failures("S1"), 1);
     }
 
     any_input_triggers_the_sms_in_ignore_pin_mode(site) {
-        site.with_message_token("sms").policy(p("otppin=3"));
+        site.with_message_token("sms").policy(policy_with_action("otppin=3"));
         let first = site.challenge(&request("hans", "anything"));
         assert_ne!(site.challenge(&request("hans", "something else")), first);
-        assert_eq!((site.failures("S1"), site.texts().len()), (0, 1));
+        assert_eq!((site.failures("S1"), site.sent_sms_texts().len()), (0, 1));
     }
 
     message_tokens_are_challenged_without_a_policy(site) {
@@ -104,7 +108,7 @@ cases! {
     }
 
     autoenrollment_beats_passthru(site) {
-        site.with_autoenrollment("autoenrollment=sms").policy(p("passthru"));
+        site.with_autoenrollment("autoenrollment=sms").policy(policy_with_action("passthru"));
         let tokens = |site: &Site| site.state.index_len(&IndexKey::TokensOfType(TokenType::Sms));
         site.check("hans", "wrong", false);
         assert_eq!(tokens(&site), 0);
@@ -119,8 +123,8 @@ cases! {
 
     the_pin_of_an_enrolled_token_is_mailed(site) {
         site.with_autoenrollment("autoenrollment=sms");
-        site.provider("email", "post");
-        let notify = |action| p(action).named("N").scope("notification");
+        site.add_provider("email", "post");
+        let notify = |action| policy_with_action(action).named("N").scope("notification");
         site.policy(notify("autoenrollment=email::nosuch"));
         assert!(site.state.run(&request("hans", "pw-hans")).is_err());
         site.policy(notify("autoenrollment=email::post"));
@@ -143,8 +147,8 @@ cases! {
 
     pin_email_is_dropped_if_the_token_was_deleted(site) {
         site.with_autoenrollment("autoenrollment=sms");
-        site.provider("email", "post");
-        site.policy(p("autoenrollment=email::post").named("N").scope("notification"));
+        site.add_provider("email", "post");
+        site.policy(policy_with_action("autoenrollment=email::post").named("N").scope("notification"));
         site.state.failing_providers.insert("A");
         site.assert_no_challenge(&request("hans", "pw-hans"));
         site.wait(13);
@@ -160,51 +164,51 @@ cases! {
     }
 
     each_login_sends_the_next_otp(site) {
-        site.with_message_token("sms").policy(p("autosms"));
-        assert_eq!(site.log_in(&[]), [O[1], O[2]]);
+        site.with_message_token("sms").policy(policy_with_action("autosms"));
+        assert_eq!(site.log_in(&[]), [HOTP_CODES[1], HOTP_CODES[2]]);
         site.check("hans", &pin_and_otp(2), true);
         site.state.deliver_unclaimed_messages();
-        assert_eq!(site.texts(), [O[1], O[2], O[3]]);
+        assert_eq!(site.sent_sms_texts(), [HOTP_CODES[1], HOTP_CODES[2], HOTP_CODES[3]]);
     }
 
     automatic_sms_requires_the_policy_and_a_successful_login(site) {
-        assert_eq!(site.with_message_token("sms").log_in(&[]), [O[1]]);
-        site.policy(p("autosms")).check("hans", "1234000000", false);
+        assert_eq!(site.with_message_token("sms").log_in(&[]), [HOTP_CODES[1]]);
+        site.policy(policy_with_action("autosms")).check("hans", "1234000000", false);
         site.state.deliver_unclaimed_messages();
-        assert_eq!(site.texts().len(), 1);
+        assert_eq!(site.sent_sms_texts().len(), 1);
     }
 
     a_login_succeeds_even_if_the_next_sms_fails(site) {
-        site.with_message_token("sms").policy(p("autosms"));
+        site.with_message_token("sms").policy(policy_with_action("autosms"));
         let id = site.challenge(&request("hans", "1234"));
         site.state.failing_providers.insert("A");
-        assert!(site.state.run(&answer("hans", O[1], &id)).unwrap().accepted);
+        assert!(site.state.run(&answer("hans", HOTP_CODES[1], &id)).unwrap().accepted);
         site.state.deliver_unclaimed_messages();
-        assert_eq!((site.texts().len(), site.state.usage("S1").next_counter), (1, 2));
+        assert_eq!((site.sent_sms_texts().len(), site.state.usage("S1").next_counter), (1, 2));
     }
 
     automatic_sms_uses_the_policy_text(site) {
-        site.with_message_token("sms").policy(p("autosms, smstext=\"Next <otp>\""));
-        assert_eq!(site.log_in(&[]), [format!("Next {}", O[1]), format!("Next {}", O[2])]);
+        site.with_message_token("sms").policy(policy_with_action("autosms, smstext=\"Next <otp>\""));
+        assert_eq!(site.log_in(&[]), [format!("Next {}", HOTP_CODES[1]), format!("Next {}", HOTP_CODES[2])]);
     }
 
     an_event_based_token_sends_no_sms(site) {
-        site.provider("sms", "A");
-        site.policy(p("autosms")).check("hans", "1234755224", true);
+        site.add_provider("sms", "A");
+        site.policy(policy_with_action("autosms")).check("hans", "1234755224", true);
         site.state.deliver_unclaimed_messages();
-        assert!(site.texts().is_empty());
+        assert!(site.sent_sms_texts().is_empty());
     }
 
     automatic_sms_is_sent_after_login_with_the_user_password(site) {
-        site.with_message_token("sms").policy(p("autosms, otppin=1"));
+        site.with_message_token("sms").policy(policy_with_action("autosms, otppin=1"));
         let id = site.challenge(&request("hans", "pw-hans"));
-        assert!(site.state.run(&answer("hans", O[1], &id)).unwrap().accepted);
+        assert!(site.state.run(&answer("hans", HOTP_CODES[1], &id)).unwrap().accepted);
         site.state.deliver_unclaimed_messages();
-        assert_eq!(site.texts().len(), 2);
+        assert_eq!(site.sent_sms_texts().len(), 2);
     }
 
     changed_number_takes_effect_immediately(site) {
-        site.with_message_token("sms").policy(p("sms_dynamic_mobile_number"));
+        site.with_message_token("sms").policy(policy_with_action("sms_dynamic_mobile_number"));
         site.state.set("SMSBlockingTimeout", "0");
         for number in ["+49 170 111", "+49 170 222"] {
             let entry = &mut site.state.directory[0].entry;
@@ -215,18 +219,18 @@ cases! {
     }
 
     failed_email_delivery_still_consumes_the_otp(site) {
-        site.with_message_token("email").provider("email", "B");
-        site.policy(p("email_provider=B")).state.failing_providers.insert("B");
+        site.with_message_token("email").add_provider("email", "B");
+        site.policy(policy_with_action("email_provider=B")).state.failing_providers.insert("B");
         site.assert_no_challenge(&request("hans", "1234"));
         assert_eq!((site.state.messages.len(), site.state.usage("S1").next_counter), (0, 1));
     }
 
     the_request_cannot_replace_the_mail_text(site) {
-        site.with_message_token("email").policy(p("emailtext=A <otp>"));
+        site.with_message_token("email").policy(policy_with_action("emailtext=A <otp>"));
         site.challenge(&with_option(request("hans", "1234"), "data", "x"));
         let content = &site.state.messages[0].content;
         let MessageBody::Mail(text) = &content.wording else { panic!("{content:?}") };
-        assert_eq!(text.fill(content.placeholder_values(), None).body.expose(), format!("A {}", O[1]));
+        assert_eq!(text.fill(content.placeholder_values(), None).body.expose(), format!("A {}", HOTP_CODES[1]));
     }
 
     /// Within `SMSBlockingTimeout` (60 seconds), a request gets its own challenge, but no message is sent.
@@ -241,7 +245,7 @@ cases! {
         assert!(token.attributes.contains(&info));
         site.wait(60);
         assert_ne!(site.challenge(&request("hans", "1234")), first);
-        assert_eq!(site.texts(), [O[1], O[2]]);
+        assert_eq!(site.sent_sms_texts(), [HOTP_CODES[1], HOTP_CODES[2]]);
     }
 
     failed_delivery_removes_the_challenge(site) {
@@ -252,20 +256,20 @@ cases! {
         assert!(!row.success && row.info.contains("could not be sent") && &*row.serial == "S1", "{row:?}");
         site.state.failing_providers.clear();
         site.challenge(&request("hans", "1234"));
-        assert_eq!(site.texts(), [O[2]]);
+        assert_eq!(site.sent_sms_texts(), [HOTP_CODES[2]]);
     }
 
     /// Even without `pass`, the policies of the token's owner apply.
     challenge_by_serial_follows_the_owners_detail_policy(site) {
-        site.with_message_token("sms").policy(p("trigger_sms"));
+        site.with_message_token("sms").policy(policy_with_action("trigger_sms"));
         let request = CheckSerial(Check {
             serial: Some("S1".to_owned()),
             options: [("data".to_owned(), "x".to_owned())].into(),
             ..Check::default()
         });
-        site.policy(p("detail_on_fail").named("D").scope("authorization").user("eva"));
+        site.policy(policy_with_action("detail_on_fail").named("D").scope("authorization").user("eva"));
         assert_eq!(site.state.run(&request).unwrap().detail, None);
-        site.policy(p("detail_on_fail").named("D").scope("authorization").user("hans"));
+        site.policy(policy_with_action("detail_on_fail").named("D").scope("authorization").user("hans"));
         site.state.now.0 += 600_000;
         let failure_detail = Some(LoginDetail::Failure("challenge created".to_owned()));
         assert_eq!(site.state.run(&request).unwrap().detail, failure_detail);
@@ -286,8 +290,8 @@ cases! {
         let first = site.state.decide(&once("on its way"));
         site.state.apply(first.txn);
         let again = site.state.decide(&once("on its way"));
-        assert!(matches!(again.effects[..], [Effect::Await(_)]), "{:?}", again.effects);
-        assert_eq!((again.reply, site.texts().len()), (first.reply, 1));
+        assert!(matches!(again.effects[..], [Effect::AwaitDelivery(_)]), "{:?}", again.effects);
+        assert_eq!((again.reply, site.sent_sms_texts().len()), (first.reply, 1));
     }
 
     /// `SMSProviderTimeout` is 300 seconds unless configured.
@@ -304,8 +308,8 @@ cases! {
         site.with_message_token("email").state.set("EmailBlockingTimeout", "0");
         let ids = [(); 2].map(|()| site.challenge(&request("hans", "1234")));
         let run = |site: &mut Site, check: &Check| site.state.run(check).unwrap().accepted;
-        assert!(!run(&mut site, &answer("hans", O[2], &ids[0])) && !run(&mut site, &answer("hans", O[1], &ids[1])));
-        assert!(run(&mut site, &answer("hans", O[1], &ids[0])) && run(&mut site, &answer("hans", O[2], &ids[1])));
+        assert!(!run(&mut site, &answer("hans", HOTP_CODES[2], &ids[0])) && !run(&mut site, &answer("hans", HOTP_CODES[1], &ids[1])));
+        assert!(run(&mut site, &answer("hans", HOTP_CODES[1], &ids[0])) && run(&mut site, &answer("hans", HOTP_CODES[2], &ids[1])));
     }
 
     /// The leader delivers an orphaned message exactly once.
@@ -314,11 +318,11 @@ cases! {
         let decision = site.state.decide(&request("hans", "1234"));
         site.state.apply(decision.txn);
         site.state.deliver_unclaimed_messages();
-        assert!(site.texts().is_empty(), "the claim has not expired yet");
+        assert!(site.sent_sms_texts().is_empty(), "the claim has not expired yet");
         site.wait(13);
         site.state.deliver_unclaimed_messages();
         site.state.deliver_unclaimed_messages();
-        assert_eq!(site.texts(), [O[1]]);
+        assert_eq!(site.sent_sms_texts(), [HOTP_CODES[1]]);
         site.check("hans", &pin_and_otp(1), true);
     }
 }
@@ -327,7 +331,8 @@ cases! {
 fn request_overrides_automatic_sms_text_unless_policy_enforces_it() {
     for (extra_action, expected) in [("", "359152 x"), ("enforce_smstext, ", "Next 359152")] {
         let mut site = Site::new();
-        site.with_message_token("sms").policy(p(&format!("autosms, {extra_action}smstext=\"Next <otp>\"")));
+        site.with_message_token("sms")
+            .policy(policy_with_action(&format!("autosms, {extra_action}smstext=\"Next <otp>\"")));
         assert_eq!(site.log_in(&[("data", "x")])[1], expected);
     }
 }

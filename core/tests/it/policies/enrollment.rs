@@ -13,7 +13,7 @@ use tessera_core::record::Pin;
 use tessera_core::secret::{Purpose, SecretText};
 
 use super::cases;
-use super::site::{Site, e, init_request, p, typed_request};
+use super::site::{Site, enrollment_policy, init_request, init_request_with_type, policy_with_action};
 use crate::tokens::{RFC_SEED, read_rows};
 
 fn assign(site: &mut Site, serials: &[&str], user: &str) -> Result<u32, Refusal> {
@@ -55,7 +55,7 @@ cases! {
             site.enroll(serial, "1234", "eva", "");
         }
         site.enroll("X1", "1234", "", "r2");
-        site.policy(e("tokencount=4").realm("r1"));
+        site.policy(enrollment_policy("tokencount=4").realm("r1"));
         assert!(is_denied(&site.init(&init_request("H5", "", "eva", ""))));
         assert!(is_denied(&assign(&mut site, &["X1"], "eva")));
         assert_eq!(set_active(&mut site, "H4", true), Ok(1), "already counted");
@@ -74,7 +74,7 @@ cases! {
             site.enroll(serial, "1234", "", "r1");
             set_active(&mut site, serial, false).unwrap();
         }
-        site.policy(e("tokencount=2").realm("r1"));
+        site.policy(enrollment_policy("tokencount=2").realm("r1"));
         assert!(is_denied(&set_active(&mut site, "X*", true)));
         assert_eq!(set_active(&mut site, "X1", true), Ok(1));
     }
@@ -82,7 +82,7 @@ cases! {
     /// An import fills a realm up to its limit and reports the excess rows. Existing tokens are not counted twice.
     an_import_stops_at_the_limit_of_its_realm(site) {
         site.enroll("X1", "1234", "", "r2");
-        site.policy(e("tokencount=3").realm("r2"));
+        site.policy(enrollment_policy("tokencount=3").realm("r2"));
         let text = ["A1", "X1", "A2", "A3"].map(|serial| format!("{serial},{RFC_SEED}\n")).concat();
         let rows = read_rows(Format::OathCsv, &text);
         let realm = Some("r2".into());
@@ -114,8 +114,8 @@ cases! {
 
     /// The limit applies as if tokens were assigned one by one, even in a multi-batch dry run.
     import_respects_maxtoken(site) {
-        // hans already has one token.
-        site.policy(e("maxtoken=3"));
+        // The user `hans` already has one token.
+        site.policy(enrollment_policy("maxtoken=3"));
         let lines = (0..4).map(|number| format!("N{number},{RFC_SEED},hans\n")).collect::<String>();
         let text = format!("serial,key,user\n{lines}");
         let rows = read_rows(Format::OathCsv, &text);
@@ -135,11 +135,11 @@ cases! {
         let text = format!("serial,key,user\nN1,{RFC_SEED},hans\nN2,{RFC_SEED},\n");
         let rows = read_rows(Format::OathCsv, &text);
         let all = ImportBatch { rows, realm: Some("r1".into()), enable: true, ..ImportBatch::default() };
-        site.policy(p("import").named("I").scope("admin").realm("r1").user("superadmin"));
+        site.policy(policy_with_action("import").named("I").scope("admin").realm("r1").user("superadmin"));
         let reports = site.state.run(&all).unwrap().rows;
         assert!(matches!(&reports[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'assign' permission for user hans")), "{reports:?}");
         assert_eq!(reports[1].outcome, ImportOutcome::Created);
-        site.policy(p("import, assign").named("I").scope("admin").realm("r1").user("superadmin"));
+        site.policy(policy_with_action("import, assign").named("I").scope("admin").realm("r1").user("superadmin"));
         assert_eq!(site.state.run(&all).unwrap().rows[0].outcome, ImportOutcome::Created);
     }
 
@@ -148,7 +148,7 @@ cases! {
         let rows = read_rows(Format::OathCsv, &text);
         let all = ImportBatch { rows, enable: true, ..ImportBatch::default() };
         let before = site.state.token("H1");
-        site.policy(p("import").named("I").scope("admin").realm("r2").user("superadmin"));
+        site.policy(policy_with_action("import").named("I").scope("admin").realm("r2").user("superadmin"));
         let BatchReport { rows, .. } = site.state.run(&all).unwrap();
         assert!(matches!(&rows[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'import' permission for token H1")), "{rows:?}");
         assert_eq!((&rows[1].outcome, site.state.token("H1")), (&ImportOutcome::Created, before), "hans keeps his seed");
@@ -156,14 +156,14 @@ cases! {
         assert!(site.state.last_audit().action_detail.starts_with("tokennum = "));
         let elsewhere = ImportBatch { realm: Some("r1".into()), ..all.clone() };
         assert!(matches!(site.state.run(&elsewhere), Err(Refusal::Other(_))));
-        site.policy(p("show").named("I").scope("admin").realm("r2").user("superadmin"));
+        site.policy(policy_with_action("show").named("I").scope("admin").realm("r2").user("superadmin"));
         assert!(matches!(site.state.run(&all), Err(Refusal::NotAllowed(_))));
     }
 
     maxtoken_limits_the_tokens_of_a_user(site) {
         site.enroll("X1", "1234", "", "r1");
         site.enroll("X2", "1234", "", "r1");
-        site.policy(e("maxtoken=2"));
+        site.policy(enrollment_policy("maxtoken=2"));
         assert!(is_token_limit_error(&assign(&mut site, &["X1", "X2"], "hans")), "together they exceed the limit");
         assert_eq!(assign(&mut site, &["X1"], "hans"), Ok(1));
         assert!(is_token_limit_error(&assign(&mut site, &["X2"], "hans")));
@@ -172,22 +172,22 @@ cases! {
         assert!(is_token_limit_error(&site.init(&init_request("H3", "", "hans", ""))), "disabled tokens count");
         assert_eq!(site.init(&init_request("H1", "", "hans", "")).as_deref(), Ok("H1"), "enrolled again");
         assert_eq!(site.init(&init_request("E1", "", "eva", "")).as_deref(), Ok("E1"));
-        site.policy(e("maxtoken=-1"));
+        site.policy(enrollment_policy("maxtoken=-1"));
         assert_eq!(site.init(&init_request("H3", "", "hans", "")).as_deref(), Ok("H3"));
     }
 
     maxtoken_of_a_type_limits_only_that_type(site) {
-        site.policy(e("maxtokenHMAC=1"));
+        site.policy(enrollment_policy("maxtokenHMAC=1"));
         assert!(is_type_limit_error(&site.init(&init_request("H2", "", "hans", ""))));
-        let totp = typed_request("totp", "T1", "", "hans");
+        let totp = init_request_with_type("totp", "T1", "", "hans");
         assert_eq!(site.init(&totp).as_deref(), Ok("T1"));
-        site.policy(e("maxtokenHMAC=1").user("eva"));
+        site.policy(enrollment_policy("maxtokenHMAC=1").user("eva"));
         assert_eq!(site.init(&init_request("H2", "", "hans", "")).as_deref(), Ok("H2"));
     }
 
     /// Two nodes take the last free slot concurrently. The second transaction must not commit.
     limits_hold_for_concurrent_requests(site) {
-        site.policy(e("maxtoken=2"));
+        site.policy(enrollment_policy("maxtoken=2"));
         let one = site.state.decide(&init_request("A1", "", "hans", ""));
         let other = site.state.decide(&init_request("A2", "", "hans", ""));
         assert!(one.reply.is_ok() && other.reply.is_ok());
@@ -196,7 +196,7 @@ cases! {
     }
 
     random_pin_overrides_the_enrollment_pin(site) {
-        site.policy(e("otp_pin_random=12, otp_pin_random_content=n, otp_pin_encrypt=1"));
+        site.policy(enrollment_policy("otp_pin_random=12, otp_pin_random_content=n, otp_pin_encrypt=1"));
         site.enroll("R1", "mine", "eva", "");
         let first = pin(&site, "R1");
         assert!(first.len() == 12 && first.bytes().all(|byte| byte.is_ascii_digit()), "{first}");
@@ -219,7 +219,7 @@ cases! {
         ];
         for (content, belongs) in groups {
             let action = format!("otp_pin_random=99, otp_pin_random_content={content}, otp_pin_encrypt=1");
-            site.policy(e(&action));
+            site.policy(enrollment_policy(&action));
             site.enroll("R1", "", "eva", "");
             let pin = pin(&site, "R1");
             assert!(pin.chars().count() == 99 && pin.chars().all(belongs), "{content}: {pin}");
@@ -227,7 +227,7 @@ cases! {
     }
 
     pins_are_hashed_unless_a_policy_of_the_realm_says_otherwise(site) {
-        site.policy(e("otp_pin_encrypt=1").realm("r2"));
+        site.policy(enrollment_policy("otp_pin_encrypt=1").realm("r2"));
         site.enroll("E1", "1234", "eva", "");
         assert!(matches!(site.state.token("E1").pin, Pin::Hashed(_)));
         site.enroll("M1", "4321", "max", "r2");
@@ -235,17 +235,17 @@ cases! {
     }
 
     apps_show_label_and_issuer(site) {
-        site.policy(e("tokenlabel=\"<u>@<r>, <s>\", tokenissuer=Example <d>"));
+        site.policy(enrollment_policy("tokenlabel=\"<u>@<r>, <s>\", tokenissuer=Example <d>"));
         let mut request = init_request("L1", "", "eva", "");
         request.description = Some("phone".to_owned());
         let url = site.state.run(&request).unwrap().otpauth_url.unwrap();
         let url = url.expose();
         assert!(url.starts_with("otpauth://hotp/Example%20phone:eva%40r1%2C%20L1?"), "{url}");
         assert!(url.contains("issuer=Example%20phone"), "{url}");
-        site.policy(e("tokenlabel=<u>@<r>"));
+        site.policy(enrollment_policy("tokenlabel=<u>@<r>"));
         let url = site.state.run(&init_request("L3", "", "max", "R2")).unwrap().otpauth_url.unwrap();
         assert!(url.expose().starts_with("otpauth://hotp/LinOTP:max%40R2?"), "as sent: {}", url.expose());
-        site.policy(e("tokenlabel=<u>").user("hans"));
+        site.policy(enrollment_policy("tokenlabel=<u>").user("hans"));
         let url = site.state.run(&init_request("L2", "", "eva", "")).unwrap().otpauth_url.unwrap();
         assert!(url.expose().starts_with("otpauth://hotp/LinOTP:eva?"), "{}", url.expose());
     }
@@ -253,7 +253,7 @@ cases! {
     issuer_defaults_to_the_site_name(site) {
         site.state.set("site_name", "Example Ltd");
         for (policy, issuer) in [("tokenlabel=<u>", "Example%20Ltd"), ("tokenissuer=VPN", "VPN")] {
-            site.policy(e(policy));
+            site.policy(enrollment_policy(policy));
             let url = site.state.run(&init_request("L1", "", "eva", "")).unwrap().otpauth_url.unwrap();
             assert!(url.expose().starts_with(&format!("otpauth://hotp/{issuer}:eva?")), "{}", url.expose());
             assert!(url.expose().ends_with(&format!("issuer={issuer}")), "{}", url.expose());

@@ -7,34 +7,34 @@ use tessera_core::message::failover::{Failover, NextStep, SendOutcome};
 use tessera_core::time::UnixMillis;
 use tessera_core::user::ProviderName;
 
-const AT: fn(u64) -> UnixMillis = UnixMillis::from_seconds;
+const AT_SECOND: fn(u64) -> UnixMillis = UnixMillis::from_seconds;
 
 /// A node and its providers, some of them unreachable.
 #[derive(Default)]
 struct Node {
     backoff: Backoff,
-    down: BTreeSet<&'static str>,
+    down_providers: BTreeSet<&'static str>,
     rejecting: BTreeSet<&'static str>,
 }
 
 impl Node {
     fn with_outages(down: &[&'static str]) -> Self {
-        Self { down: down.iter().copied().collect(), ..Self::default() }
+        Self { down_providers: down.iter().copied().collect(), ..Self::default() }
     }
 
-    /// Sends a message at this time; returns the providers tried and the outcome.
+    /// Sends a message at the time given by `seconds`. Returns the providers tried and the outcome.
     fn send(&mut self, providers: &str, seconds: u64) -> (String, NextStep) {
         let mut route = Failover::new(providers.split(' ').map(ProviderName::from).collect());
-        let mut next = route.begin(&self.backoff, AT(seconds));
+        let mut next = route.begin(&self.backoff, AT_SECOND(seconds));
         let mut tried = Vec::new();
         while let NextStep::Try(provider) = next {
             let delivery = match provider.as_str() {
-                name if self.down.contains(name) => SendOutcome::Unavailable,
+                name if self.down_providers.contains(name) => SendOutcome::Unavailable,
                 name if self.rejecting.contains(name) => SendOutcome::Refused,
                 _ => SendOutcome::Sent,
             };
             tried.push(provider.to_string());
-            next = route.report(delivery, &mut self.backoff, AT(seconds));
+            next = route.report(delivery, &mut self.backoff, AT_SECOND(seconds));
         }
         (tried.join(" "), next)
     }
@@ -60,9 +60,9 @@ fn failing_provider_is_retried_with_backoff() {
     node.assert_sends(149, "pB");
     node.assert_sends(150, "pA pB");
     node.assert_sends(299, "pB");
-    node.down.clear();
+    node.down_providers.clear();
     node.assert_sends(300, "pA");
-    node.down.insert("pA");
+    node.down_providers.insert("pA");
     node.assert_sends(310, "pA pB");
     node.assert_sends(369, "pB");
     node.assert_sends(370, "pA pB");
@@ -84,7 +84,7 @@ fn a_message_fails_while_no_provider_can_be_reached() {
     let mut node = Node::with_outages(&["pA", "pB", "pC"]);
     assert_eq!(node.send("pA pB pC", 0), ("pA pB pC".to_owned(), NextStep::NoneReachable));
     assert_eq!(node.send("pA pB pC", 10), (String::new(), NextStep::NoneReachable));
-    node.down.clear();
+    node.down_providers.clear();
     node.assert_sends(60, "pA");
 }
 
@@ -110,20 +110,20 @@ fn backoff_is_per_node() {
     Node::with_outages(&["pA"]).assert_sends(10, "pA pB");
 }
 
-/// Twenty concurrent failures count as one: pA is skipped for 60 seconds, then for 90.
+/// Twenty concurrent failures count as one: provider `pA` is skipped for 60 seconds, and for 90 seconds the next time.
 #[test]
 fn failures_at_the_same_time_count_once() {
     let mut backoff = Backoff::default();
     for (now, wait) in [(0, 60), (60, 90)] {
         let mut routes = vec![Failover::new(["pA", "pB"].map(ProviderName::from).to_vec()); 20];
         for route in &mut routes {
-            assert_eq!(route.begin(&backoff, AT(now)), NextStep::Try("pA".into()));
+            assert_eq!(route.begin(&backoff, AT_SECOND(now)), NextStep::Try("pA".into()));
         }
         for route in &mut routes {
-            let next = route.report(SendOutcome::Unavailable, &mut backoff, AT(now));
+            let next = route.report(SendOutcome::Unavailable, &mut backoff, AT_SECOND(now));
             assert_eq!(next, NextStep::Try("pB".into()));
-            assert_eq!(route.report(SendOutcome::Sent, &mut backoff, AT(now)), NextStep::Sent);
+            assert_eq!(route.report(SendOutcome::Sent, &mut backoff, AT_SECOND(now)), NextStep::Sent);
         }
-        assert_eq!(backoff.blocked_until("pA", AT(now)), Some(AT(now + wait)));
+        assert_eq!(backoff.blocked_until("pA", AT_SECOND(now)), Some(AT_SECOND(now + wait)));
     }
 }

@@ -14,7 +14,7 @@ use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::Init;
 
 use super::cases;
-use super::site::{Site, answer, p, request};
+use super::site::{Site, answer, policy_with_action, request};
 use crate::authenticator::Authenticator;
 use crate::tokens::answer_is_accepted;
 
@@ -23,8 +23,8 @@ fn prepare(site: &mut Site, action: &str) {
     site.allow("history, enrollTOTP");
     site.state.delete(Key::Token("H1".into()));
     site.state.set("selfservice.url", "https://otp.example.org/selfservice/");
-    site.provider("email", "mail");
-    site.policy(p(action).scope("enrollment"));
+    site.add_provider("email", "mail");
+    site.policy(policy_with_action(action).scope("enrollment"));
 }
 
 fn follow_link(site: &mut Site, link: &str) -> Result<(SessionCredential, EnrolledToken), Refusal> {
@@ -120,14 +120,14 @@ cases! {
         assert_eq!(site.finish(&session, &new, None), Err(Refusal::NoSession));
         let code = site.code(new.otpauth_url.unwrap().expose());
         site.check("hans", &format!("4711{code}"), true);
-        assert!(site.has("H1") && !format!("{:?}", site.state.audit).contains("key="));
+        assert!(site.token_exists("H1") && !format!("{:?}", site.state.audit).contains("key="));
     }
 
     link_is_invalid_after_expiry_or_token_deletion(site) {
         prepare(&mut site, "maxtoken=1");
         site.state.failing_providers.insert("mail");
         let created = invite(&mut site);
-        assert_eq!((created.sent_to, site.has(created.serial.as_str())), (None, true));
+        assert_eq!((created.sent_to, site.token_exists(created.serial.as_str())), (None, true));
         site.wait(72 * 3600);
         assert!(follow_link(&mut site, created.link.expose()).is_err());
         let created = invite(&mut site);

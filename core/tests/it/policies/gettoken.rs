@@ -9,11 +9,13 @@ use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::token::UpcomingOtps;
 
 use super::cases;
-use super::site::{O, P, Site, init_request, p, pin_and_otp, typed_request};
+use super::site::{
+    HOTP_CODES, P, Site, init_request, init_request_with_type, pin_and_otp, policy_with_action,
+};
 use crate::tokens::RFC_SEED;
 
-fn g(action: &str) -> P<'_> {
-    p(action).named("G").scope("gettoken")
+fn gettoken_policy(action: &str) -> P<'_> {
+    policy_with_action(action).named("G").scope("gettoken")
 }
 
 fn get_otp(site: &mut Site, serial: &str) -> Result<GetOtpReply, Refusal> {
@@ -37,30 +39,30 @@ cases! {
         site.state.set("linotpGetotp.active", "True");
         assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed));
         assert_eq!(get_otps(&mut site, "H1", 5), Ok(counters(&[])));
-        site.policy(g("max_count_totp=5, max_count_dpw=5"));
+        site.policy(gettoken_policy("max_count_totp=5, max_count_dpw=5"));
         assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed), "policy for another type");
-        site.policy(g("max_count_hotp=5").realm("r2"));
+        site.policy(gettoken_policy("max_count_hotp=5").realm("r2"));
         assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed), "policy for another realm");
-        site.policy(g("max_count_hotp=5").user("somebody"));
+        site.policy(gettoken_policy("max_count_hotp=5").user("somebody"));
         assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed), "policy for another administrator");
-        site.policy(g("max_count_hotp=5").user("superadmin"));
+        site.policy(gettoken_policy("max_count_hotp=5").user("superadmin"));
         assert!(matches!(get_otp(&mut site, "H1"), Ok(GetOtpReply::Otp { .. })));
-        site.policy(p("enable").named("A").scope("admin"));
+        site.policy(policy_with_action("enable").named("A").scope("admin"));
         assert!(matches!(get_otp(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
         assert!(matches!(get_otps(&mut site, "H1", 1), Err(Refusal::NotAllowed(_))));
-        site.policy(p("getotp").named("A").scope("admin"));
+        site.policy(policy_with_action("getotp").named("A").scope("admin"));
         assert!(matches!(get_otp(&mut site, "H1"), Ok(GetOtpReply::Otp { .. })));
     }
 
     /// Expected values come from RFC 4226 appendix D.
     returns_the_next_otps_without_consuming_them(site) {
         site.state.set("linotpGetotp.active", "True");
-        site.policy(g("max_count_hotp=3"));
+        site.policy(gettoken_policy("max_count_hotp=3"));
         site.check("hans", &pin_and_otp(0), true);
-        assert_eq!(get_otps(&mut site, "H1", 2), Ok(counters(&[(1, O[1]), (2, O[2])])));
+        assert_eq!(get_otps(&mut site, "H1", 2), Ok(counters(&[(1, HOTP_CODES[1]), (2, HOTP_CODES[2])])));
         let row = site.state.last_audit();
         assert!(row.success && &*row.serial == "H1" && &*row.action_detail == "2 values", "{row:?}");
-        assert_eq!(get_otps(&mut site, "H1", 100), Ok(counters(&[(1, O[1]), (2, O[2]), (3, O[3])])));
+        assert_eq!(get_otps(&mut site, "H1", 100), Ok(counters(&[(1, HOTP_CODES[1]), (2, HOTP_CODES[2]), (3, HOTP_CODES[3])])));
         assert_eq!(site.state.usage("H1").next_counter, 1);
         site.check("hans", &pin_and_otp(1), true);
         for count in [None, Some(0)] {
@@ -72,27 +74,27 @@ cases! {
 
     pin_is_returned_only_if_reversible(site) {
         site.state.set("linotpGetotp.active", "True");
-        site.policy(g("max_count_hotp=1"));
+        site.policy(gettoken_policy("max_count_hotp=1"));
         let otp_reply = |otp: &str, pin: Option<&str>, pass: &str| {
             Ok(GetOtpReply::Otp { otp: otp.into(), pin: pin.map(SecretText::from), pass: pass.into() })
         };
-        assert_eq!(get_otp(&mut site, "H1"), otp_reply(O[0], None, O[0]), "only the PIN's hash is stored");
+        assert_eq!(get_otp(&mut site, "H1"), otp_reply(HOTP_CODES[0], None, HOTP_CODES[0]), "only the PIN's hash is stored");
         let mut request = init_request("E1", "geheim", "eva", "");
         request.encrypt_pin = true;
         site.init(&request).unwrap();
-        assert_eq!(get_otp(&mut site, "E1"), otp_reply(O[0], Some("geheim"), &format!("geheim{}", O[0])));
+        assert_eq!(get_otp(&mut site, "E1"), otp_reply(HOTP_CODES[0], Some("geheim"), &format!("geheim{}", HOTP_CODES[0])));
         site.state.set("PrependPin", "False");
         let of_eva = GetOtp { selection: Selection { user: UserParams::login("eva"), ..Selection::default() } };
-        assert_eq!(site.state.run(&of_eva), otp_reply(O[0], Some("geheim"), &format!("{}geheim", O[0])));
+        assert_eq!(site.state.run(&of_eva), otp_reply(HOTP_CODES[0], Some("geheim"), &format!("{}geheim", HOTP_CODES[0])));
         site.enroll("E2", "1234", "eva", "");
         assert_eq!(site.state.run(&of_eva), Ok(GetOtpReply::NotUnique(vec!["E1".into(), "E2".into()])));
     }
 
-    /// The listed value is the one a login accepts, even if the device's clock is wrong.
+    /// The listed OTP is the one that would be accepted at login, even if the device's clock has drifted.
     totp_values_account_for_clock_drift(site) {
         site.state.set("linotpGetotp.active", "True");
-        site.policy(g("max_count_totp=2"));
-        let mut request = typed_request("totp", "T1", "1234", "eva");
+        site.policy(gettoken_policy("max_count_totp=2"));
+        let mut request = init_request_with_type("totp", "T1", "1234", "eva");
         request.otplen = Some(8);
         request.time_shift = Some(60);
         site.init(&request).unwrap();
@@ -108,8 +110,8 @@ cases! {
     /// See `types/dpw.rs` for the source of these values.
     returns_daily_passwords(site) {
         site.state.set("linotpGetotp.active", "True");
-        site.policy(g("max_count_dpw=3"));
-        let mut request = typed_request("dpw", "W1", "", "eva");
+        site.policy(gettoken_policy("max_count_dpw=3"));
+        let mut request = init_request_with_type("dpw", "W1", "", "eva");
         request.seed.provided = Some("12341234123412341234123412341234".into());
         site.init(&request).unwrap();
         let noon = DateTime { year: 2012, month: 5, day: 19, hour: 12, minute: 0, second: 0 };
@@ -121,7 +123,7 @@ cases! {
 
     other_types_are_refused(site) {
         site.state.set("linotpGetotp.active", "True");
-        site.policy(g("max_count_hotp=3, max_count_totp=3, max_count_dpw=3"));
+        site.policy(gettoken_policy("max_count_hotp=3, max_count_totp=3, max_count_dpw=3"));
         for (token_type, seed) in [("pw", "geheim"), ("yubikey", "9163508031b20d2fbb1868954e041729"), ("spass", RFC_SEED)] {
             let mut request = init_request("X1", "", "eva", "");
             request.serial = Some(format!("X-{token_type}"));

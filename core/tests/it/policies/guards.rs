@@ -35,7 +35,7 @@ use tessera_core::settings::security;
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
-use super::site::{Site, init_request, p};
+use super::site::{Site, init_request, policy_with_action};
 use crate::phone::{PUBLIC_KEY, sign_text};
 use crate::state::TestState;
 
@@ -62,15 +62,18 @@ fn site() -> Site {
         };
         site.state.run(&client).unwrap();
     }
-    site.provider("sms", "A");
-    site.provider("email", "A");
+    site.add_provider("sms", "A");
+    site.add_provider("email", "A");
     site.state.caller.administrator = None;
     site
 }
 
 /// Sets the Calling-Station-Id on a login request.
 fn with_calling_station(check: Check, station: &str) -> Check {
-    Check { source: LoginSource { station: CallingStation::new(station), ..LoginSource::default() }, ..check }
+    Check {
+        source: LoginSource { calling_station: CallingStation::new(station), ..LoginSource::default() },
+        ..check
+    }
 }
 
 /// Encodes a password and an answer as an OpenVPN client with `static-challenge` does.
@@ -86,7 +89,7 @@ fn transaction(verdict: &Verdict) -> String {
 }
 
 /// Builds an enrollment request for hans, without a seed.
-fn device(token_type: &str, serial: &str, realm: &str) -> Init {
+fn device_init_request(token_type: &str, serial: &str, realm: &str) -> Init {
     Init {
         token_type: Some(token_type.to_owned()),
         seed: SeedSource::default(),
@@ -97,7 +100,7 @@ fn device(token_type: &str, serial: &str, realm: &str) -> Init {
 }
 
 impl Site {
-    /// Sends a check to a login entry point. Errors are treated as rejections, as clients do.
+    /// Sends a check to a login entry point. Like a real client, it treats errors as rejections.
     fn log_in_at(&mut self, entry: EntryPoint, check: Check) -> Verdict {
         let verdict = match entry {
             EntryPoint::Validate => self.state.run(&check),
@@ -111,7 +114,7 @@ impl Site {
                 user: check.user.user,
                 password: check.pass,
                 state: check.transaction_id,
-                station: check.source.station.map(|station| station.as_str().to_owned()),
+                calling_station: check.source.calling_station.map(|station| station.as_str().to_owned()),
                 idempotency_key: check.idempotency_key,
                 ..RadiusLogin::default()
             }),
@@ -182,9 +185,9 @@ impl Site {
     fn add_phone(&mut self, realm: &str) {
         let action =
             "pushtoken_pairing_callback_url=https://otp.example.com/ttype/push, push_confirmation=plain";
-        self.policy(p(action).named("phones"))
-            .policy(p("push_app=privacyidea").named("app").scope("enrollment"));
-        let enrolled = self.state.run(&device("push", "P1", realm)).unwrap();
+        self.policy(policy_with_action(action).named("phones"))
+            .policy(policy_with_action("push_app=privacyidea").named("app").scope("enrollment"));
+        let enrolled = self.state.run(&device_init_request("push", "P1", realm)).unwrap();
         let (_, EnrollmentDetail::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
         let credential =
             url.expose().split(['?', '&']).find_map(|pair| pair.strip_prefix("enrollment_credential="));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{Context, Request};
-use tessera_core::decide::directory::user::{UserParams, UserResolution, identify};
+use tessera_core::decide::directory::user::{UserParams, UserResolution, identify_user};
 use tessera_core::decide::messages::compose::{
     Recipient, address, mail_text, may_trigger_sms, policies_using_provider, providers, sends_next_sms,
     sms_text,
@@ -17,7 +17,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::user::{ProviderName, RealmName, Serial};
 
 use super::cases;
-use super::site::{O, Site, p};
+use super::site::{HOTP_CODES, Site, policy_with_action};
 
 /// A message to the owner of a token, triggered by a request with these parameters.
 struct Message<'a> {
@@ -49,7 +49,7 @@ impl Request for Message<'_> {
     type Reply = ComposedMessage;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ComposedMessage, Stop> {
-        let user = match identify(cx, &UserParams::login(self.user))? {
+        let user = match identify_user(cx, &UserParams::login(self.user))? {
             UserResolution::Known(user) => Some(user),
             UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => None,
         };
@@ -60,7 +60,7 @@ impl Request for Message<'_> {
             Err(Stop::Refuse(refusal)) => Err(refusal.to_string()),
             Err(stop) => return Err(stop),
         };
-        let otp = SecretText::from(O[1]);
+        let otp = SecretText::from(HOTP_CODES[1]);
         let values = MessageValues { otp: &otp, serial: self.serial, transaction: "12345" };
         let options: BTreeMap<String, String> =
             self.options.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
@@ -98,7 +98,7 @@ impl Site {
     }
 
     #[track_caller]
-    fn sms(&mut self, options: &[(&str, &str)]) -> String {
+    fn sms_message_text(&mut self, options: &[(&str, &str)]) -> String {
         self.message(Channel::Sms, "hans", options).sms
     }
 
@@ -114,7 +114,7 @@ impl Site {
     }
 
     #[track_caller]
-    fn auto_sms(&mut self, user: &str) -> bool {
+    fn is_auto_sms_enabled(&mut self, user: &str) -> bool {
         self.message(Channel::Sms, user, &[]).auto_sms
     }
 
@@ -122,7 +122,7 @@ impl Site {
     fn with_phones(&mut self) -> &mut Self {
         for channel in ["sms", "email"] {
             for name in ["A", "B", "C"] {
-                self.provider(channel, name);
+                self.add_provider(channel, name);
             }
         }
         for (user, realm) in [("hans", ""), ("eva", ""), ("max", "r2")] {
@@ -145,30 +145,30 @@ fn token_of(user: &str) -> String {
 cases! {
     default_provider_and_token_destination_apply_without_a_policy(site) {
         assert_eq!(site.with_phones().sms_providers("hans"), "A");
-        assert_eq!(site.sms(&[]), "287082");
+        assert_eq!(site.sms_message_text(&[]), "287082");
         assert_eq!(site.destination(Channel::Sms, "hans"), "12345");
         assert_eq!(site.mail("hans"), ("Your OTP".to_owned(), "287082".to_owned()));
     }
 
     the_most_specific_policy_chooses_the_provider(site) {
-        site.with_phones().policy(p("sms_provider=A").named("A")).policy(p("sms_provider=B").named("B").realm("r1"));
-        site.policy(p("sms_provider=C").named("C").user("hans"));
+        site.with_phones().policy(policy_with_action("sms_provider=A").named("A")).policy(policy_with_action("sms_provider=B").named("B").realm("r1"));
+        site.policy(policy_with_action("sms_provider=C").named("C").user("hans"));
         assert_eq!((site.sms_providers("hans").as_str(), site.sms_providers("eva").as_str()), ("C", "B"));
     }
 
     the_provider_may_depend_on_the_client(site) {
-        site.with_phones().policy(p("sms_provider=B").client("10.1.0.0/16"));
+        site.with_phones().policy(policy_with_action("sms_provider=B").client("10.1.0.0/16"));
         assert_eq!(site.from("10.1.0.5").sms_providers("hans"), "B");
         assert_eq!(site.from("10.2.0.5").sms_providers("hans"), "A");
     }
 
     unknown_providers_are_skipped(site) {
-        assert_eq!(site.with_phones().policy(p("sms_provider=NOPE B")).sms_providers("hans"), "B");
+        assert_eq!(site.with_phones().policy(policy_with_action("sms_provider=NOPE B")).sms_providers("hans"), "B");
         assert!(site.state.last_audit().info.contains("sms provider 'NOPE' not found"));
     }
 
     unknown_provider_does_not_fall_back_to_the_default(site) {
-        site.with_phones().policy(p("sms_provider=NOPE"));
+        site.with_phones().policy(policy_with_action("sms_provider=NOPE"));
         assert!(site.message(Channel::Sms, "hans", &[]).providers.is_err());
     }
 
@@ -180,9 +180,9 @@ cases! {
     }
 
     active_policies_that_name_a_provider_are_found(site) {
-        site.policy(p("sms_provider=A B").named("list")).policy(p("sms_provider=B").named("off").inactive());
-        site.policy(p("email_provider=B").named("mail"));
-        let notify = p("enrollment=email::B").scope("notification").named("notify");
+        site.policy(policy_with_action("sms_provider=A B").named("list")).policy(policy_with_action("sms_provider=B").named("off").inactive());
+        site.policy(policy_with_action("email_provider=B").named("mail"));
+        let notify = policy_with_action("enrollment=email::B").scope("notification").named("notify");
         site.policy(notify.user("*").client("*"));
         let policies = Configuration::load(&site.state).policies;
         let with_provider = |channel, provider| {
@@ -198,70 +198,70 @@ cases! {
         site.with_phones().enroll("S1", "1234", "", "r2");
         site.state.change_token("S1", |token| token.owner = None);
         site.state.change_token("S1", |token| token.realms = ["r2", "r1"].map(RealmName::from).to_vec());
-        site.policy(p("sms_provider=B").realm("r2").user("eva")).policy(p("sms_provider=C").named("C").realm("r1"));
+        site.policy(policy_with_action("sms_provider=B").realm("r2").user("eva")).policy(policy_with_action("sms_provider=C").named("C").realm("r1"));
         assert_eq!(site.sms_providers(""), "B");
     }
 
     a_policy_chooses_the_mail_provider(site) {
         assert_eq!(site.with_phones().email_provider(), "A");
-        assert_eq!(site.policy(p("email_provider=B")).email_provider(), "B");
-        assert_eq!(site.policy(p("email_provider=B").user("eva")).email_provider(), "A");
+        assert_eq!(site.policy(policy_with_action("email_provider=B")).email_provider(), "B");
+        assert_eq!(site.policy(policy_with_action("email_provider=B").user("eva")).email_provider(), "A");
     }
 
     email_provider_accepts_a_list(site) {
-        assert_eq!(site.with_phones().policy(p("email_provider=B nosuch A")).email_provider(), "B A");
+        assert_eq!(site.with_phones().policy(policy_with_action("email_provider=B nosuch A")).email_provider(), "B A");
     }
 
     next_sms_is_sent_only_with_autosms(site) {
         site.with_phones();
-        assert!(!site.auto_sms("hans"));
+        assert!(!site.is_auto_sms_enabled("hans"));
         for (policy, hans, eva, max) in [
-            (p("autosms"), true, true, true),
-            (p("autosms").user("").client(""), true, true, true),
-            (p("autosms").user("hans"), true, false, false),
-            (p("autosms").realm("r2"), false, false, true),
-            (p("autosms").client("172.16.200.0/24"), false, false, false),
-            (p("autosms").client("127.0.0.0/8"), true, true, true),
-            (p("autosms=false"), false, false, false),
-            (p("!autosms"), false, false, false),
+            (policy_with_action("autosms"), true, true, true),
+            (policy_with_action("autosms").user("").client(""), true, true, true),
+            (policy_with_action("autosms").user("hans"), true, false, false),
+            (policy_with_action("autosms").realm("r2"), false, false, true),
+            (policy_with_action("autosms").client("172.16.200.0/24"), false, false, false),
+            (policy_with_action("autosms").client("127.0.0.0/8"), true, true, true),
+            (policy_with_action("autosms=false"), false, false, false),
+            (policy_with_action("!autosms"), false, false, false),
         ] {
             site.policy(policy);
-            let follows = ["hans", "eva", "max@r2"].map(|user| site.auto_sms(user));
+            let follows = ["hans", "eva", "max@r2"].map(|user| site.is_auto_sms_enabled(user));
             assert_eq!(follows, [hans, eva, max], "{policy:?}");
         }
     }
 
-    /// A separate test checks that action validation rejects such a policy.
+    /// A separate test checks that action validation rejects a policy whose unquoted text contains a comma.
     an_unquoted_text_ends_at_the_comma(site) {
         site.state.set("policy_action_validation", "False");
-        site.with_phones().policy(p("smstext=Hello, your otp is <otp>"));
-        assert_eq!(site.sms(&[]), "287082 Hello");
+        site.with_phones().policy(policy_with_action("smstext=Hello, your otp is <otp>"));
+        assert_eq!(site.sms_message_text(&[]), "287082 Hello");
     }
 
     data_parameter_overrides_message_parameter_as_sms_text(site) {
         site.with_phones();
-        assert_eq!(site.sms(&[("message", "m")]), "287082 m");
-        assert_eq!(site.sms(&[("data", "d"), ("message", "m")]), "287082 d");
+        assert_eq!(site.sms_message_text(&[("message", "m")]), "287082 m");
+        assert_eq!(site.sms_message_text(&[("data", "d"), ("message", "m")]), "287082 d");
     }
 
     sms_text_is_enforced_only_for_matching_users(site) {
-        site.with_phones().policy(p("smstext=A <otp>").user("hans"));
-        site.policy(p("enforce_smstext").named("E").user("eva"));
-        assert_eq!(site.sms(&[("data", "x")]), "287082 x");
+        site.with_phones().policy(policy_with_action("smstext=A <otp>").user("hans"));
+        site.policy(policy_with_action("enforce_smstext").named("E").user("eva"));
+        assert_eq!(site.sms_message_text(&[("data", "x")]), "287082 x");
         assert_eq!(site.message(Channel::Sms, "eva", &[("data", "x")]).sms, "287082");
     }
 
     an_sms_text_for_the_realm_beats_a_general_one(site) {
-        site.with_phones().policy(p("smstext=A <otp>").named("A"));
-        site.policy(p("smstext=B <otp>").named("B").realm("r1"));
-        assert_eq!(site.sms(&[]), "B 287082");
+        site.with_phones().policy(policy_with_action("smstext=A <otp>").named("A"));
+        site.policy(policy_with_action("smstext=B <otp>").named("B").realm("r1"));
+        assert_eq!(site.sms_message_text(&[]), "B 287082");
         assert_eq!(site.message(Channel::Sms, "max@r2", &[]).sms, "A 287082");
     }
 
     sms_text_can_be_restricted_by_client(site) {
-        site.with_phones().policy(p("smstext=A <otp>").client("10.1.0.0/16"));
-        assert_eq!(site.sms(&[]), "287082");
-        assert_eq!(site.from("10.1.0.5").sms(&[]), "A 287082");
+        site.with_phones().policy(policy_with_action("smstext=A <otp>").client("10.1.0.0/16"));
+        assert_eq!(site.sms_message_text(&[]), "287082");
+        assert_eq!(site.from("10.1.0.5").sms_message_text(&[]), "A 287082");
     }
 
     an_sms_can_be_triggered_only_in_the_realms_of_the_policy(site) {
@@ -269,24 +269,24 @@ cases! {
         let before = site.with_phones().message(Channel::Sms, "hans", &text);
         assert_eq!((before.sms.as_str(), before.can_trigger), ("OTP 287082 submitted!", false));
         site.state.change_token("S1", |token| token.realms = ["r2", "r1"].map(RealmName::from).to_vec());
-        site.policy(p("trigger_sms").realm("r1"));
+        site.policy(policy_with_action("trigger_sms").realm("r1"));
         assert!(site.message(Channel::Sms, "hans", &text).can_trigger);
-        site.policy(p("trigger_sms").realm("r12"));
+        site.policy(policy_with_action("trigger_sms").realm("r12"));
         assert!(!site.message(Channel::Sms, "hans", &text).can_trigger);
     }
 
     a_long_text_with_special_characters_is_sent_unchanged(site) {
         let text = format!("<otp> {}", "a&b=ü ".repeat(66));
-        assert_eq!(site.with_phones().sms(&[("data", &text)]), text.replace("<otp>", "287082"));
+        assert_eq!(site.with_phones().sms_message_text(&[("data", &text)]), text.replace("<otp>", "287082"));
     }
 
     non_matching_policy_does_not_change_the_phone_number(site) {
         site.with_phones();
         site.add_user("res1", "ida", &[("mobile", "+49 170 333")]);
         for (policy, user) in [
-            (p("sms_dynamic_mobile_number").user("hans"), "ida"),
-            (p("sms_dynamic_mobile_number").realm("r2"), "hans"),
-            (p("sms_dynamic_mobile_number").client("10.0.0.0/8"), "hans"),
+            (policy_with_action("sms_dynamic_mobile_number").user("hans"), "ida"),
+            (policy_with_action("sms_dynamic_mobile_number").realm("r2"), "hans"),
+            (policy_with_action("sms_dynamic_mobile_number").client("10.0.0.0/8"), "hans"),
         ] {
             assert_eq!(site.policy(policy).destination(Channel::Sms, user), "12345", "{policy:?}");
         }
@@ -294,22 +294,22 @@ cases! {
 
     an_unowned_token_uses_its_own_number(site) {
         site.enroll("S1", "1234", "", "r1");
-        assert_eq!(site.policy(p("sms_dynamic_mobile_number")).destination(Channel::Sms, ""), "12345");
+        assert_eq!(site.policy(policy_with_action("sms_dynamic_mobile_number")).destination(Channel::Sms, ""), "12345");
     }
 
     token_number_is_used_again_without_the_policy(site) {
-        site.with_phones().policy(p("sms_dynamic_mobile_number"));
+        site.with_phones().policy(policy_with_action("sms_dynamic_mobile_number"));
         site.state.delete(Key::Policy("P".into()));
         assert_eq!(site.destination(Channel::Sms, "hans"), "12345");
     }
 
     a_policy_sends_the_mail_to_the_users_address(site) {
         assert_eq!(site.with_phones().destination(Channel::Email, "hans"), "12345");
-        assert_eq!(site.policy(p("dynamic_email_address")).destination(Channel::Email, "hans"), "hans@example.org");
+        assert_eq!(site.policy(policy_with_action("dynamic_email_address")).destination(Channel::Email, "hans"), "hans@example.org");
     }
 
     token_address_is_the_fallback(site) {
-        site.with_phones().policy(p("dynamic_email_address"));
+        site.with_phones().policy(policy_with_action("dynamic_email_address"));
         assert_eq!(site.destination(Channel::Email, "eva"), "12345");
         let message = Message { stored: " ", ..Message::new(Channel::Email, "eva", "S2") };
         assert!(site.state.run(&message).is_err());
@@ -318,26 +318,26 @@ cases! {
     email_template_expands_user_attributes(site) {
         site.add_user("res1", "ida", &[("givenname", "Ida"), ("surname", "Groß")]);
         site.enroll("S1", "1234", "ida", "");
-        site.policy(p("emailtext=\"Dear ${givenname} ${surname}, <otp>\""));
+        site.policy(policy_with_action("emailtext=\"Dear ${givenname} ${surname}, <otp>\""));
         assert_eq!(site.mail("ida").1, "Dear Ida Groß, 287082");
     }
 
     a_mail_text_for_the_realm_beats_a_general_one(site) {
-        site.with_phones().policy(p("emailtext=A <otp>").named("A"));
-        site.policy(p("emailtext=B <otp>").named("B").realm("r1"));
+        site.with_phones().policy(policy_with_action("emailtext=A <otp>").named("A"));
+        site.policy(policy_with_action("emailtext=B <otp>").named("B").realm("r1"));
         assert_eq!((site.mail("hans").1.as_str(), site.mail("max@r2").1.as_str()), ("B 287082", "A 287082"));
     }
 
     subject_and_text_may_come_from_two_policies(site) {
-        site.with_phones().policy(p("emailsubject=S").named("S").user("hans"));
-        site.policy(p("emailtext=T <otp>").named("T").realm("r1"));
+        site.with_phones().policy(policy_with_action("emailsubject=S").named("S").user("hans"));
+        site.policy(policy_with_action("emailtext=T <otp>").named("T").realm("r1"));
         assert_eq!(site.mail("eva"), ("Your OTP".to_owned(), "T 287082".to_owned()));
         assert_eq!(site.mail("hans").0, "S");
     }
 
     unassigned_token_gets_the_default_mail_text(site) {
         site.enroll("S1", "1234", "", "r1");
-        site.policy(p("emailtext=T <otp>, emailsubject=S"));
+        site.policy(policy_with_action("emailtext=T <otp>, emailsubject=S"));
         assert_eq!(site.mail(""), ("Your OTP".to_owned(), "287082".to_owned()));
     }
 }
@@ -345,9 +345,9 @@ cases! {
 #[test]
 fn a_policy_chooses_the_provider() {
     for (policy, expected) in [
-        (p("sms_provider=B"), "B"),
-        (p("sms_provider=B").user("eva"), "A"),
-        (p("sms_provider=  B   C ,"), "B C"),
+        (policy_with_action("sms_provider=B"), "B"),
+        (policy_with_action("sms_provider=B").user("eva"), "A"),
+        (policy_with_action("sms_provider=  B   C ,"), "B C"),
     ] {
         let mut site = Site::new();
         assert_eq!(site.with_phones().policy(policy).sms_providers("hans"), expected, "{policy:?}");
@@ -365,7 +365,7 @@ fn sms_template_expands_otp_and_serial() {
         ("smstext=<serial>", "287082 S1"),
     ] {
         let mut site = Site::new();
-        assert_eq!(site.with_phones().policy(p(action)).sms(&[]), expected);
+        assert_eq!(site.with_phones().policy(policy_with_action(action)).sms_message_text(&[]), expected);
     }
 }
 
@@ -379,17 +379,21 @@ fn request_data_replaces_the_sms_text_unless_it_is_enforced() {
         ("smstext=A <otp>, trigger_sms", ("challenge", "OTP <otp> submitted!"), "A 287082"),
     ] {
         let mut site = Site::new();
-        assert_eq!(site.with_phones().policy(p(action)).sms(&[option]), expected, "{action} {option:?}");
+        assert_eq!(
+            site.with_phones().policy(policy_with_action(action)).sms_message_text(&[option]),
+            expected,
+            "{action} {option:?}"
+        );
     }
 }
 
 #[test]
 fn dynamic_recipient_requires_a_policy_and_a_user_attribute() {
     for (policy, channel, user, expected) in [
-        (p("sms_dynamic_mobile_number"), Channel::Sms, "hans", "+49 170 111"),
-        (p("sms_dynamic_mobile_number"), Channel::Sms, "eva", "12345"),
-        (p("dynamic_email_address").realm("r2"), Channel::Email, "hans", "12345"),
-        (p("dynamic_email_address=false"), Channel::Email, "hans", "12345"),
+        (policy_with_action("sms_dynamic_mobile_number"), Channel::Sms, "hans", "+49 170 111"),
+        (policy_with_action("sms_dynamic_mobile_number"), Channel::Sms, "eva", "12345"),
+        (policy_with_action("dynamic_email_address").realm("r2"), Channel::Email, "hans", "12345"),
+        (policy_with_action("dynamic_email_address=false"), Channel::Email, "hans", "12345"),
     ] {
         let mut site = Site::new();
         assert_eq!(site.with_phones().policy(policy).destination(channel, user), expected, "{policy:?}");
@@ -408,6 +412,9 @@ fn email_template_expands_otp_and_serial() {
         ("emailtext=\"${1+1} <otp>\"", "Your OTP", "${1+1} 287082"),
     ] {
         let mut site = Site::new();
-        assert_eq!(site.with_phones().policy(p(action)).mail("hans"), (subject.to_owned(), body.to_owned()));
+        assert_eq!(
+            site.with_phones().policy(policy_with_action(action)).mail("hans"),
+            (subject.to_owned(), body.to_owned())
+        );
     }
 }

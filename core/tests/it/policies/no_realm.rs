@@ -1,4 +1,4 @@
-//! A token without a realm is valid in all realms, so removing its last realm requires permission for all of them.
+//! A token without a realm is valid in all realms, so removing its last realm requires permission for all realms.
 
 use tessera_core::context::Request;
 use tessera_core::decide::tokens::lifecycle::Assign;
@@ -12,7 +12,7 @@ use crate::state::TestState;
 use crate::tokens::{SEED, add_policy, alice_with_token, init};
 
 /// Alice has the token `A` in `corp`, and the caller has every right in these realms.
-fn helpdesk(realms: &str) -> TestState {
+fn helpdesk_state(realms: &str) -> TestState {
     let mut state = alice_with_token();
     add_policy(&mut state, "helpdesk", "admin", "*", realms);
     let (login, realm) = ("eve".to_owned(), "linotp_admins".to_owned());
@@ -22,12 +22,12 @@ fn helpdesk(realms: &str) -> TestState {
 }
 
 #[track_caller]
-fn needs_all_realms(request: &impl Request) {
-    let mut state = helpdesk("corp, lab");
+fn assert_requires_all_realms(request: &impl Request) {
+    let mut state = helpdesk_state("corp, lab");
     let refusal = state.run(request).err();
     assert!(matches!(&refusal, Some(Refusal::NotAllowed(text)) if text.contains("(*)")), "{refusal:?}");
     assert_eq!(state.token("A").realms.len(), 1);
-    let mut state = helpdesk("*");
+    let mut state = helpdesk_state("*");
     assert!(state.run(request).is_ok());
     assert!(state.token("A").realms.is_empty());
 }
@@ -35,30 +35,33 @@ fn needs_all_realms(request: &impl Request) {
 #[test]
 fn clearing_realms_requires_global_permission() {
     for realms in ["", " , ", "nowhere", "*"] {
-        needs_all_realms(&SetTokenRealms { serial: Some("A".to_owned()), realms: Some(realms.to_owned()) });
+        assert_requires_all_realms(&SetTokenRealms {
+            serial: Some("A".to_owned()),
+            realms: Some(realms.to_owned()),
+        });
     }
 }
 
 #[test]
 fn assigning_to_no_user_requires_global_permission() {
-    needs_all_realms(&Assign { serials: vec!["A".to_owned()], ..Assign::default() });
+    assert_requires_all_realms(&Assign { serials: vec!["A".to_owned()], ..Assign::default() });
 }
 
 #[test]
-fn deleting_a_tokens_only_realm_requires_global_permission() {
+fn deleting_the_only_realm_of_a_token_requires_global_permission() {
     let delete = DelRealm { realm: Some("corp".to_owned()) };
-    needs_all_realms(&delete);
-    let mut state = helpdesk("corp, lab");
+    assert_requires_all_realms(&delete);
+    let mut state = helpdesk_state("corp, lab");
     let both = SetTokenRealms { serial: Some("A".to_owned()), realms: Some("corp,lab".to_owned()) };
     state.run(&both).unwrap();
     assert_eq!(state.run(&delete), Ok(true), "the token keeps a realm");
 }
 
 #[test]
-fn permission_in_a_deleted_realm_cannot_enroll_a_realmless_token() {
+fn permission_in_a_deleted_realm_does_not_allow_enrolling_a_token_without_a_realm() {
     let unowned = Init { user: Default::default(), ..init("B", SEED, "pin", "") };
-    assert!(matches!(helpdesk("gone").run(&unowned).err(), Some(Refusal::NotAllowed(_))));
-    let mut state = helpdesk("corp");
+    assert!(matches!(helpdesk_state("gone").run(&unowned).err(), Some(Refusal::NotAllowed(_))));
+    let mut state = helpdesk_state("corp");
     state.run(&unowned).unwrap();
     assert_eq!(state.token("B").realms.len(), 1);
 }

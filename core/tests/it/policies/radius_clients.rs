@@ -10,10 +10,10 @@ use tessera_core::record::{Key, Pin, Record};
 use tessera_core::state::StateRead as _;
 
 use super::cases;
-use super::site::{O, P, Site, answer, p, pin_and_otp, request};
-use crate::tokens::some;
+use super::site::{HOTP_CODES, P, Site, answer, pin_and_otp, policy_with_action, request};
+use crate::tokens::some_string;
 
-fn vpn() -> SetRadiusClient {
+fn vpn_client_request() -> SetRadiusClient {
     SetRadiusClient {
         name: "vpn".to_owned(),
         addresses: Some("192.0.2.9/24".to_owned()),
@@ -31,20 +31,20 @@ fn login(user: &str, password: &str) -> RadiusLogin {
 }
 
 const fn reply(action: &str) -> P<'_> {
-    p(action).scope("authorization")
+    policy_with_action(action).scope("authorization")
 }
 
-fn login_at(nas_identifier: &str, password: &str) -> RadiusLogin {
-    RadiusLogin { nas_identifier: some(nas_identifier), ..login("hans", password) }
+fn login_from_nas(nas_identifier: &str, password: &str) -> RadiusLogin {
+    RadiusLogin { nas_identifier: some_string(nas_identifier), ..login("hans", password) }
 }
 
 impl Site {
     fn with_vpn(&mut self) -> &mut Self {
-        self.state.run(&vpn()).unwrap();
+        self.state.run(&vpn_client_request()).unwrap();
         self
     }
 
-    fn radius(&mut self, login: &RadiusLogin) -> RadiusAnswer {
+    fn radius_login(&mut self, login: &RadiusLogin) -> RadiusAnswer {
         self.state.run(login).unwrap().into()
     }
 
@@ -56,26 +56,26 @@ impl Site {
 
 cases! {
     update_keeps_unspecified_fields(site) {
-        site.state.set_level(3);
-        assert!(site.state.run(&vpn()).unwrap_err().to_string().contains("once all nodes run"));
-        site.state.set_level(GUARDS_LEVEL);
-        let secret = site.state.run(&vpn()).unwrap().unwrap();
-        let change = SetRadiusClient { addresses: None, realm: Some("R2".to_owned()), ..vpn() };
+        site.state.set_format_level(3);
+        assert!(site.state.run(&vpn_client_request()).unwrap_err().to_string().contains("once all nodes run"));
+        site.state.set_format_level(GUARDS_LEVEL);
+        let secret = site.state.run(&vpn_client_request()).unwrap().unwrap();
+        let change = SetRadiusClient { addresses: None, realm: Some("R2".to_owned()), ..vpn_client_request() };
         assert_eq!(site.state.run(&change), Ok(None));
         let stored = Configuration::load(&site.state).radius_clients.remove(0);
         assert_eq!(stored.addresses(), ["192.0.2.0/24"]);
         assert_eq!(*stored.secret(&site.state.keyring).unwrap(), secret.expose().as_bytes());
         assert!(Record::RadiusClient(stored.record).has_sealed(&Key::RadiusClient(stored.name)));
-        assert_eq!(site.radius(&login("hans@r1", &pin_and_otp(0))), RadiusAnswer::Reject, "the client is bound to realm r2");
+        assert_eq!(site.radius_login(&login("hans@r1", &pin_and_otp(0))), RadiusAnswer::Reject, "the client is bound to realm r2");
     }
 
     clients_at_one_address_need_different_nas_identifiers(site) {
-        let named = |name: &str, identifier| SetRadiusClient { name: name.to_owned(), nas_identifier: some(identifier), ..vpn() };
+        let named = |name: &str, identifier| SetRadiusClient { name: name.to_owned(), nas_identifier: some_string(identifier), ..vpn_client_request() };
         site.with_vpn().state.run(&named("admin", "Console")).unwrap();
         for request in [named("third", "console "), named("admin", ""), named("third", "a*"), named("third", "a\nb")] {
             assert!(site.state.run(&request).is_err(), "{request:?}");
         }
-        site.state.run(&SetRadiusClient { name: "admin".to_owned(), records_accounting: Some(true), ..vpn() }).unwrap();
+        site.state.run(&SetRadiusClient { name: "admin".to_owned(), records_accounting: Some(true), ..vpn_client_request() }).unwrap();
         let key = Key::RadiusClient("admin".into());
         let record = site.state.record(&key).unwrap().record;
         let resealed = record.reseal(&key, &mut |_, _, sealed| Ok::<_, ()>(Some(sealed.clone())));
@@ -86,21 +86,21 @@ cases! {
 
     nothing_that_older_nodes_misread_is_stored_below_level_5(site) {
         for level in [4, 5] {
-            site.state.set_level(level);
+            site.state.set_format_level(level);
             site.with_vpn().policy(reply("radius_reply=Service-Type=6; Class={groups:a*}; 26.9.2:integer=1"));
             assert!(matches!(site.state.record(&Key::RadiusClient("vpn".into())).unwrap().record, Record::RadiusClient(_)));
             for value in ["Service-Type=Login", "Port-Limit=1", "11=a", "Tunnel-Type:1=13", "26.9.1:octets=a", "Class={groups|join=;}"] {
                 assert_eq!(site.set(reply(&format!("radius_reply={value}"))).is_ok(), level == 5, "{value}");
             }
-            assert_eq!(site.set(p("otppin=1").client("nas:vpn")).is_ok(), level == 5);
-            assert_eq!(site.state.run(&SetRadiusClient { nas_identifier: some("a"), ..vpn() }).is_ok(), level == 5);
-            assert_eq!(site.state.run(&SetRadiusClient { records_accounting: Some(true), ..vpn() }).is_ok(), level == 5);
+            assert_eq!(site.set(policy_with_action("otppin=1").client("nas:vpn")).is_ok(), level == 5);
+            assert_eq!(site.state.run(&SetRadiusClient { nas_identifier: some_string("a"), ..vpn_client_request() }).is_ok(), level == 5);
+            assert_eq!(site.state.run(&SetRadiusClient { records_accounting: Some(true), ..vpn_client_request() }).is_ok(), level == 5);
         }
     }
 
     policy_for_a_nas_identifier_overrides_one_for_the_address(site) {
-        site.with_vpn().policy(p("otppin=0").named("A").client("127.0.0.1")).policy(p("otppin=1").named("B").client("nas:admin"));
-        let with_password = format!("pw-hans{}", O[0]);
+        site.with_vpn().policy(policy_with_action("otppin=0").named("A").client("127.0.0.1")).policy(policy_with_action("otppin=1").named("B").client("nas:admin"));
+        let with_password = format!("pw-hans{}", HOTP_CODES[0]);
         site.check("hans", &with_password, false);
         for (nas, password, accepted) in [
             ("vpn", with_password.as_str(), false),
@@ -109,20 +109,20 @@ cases! {
             ("ADMIN", &with_password, true),
             ("vpn", &pin_and_otp(1), true),
         ] {
-            assert_eq!(site.radius(&login_at(nas, password)) != RadiusAnswer::Reject, accepted, "{nas} {password}");
+            assert_eq!(site.radius_login(&login_from_nas(nas, password)) != RadiusAnswer::Reject, accepted, "{nas} {password}");
         }
     }
 
     challenges_and_cached_logins_do_not_cross_to_a_nas_with_its_own_policies(site) {
-        site.with_vpn().policy(p("auth_cache=1h, challenge_response=*"));
+        site.with_vpn().policy(policy_with_action("auth_cache=1h, challenge_response=*"));
         site.policy(reply("radius_reply=Service-Type=6").named("B").client("nas:admin"));
         for (nas, accepted) in [("vpn", true), ("admin", false), ("vpn", true)] {
-            assert_eq!(site.radius(&login_at(nas, &pin_and_otp(0))) != RadiusAnswer::Reject, accepted, "{nas}");
+            assert_eq!(site.radius_login(&login_from_nas(nas, &pin_and_otp(0))) != RadiusAnswer::Reject, accepted, "{nas}");
         }
-        let RadiusAnswer::Challenge { state, .. } = site.radius(&login_at("vpn", "1234")) else { panic!("no challenge") };
+        let RadiusAnswer::Challenge { state, .. } = site.radius_login(&login_from_nas("vpn", "1234")) else { panic!("no challenge") };
         for (nas, accepted) in [("admin", false), ("vpn-standby", true)] {
-            let response = RadiusLogin { state: some(&state), ..login_at(nas, O[1]) };
-            assert_eq!(site.radius(&response) != RadiusAnswer::Reject, accepted, "{nas}");
+            let response = RadiusLogin { state: some_string(&state), ..login_from_nas(nas, HOTP_CODES[1]) };
+            assert_eq!(site.radius_login(&response) != RadiusAnswer::Reject, accepted, "{nas}");
         }
     }
 
@@ -130,7 +130,7 @@ cases! {
         site.with_vpn().set_groups(["a", r"x\;admins", r"y\3Badmins", r"admins\00z", "b"].map(str::to_owned).into_iter());
         site.policy(reply("radius_reply=Class=OU={groups|join=;}"));
         let expected = vec![("Class".to_owned(), "OU=a;b".to_owned())];
-        assert_eq!(site.radius(&login("hans", &pin_and_otp(0))), RadiusAnswer::Accept(expected));
+        assert_eq!(site.radius_login(&login("hans", &pin_and_otp(0))), RadiusAnswer::Accept(expected));
         assert!(site.state.last_audit().info.contains("x;admins"));
     }
 
@@ -147,21 +147,21 @@ cases! {
             let user = Arc::make_mut(&mut site.state.directory[0].entry);
             user.attributes.insert("msRADIUSFramedIPAddress".to_owned(), stored.to_owned());
             let accept = |address: &str| RadiusAnswer::Accept(vec![("Framed-IP-Address".to_owned(), address.to_owned())]);
-            assert_eq!(site.radius(&login("hans", &pin_and_otp(counter))), address.map_or(RadiusAnswer::Reject, accept));
+            assert_eq!(site.radius_login(&login("hans", &pin_and_otp(counter))), address.map_or(RadiusAnswer::Reject, accept));
         }
     }
 
     invalid_clients_are_rejected_with_a_reason(site) {
         for (request, told) in [
-            (SetRadiusClient { is_new: Some(true), ..vpn() }, "vpn already"),
-            (SetRadiusClient { name: "two".to_owned(), is_new: Some(false), ..vpn() }, "client two not found"),
-            (SetRadiusClient { name: "two".to_owned(), ..vpn() }, "already used by RADIUS client vpn"),
-            (SetRadiusClient { name: "a b".to_owned(), ..vpn() }, "letters, digits"),
-            (SetRadiusClient { addresses: some("::1; vpn.example"), ..vpn() }, "'vpn.example' is neither"),
-            (SetRadiusClient { addresses: some(" "), ..vpn() }, "1 to 32"),
-            (SetRadiusClient { realm: some("none"), ..vpn() }, "unknown realm 'none'"),
-            (SetRadiusClient { secret: Some("testing123".into()), ..vpn() }, "16 to 128"),
-            (SetRadiusClient { certificate: some("CN=vpn"), ..vpn() }, "a host name"),
+            (SetRadiusClient { is_new: Some(true), ..vpn_client_request() }, "vpn already"),
+            (SetRadiusClient { name: "two".to_owned(), is_new: Some(false), ..vpn_client_request() }, "client two not found"),
+            (SetRadiusClient { name: "two".to_owned(), ..vpn_client_request() }, "already used by RADIUS client vpn"),
+            (SetRadiusClient { name: "a b".to_owned(), ..vpn_client_request() }, "letters, digits"),
+            (SetRadiusClient { addresses: some_string("::1; vpn.example"), ..vpn_client_request() }, "'vpn.example' is neither"),
+            (SetRadiusClient { addresses: some_string(" "), ..vpn_client_request() }, "1 to 32"),
+            (SetRadiusClient { realm: some_string("none"), ..vpn_client_request() }, "unknown realm 'none'"),
+            (SetRadiusClient { secret: Some("testing123".into()), ..vpn_client_request() }, "16 to 128"),
+            (SetRadiusClient { certificate: some_string("CN=vpn"), ..vpn_client_request() }, "a host name"),
         ] {
             let refusal = site.with_vpn().state.run(&request).unwrap_err().to_string();
             assert!(refusal.contains(told), "{refusal}");
@@ -170,9 +170,9 @@ cases! {
 
     requests_without_a_user_or_pap_password_are_rejected(site) {
         site.with_vpn().state.set("PassOnUserNoToken", "True");
-        assert_eq!(site.radius(&login("eva", "x")), RadiusAnswer::Accept(Vec::new()));
-        assert_eq!(site.radius(&login("", "x")), RadiusAnswer::Reject);
-        assert_eq!(site.radius(&RadiusLogin { password: None, ..login("eva", "") }), RadiusAnswer::Reject);
+        assert_eq!(site.radius_login(&login("eva", "x")), RadiusAnswer::Accept(Vec::new()));
+        assert_eq!(site.radius_login(&login("", "x")), RadiusAnswer::Reject);
+        assert_eq!(site.radius_login(&RadiusLogin { password: None, ..login("eva", "") }), RadiusAnswer::Reject);
     }
 
     attributes_merge_and_the_most_specific_single_value_wins(site) {
@@ -182,7 +182,7 @@ cases! {
         assert_eq!(*Configuration::load(&site.state).policies.attributes(), ["memberOf".into()]);
         let expected = [("Session-Timeout", "5"), ("Class", "vpn-a"), ("Class", "VPN-b")];
         let expected = expected.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        assert_eq!(site.radius(&login("hans", &pin_and_otp(0))), RadiusAnswer::Accept(expected.into()));
+        assert_eq!(site.radius_login(&login("hans", &pin_and_otp(0))), RadiusAnswer::Accept(expected.into()));
     }
 
     login_is_rejected_if_attributes_cannot_be_encoded(site) {
@@ -190,20 +190,20 @@ cases! {
         let cases = [("Class={groups}", "one packet"), ("Framed-IP-Address={email}", "IPv4")];
         for (counter, (value, told)) in cases.into_iter().enumerate() {
             site.policy(reply(&format!("radius_reply={value}")));
-            assert_eq!(site.radius(&login("hans", &pin_and_otp(counter))), RadiusAnswer::Reject);
+            assert_eq!(site.radius_login(&login("hans", &pin_and_otp(counter))), RadiusAnswer::Reject);
             assert!(site.reason().contains(told) && !site.state.last_audit().success, "{}", site.reason());
         }
     }
 
     invalid_actions_are_rejected_even_without_validation(site) {
         site.state.set("policy_action_validation", "False");
-        for policy in [reply("radius_reply=Clas=a"), p("auth_cache=25h"), p("auth_cache=4h/5m"), p("auth_cache")] {
+        for policy in [reply("radius_reply=Clas=a"), policy_with_action("auth_cache=25h"), policy_with_action("auth_cache=4h/5m"), policy_with_action("auth_cache")] {
             assert!(site.set(policy).is_err(), "{policy:?}");
         }
     }
 
     auth_cache_respects_count_and_duration(site) {
-        site.with_vpn().policy(p("auth_cache=10s/2"));
+        site.with_vpn().policy(policy_with_action("auth_cache=10s/2"));
         for accepted in [true, true, true, false] {
             site.check("hans", &pin_and_otp(0), accepted);
         }
@@ -214,28 +214,28 @@ cases! {
     }
 
     auth_cache_requires_the_same_credential_user_and_source(site) {
-        site.with_vpn().policy(p("auth_cache=1h")).check("hans", &pin_and_otp(0), true);
-        site.check("hans", O[0], false).check("eva", &pin_and_otp(0), false);
+        site.with_vpn().policy(policy_with_action("auth_cache=1h")).check("hans", &pin_and_otp(0), true);
+        site.check("hans", HOTP_CODES[0], false).check("eva", &pin_and_otp(0), false);
         site.from("192.0.2.1").check("hans", &pin_and_otp(0), false);
         for (station, accepted) in [("home", true), ("elsewhere", false), ("home", true)] {
-            let sent = RadiusLogin { station: Some(station.to_owned()), ..login("hans", &pin_and_otp(1)) };
-            assert_eq!(site.radius(&sent) != RadiusAnswer::Reject, accepted, "{station}");
+            let sent = RadiusLogin { calling_station: Some(station.to_owned()), ..login("hans", &pin_and_otp(1)) };
+            assert_eq!(site.radius_login(&sent) != RadiusAnswer::Reject, accepted, "{station}");
         }
     }
 
     challenge_responses_are_never_cached(site) {
-        site.with_vpn().policy(p("auth_cache=1h, challenge_response=*"));
-        let sent = answer("hans", O[0], &site.challenge(&request("hans", "1234")));
+        site.with_vpn().policy(policy_with_action("auth_cache=1h, challenge_response=*"));
+        let sent = answer("hans", HOTP_CODES[0], &site.challenge(&request("hans", "1234")));
         assert!(site.state.run(&sent).unwrap().accepted);
-        site.assert_no_challenge(&sent).check("hans", O[0], false);
+        site.assert_no_challenge(&sent).check("hans", HOTP_CODES[0], false);
         site.with_message_token("sms").challenge(&request("hans", "1234"));
-        let typed = format!("1234{}", site.texts()[0]);
+        let typed = format!("1234{}", site.sent_sms_texts()[0]);
         site.check("hans", &typed, true).check("hans", &typed, false);
     }
 
     password_change_invalidates_a_cached_login(site) {
-        let typed = format!("pw-hans{}", O[0]);
-        site.with_vpn().policy(p("auth_cache=1h, otppin=1")).check("hans", &typed, true).check("hans", &typed, true);
+        let typed = format!("pw-hans{}", HOTP_CODES[0]);
+        site.with_vpn().policy(policy_with_action("auth_cache=1h, otppin=1")).check("hans", &typed, true).check("hans", &typed, true);
         site.state.directory[0].password = "new".to_owned();
         site.check("hans", &typed, false);
     }
@@ -249,15 +249,14 @@ fn blocking_a_token_invalidates_its_cached_login() {
         |site| site.state.change_token("H1", |token| token.pin = Pin::Unset),
         |site| site.state.change_token("H1", |token| token.seed = None),
         |site| site.state.change_usage("H1", |usage| usage.fail_count = 100),
-        |site| drop(site.set(p("auth_cache=0"))),
+        |site| drop(site.set(policy_with_action("auth_cache=0"))),
     ];
     for change in changes {
         let mut site = Site::new();
-        site.with_vpn().policy(p("auth_cache=1h")).check("hans", &pin_and_otp(0), true).check(
-            "hans",
-            &pin_and_otp(0),
-            true,
-        );
+        site.with_vpn()
+            .policy(policy_with_action("auth_cache=1h"))
+            .check("hans", &pin_and_otp(0), true)
+            .check("hans", &pin_and_otp(0), true);
         change(&mut site);
         site.check("hans", &pin_and_otp(0), false);
     }

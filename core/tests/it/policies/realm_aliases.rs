@@ -17,12 +17,12 @@ use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, Resolv
 use tessera_core::resolver_name::spec;
 
 use super::cases;
-use super::site::{O, P, Site, answer, init_request, p, pin_and_otp, request};
+use super::site::{HOTP_CODES, P, Site, answer, init_request, pin_and_otp, policy_with_action, request};
 use crate::state::TestState;
-use crate::tokens::some;
+use crate::tokens::some_string;
 
-/// Names of hans. Only the resolver understands the last three.
-const SPELLINGS: [&str; 8] = [
+/// Different login names for the user hans. Only the resolver recognizes the last three.
+const LOGIN_NAME_VARIANTS: [&str; 8] = [
     "hans",
     "hans@r1",
     r"R1\hans",
@@ -33,16 +33,16 @@ const SPELLINGS: [&str; 8] = [
     "eva@corp.example",
 ];
 
-const fn authorization(action: &str) -> P<'_> {
-    p(action).named("A").scope("authorization")
+const fn authorization_policy(action: &str) -> P<'_> {
+    policy_with_action(action).named("A").scope("authorization")
 }
 
 fn add(realm: &str, alias: &str) -> ChangeRealmAliases {
-    ChangeRealmAliases { realm: some(realm), add: vec![alias.to_owned()], remove: Vec::new() }
+    ChangeRealmAliases { realm: some_string(realm), add: vec![alias.to_owned()], remove: Vec::new() }
 }
 
 fn in_realm(user: &str, realm: &str) -> UserParams {
-    UserParams { realm: some(realm), ..UserParams::login(user) }
+    UserParams { realm: some_string(realm), ..UserParams::login(user) }
 }
 
 impl Site {
@@ -50,13 +50,13 @@ impl Site {
         for (realm, alias) in [("r1", "CORP"), ("r1", "corp.example"), ("r2", "lab")] {
             self.state.run(&add(realm, alias)).unwrap();
         }
-        let names = SPELLINGS.iter().skip(5).map(ToString::to_string).collect();
+        let names = LOGIN_NAME_VARIANTS.iter().skip(5).map(ToString::to_string).collect();
         let hans = self.state.directory.first_mut().unwrap();
         Arc::make_mut(&mut hans.entry).multi_valued.insert("username".to_owned(), names);
         self
     }
 
-    /// Moves hans and eva to Active Directory, which becomes the only resolver of this realm.
+    /// Moves the users `hans` and `eva` to Active Directory, which becomes the only resolver of this realm.
     fn with_windows_realm(&mut self, realm: &str) {
         let parameters = [("UIDTYPE".into(), Parameter::Plain("objectGUID".into()))].into();
         let resolver = ResolverV1 { kind: ResolverKind::Ldap, parameters, readonly: false };
@@ -91,23 +91,23 @@ cases! {
             assert!(message.contains(expected), "{message}");
         }
         assert_eq!(site.state.run(&add("r1", "corp")).unwrap().len(), 2);
-        site.state.set_level(4);
+        site.state.set_format_level(4);
         assert!(site.state.run(&add("r1", "new")).unwrap_err().to_string().contains("once all nodes"));
     }
 
     aliases_last_as_long_as_their_realm(site) {
-        let set = |name| SetRealm { realm: some(name), resolvers: some(TestState::spec("res2").as_str()) };
+        let set = |name| SetRealm { realm: some_string(name), resolvers: some_string(TestState::spec("res2").as_str()) };
         site.with_aliases().state.run(&set("r2")).unwrap();
         site.state.run(&ChangeRealmAliases { remove: vec!["lab".to_owned()], ..add("r1", "corp") }).unwrap();
         assert!(site.state.run(&set("LAB")).unwrap_err().to_string().contains("alias of realm r2"));
-        assert_eq!(site.state.run(&DelRealm { realm: some("lab") }), Ok(false));
-        assert_eq!(site.state.run(&DelRealm { realm: some("r2") }), Ok(true));
+        assert_eq!(site.state.run(&DelRealm { realm: some_string("lab") }), Ok(false));
+        assert_eq!(site.state.run(&DelRealm { realm: some_string("r2") }), Ok(true));
         assert_eq!(site.state.run(&set("lab")), Ok(()));
     }
 
     all_spellings_share_token_and_audit_identity(site) {
         site.with_aliases();
-        for (counter, name) in SPELLINGS.into_iter().enumerate() {
+        for (counter, name) in LOGIN_NAME_VARIANTS.into_iter().enumerate() {
             site.check(name, &pin_and_otp(counter), true);
             let row = site.state.last_audit();
             assert_eq!((&*row.user, &*row.realm), ("hans", "r1"), "{name}");
@@ -115,7 +115,7 @@ cases! {
             assert_eq!(site.explain_login(name).login, "hans");
         }
         let before = site.failures("H1");
-        for name in SPELLINGS {
+        for name in LOGIN_NAME_VARIANTS {
             site.check(name, "1234000000", false);
         }
         assert_eq!(site.failures("H1"), before + 8);
@@ -124,7 +124,7 @@ cases! {
     radius_client_accepts_its_own_realm_and_no_other(site) {
         site.with_aliases().enroll("M1", "1234", "max", "lab");
         site.state.set("DefaultRealm", "r2");
-        let client = SetRadiusClient { name: "vpn".to_owned(), addresses: some("192.0.2.9"), realm: some("corp"), ..SetRadiusClient::default() };
+        let client = SetRadiusClient { name: "vpn".to_owned(), addresses: some_string("192.0.2.9"), realm: some_string("corp"), ..SetRadiusClient::default() };
         site.state.run(&client).unwrap();
         let mut accepts = |user: &str, counter| {
             let password = Some(pin_and_otp(counter).as_str().into());
@@ -134,7 +134,7 @@ cases! {
         for name in ["max", "max@r2", r"LAB\max", "max@lab@r1", "max@r2@nowhere", "hans@r2", "hans@r12", r"OTHER\hans", "eva"] {
             assert!(!accepts(name, 0), "{name}");
         }
-        for (counter, name) in SPELLINGS.into_iter().enumerate() {
+        for (counter, name) in LOGIN_NAME_VARIANTS.into_iter().enumerate() {
             assert!(accepts(name, counter), "{name}");
         }
         site.check(r"LAB\max", &pin_and_otp(0), true);
@@ -143,19 +143,19 @@ cases! {
     exclusions_apply_to_all_spellings(site) {
         site.with_aliases();
         for users in ["*, !hans", "*, !hans@r1", "eva"] {
-            site.policy(authorization("authorize").user(users));
-            for name in SPELLINGS {
+            site.policy(authorization_policy("authorize").user(users));
+            for name in LOGIN_NAME_VARIANTS {
                 site.check(name, &pin_and_otp(0), false);
             }
         }
     }
 
     no_spelling_skips_the_token(site) {
-        site.with_aliases().policy(p("passthru"));
+        site.with_aliases().policy(policy_with_action("passthru"));
         site.state.set("PassOnUserNotFound", "True");
         site.state.set("PassOnUserNoToken", "True");
         let unrecognized = [r"OTHER\hans", "hans@other", "hans@", r"\hans", r"A\hans@b", r"A\B\hans", "hans @a@b", "hans@a@b@c", r"X\h.meyer@example.com"];
-        for name in SPELLINGS.into_iter().chain(unrecognized) {
+        for name in LOGIN_NAME_VARIANTS.into_iter().chain(unrecognized) {
             for realm in ["", "r1", "corp", "typo"] {
                 site.assert_no_challenge(&Check { user: in_realm(name, realm), ..request("", "pw-hans") });
             }
@@ -166,22 +166,22 @@ cases! {
         for name in ["guest", r"CORP\guest", "guest@other"] {
             site.check(name, "anything", true);
         }
-        site.state.unavailable.insert(TestState::spec("res1"));
+        site.state.unavailable_resolvers.insert(TestState::spec("res1"));
         site.check("h.meyer@example.com", "pw-hans", false);
     }
 
     all_spellings_share_the_cached_login(site) {
-        site.with_aliases().policy(p("auth_cache=60s/7"));
+        site.with_aliases().policy(policy_with_action("auth_cache=60s/7"));
         site.check("hans", &pin_and_otp(0), true).check("eva", &pin_and_otp(0), false);
-        for name in &SPELLINGS[1..] {
+        for name in &LOGIN_NAME_VARIANTS[1..] {
             site.check(name, &pin_and_otp(0), true);
         }
         site.check("hans", &pin_and_otp(0), false);
     }
 
     challenge_can_be_answered_under_another_spelling(site) {
-        site.with_aliases().policy(p("challenge_response=*"));
-        for (name, otp) in SPELLINGS.into_iter().zip(O) {
+        site.with_aliases().policy(policy_with_action("challenge_response=*"));
+        for (name, otp) in LOGIN_NAME_VARIANTS.into_iter().zip(HOTP_CODES) {
             let transaction = site.challenge(&request(r"CORP\hans", "1234"));
             site.assert_no_challenge(&answer(r"CORP\eva", otp, &transaction));
             assert!(site.state.run(&answer(name, otp, &transaction)).unwrap().accepted, "{name}");
@@ -190,7 +190,7 @@ cases! {
 
     portal_accepts_all_spellings(site) {
         site.with_aliases().enable_portal();
-        for (name, owner) in SPELLINGS.map(|name| (name, "hans")).into_iter().chain([(r"LAB\max", "max")]) {
+        for (name, owner) in LOGIN_NAME_VARIANTS.map(|name| (name, "hans")).into_iter().chain([(r"LAB\max", "max")]) {
             for user in [owner, "eva"] {
                 let password = format!("pw-{user}").as_str().into();
                 let credentials = Credentials::Password(SignInFields { login: name.to_owned(), password, ..SignInFields::default() });
@@ -211,7 +211,7 @@ cases! {
     }
 
     aliases_grant_no_permissions(site) {
-        site.with_aliases().policy(p("*").scope("admin").realm("r2"));
+        site.with_aliases().policy(policy_with_action("*").scope("admin").realm("r2"));
         for (user, realm, is_allowed) in [("max@lab", "", true), ("", "LAB", true), (r"CORP\hans", "", false), (r"NT\hans", "", false), ("", "corp", false)] {
             let listed = site.state.run(&UserList { user: in_realm(user, realm), terms: Vec::new() });
             assert_eq!(listed.ok().map(|users| users.len()), is_allowed.then_some(1), "{user} {realm}");
@@ -224,17 +224,17 @@ cases! {
     setrealm_moves_all_spellings(site) {
         site.with_aliases().add_user("res2", "hans", &[]);
         site.enroll("H2", "other", "hans", "r2");
-        site.policy(authorization("setrealm=lab").realm("r1").user("hans"));
-        for (name, otp) in SPELLINGS.into_iter().zip(O) {
+        site.policy(authorization_policy("setrealm=lab").realm("r1").user("hans"));
+        for (name, otp) in LOGIN_NAME_VARIANTS.into_iter().zip(HOTP_CODES) {
             site.check(name, &format!("other{otp}"), true);
         }
     }
 
     setrealm_maps_domains_that_are_not_realms(site) {
         site.enroll("M1", "1234", "max", "r2");
-        site.policy(authorization("setrealm=r2")).check("max@lab.example", &pin_and_otp(0), true);
+        site.policy(authorization_policy("setrealm=r2")).check("max@lab.example", &pin_and_otp(0), true);
         site.add_user("res1", "max@lab.example", &[]);
-        site.policy(authorization("setrealm=r2").realm("lab.example")).check("max@lab.example", &pin_and_otp(1), true);
+        site.policy(authorization_policy("setrealm=r2").realm("lab.example")).check("max@lab.example", &pin_and_otp(1), true);
         site.assert_no_challenge(&Check { user: in_realm("max@lab.example", "r1"), ..request("", &pin_and_otp(2)) });
     }
 
@@ -248,13 +248,13 @@ cases! {
 
     upstream_server_gets_the_login_without_the_windows_domain(site) {
         site.with_aliases().with_windows_realm("r1");
-        site.policy(p("forward_server=https://old.example/validate/check"));
+        site.policy(policy_with_action("forward_server=https://old.example/validate/check"));
         site.verdict(r"NT\hans", "pw-hans");
         assert!(matches!(site.state.questions.last(), Some(Question::ForwardLogin { login, .. }) if login.user == "hans"));
     }
 
     unavailable_resolver_is_queried_for_only_one_spelling(site) {
-        site.with_aliases().state.unavailable.insert(TestState::spec("res1"));
+        site.with_aliases().state.unavailable_resolvers.insert(TestState::spec("res1"));
         site.state.questions.clear();
         site.check(r"CORP\hans", &pin_and_otp(0), false);
         assert_eq!(site.state.questions.len(), 1);

@@ -19,7 +19,7 @@ use tessera_core::token::init::Init;
 use tessera_core::txn::{Dependency, Outcome};
 
 use super::cases;
-use super::site::{O, Site, init_request, p, pin_and_otp, request};
+use super::site::{HOTP_CODES, Site, init_request, pin_and_otp, policy_with_action, request};
 use crate::tokens::{RFC_SEED, init};
 
 impl Site {
@@ -38,7 +38,7 @@ impl Site {
     }
 
     /// Creates a helpdesk enrollment link. Returns it with the token's serial.
-    pub(super) fn link(&mut self, login: &str) -> (SessionCredential, String) {
+    pub(super) fn create_enrollment_link(&mut self, login: &str) -> (SessionCredential, String) {
         let token = Init { user: UserParams::login(login), ..Init::default() };
         let invitation = self.state.run(&Invite { token, send_email: false }).unwrap();
         let secret = invitation.link.expose().split_once("key=").unwrap().1.into();
@@ -55,7 +55,7 @@ impl Site {
         self
     }
 
-    fn block(&mut self, login: &str) {
+    fn block_user(&mut self, login: &str) {
         let selection = Selection { user: UserParams::login(login), ..Selection::default() };
         self.state.run(&SetActive { selection, active: false }).unwrap();
     }
@@ -68,14 +68,14 @@ impl Site {
         self.state.run(&LostToken { serial: Some(serial.to_owned()), ..LostToken::default() }).unwrap();
     }
 
-    fn move_to(&mut self, realms: &str) {
+    fn move_to_realms(&mut self, realms: &str) {
         self.state
             .run(&SetTokenRealms { serial: Some("H1".to_owned()), realms: Some(realms.to_owned()) })
             .unwrap();
     }
 
     /// Converts a token into a push token with the given pairing state.
-    fn make_push(&mut self, serial: &str, state: &str) {
+    fn make_push_token(&mut self, serial: &str, state: &str) {
         self.state.change_token(serial, |token| {
             (token.token_type, token.active) = (TokenType::Push, state == "active");
             token.info.insert("state".into(), InfoValue::Text(state.into()));
@@ -83,7 +83,7 @@ impl Site {
     }
 }
 
-/// A change to hans's token, and whether the sessions survive it.
+/// A test case: a change to the token of user `hans`, and whether that user's sessions stay valid afterwards.
 type Case = (&'static str, fn(&mut Site), bool);
 
 const CHANGES: [Case; 16] = [
@@ -104,7 +104,7 @@ const CHANGES: [Case; 16] = [
         },
         false,
     ),
-    ("moved", |site| site.move_to("r12"), false),
+    ("moved", |site| site.move_to_realms("r12"), false),
     (
         "new seed",
         |site| drop(site.init(&init("H1", &RFC_SEED.replace('3', "4"), "1234", "hans")).unwrap()),
@@ -113,7 +113,7 @@ const CHANGES: [Case; 16] = [
     (
         "unpaired",
         |site| {
-            site.make_push("H1", "active");
+            site.make_push_token("H1", "active");
             site.state.run(&Unpair { selection: Selection::serial("H1") }).unwrap();
         },
         false,
@@ -121,7 +121,7 @@ const CHANGES: [Case; 16] = [
     ("lost while disabled", |site| site.with_h1_disabled().report_lost("H1"), false),
     ("disabled again", |site| site.with_h1_disabled().set_active("H1", false), false),
     ("removed while disabled", |site| site.with_h1_disabled().remove("H1"), true),
-    ("one more realm", |site| site.move_to("r1,r12"), true),
+    ("one more realm", |site| site.move_to_realms("r1,r12"), true),
     ("the same seed, sealed again", |site| site.enroll("H1", "5678", "hans", ""), true),
     ("unlocked", |site| drop(site.state.run(&Reset { selection: Selection::serial("H1") }).unwrap()), true),
     ("a second token", |site| site.enroll("H2", "1234", "hans", ""), true),
@@ -133,7 +133,8 @@ fn revoking_a_token_ends_the_sessions_of_its_owner_only() {
         let mut site = Site::new();
         site.enable_portal();
         let sessions = [SessionKind::Portal, SessionKind::Userservice].map(|kind| site.sign_in(kind, "hans"));
-        let (other, (link, _)) = (site.sign_in(SessionKind::Portal, "eva"), site.link("hans"));
+        let (other, (link, _)) =
+            (site.sign_in(SessionKind::Portal, "eva"), site.create_enrollment_link("hans"));
         change(&mut site);
         assert_eq!(sessions.map(|session| site.is_valid_session(&session)), [survives; 2], "{name}");
         assert!(site.is_valid_session(&other), "{name}");
@@ -146,7 +147,7 @@ fn blocking_a_user_without_tokens_ends_sessions_links_and_enrollments() {
     let remove = |site: &mut Site| {
         site.state.run(&Remove { user: UserParams::login("eva"), ..Remove::default() }).unwrap();
     };
-    let blocks: [fn(&mut Site); 2] = [|site| site.block("eva"), remove];
+    let blocks: [fn(&mut Site); 2] = [|site| site.block_user("eva"), remove];
     for block in blocks {
         let mut site = Site::new();
         site.enable_portal();
@@ -156,7 +157,7 @@ fn blocking_a_user_without_tokens_ends_sessions_links_and_enrollments() {
         assert!(site.state.last_audit().success);
         assert!(!site.is_valid_session(&session));
 
-        let (link, prepared) = site.link("eva");
+        let (link, prepared) = site.create_enrollment_link("eva");
         let session = site.sign_in(SessionKind::Portal, "eva");
         let pending = site.begin(&session, "totp", None).unwrap();
         block(&mut site);
@@ -165,7 +166,7 @@ fn blocking_a_user_without_tokens_ends_sessions_links_and_enrollments() {
                 && !site.is_valid_session(&link)
                 && site.is_valid_session(&other)
         );
-        assert!(!site.has(&prepared) && !site.has(pending.serial.as_str()));
+        assert!(!site.token_exists(&prepared) && !site.token_exists(pending.serial.as_str()));
     }
 }
 
@@ -185,7 +186,7 @@ cases! {
         let thief = site.verified_session();
         let pending = site.begin(&thief, "totp", None).unwrap();
         site.report_lost("H1");
-        assert!(!site.has(pending.serial.as_str()));
+        assert!(!site.token_exists(pending.serial.as_str()));
     }
 
     revoking_a_pending_token_ends_its_link_but_not_sessions(site) {
@@ -193,7 +194,7 @@ cases! {
         let session = site.sign_in(SessionKind::Portal, "hans");
         let ends: [fn(&mut Site, &str); 3] = [|site, serial| site.set_active(serial, false), Site::report_lost, Site::remove];
         for end in ends {
-            let (link, serial) = site.link("hans");
+            let (link, serial) = site.create_enrollment_link("hans");
             assert!(site.is_valid_session(&link));
             end(&mut site, &serial);
             assert!(!site.is_valid_session(&link) && site.is_valid_session(&session));
@@ -201,9 +202,9 @@ cases! {
     }
 
     blocking_stops_a_pairing_that_is_under_way(site) {
-        site.make_push("H1", "pairing_response_received");
+        site.make_push_token("H1", "pairing_response_received");
         assert!(site.state.token("H1").is_usable());
-        site.block("hans");
+        site.block_user("hans");
         assert!(!site.state.token("H1").is_usable());
         let state = |site: &Site| site.state.token("H1").info["state"].clone();
         assert_ne!(state(&site), InfoValue::Text("unpaired".into()), "no phone can pair");
@@ -259,8 +260,8 @@ cases! {
 
     revoked_cached_logins_stay_invalid(site) {
         site.enable_portal();
-        site.policy(p("auth_cache=1h"));
-        let [first, second] = [O[0], O[1]].map(|otp| format!("1234{otp}"));
+        site.policy(policy_with_action("auth_cache=1h"));
+        let [first, second] = [HOTP_CODES[0], HOTP_CODES[1]].map(|otp| format!("1234{otp}"));
         site.check("hans", &first, true).check("hans", &first, true);
         site.set_active("H1", false);
         site.set_active("H1", true);
@@ -272,10 +273,10 @@ cases! {
     ending_sessions_requires_realm_permission_and_keeps_tokens(site) {
         site.enable_portal();
         let [hans, eva] = ["hans", "eva"].map(|login| site.sign_in(SessionKind::Portal, login));
-        let (link, _) = site.link("hans");
+        let (link, _) = site.create_enrollment_link("hans");
         let end = |user: &str| EndSessions { user: UserParams::login(user) };
-        site.policy(p("disable").scope("admin").user("desk").realm("r1"));
-        site.policy(p("reset").named("other").scope("admin").user("clerk").realm("r1"));
+        site.policy(policy_with_action("disable").scope("admin").user("desk").realm("r1"));
+        site.policy(policy_with_action("reset").named("other").scope("admin").user("clerk").realm("r1"));
         for (administrator, user) in [("clerk", "hans"), ("desk", "hans@r12"), ("desk", "nobody@r2")] {
             let refusal = site.as_admin(administrator).state.run(&end(user)).unwrap_err();
             assert!(matches!(refusal, Refusal::NotAllowed(_)), "{administrator} {user}: {refusal}");

@@ -19,18 +19,18 @@ use tessera_core::token::init::CardPins;
 use tessera_core::user::RealmName;
 
 use super::cases;
-use super::site::{P, Site, init_request, p, typed_request};
+use super::site::{P, Site, init_request, init_request_with_type, policy_with_action};
 use crate::tokens::read_rows;
 
-const SYSTEM: P<'static> = p("*").named("S").scope("system").user("superadmin");
+const SYSTEM_POLICY: P<'static> = policy_with_action("*").named("S").scope("system").user("superadmin");
 
 fn admin(action: &str) -> P<'_> {
-    p(action).named("A").scope("admin")
+    policy_with_action(action).named("A").scope("admin")
 }
 
 impl Site {
     #[track_caller]
-    fn allowed<R: Request>(&mut self, request: &R, allowed: bool) -> &mut Self {
+    fn assert_permission<R: Request>(&mut self, request: &R, allowed: bool) -> &mut Self {
         match self.state.run(request) {
             Err(Refusal::NotAllowed(text)) => assert!(!allowed, "{text}"),
             Err(other) => assert!(allowed, "{other}"),
@@ -53,7 +53,8 @@ fn select_by_user(user: &str, realm: &str) -> Selection {
     Selection { user, ..Selection::default() }
 }
 
-/// H1 belongs to hans (r1, r12), M1 to max (r2, r12), and U1 has no owner or realm.
+/// Creates three tokens: H1 belongs to `hans` (realms r1 and r12), M1 belongs to `max` (realms r2 and r12), and U1 has
+/// no owner or realm.
 fn tokens(site: &mut Site) {
     site.enroll("M1", "1234", "max", "r2");
     site.enroll("U1", "1234", "", "");
@@ -66,52 +67,52 @@ fn listed_serials(site: &mut Site) -> Vec<String> {
 
 cases! {
     without_policies_administrators_may_do_everything(site) {
-        site.as_admin("anybody").allowed(&set_config(), true).allowed(&GetConfig::default(), true);
-        site.allowed(&enable("H1"), true).allowed(&ShowTokens::default(), true);
+        site.as_admin("anybody").assert_permission(&set_config(), true).assert_permission(&GetConfig::default(), true);
+        site.assert_permission(&enable("H1"), true).assert_permission(&ShowTokens::default(), true);
     }
 
     a_system_policy_locks_all_others_out(site) {
-        site.as_admin("superadmin").policy(SYSTEM);
-        site.as_admin("other").allowed(&GetPolicy::default(), false).allowed(&SYSTEM.request(), false);
-        site.allowed(&set_config(), false).allowed(&GetConfig::default(), false).allowed(&GetRealms::default(), false);
-        site.as_admin("superadmin").allowed(&set_config(), true).allowed(&GetConfig::default(), true);
+        site.as_admin("superadmin").policy(SYSTEM_POLICY);
+        site.as_admin("other").assert_permission(&GetPolicy::default(), false).assert_permission(&SYSTEM_POLICY.request(), false);
+        site.assert_permission(&set_config(), false).assert_permission(&GetConfig::default(), false).assert_permission(&GetRealms::default(), false);
+        site.as_admin("superadmin").assert_permission(&set_config(), true).assert_permission(&GetConfig::default(), true);
         site.state.caller.administrator = None;
-        site.allowed(&set_config(), false);
+        site.assert_permission(&set_config(), false);
     }
 
     /// Some clients omit optional fields, which must not lock out administrators.
     system_policy_without_a_client_applies_to_all_clients(site) {
-        site.policy(p("*").named("S").scope("system").user("superadmin").client(""));
-        site.from("10.1.2.3").policy(p("otppin=1")).policy(p("otppin=2"));
+        site.policy(policy_with_action("*").named("S").scope("system").user("superadmin").client(""));
+        site.from("10.1.2.3").policy(policy_with_action("otppin=1")).policy(policy_with_action("otppin=2"));
         site.as_admin("other");
-        assert!(site.set(p("otppin=1")).is_err());
+        assert!(site.set(policy_with_action("otppin=1")).is_err());
     }
 
     read_permission_does_not_grant_write(site) {
-        site.as_admin("superadmin").policy(SYSTEM);
-        site.policy(p("read").named("R").scope("system").user("adminR1"));
-        site.as_admin("adminR1").allowed(&GetPolicy::default(), true).allowed(&SYSTEM.request(), false);
-        site.allowed(&DelPolicy { name: Some("R".into()), enforce: true }, false);
+        site.as_admin("superadmin").policy(SYSTEM_POLICY);
+        site.policy(policy_with_action("read").named("R").scope("system").user("adminR1"));
+        site.as_admin("adminR1").assert_permission(&GetPolicy::default(), true).assert_permission(&SYSTEM_POLICY.request(), false);
+        site.assert_permission(&DelPolicy { name: Some("R".into()), enforce: true }, false);
     }
 
     scopes_are_restricted_independently(site) {
-        site.policy(p("view").named("V").scope("audit").user("admin"));
-        site.as_admin("nimda").allowed(&set_config(), true);
+        site.policy(policy_with_action("view").named("V").scope("audit").user("admin"));
+        site.as_admin("nimda").assert_permission(&set_config(), true);
     }
 
     read_and_write_can_be_granted_to_different_administrators(site) {
-        site.policy(p("read, write").named("B").scope("system").user("admin"));
-        site.as_admin("admin").policy(p("read").named("A").scope("system"));
-        site.allowed(&set_config(), true);
-        site.as_admin("nimda").allowed(&set_config(), false).allowed(&GetConfig::default(), true);
+        site.policy(policy_with_action("read, write").named("B").scope("system").user("admin"));
+        site.as_admin("admin").policy(policy_with_action("read").named("A").scope("system"));
+        site.assert_permission(&set_config(), true);
+        site.as_admin("nimda").assert_permission(&set_config(), false).assert_permission(&GetConfig::default(), true);
     }
 
     permission_applies_only_in_its_time_window(site) {
         site.policy(admin("show"));
         site.policy(admin("enable, disable").named("B").time("! * 0-24 * * * *"));
         let disable = SetActive { selection: Selection::serial("H1"), active: false };
-        site.as_admin("admin").allowed(&ShowTokens::default(), true).allowed(&disable, false);
-        site.policy(admin("enable, disable").named("B").time("* 0-24 * * * *;")).allowed(&disable, true);
+        site.as_admin("admin").assert_permission(&ShowTokens::default(), true).assert_permission(&disable, false);
+        site.policy(admin("enable, disable").named("B").time("* 0-24 * * * *;")).assert_permission(&disable, true);
     }
 
     any_realm_permission_allows_listing_its_tokens(site) {
@@ -122,7 +123,7 @@ cases! {
         site.policy(admin("initHMAC").named("B").realm("r2").user("adminR1"));
         site.as_admin("adminR1");
         assert_eq!(listed_serials(&mut site), ["H1", "M1"]);
-        site.as_admin("other").allowed(&ShowTokens::default(), false);
+        site.as_admin("other").assert_permission(&ShowTokens::default(), false);
     }
 
     tokens_outside_the_realms_of_the_policy_are_hidden(site) {
@@ -140,7 +141,7 @@ cases! {
         for (user, allowed) in [matching.map(|user| (user, true)), others.map(|user| (user, false))].concat() {
             site.state.caller.administrator = None;
             site.state.delete(Key::Policy("S".into()));
-            site.policy(SYSTEM.user(user)).as_admin("admin").allowed(&set_config(), allowed);
+            site.policy(SYSTEM_POLICY.user(user)).as_admin("admin").assert_permission(&set_config(), allowed);
         }
     }
 
@@ -162,10 +163,10 @@ cases! {
             (SetActive { selection: select_by_user("", "r2"), active: true }, true),
             (SetActive { selection: select_by_user("", ""), active: true }, false),
         ] {
-            site.allowed(&request, allowed);
+            site.assert_permission(&request, allowed);
         }
         site.policy_unchecked(admin("*").realm("*").user("admin"));
-        site.allowed(&enable("H1"), true).allowed(&enable("U1"), true);
+        site.assert_permission(&enable("H1"), true).assert_permission(&enable("U1"), true);
     }
 
     /// A policy that names the administrator overrides a wildcard policy.
@@ -173,8 +174,8 @@ cases! {
         tokens(&mut site);
         site.policy(admin("enable").realm("*").user("*"));
         site.policy(admin("enable").named("B").realm("r2").user("admin"));
-        site.as_admin("admin").allowed(&enable("M1"), true).allowed(&enable("H1"), false);
-        site.as_admin("other").allowed(&enable("H1"), true);
+        site.as_admin("admin").assert_permission(&enable("M1"), true).assert_permission(&enable("H1"), false);
+        site.as_admin("other").assert_permission(&enable("H1"), true);
     }
 
     /// Each API call requires its own policy action. An action set to false does not grant permission.
@@ -199,25 +200,25 @@ cases! {
             site.policy_unchecked(admin(action));
             run(&mut site, true);
         };
-        guarded("enable", &mut |site, ok| { site.allowed(&enable("H1"), ok); });
-        guarded("disable", &mut |site, ok| { site.allowed(&disable, ok); });
-        guarded("reset", &mut |site, ok| { site.allowed(&reset, ok); });
-        guarded("resync", &mut |site, ok| { site.allowed(&resync, ok); });
-        guarded("assign", &mut |site, ok| { site.allowed(&assign, ok); });
-        guarded("setOTPPIN", &mut |site, ok| { site.allowed(&set(TokenProperty::Pin(otp())), ok); });
+        guarded("enable", &mut |site, ok| { site.assert_permission(&enable("H1"), ok); });
+        guarded("disable", &mut |site, ok| { site.assert_permission(&disable, ok); });
+        guarded("reset", &mut |site, ok| { site.assert_permission(&reset, ok); });
+        guarded("resync", &mut |site, ok| { site.assert_permission(&resync, ok); });
+        guarded("assign", &mut |site, ok| { site.assert_permission(&assign, ok); });
+        guarded("setOTPPIN", &mut |site, ok| { site.assert_permission(&set(TokenProperty::Pin(otp())), ok); });
         for change in [TokenProperty::OtpLen(6), TokenProperty::Phone("1".into()), TokenProperty::Description("x".into())] {
-            guarded("set", &mut |site, ok| { site.allowed(&set(change.clone()), ok); });
+            guarded("set", &mut |site, ok| { site.assert_permission(&set(change.clone()), ok); });
         }
-        guarded("unassign", &mut |site, ok| { site.allowed(&unassign, ok); });
-        guarded("remove", &mut |site, ok| { site.allowed(&remove, ok); });
-        guarded("userlist", &mut |site, ok| { site.allowed(&UserList::default(), ok); });
-        guarded("initHMAC", &mut |site, ok| { site.allowed(&init_request("N1", "", "eva", ""), ok); });
+        guarded("unassign", &mut |site, ok| { site.assert_permission(&unassign, ok); });
+        guarded("remove", &mut |site, ok| { site.assert_permission(&remove, ok); });
+        guarded("userlist", &mut |site, ok| { site.assert_permission(&UserList::default(), ok); });
+        guarded("initHMAC", &mut |site, ok| { site.assert_permission(&init_request("N1", "", "eva", ""), ok); });
     }
 
     /// Each type with a device PIN has its own permission.
     device_pins_need_a_type_specific_permission(site) {
         for (serial, token_type) in [("M2", "motp"), ("O2", "ocra2")] {
-            let mut request = typed_request(token_type, serial, "1234", "hans");
+            let mut request = init_request_with_type(token_type, serial, "1234", "hans");
             request.device_pin = Some("12".into());
             request.seed.provided = Some(if token_type == "motp" { "0123456789abcdef" } else { crate::tokens::SEED }.into());
             site.init(&request).unwrap();
@@ -228,9 +229,9 @@ cases! {
         for (action, motp, ocra) in
             [("setMOTPPIN", true, false), ("setOCRAPIN", false, true), ("set, setOTPPIN", false, false)]
         {
-            site.policy_unchecked(admin(action)).allowed(&set("M2"), motp).allowed(&set("O2"), ocra);
+            site.policy_unchecked(admin(action)).assert_permission(&set("M2"), motp).assert_permission(&set("O2"), ocra);
         }
-        site.policy_unchecked(admin("setMOTPPIN").realm("r2")).allowed(&set("M2"), false);
+        site.policy_unchecked(admin("setMOTPPIN").realm("r2")).assert_permission(&set("M2"), false);
     }
 
     assigning_requires_permission_for_both_token_and_user(site) {
@@ -242,7 +243,7 @@ cases! {
             [("R1", "max", "r2", false), ("R2", "hans", "r1", false), ("R2", "max", "r2", true)]
         {
             let user = UserParams { user: user.to_owned(), realm: Some(realm.to_owned()), res_conf: None };
-            site.allowed(&Assign { serials: vec![token.to_owned()], user, pin: None }, allowed);
+            site.assert_permission(&Assign { serials: vec![token.to_owned()], user, pin: None }, allowed);
         }
     }
 
@@ -264,23 +265,23 @@ cases! {
             site.policy_unchecked(admin("*").realm(realms).user("admin"));
             let report = site.state.run(&import).unwrap();
             assert_eq!(report.rows[0].outcome == ImportOutcome::Replaced, allowed, "{:?}", report.rows);
-            site.allowed(&init_request("R1", "", "max", "r2"), allowed);
+            site.assert_permission(&init_request("R1", "", "max", "r2"), allowed);
             site.state.change_token("R1", |token| token.realms = vec![RealmName::from("r1"), RealmName::from("r2")]);
-            site.allowed(&assign, allowed);
+            site.assert_permission(&assign, allowed);
         }
     }
 
     unassigned_token_is_enrolled_into_the_granted_realms(site) {
         site.policy(admin("initETNG").realm("r2, nowhere").user("admin"));
         site.as_admin("admin");
-        site.allowed(&init_request("N1", "", "eva", ""), false);
-        site.allowed(&init_request("H1", "", "", ""), false);
-        site.allowed(&init_request("N1", "", "", ""), true);
+        site.assert_permission(&init_request("N1", "", "eva", ""), false);
+        site.assert_permission(&init_request("H1", "", "", ""), false);
+        site.assert_permission(&init_request("N1", "", "", ""), true);
         assert_eq!(site.state.token("N1").realms, [RealmName::from("r2")]);
         let mut totp = init_request("N2", "", "max", "r2");
         totp.token_type = Some("totp".into());
-        site.allowed(&totp, false).allowed(&init_request("N2", "", "max", "r2"), true);
-        site.policy_unchecked(admin("initHMAC").user("other")).allowed(&init_request("N3", "", "", ""), false);
+        site.assert_permission(&totp, false).assert_permission(&init_request("N2", "", "max", "r2"), true);
+        site.policy_unchecked(admin("initHMAC").user("other")).assert_permission(&init_request("N3", "", "", ""), false);
     }
 }
 

@@ -21,18 +21,20 @@ use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use super::cases;
-use super::site::{O, Site, answer, init_request, p, request, typed_request};
+use super::site::{
+    HOTP_CODES, Site, answer, init_request, init_request_with_type, policy_with_action, request,
+};
 use crate::phone::QrPhone;
 use crate::state::TestState;
-use crate::tokens::some;
+use crate::tokens::some_string;
 
 const ALL: &str =
     "enrollTOTP, enrollTAN, setOTPPIN, verify, resync, reset, disable, enable, delete, unassign";
 
 impl Site {
     pub(super) fn allow(&mut self, action: &str) {
-        self.state.set_level(GUARDS_LEVEL);
-        self.policy(p(action).named("self").scope("selfservice"));
+        self.state.set_format_level(GUARDS_LEVEL);
+        self.policy(policy_with_action(action).named("self").scope("selfservice"));
     }
 
     /// Runs a request without an administrator identity.
@@ -72,10 +74,10 @@ impl Site {
             .unwrap()
     }
 
-    /// Signs hans in with password and second factor.
+    /// Signs in as user `hans` with a password and a second factor.
     pub(super) fn verified_session(&mut self) -> SessionCredential {
         let session = self.sign_in(SessionKind::Portal, "hans");
-        assert!(self.verify(&session, VerifyStep::Answer(O[0].into()), "H1").accepted);
+        assert!(self.verify(&session, VerifyStep::Answer(HOTP_CODES[0].into()), "H1").accepted);
         session
     }
 
@@ -98,7 +100,7 @@ impl Site {
     ) -> Result<bool, Refusal> {
         let code = self.code(new.otpauth_url.as_ref().unwrap().expose());
         let step = VerifyStep::Answer(code.as_str().into());
-        let action = VerifyFactor::new(VerifyPurpose::Test, step, some(new.serial.as_str()));
+        let action = VerifyFactor::new(VerifyPurpose::Test, step, some_string(new.serial.as_str()));
         Ok(self.run_action(session, VerifyFactor { pin: pin.map(Into::into), ..action })?.accepted)
     }
 
@@ -120,7 +122,7 @@ impl Site {
         self.state.now = self.state.now.plus_seconds(seconds);
     }
 
-    pub(super) fn has(&self, serial: &str) -> bool {
+    pub(super) fn token_exists(&self, serial: &str) -> bool {
         self.state.record(&Key::Token(serial.into())).is_some()
     }
 
@@ -149,7 +151,7 @@ cases! {
             assert_eq!(site.begin(&session, "totp", None), Err(Refusal::StaleFactor));
         };
         refuses(&mut site);
-        assert!(site.verify(&session, VerifyStep::Answer(O[0].into()), "H1").accepted);
+        assert!(site.verify(&session, VerifyStep::Answer(HOTP_CODES[0].into()), "H1").accepted);
         site.wait(300);
         assert_eq!(site.change(&session, Change::Reset), Ok(true));
         site.wait(1);
@@ -177,7 +179,7 @@ cases! {
         let session = site.sign_in(SessionKind::Userservice, "hans");
         assert!(matches!(site.change(&session, Change::Reset), Err(Refusal::NotAllowed(_))));
         site.allow("reset");
-        site.policy(p("history").scope("selfservice").user("hans"));
+        site.policy(policy_with_action("history").scope("selfservice").user("hans"));
         assert_eq!(site.run_action(&session, ShowAccount).unwrap().advertised_actions, ["history"]);
         assert_eq!(site.change(&session, Change::Reset), Ok(true));
     }
@@ -193,9 +195,9 @@ cases! {
         site.wait(1);
         assert!(is_over(&mut site, &session));
         let session = site.sign_in(SessionKind::Portal, "hans");
-        site.state.unavailable.insert(TestState::spec("res1"));
+        site.state.unavailable_resolvers.insert(TestState::spec("res1"));
         assert!(!is_over(&mut site, &session), "a resolver outage does not end the session");
-        site.state.unavailable.clear();
+        site.state.unavailable_resolvers.clear();
         site.state.directory.clear();
         site.state.add_user("res1", "hans", "a-namesake");
         assert!(is_over(&mut site, &session));
@@ -218,8 +220,8 @@ cases! {
 
     replacement_inherits_the_pin_and_takes_over_on_its_first_code(site) {
         site.allow(ALL);
-        site.provider("email", "mail");
-        site.policy(p("maxtoken=1, tokencount=1, otp_pin_encrypt=1").scope("enrollment"));
+        site.add_provider("email", "mail");
+        site.policy(policy_with_action("maxtoken=1, tokencount=1, otp_pin_encrypt=1").scope("enrollment"));
         site.enroll("H1", "4711", "hans", "");
         let session = site.verified_session();
         assert!(matches!(site.begin(&session, "totp", None), Err(Refusal::TooManyTokens(_))));
@@ -228,7 +230,7 @@ cases! {
         assert_eq!(site.finish(&session, &EnrolledToken { serial: new.serial.clone(), ..abandoned }, None), Ok(false));
         let other = site.sign_in(SessionKind::Portal, "hans");
         assert!(matches!(site.finish(&other, &new, None), Err(Refusal::UnknownSerial(_))));
-        site.check("hans", &format!("4711{}", O[1]), true);
+        site.check("hans", &format!("4711{}", HOTP_CODES[1]), true);
         assert!(site.notices().is_empty() && !site.state.token(new.serial.as_str()).active);
         assert_eq!(site.finish(&session, &new, None), Ok(true));
         assert_eq!(site.run_action(&session, ShowAccount).unwrap().tokens.len(), 1);
@@ -239,7 +241,7 @@ cases! {
 
     first_token_needs_a_pin_if_logins_use_one(site) {
         site.allow(ALL);
-        site.policy(p("otppin=1").user("max"));
+        site.policy(policy_with_action("otppin=1").user("max"));
         let session = site.sign_in(SessionKind::Portal, "eva");
         let new = site.begin(&session, "totp", None).unwrap();
         assert!(matches!(site.finish(&session, &new, None), Err(Refusal::InvalidPin(_))));
@@ -263,7 +265,7 @@ cases! {
 
     owner_is_notified_once_per_change(site) {
         site.allow(ALL);
-        site.provider("email", "mail");
+        site.add_provider("email", "mail");
         let session = site.verified_session();
         for (change, subjects) in [
             (Change::Block, &["A login method was blocked"][..]),
@@ -282,20 +284,20 @@ cases! {
     resync_unlocks_a_token_during_sign_in(site) {
         site.allow(&format!("{ALL}, mfa_login"));
         let session = site.sign_in(SessionKind::Portal, "hans");
-        for code in ["000000"; 10].into_iter().chain([O[0]]) {
+        for code in ["000000"; 10].into_iter().chain([HOTP_CODES[0]]) {
             assert!(!site.verify(&session, VerifyStep::Answer(code.into()), "H1").accepted);
         }
         assert_eq!(site.change(&session, Change::Reset), Err(Refusal::NoSession));
-        assert_eq!(site.change(&session, Change::ResyncAny(O[1].into(), O[3].into())), Ok(false));
-        assert_eq!(site.change(&session, Change::ResyncAny(O[1].into(), O[2].into())), Ok(true));
+        assert_eq!(site.change(&session, Change::ResyncAnyToken(HOTP_CODES[1].into(), HOTP_CODES[3].into())), Ok(false));
+        assert_eq!(site.change(&session, Change::ResyncAnyToken(HOTP_CODES[1].into(), HOTP_CODES[2].into())), Ok(true));
         assert_eq!(site.change(&session, Change::Block), Err(Refusal::NoSession));
-        assert!(site.verify(&session, VerifyStep::Answer(O[3].into()), "H1").new_session.is_some());
+        assert!(site.verify(&session, VerifyStep::Answer(HOTP_CODES[3].into()), "H1").new_session.is_some());
     }
 
     /// The second request reuses the SMS code that was sent for the first request.
     answer_to_another_login_does_not_complete_the_sign_in(site) {
         site.allow("mfa_login");
-        site.provider("sms", "gateway");
+        site.add_provider("sms", "gateway");
         let sms = Init { token_type: Some("sms".into()), phone: Some("+49".into()), ..init_request("S1", "5678", "hans", "") };
         site.init(&sms).unwrap();
         let transaction = site.challenge(&request("hans", "5678"));
@@ -304,13 +306,13 @@ cases! {
         assert_ne!(asked.transaction_id().as_str(), transaction);
         let code = site.state.messages[0].content.otp.expose().to_owned();
         assert!(site.state.run(&answer("hans", &code, &transaction)).unwrap().accepted);
-        assert!(!site.verify(&session, VerifyStep::Collect, "S1").accepted);
+        assert!(!site.verify(&session, VerifyStep::CollectPhoneResponse, "S1").accepted);
     }
 
     paired_but_inactive_phone_is_not_a_second_factor(site) {
         site.allow(&format!("{ALL}, activate_QRToken"));
-        site.policy(p("qrtoken_pairing_callback_sms=+491, qrtoken_challenge_callback_sms=+491"));
-        let enrolled = site.state.run(&typed_request("qr", "Q1", "1", "hans")).unwrap();
+        site.policy(policy_with_action("qrtoken_pairing_callback_sms=+491, qrtoken_challenge_callback_sms=+491"));
+        let enrolled = site.state.run(&init_request_with_type("qr", "Q1", "1", "hans")).unwrap();
         let (_, EnrollmentDetail::Text(url)) = &enrolled.detail[0] else { panic!() };
         site.state.run(&Pair { response: Some(QrPhone([1; 32]).pair(url.expose())) }).unwrap();
         let session = site.sign_in(SessionKind::Portal, "hans");

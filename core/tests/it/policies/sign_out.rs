@@ -16,7 +16,7 @@ use super::site::Site;
 
 impl Site {
     /// Makes hans and eva administrators.
-    fn with_administrators(&mut self) {
+    fn add_administrators(&mut self) {
         self.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL));
         self.state.add_realm("linotp_admins", &["res1"]);
     }
@@ -41,7 +41,7 @@ impl Site {
 
 cases! {
     revocation_ends_only_earlier_sessions(site) {
-        site.with_administrators();
+        site.add_administrators();
         let (hans, eva) = (site.admin_session("hans", "1"), site.admin_session("eva", "2"));
         site.set_active("H1", false);
         // The next sign-in goes to a node whose clock is behind.
@@ -53,7 +53,7 @@ cases! {
     }
 
     sign_out_spares_only_the_requesting_session(site) {
-        site.with_administrators();
+        site.add_administrators();
         let (own, other) = (site.admin_session("hans", "1"), site.admin_session("hans", "2"));
         site.state.caller.session = Some(own.clone());
         site.set_active("H1", false);
@@ -68,7 +68,7 @@ cases! {
     }
 
     bulk_change_uses_a_resolver_wide_sign_out(site) {
-        site.with_administrators();
+        site.add_administrators();
         let (own, eva) = (site.admin_session("hans", "1"), site.admin_session("eva", "2"));
         let token = site.state.token("H1");
         for number in 0..1001 {
@@ -85,13 +85,13 @@ cases! {
         site.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL));
         let key = Key::SignedOut(site.state.token("H1").owner.as_ref().unwrap().key_text());
         site.set_active("H1", false);
-        site.with_administrators();
+        site.add_administrators();
         site.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL - 1));
         assert_eq!(site.admin_session("hans", "1").started_at, site.state.now);
         site.set_active("H1", false);
         assert!(site.state.run(&EndSessions { user: UserParams::login("hans@linotp_admins") }).is_err());
         assert!(site.state.record(&key).is_none());
-        site.with_administrators();
+        site.add_administrators();
         site.set_active("H1", false);
         assert!(site.state.record(&key).is_some());
     }

@@ -15,11 +15,11 @@ use tessera_core::token::init::Init;
 use tessera_core::user::{AdminLogin, ResolverName};
 
 use crate::state::TestState;
-use crate::tokens::{RFC_SEED, add_provider, init, serial_request, some};
+use crate::tokens::{RFC_SEED, add_provider, init, serial_request, some_string};
 pub(super) use crate::tokens::{answer_request as answer, check_request as request};
 
 /// The OTPs of H1 (RFC 4226 appendix D, then `oathtool -c 10 -w 1`).
-pub(super) const O: [&str; 12] = [
+pub(super) const HOTP_CODES: [&str; 12] = [
     "755224", "287082", "359152", "969429", "338314", "254676", "287922", "162583", "399871", "520489",
     "403154", "481090",
 ];
@@ -38,7 +38,7 @@ pub(crate) struct P<'a> {
 }
 
 /// Returns an active `authentication` policy named `P` that applies to all users.
-pub(crate) const fn p(action: &str) -> P<'_> {
+pub(crate) const fn policy_with_action(action: &str) -> P<'_> {
     P {
         name: "P",
         scope: "authentication",
@@ -82,14 +82,14 @@ impl<'a> P<'a> {
 
     pub(crate) fn request(self) -> SetPolicy {
         SetPolicy {
-            name: some(self.name),
-            action: some(self.action),
-            scope: some(self.scope),
-            realm: some(self.realm),
-            user: some(self.user),
-            client: some(self.client),
-            time: some(self.time),
-            active: some(self.active),
+            name: some_string(self.name),
+            action: some_string(self.action),
+            scope: some_string(self.scope),
+            realm: some_string(self.realm),
+            user: some_string(self.user),
+            client: some_string(self.client),
+            time: some_string(self.time),
+            active: some_string(self.active),
             enforce: false,
         }
     }
@@ -107,7 +107,7 @@ impl Site {
         state.add_realm("r2", &["res2"]);
         state.add_realm("r12", &["res1", "res2"]);
         state.set("DefaultRealm", "r1");
-        state.set_level(GUARDS_LEVEL);
+        state.set_format_level(GUARDS_LEVEL);
         state.set("policy_action_validation", "True");
         state.caller.client = "127.0.0.1".to_owned();
         let mut site = Self { state };
@@ -161,7 +161,7 @@ impl Site {
     }
 
     #[track_caller]
-    pub(super) fn provider(&mut self, channel: &str, name: &str) {
+    pub(super) fn add_provider(&mut self, channel: &str, name: &str) {
         add_provider(&mut self.state, channel, name);
     }
 
@@ -248,16 +248,16 @@ pub(super) fn init_request(serial: &str, pin: &str, user: &str, realm: &str) -> 
 }
 
 /// Returns an active `enrollment` policy named `E` that applies to all users.
-pub(super) const fn e(action: &str) -> P<'_> {
-    p(action).named("E").scope("enrollment")
+pub(super) const fn enrollment_policy(action: &str) -> P<'_> {
+    policy_with_action(action).named("E").scope("enrollment")
 }
 
 /// Returns what hans types to log in with H1 at this counter.
 pub(super) fn pin_and_otp(counter: usize) -> String {
-    format!("1234{}", O[counter])
+    format!("1234{}", HOTP_CODES[counter])
 }
 
 /// Builds an enrollment request for this token type, in the default realm.
-pub(super) fn typed_request(token_type: &str, serial: &str, pin: &str, user: &str) -> Init {
-    Init { token_type: some(token_type), ..init_request(serial, pin, user, "") }
+pub(super) fn init_request_with_type(token_type: &str, serial: &str, pin: &str, user: &str) -> Init {
+    Init { token_type: some_string(token_type), ..init_request(serial, pin, user, "") }
 }

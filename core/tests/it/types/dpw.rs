@@ -9,7 +9,7 @@ use tessera_core::record::TokenType;
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{assert_locks, enroll_err, init_for, login};
+use super::{assert_locks_after_failures, enroll_err, init_for, login};
 use crate::state::TestState;
 use crate::tokens::enroll;
 
@@ -43,8 +43,8 @@ fn daily_password_is_valid_all_day() {
 }
 
 #[test]
-fn wrong_values_lock_the_token() {
-    assert_locks(&mut state(), "pin427700", "pin427701");
+fn wrong_passwords_lock_the_token() {
+    assert_locks_after_failures(&mut state(), "pin427700", "pin427701");
 }
 
 #[test]

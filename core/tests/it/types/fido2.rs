@@ -16,7 +16,7 @@ use crate::tokens::{add_policy, answer_is_accepted, check_request, run, seedless
 /// Returns the standard test state with a relying party id configured.
 pub(super) fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_level(GUARDS_LEVEL);
+    state.set_format_level(GUARDS_LEVEL);
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=example.org", "*");
     state
 }
@@ -128,7 +128,7 @@ fn clone_detection_tolerates_reordered_responses() {
     state.now = state.now.plus_seconds(5);
     assert!(!log_in(&mut state, &mut device));
     assert!(state.token("F1").active);
-    // A clone continues from an earlier counter value.
+    // Simulate a cloned authenticator, which continues from an earlier counter value.
     device.counter = last_counter - 1;
     assert!(!log_in(&mut state, &mut device));
     assert!(!state.token("F1").active);
@@ -180,12 +180,12 @@ fn second_step_preserves_owner_realms_and_pin() {
 #[test]
 fn errors_name_the_missing_prerequisite() {
     let mut state = TestState::with_users();
-    state.set_level(3);
+    state.set_format_level(3);
     let refused = |state: &mut TestState, request: &Init| state.run(request).unwrap_err();
     assert!(
         refused(&mut state, &request("F1", None)).to_string().contains("once all nodes run this version")
     );
-    state.set_level(GUARDS_LEVEL);
+    state.set_format_level(GUARDS_LEVEL);
     assert_eq!(refused(&mut state, &request("F1", None)), Refusal::NoRelyingParty);
     add_policy(&mut state, "rp", "enrollment", "fido2_rp_id=192.0.2.1", "*");
     assert!(refused(&mut state, &request("F1", None)).to_string().contains("192.0.2.1"));

@@ -5,7 +5,7 @@ use crate::authenticator::Authenticator;
 use crate::state::TestState;
 use crate::tokens::add_policy;
 
-const OTP: &str = "https://otp.example.org";
+const OTP_SERVER_ORIGIN: &str = "https://otp.example.org";
 const WIKI_ORIGIN: &str = "https://wiki.example.org";
 
 fn strict_state() -> TestState {
@@ -28,7 +28,7 @@ fn register(state: &mut TestState, origin: &str) -> Option<Authenticator> {
 
 /// Logs in with and without a user name at each origin.
 #[track_caller]
-fn expect(state: &mut TestState, device: &mut Authenticator, cases: &[(&str, bool)]) {
+fn assert_origin_results(state: &mut TestState, device: &mut Authenticator, cases: &[(&str, bool)]) {
     for (origin, accepted) in cases {
         (*origin).clone_into(&mut device.origin);
         state.change_usage("F1", |usage| usage.fail_count = 0);
@@ -45,11 +45,15 @@ fn expect(state: &mut TestState, device: &mut Authenticator, cases: &[(&str, boo
 fn passkey_defaults_to_its_registration_origin() {
     let mut state = strict_state();
     set_origins(&mut state, "https://portal.example.net");
-    let mut device = register(&mut state, OTP).unwrap();
+    let mut device = register(&mut state, OTP_SERVER_ORIGIN).unwrap();
     let others = [("https://otp.example.org:8443", false), ("https://a.otp.example.org", false)];
-    expect(&mut state, &mut device, &[(OTP, true), (WIKI_ORIGIN, false), ("https://example.org", true)]);
-    expect(&mut state, &mut device, &others);
-    expect(
+    assert_origin_results(
+        &mut state,
+        &mut device,
+        &[(OTP_SERVER_ORIGIN, true), (WIKI_ORIGIN, false), ("https://example.org", true)],
+    );
+    assert_origin_results(&mut state, &mut device, &others);
+    assert_origin_results(
         &mut state,
         &mut device,
         &[("https://portal.example.net", true), ("https://example.org:8443", false)],
@@ -64,12 +68,16 @@ fn configured_origins_replace_the_default() {
         let mut state = strict_state();
         let mut device = register(&mut state, WIKI_ORIGIN).unwrap();
         name(&mut state);
-        expect(&mut state, &mut device, &[(OTP, true), (WIKI_ORIGIN, false), ("https://example.org", true)]);
+        assert_origin_results(
+            &mut state,
+            &mut device,
+            &[(OTP_SERVER_ORIGIN, true), (WIKI_ORIGIN, false), ("https://example.org", true)],
+        );
 
         let mut state = strict_state();
         name(&mut state);
         assert!(register(&mut state, WIKI_ORIGIN).is_none());
-        assert!(register(&mut state, OTP).is_some());
+        assert!(register(&mut state, OTP_SERVER_ORIGIN).is_some());
     }
 }
 
@@ -79,22 +87,26 @@ fn other_origin_is_accepted_only_while_configured() {
     set_origins(&mut state, "https://portal.example.net");
     let mut device = register(&mut state, "https://portal.example.net").unwrap();
     set_origins(&mut state, "https://other.example.net");
-    expect(&mut state, &mut device, &[("https://portal.example.net", false), (WIKI_ORIGIN, false)]);
+    assert_origin_results(
+        &mut state,
+        &mut device,
+        &[("https://portal.example.net", false), (WIKI_ORIGIN, false)],
+    );
 }
 
 #[test]
-fn an_upgraded_cluster_accepts_subdomains_until_the_setting_is_on() {
+fn an_upgraded_cluster_accepts_subdomains_until_configured_not_to() {
     let mut state = state();
-    let mut device = register(&mut state, OTP).unwrap();
-    expect(&mut state, &mut device, &[(WIKI_ORIGIN, true)]);
+    let mut device = register(&mut state, OTP_SERVER_ORIGIN).unwrap();
+    assert_origin_results(&mut state, &mut device, &[(WIKI_ORIGIN, true)]);
     state.set("security.passkey_origins", "True");
-    expect(&mut state, &mut device, &[(WIKI_ORIGIN, false), (OTP, true)]);
+    assert_origin_results(&mut state, &mut device, &[(WIKI_ORIGIN, false), (OTP_SERVER_ORIGIN, true)]);
 }
 
 #[test]
 fn bare_host_name_from_windows_is_accepted() {
     for mut state in [state(), strict_state()] {
-        set_origins(&mut state, OTP);
+        set_origins(&mut state, OTP_SERVER_ORIGIN);
         let foreign = [
             "",
             "null",
@@ -112,15 +124,19 @@ fn bare_host_name_from_windows_is_accepted() {
             assert!(register(&mut state, origin).is_none(), "{origin}");
         }
         let mut device = register(&mut state, "example.org").unwrap();
-        expect(&mut state, &mut device, &[("LAPTOP-7", true), ("BÜRO_2", true), (OTP, true)]);
-        expect(&mut state, &mut device, &foreign.map(|origin| (origin, false)));
+        assert_origin_results(
+            &mut state,
+            &mut device,
+            &[("LAPTOP-7", true), ("BÜRO_2", true), (OTP_SERVER_ORIGIN, true)],
+        );
+        assert_origin_results(&mut state, &mut device, &foreign.map(|origin| (origin, false)));
     }
 }
 
 #[test]
 fn authenticator_allowlist_applies_to_usernameless_logins() {
     let mut state = state();
-    let mut device = register(&mut state, OTP).unwrap();
+    let mut device = register(&mut state, OTP_SERVER_ORIGIN).unwrap();
     for (model, accepted) in [("x", false), ("07070707-0707-0707-0707-070707070707", true)] {
         add_policy(&mut state, "m", "authorization", &format!("fido2_allowed_authenticators={model}"), "*");
         assert_eq!(log_in_usernameless(&mut state, &mut device).1.verdict.accepted, accepted);

@@ -10,16 +10,16 @@ use tessera_core::token::init::{Init, OcraParams, SeedSource};
 
 use super::{enroll_err, init_for, login};
 use crate::state::TestState;
-use crate::tokens::{OTPS, SEED, answer_request, check, check_request, enroll, init, run, with_token};
+use crate::tokens::{OTPS, SEED, answer_request, check, check_request, enroll, init, run, state_with_token};
 
-fn forward(target: &str) -> Init {
+fn forward_token_request(target: &str) -> Init {
     Init { seed: SeedSource::default(), forward_serial: Some(target.to_owned()), ..init_for("forward", "") }
 }
 
 /// Alice's token `A` forwards to bob's token `B`.
 fn state() -> TestState {
-    let mut state = with_token(&Init { otplen: Some(6), ..init("B", SEED, "bob-pin", "bob") });
-    let enrolled = enroll(&mut state, &forward("B"));
+    let mut state = state_with_token(&Init { otplen: Some(6), ..init("B", SEED, "bob-pin", "bob") });
+    let enrolled = enroll(&mut state, &forward_token_request("B"));
     assert_eq!((enrolled.seed_text, enrolled.otpauth_url), (None, None));
     assert_eq!(state.token("A").token_type, TokenType::Forward);
     state
@@ -65,8 +65,8 @@ fn failures_are_forwarded_and_cleared() {
 /// If one login checks both tokens, updating the target must not overwrite the change made via the forward token.
 #[test]
 fn target_counter_is_kept_when_both_tokens_are_checked() {
-    let mut state = with_token(&init("B", SEED, "other", "alice"));
-    enroll(&mut state, &forward("B"));
+    let mut state = state_with_token(&init("B", SEED, "other", "alice"));
+    enroll(&mut state, &forward_token_request("B"));
     state.change_usage("B", |usage| usage.fail_count = 3);
     login(&mut state, &otp(0), true);
     assert_eq!((state.usage("B").next_counter, state.usage("B").fail_count), (1, 0));
@@ -78,10 +78,10 @@ fn target_counter_is_kept_when_both_tokens_are_checked() {
 #[test]
 fn target_must_exist_and_not_be_a_forward_token() {
     let mut state = state();
-    assert_eq!(enroll_err(&forward("")), Refusal::MissingParameter("forward.serial"));
-    assert!(matches!(enroll_err(&forward("B")), Refusal::InvalidParameter { .. }));
+    assert_eq!(enroll_err(&forward_token_request("")), Refusal::MissingParameter("forward.serial"));
+    assert!(matches!(enroll_err(&forward_token_request("B")), Refusal::InvalidParameter { .. }));
     for target in ["A", "b"] {
-        let request = Init { serial: Some("C".to_owned()), ..forward(target) };
+        let request = Init { serial: Some("C".to_owned()), ..forward_token_request(target) };
         assert!(matches!(state.run(&request), Err(Refusal::InvalidParameter { .. })), "{target}");
     }
     state.delete(Key::Token("B".into()));
@@ -94,13 +94,13 @@ fn target_must_exist_and_not_be_a_forward_token() {
 fn target_challenge_is_issued_and_answered() {
     const SUITE: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
     let ocra = OcraParams { suite: Some(SUITE.to_owned()), ..OcraParams::default() };
-    let mut state = with_token(&Init {
+    let mut state = state_with_token(&Init {
         token_type: Some("ocra2".to_owned()),
         ocra,
         description: Some("blue".to_owned()),
         ..init("B", "3132333435363738393031323334353637383930", "bob-pin", "bob")
     });
-    enroll(&mut state, &forward("B"));
+    enroll(&mut state, &forward_token_request("B"));
     for counter in 0..2 {
         let options = [("data".to_owned(), "12345678".to_owned())].into();
         let verdict = run(&mut state, &Check { options, ..check_request("alice", "pin") });

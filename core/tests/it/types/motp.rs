@@ -9,9 +9,9 @@ use tessera_core::secret::{Purpose, SecretText};
 use tessera_core::time::UnixMillis;
 use tessera_core::token::init::{CardPins, Init, SeedSource};
 
-use super::{assert_locks, enroll_err, init_for, login};
+use super::{assert_locks_after_failures, enroll_err, init_for, login};
 use crate::state::TestState;
-use crate::tokens::{enroll, with_token};
+use crate::tokens::{enroll, state_with_token};
 
 const SEED: &str = "0123456789abcdef";
 
@@ -19,9 +19,9 @@ fn motp() -> Init {
     Init { device_pin: Some(SecretText::from("6666")), ..init_for("motp", SEED) }
 }
 
-/// Returns a state whose clock is `offset` slots from slot 129612120.
+/// Returns a test state whose clock is set to mOTP time slot 129612120 plus `offset`.
 fn state_at(offset: i64) -> TestState {
-    let mut state = with_token(&motp());
+    let mut state = state_with_token(&motp());
     state.now = UnixMillis::from_seconds(129_612_120_u64.saturating_add_signed(offset) * 10 + 9);
     state
 }
@@ -40,7 +40,8 @@ fn otp_is_accepted_once_per_time_slot() {
     }
 }
 
-/// The window is twice the count window of 10, in slots of 10 seconds.
+/// The window extends 20 time slots (twice the default count window of 10) from the current time. Each slot is 10
+/// seconds long.
 #[test]
 fn window_reaches_twenty_slots_back_and_nineteen_ahead() {
     for (offset, accepted) in [(20, true), (21, false), (-19, true), (-20, false)] {
@@ -49,8 +50,8 @@ fn window_reaches_twenty_slots_back_and_nineteen_ahead() {
 }
 
 #[test]
-fn wrong_values_lock_the_token() {
-    assert_locks(&mut state_at(0), "pin000000", "pin6ed4e4");
+fn wrong_otps_lock_the_token() {
+    assert_locks_after_failures(&mut state_at(0), "pin000000", "pin6ed4e4");
 }
 
 #[test]
@@ -98,10 +99,10 @@ fn uri_encodes_the_seed_as_text() {
 
 /// Aegis hashes the hex encoding of the URI's secret, so its SEED is `30313233343536373839616263646566`.
 #[test]
-fn first_otp_settles_the_seed_encoding() {
+fn first_otp_determines_the_seed_encoding() {
     let (plain, aegis) = (["pin6ed4e4", "pin502a59"], ["pin5d9560", "pinc98340"]);
     let mut state = state_at(0);
-    state.set_level(GUARDS_LEVEL);
+    state.set_format_level(GUARDS_LEVEL);
     for (own, other) in [(aegis, plain), (plain, aegis)] {
         enroll(&mut state, &motp());
         login(&mut state, own[0], true);

@@ -18,12 +18,12 @@ use tessera_core::token::init::{EnrollmentDetail, Init, OcraParams, SeedSource};
 
 use super::{enroll_err, init_for};
 use crate::state::TestState;
-use crate::tokens::{check_request, enroll, run, transaction_request, with_token};
+use crate::tokens::{check_request, enroll, run, state_with_token, transaction_request};
 
 const KEY: &[u8] = b"12345678901234567890";
 const SEED_HEX: &str = "3132333435363738393031323334353637383930";
 const QN08: &str = "OCRA-1:HOTP-SHA1-6:QN08";
-const COUNTER: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
+const COUNTER_SUITE: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";
 const TIME_SUITE: &str = "OCRA-1:HOTP-SHA512-8:QA10-T1M";
 
 fn ocra2(suite: &str) -> Init {
@@ -32,7 +32,7 @@ fn ocra2(suite: &str) -> Init {
 }
 
 fn state(suite: &str) -> TestState {
-    let state = with_token(&ocra2(suite));
+    let state = state_with_token(&ocra2(suite));
     assert_eq!(state.token("A").token_type, TokenType::Ocra2);
     state
 }
@@ -84,7 +84,7 @@ fn answer(state: &mut TestState, transaction: &str, pass: &str) -> bool {
 }
 
 #[test]
-fn challenge_is_answered_once() {
+fn challenge_can_be_answered_only_once() {
     let mut state = state(QN08);
     assert_eq!(state.token("A").digits, 6);
     let token = trigger(&mut state, &[("data", "12345678")]);
@@ -192,18 +192,18 @@ fn wrong_answers_invalidate_the_challenge() {
 
 #[test]
 fn counter_advances_and_older_responses_are_rejected() {
-    let mut state = state(COUNTER);
+    let mut state = state(COUNTER_SUITE);
     let ask = |state: &mut TestState| {
         let token = trigger(state, &[("data", "12345678")]);
         token.transaction_id.as_str().to_owned()
     };
     // The device generated three responses that never reached the server.
     let transaction = ask(&mut state);
-    assert!(answer(&mut state, &transaction, &answer_to(COUNTER, "12345678", 3)));
+    assert!(answer(&mut state, &transaction, &answer_to(COUNTER_SUITE, "12345678", 3)));
     assert_eq!(state.usage("A").next_counter, 4);
     for (counter, accepted) in [(3, false), (0, false), (14, false), (13, true)] {
         let transaction = ask(&mut state);
-        let otp = answer_to(COUNTER, "12345678", counter);
+        let otp = answer_to(COUNTER_SUITE, "12345678", counter);
         assert_eq!(answer(&mut state, &transaction, &otp), accepted, "{counter}");
     }
     assert_eq!(state.usage("A").next_counter, 14);
@@ -216,11 +216,11 @@ fn client_supplied_challenge_cannot_be_replayed() {
         let options = options(&[("challenge", "12345678")]);
         run(state, &Check { options, ..check_request("alice", &format!("pin{otp}")) }).accepted
     };
-    let mut counted = state(COUNTER);
-    let right = answer_to(COUNTER, "12345678", 0);
+    let mut counted = state(COUNTER_SUITE);
+    let right = answer_to(COUNTER_SUITE, "12345678", 0);
     assert!(log_in(&mut counted, &right));
     assert!(!log_in(&mut counted, &right));
-    assert!(log_in(&mut counted, &answer_to(COUNTER, "12345678", 1)));
+    assert!(log_in(&mut counted, &answer_to(COUNTER_SUITE, "12345678", 1)));
     assert!(!log_in(&mut state(QN08), &answer_to(QN08, "12345678", 0)));
 }
 
@@ -251,7 +251,7 @@ fn time_step_must_be_within_the_window() {
 fn response_depends_on_pin_and_session() {
     let suite = "OCRA-1:HOTP-SHA256-8:QA08-PSHA1-S064";
     let device_pin = Some(SecretText::from("1234"));
-    let mut state = with_token(&Init { device_pin, ..ocra2(suite) });
+    let mut state = state_with_token(&Init { device_pin, ..ocra2(suite) });
     let pairs = [("data", "SIG10000"), ("ocra_session", "session-1")];
     let input = Input { question: "SIG10000", pin: b"1234", session: "session-1", ..Input::default() };
     for wrong in [Input { pin: b"1235", ..input }, Input { session: "session-2", ..input }] {
@@ -271,7 +271,7 @@ fn response_depends_on_pin_and_session() {
 #[test]
 fn manual_resync_needs_two_challenges() {
     let otps = |first: u64, second: u64| {
-        (answer_to(COUNTER, "11111111", first), answer_to(COUNTER, "22222222", second))
+        (answer_to(COUNTER_SUITE, "11111111", first), answer_to(COUNTER_SUITE, "22222222", second))
     };
     let request = |(otp1, otp2): (String, String), challenges: Option<(&str, &str)>| Resync {
         selection: Selection::serial("A"),
@@ -279,7 +279,7 @@ fn manual_resync_needs_two_challenges() {
         otp2: SecretText::new(otp2),
         challenges: challenges.map(|(first, second)| (first.to_owned(), second.to_owned())),
     };
-    let mut state = state(COUNTER);
+    let mut state = state(COUNTER_SUITE);
     let named = Some(("11111111", "22222222"));
     assert_eq!(state.run(&request(otps(500, 501), None)), Ok(false), "no challenge");
     assert_eq!(state.run(&request(otps(500, 502), named)), Ok(false));
@@ -294,11 +294,11 @@ fn manual_resync_needs_two_challenges() {
 
 #[test]
 fn automatic_resync_needs_two_answers_in_a_row() {
-    let mut state = state(COUNTER);
+    let mut state = state(COUNTER_SUITE);
     state.set("AutoResync", "True");
     let ask = |state: &mut TestState, counter| {
         let token = trigger(state, &[("data", "12345678")]);
-        answer(state, token.transaction_id.as_str(), &answer_to(COUNTER, "12345678", counter))
+        answer(state, token.transaction_id.as_str(), &answer_to(COUNTER_SUITE, "12345678", counter))
     };
     assert!(!ask(&mut state, 100));
     assert!(!ask(&mut state, 102));
@@ -340,7 +340,7 @@ fn app_key(secret: &str, nonce: &str) -> Vec<u8> {
     pbkdf2::with_sha256(&password, &nonce[56..], 10_000, 32).to_vec()
 }
 
-const CODE: &str = "GEZDGNBVGY3TQOJQ01";
+const ACTIVATION_CODE: &str = "GEZDGNBVGY3TQOJQ01";
 
 #[test]
 fn rollout_completes_when_its_challenge_is_answered() {
@@ -353,7 +353,7 @@ fn rollout_completes_when_its_challenge_is_answered() {
     assert_eq!(state.token("A").info.get("rollout"), Some(&InfoValue::Text("1".into())));
     assert!(!format!("{:?}", state.token("A").info).contains(secret.as_str()), "sealed");
 
-    let active = enroll_detail(&mut state, &activation_init(CODE));
+    let active = enroll_detail(&mut state, &activation_init(ACTIVATION_CODE));
     assert!(state.token("A").active);
     let (nonce, transaction) = (&active["nonce"], &active["transactionid"]);
     let challenge = &active["challenge"];
@@ -372,7 +372,7 @@ fn rollout_completes_when_its_challenge_is_answered() {
     let info = &state.token("A").info;
     assert!(["rollout", "sharedSecret", "nonce"].iter().all(|key| !info.contains_key(*key)), "{info:?}");
     assert!(
-        state.run(&Init { serial: Some("A".to_owned()), ..activation_init(CODE) }).is_err(),
+        state.run(&Init { serial: Some("A".to_owned()), ..activation_init(ACTIVATION_CODE) }).is_err(),
         "the rollout is already complete"
     );
 }
@@ -389,7 +389,7 @@ fn caller_can_supply_the_shared_secret() {
     };
     let mut state = TestState::with_users();
     assert_eq!(enroll_detail(&mut state, &begin(Some(SEED_HEX), false))["sharedsecret"], SEED_HEX);
-    let nonce = &enroll_detail(&mut state, &activation_init(CODE))["nonce"];
+    let nonce = &enroll_detail(&mut state, &activation_init(ACTIVATION_CODE))["nonce"];
     assert_eq!(app_key(SEED_HEX, nonce).len(), 32);
     assert_eq!(enroll_err(&begin(Some(SEED_HEX), true)), Refusal::SeedGivenAndGenerated);
     assert!(matches!(enroll_err(&begin(None, false)), Refusal::InvalidParameter { .. }));
@@ -399,7 +399,7 @@ fn caller_can_supply_the_shared_secret() {
 fn activation_is_reset_after_too_many_wrong_answers() {
     let mut state = TestState::with_users();
     let secret = rollout(&mut state)["sharedsecret"].clone();
-    let first = enroll_detail(&mut state, &activation_init(CODE));
+    let first = enroll_detail(&mut state, &activation_init(ACTIVATION_CODE));
     for _ in 0..3 {
         assert!(!answer(&mut state, &first["transactionid"], "000000"));
     }
@@ -410,15 +410,15 @@ fn activation_is_reset_after_too_many_wrong_answers() {
         code(&suite, &app_key(&secret, &active["nonce"]), &input).unwrap().as_str().to_owned()
     };
     assert!(!answer(&mut state, &first["transactionid"], &otp(&first)), "the token must be activated again");
-    let second = enroll_detail(&mut state, &activation_init(CODE));
+    let second = enroll_detail(&mut state, &activation_init(ACTIVATION_CODE));
     assert!(answer(&mut state, &second["transactionid"], &otp(&second)));
 }
 
 #[test]
 fn activation_needs_a_pending_rollout_and_a_valid_code() {
     let mut state = TestState::with_users();
-    let by_serial = Init { serial: Some("A".to_owned()), ..activation_init(CODE) };
-    assert!(state.run(&activation_init(CODE)).is_err(), "alice has none");
+    let by_serial = Init { serial: Some("A".to_owned()), ..activation_init(ACTIVATION_CODE) };
+    assert!(state.run(&activation_init(ACTIVATION_CODE)).is_err(), "alice has none");
     assert!(state.run(&by_serial).is_err(), "no such token");
     rollout(&mut state);
     let before = state.token("A");
@@ -442,7 +442,7 @@ fn suites_seeds_and_digits_are_checked() {
     assert_eq!(enroll_err(&with_seed(None, false)), Refusal::MissingParameter("otpkey"));
     assert_eq!(enroll_err(&with_seed(Some(SEED_HEX), true)), Refusal::SeedGivenAndGenerated);
     assert!(matches!(enroll_err(&with_seed(Some("313"), false)), Refusal::InvalidSeed(_)));
-    let mut state = with_token(&Init { ocra: OcraParams::default(), ..init_for("ocra2", SEED_HEX) });
+    let mut state = state_with_token(&Init { ocra: OcraParams::default(), ..init_for("ocra2", SEED_HEX) });
     let suite = state.token("A").info.get("ocrasuite").cloned();
     assert_eq!(suite, Some(InfoValue::Text("OCRA-1:HOTP-SHA256-8:C-QN08".into())));
     enroll(&mut state, &ocra2(QN08));

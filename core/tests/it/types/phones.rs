@@ -22,7 +22,7 @@ use tessera_core::token::init::Init;
 use crate::phone::{PUBLIC_KEY, PushPhone, QrPhone, sign_text};
 use crate::state::TestState;
 use crate::tokens::{
-    add_policy, add_provider, answer_request, check_request, pairing_url_of, run, seedless_init, some,
+    add_policy, add_provider, answer_request, check_request, pairing_url_of, run, seedless_init, some_string,
     status_request,
 };
 
@@ -31,7 +31,7 @@ const URL: &str = "https://otp.example.com/validate/pair";
 /// Returns the standard test state with callback URLs configured.
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_level(GUARDS_LEVEL);
+    state.set_format_level(GUARDS_LEVEL);
     let urls = [
         ("qp", "qrtoken_pairing_callback_url"),
         ("qc", "qrtoken_challenge_callback_url"),
@@ -39,12 +39,12 @@ fn state() -> TestState {
         ("pc", "pushtoken_challenge_callback_url"),
     ];
     for (name, action) in urls {
-        login_policy(&mut state, name, &format!("{action}={URL}"));
+        set_login_policy(&mut state, name, &format!("{action}={URL}"));
     }
     state
 }
 
-fn login_policy(state: &mut TestState, name: &str, action: &str) {
+fn set_login_policy(state: &mut TestState, name: &str, action: &str) {
     add_policy(state, name, "authentication", action, "*");
 }
 
@@ -168,14 +168,14 @@ fn callback_urls_come_from_policies() {
         state.run(&seedless_init(token_type, "P1", "pin", "alice")).unwrap_err().to_string()
     };
     let mut state = TestState::with_users();
-    state.set_level(GUARDS_LEVEL);
+    state.set_format_level(GUARDS_LEVEL);
     assert!(
         refused(&mut state, "qr").contains("qrtoken_pairing_callback_url or qrtoken_pairing_callback_sms")
     );
     assert!(refused(&mut state, "push").contains("pushtoken_pairing_callback_url"));
-    login_policy(&mut state, "a", &format!("qrtoken_pairing_callback_url={URL}"));
+    set_login_policy(&mut state, "a", &format!("qrtoken_pairing_callback_url={URL}"));
     assert!(refused(&mut state, "qr").contains("qrtoken_challenge_callback_url"));
-    login_policy(&mut state, "b", "qrtoken_challenge_callback_sms=+49170111");
+    set_login_policy(&mut state, "b", "qrtoken_challenge_callback_sms=+49170111");
     pairing_url(&mut state, "qr");
     // The most specific policy wins.
     add_policy(
@@ -189,7 +189,7 @@ fn callback_urls_come_from_policies() {
     let data =
         data_encoding::BASE64URL_NOPAD.decode(url.trim_start_matches("lseqr://pair/").as_bytes()).unwrap();
     assert!(String::from_utf8_lossy(&data).contains("https://corp.example/"));
-    login_policy(&mut state, "b", &format!("qrtoken_challenge_callback_url=https://{}", "x".repeat(504)));
+    set_login_policy(&mut state, "b", &format!("qrtoken_challenge_callback_url=https://{}", "x".repeat(504)));
     assert!(refused(&mut state, "qr").contains("at most 511 bytes"));
 }
 
@@ -217,9 +217,9 @@ fn offline_data_needs_a_policy_and_a_client_request() {
         (transaction, verdict.offline)
     };
     assert_eq!(log_in(&mut state, Some("true")).1, None);
-    login_policy(&mut state, "o", "support_offline=u2f");
+    set_login_policy(&mut state, "o", "support_offline=u2f");
     assert_eq!(log_in(&mut state, Some("true")).1, None, "another type");
-    login_policy(&mut state, "o", "support_offline=qr");
+    set_login_policy(&mut state, "o", "support_offline=qr");
     for use_offline in [None, Some("1")] {
         assert_eq!(log_in(&mut state, use_offline).1, None, "{use_offline:?}");
     }
@@ -227,10 +227,10 @@ fn offline_data_needs_a_policy_and_a_client_request() {
     let offline = offline.unwrap();
     assert_eq!((offline.serial.as_str(), offline.token_type), ("P1", "qr"));
     assert_eq!(offline.info["user_token_id"], 7);
-    assert_eq!(status(&mut state, &transaction, true).offline, Some(offline.info));
-    assert_eq!(status(&mut state, &transaction, false).offline, None);
+    assert_eq!(status(&mut state, &transaction, true).offline_data, Some(offline.info));
+    assert_eq!(status(&mut state, &transaction, false).offline_data, None);
     let (open, _) = trigger(&mut state, &[]);
-    assert_eq!(status(&mut state, &open, true).offline, None, "not answered yet");
+    assert_eq!(status(&mut state, &open, true).offline_data, None, "not answered yet");
     add_policy(&mut state, "o", "authentication", "support_offline=qr", "lab");
     assert_eq!(log_in(&mut state, Some("true")).1, None, "another realm");
 }
@@ -239,10 +239,11 @@ fn offline_data_needs_a_policy_and_a_client_request() {
 #[test]
 fn forward_token_returns_its_targets_offline_data() {
     let (mut state, phone) = with_qr_phone();
-    let forward = Init { forward_serial: some("P1"), ..seedless_init("forward", "F1", "bob-pin", "bob") };
+    let forward =
+        Init { forward_serial: some_string("P1"), ..seedless_init("forward", "F1", "bob-pin", "bob") };
     state.run(&forward).unwrap();
     let log_in = |state: &mut TestState, allowed: &str| {
-        login_policy(state, "o", &format!("support_offline={allowed}"));
+        set_login_policy(state, "o", &format!("support_offline={allowed}"));
         let verdict = run(state, &check_request("bob", "bob-pin"));
         let Some(ChallengeReply::One(token)) = verdict.challenge else { panic!("{:?}", state.last_audit()) };
         let code = phone.read(&token.message, 8).2;
@@ -298,7 +299,7 @@ fn confirmed_push_completes_the_login_once() {
 }
 
 #[test]
-fn declined_push_rejects_the_login_without_a_failure() {
+fn declined_push_rejects_the_login_without_counting_a_failure() {
     let (mut state, phone) = with_push_phone();
     let (transaction, _) = trigger(&mut state, &[]);
     let wrong = PushPhone([4; 32]);
@@ -348,7 +349,7 @@ fn a_declined_pairing_does_not_enable_the_token() {
 fn privacyidea_state() -> TestState {
     let mut state = state();
     add_policy(&mut state, "app", "enrollment", "push_app=privacyidea", "*");
-    login_policy(&mut state, "pp", "pushtoken_pairing_callback_url=https://otp.example.com/ttype/push");
+    set_login_policy(&mut state, "pp", "pushtoken_pairing_callback_url=https://otp.example.com/ttype/push");
     state
 }
 
@@ -358,9 +359,9 @@ fn phone_enrollment(url: &str) -> EnrollPhone {
 }
 
 /// Sets up a token paired with the privacyIDEA Authenticator, using this confirmation mode.
-fn with_privacyidea_phone(mode: &str) -> TestState {
+fn state_with_privacyidea_phone(mode: &str) -> TestState {
     let mut state = privacyidea_state();
-    login_policy(&mut state, "mode", &format!("push_confirmation={mode}"));
+    set_login_policy(&mut state, "mode", &format!("push_confirmation={mode}"));
     let url = pairing_url(&mut state, "push");
     assert!(url.starts_with("otpauth://pipush/alice?url=https%3A%2F%2Fotp%2Eexample%2Ecom"), "{url}");
     assert!(state.run(&phone_enrollment(&url)).unwrap().starts_with("MIIB"));
@@ -389,7 +390,7 @@ fn approve(state: &mut TestState, nonce: &str, answer: Option<&str>) -> PushResp
 
 #[test]
 fn correct_button_confirms_the_login() {
-    let mut state = with_privacyidea_phone("presence");
+    let mut state = state_with_privacyidea_phone("presence");
     let (transaction, message) = trigger(&mut state, &[]);
     let right = message
         .strip_prefix("Open the app, or pull down to refresh it. Please confirm on your phone: press ")
@@ -407,10 +408,10 @@ fn correct_button_confirms_the_login() {
     assert!(answer(&mut state, &transaction, "").accepted);
 }
 
-/// The app never shows a request twice, so the next login needs a new one.
+/// The app never shows a request twice, so the next login needs a new push request.
 #[test]
 fn wrong_or_missing_button_choice_fails_the_login() {
-    let mut state = with_privacyidea_phone("presence");
+    let mut state = state_with_privacyidea_phone("presence");
     for presses_button in [true, false] {
         let (transaction, message) = trigger(&mut state, &[]);
         let right = message.rsplit(' ').next().unwrap();
@@ -432,8 +433,8 @@ fn wrong_or_missing_button_choice_fails_the_login() {
 #[test]
 fn login_waits_for_the_phone_only_in_tap_mode() {
     for (mode, wait) in [("presence", None), ("code", None), ("plain", Some(6))] {
-        let mut state = with_privacyidea_phone(mode);
-        login_policy(&mut state, "wait", "push_wait=6");
+        let mut state = state_with_privacyidea_phone(mode);
+        set_login_policy(&mut state, "wait", "push_wait=6");
         let verdict = run(&mut state, &check_request("alice", "pin"));
         assert_eq!((verdict.challenges().len(), verdict.wait), (1, wait), "{mode}");
     }
@@ -441,14 +442,14 @@ fn login_waits_for_the_phone_only_in_tap_mode() {
 
 #[test]
 fn custom_prompt_gets_no_refresh_hint() {
-    let mut state = with_privacyidea_phone("plain");
+    let mut state = state_with_privacyidea_phone("plain");
     state.set("PUSH_CHALLENGE_PROMPT", "Bitte bestätigen");
     assert_eq!(trigger(&mut state, &[]).1, "Bitte bestätigen");
 }
 
 #[test]
 fn phone_code_cannot_be_brute_forced() {
-    let mut state = with_privacyidea_phone("code");
+    let mut state = state_with_privacyidea_phone("code");
     let (transaction, _) = trigger(&mut state, &[]);
     let nonce = poll_requests(&mut state)[0]["nonce"].clone();
     let code = approve(&mut state, &nonce, None).code.unwrap();
@@ -460,7 +461,7 @@ fn phone_code_cannot_be_brute_forced() {
 
 #[test]
 fn a_code_ties_the_phone_to_the_login() {
-    let mut state = with_privacyidea_phone("code");
+    let mut state = state_with_privacyidea_phone("code");
     let (transaction, _) = trigger(&mut state, &[]);
     let nonce = poll_requests(&mut state)[0]["nonce"].clone();
     assert!(!answer(&mut state, &transaction, "77").accepted);
@@ -476,12 +477,12 @@ fn a_code_ties_the_phone_to_the_login() {
 #[test]
 fn fraud_report_can_disable_the_token() {
     for disables in [false, true] {
-        let mut state = with_privacyidea_phone("plain");
+        let mut state = state_with_privacyidea_phone("plain");
         let (transaction, _) = trigger(&mut state, &[]);
         let nonce = poll_requests(&mut state)[0]["nonce"].clone();
         assert!(approve(&mut state, &nonce, None).is_accepted);
         if disables {
-            login_policy(&mut state, "alarm", "push_alarm");
+            set_login_policy(&mut state, "alarm", "push_alarm");
         }
         state.now = state.now.plus_seconds(1);
         let (second, _) = trigger(&mut state, &[("data", "another login")]);
@@ -490,7 +491,7 @@ fn fraud_report_can_disable_the_token() {
         let request = PrivacyideaPushResponse {
             signature: sign_text(&format!("{nonce}|P1|decline|unknown_trigger")),
             serial: "P1".to_owned(),
-            declines: true,
+            is_declined: true,
             reason: Some("unknown_trigger".to_owned()),
             nonce,
             answer: None,
@@ -503,7 +504,7 @@ fn fraud_report_can_disable_the_token() {
 
 #[test]
 fn new_phone_replaces_the_old_one_after_registering_its_key() {
-    let mut state = with_privacyidea_phone("plain");
+    let mut state = state_with_privacyidea_phone("plain");
     trigger(&mut state, &[]);
     let nonce = poll_requests(&mut state)[0]["nonce"].clone();
     approve(&mut state, &nonce, None);
@@ -515,7 +516,7 @@ fn new_phone_replaces_the_old_one_after_registering_its_key() {
 
 #[test]
 fn unauthenticated_polls_get_the_same_error() {
-    let mut state = with_privacyidea_phone("plain");
+    let mut state = state_with_privacyidea_phone("plain");
     let poll = |serial: &str, timestamp: &str, signature: String| Poll {
         serial: serial.to_owned(),
         timestamp: timestamp.to_owned(),

@@ -5,9 +5,9 @@ use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::{Purpose, SecretText};
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{assert_locks, enroll_err, init_for, login};
+use super::{assert_locks_after_failures, enroll_err, init_for, login};
 use crate::state::TestState;
-use crate::tokens::{enroll, with_token};
+use crate::tokens::{enroll, state_with_token};
 
 #[test]
 fn password_follows_the_pin_and_can_be_used_again() {
@@ -22,19 +22,19 @@ fn password_follows_the_pin_and_can_be_used_again() {
     for wrong in ["Grüße!", "pinGrüße", "pingrüße!", "pinGrüße!!", "pin", "", "Grüße!pin"] {
         login(&mut state, wrong, false);
     }
-    assert_locks(&mut state, "pinGruße!", "pinGrüße!");
+    assert_locks_after_failures(&mut state, "pinGruße!", "pinGrüße!");
 }
 
 #[test]
 fn password_length_overrides_otplen() {
-    let mut state = with_token(&Init { otplen: Some(6), ..init_for("pw", "a longer one") });
+    let mut state = state_with_token(&Init { otplen: Some(6), ..init_for("pw", "a longer one") });
     assert_eq!(state.token("A").digits, 12);
     login(&mut state, "pina longer one", true);
 }
 
 #[test]
 fn password_is_stored_hashed() {
-    let mut state = with_token(&init_for("pw", "hunter2"));
+    let mut state = state_with_token(&init_for("pw", "hunter2"));
     let sealed = state.token("A").seed.clone().unwrap();
     let stored = state.keyring.open(Purpose::Seed, "A", &sealed).unwrap();
     let stored = std::str::from_utf8(&stored).unwrap();
@@ -49,8 +49,8 @@ fn password_is_stored_hashed() {
 
 #[test]
 fn single_use_password_works_once() {
-    let once = Init { once: true, ..init_for("pw", "secret") };
-    let mut state = with_token(&once);
+    let once = Init { single_use: true, ..init_for("pw", "secret") };
+    let mut state = state_with_token(&once);
     assert_eq!(state.token("A").info.get("count_auth_success_max"), Some(&InfoValue::Integer(1)));
     login(&mut state, "pinwrong!", false);
     login(&mut state, "pinsecret", true);
@@ -61,7 +61,7 @@ fn single_use_password_works_once() {
 }
 
 #[test]
-fn password_is_required_and_bounded() {
+fn password_is_required_and_its_length_is_limited() {
     let without = |generate| Init { seed: SeedSource { provided: None, generate }, ..init_for("pw", "") };
     assert_eq!(enroll_err(&without(false)), Refusal::MissingParameter("otpkey"));
     assert!(matches!(enroll_err(&without(true)), Refusal::InvalidParameter { .. }));

@@ -16,7 +16,7 @@ fn codes(state: &mut TestState) -> Vec<String> {
 
 fn state() -> TestState {
     let mut state = TestState::with_users();
-    state.set_level(GUARDS_LEVEL);
+    state.set_format_level(GUARDS_LEVEL);
     state
 }
 
@@ -46,7 +46,7 @@ fn each_code_is_valid_once_in_any_order() {
 }
 
 #[test]
-fn new_codes_replace_the_old_ones_and_none_is_stored() {
+fn new_codes_replace_old_ones_and_are_not_stored_in_plaintext() {
     let mut state = state();
     let old = codes(&mut state);
     assert!(check(&mut state, "alice", &format!("pin{}", old[0])));

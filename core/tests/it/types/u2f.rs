@@ -9,20 +9,20 @@ use tessera_core::token::challenge::Attribute;
 use tessera_core::token::init::{EnrollmentDetail, Init, SeedSource};
 
 use crate::state::TestState;
-use crate::tokens::{add_policy, answer_request, check_request, run, seedless_init, some};
+use crate::tokens::{add_policy, answer_request, check_request, run, seedless_init, some_string};
 use crate::u2f_key::U2fKey;
 
 const APP_ID: &str = "https://portal.example.org";
 
 fn step(phase: &str, answer: Option<&str>) -> Init {
     let seed = SeedSource { provided: answer.map(Into::into), ..SeedSource::default() };
-    Init { phase: some(phase), seed, ..seedless_init("u2f", "U1", "pin", "alice") }
+    Init { phase: some_string(phase), seed, ..seedless_init("u2f", "U1", "pin", "alice") }
 }
 
 /// Runs the first registration step and returns the registration request.
 fn start_registration() -> (TestState, U2fKey, Value) {
     let mut state = TestState::with_users();
-    state.set_level(GUARDS_LEVEL);
+    state.set_format_level(GUARDS_LEVEL);
     let missing = state.run(&step("registration1", None)).unwrap_err().to_string();
     assert!(missing.contains("u2f_app_id"), "{missing}");
     add_policy(&mut state, "app", "enrollment", &format!("u2f_app_id={APP_ID}"), "*");
@@ -41,7 +41,7 @@ fn with_registered_key() -> (TestState, U2fKey) {
 
 /// Triggers a challenge and returns the transaction id, the U2F request and the browser request.
 #[track_caller]
-fn trigger(state: &mut TestState) -> (String, Value, Value) {
+fn trigger_u2f_challenge(state: &mut TestState) -> (String, Value, Value) {
     let verdict = run(state, &check_request("alice", "pin"));
     let Some(ChallengeReply::One(token)) = verdict.challenge else { panic!("{:?}", state.last_audit()) };
     let request = |key: &str| match token.attributes.iter().find(|(name, _)| *name == key) {
@@ -58,7 +58,7 @@ fn answer(state: &mut TestState, transaction: &str, text: &str) -> bool {
 
 #[track_caller]
 fn log_in(state: &mut TestState, key: &mut U2fKey) -> bool {
-    let (transaction, options, _) = trigger(state);
+    let (transaction, options, _) = trigger_u2f_challenge(state);
     answer(state, &transaction, &key.log_in(&options))
 }
 
@@ -71,11 +71,11 @@ fn registered_key_works_with_u2f_and_webauthn() {
     assert!(state.token("U1").active);
     assert!(state.run(&step("registration1", None)).is_err(), "already registered");
 
-    let (transaction, options, _) = trigger(&mut state);
+    let (transaction, options, _) = trigger_u2f_challenge(&mut state);
     let signed = key.log_in(&options);
     assert!(answer(&mut state, &transaction, &signed));
     assert!(!answer(&mut state, &transaction, &signed), "already answered");
-    let (transaction, _, options) = trigger(&mut state);
+    let (transaction, _, options) = trigger_u2f_challenge(&mut state);
     assert_eq!(options["rpId"], "portal.example.org");
     assert!(answer(&mut state, &transaction, &key.get(&options)));
 }
@@ -118,7 +118,7 @@ fn facets_policy_controls_allowed_origins() {
 fn clone_detection_tolerates_reordered_responses() {
     let (mut state, mut key) = with_registered_key();
     // With two browser tabs open, the second response may arrive first.
-    let (first, second) = (trigger(&mut state), trigger(&mut state));
+    let (first, second) = (trigger_u2f_challenge(&mut state), trigger_u2f_challenge(&mut state));
     let (early, late) = (key.log_in(&first.1), key.log_in(&second.1));
     assert!(answer(&mut state, &second.0, &late));
     assert!(!answer(&mut state, &first.0, &early));
@@ -145,7 +145,7 @@ fn counter_wraps_around() {
 fn offline_data_reflects_the_last_login() {
     let (mut state, mut key) = with_registered_key();
     add_policy(&mut state, "o", "authentication", "support_offline=u2f", "*");
-    let (transaction, sign_request, _) = trigger(&mut state);
+    let (transaction, sign_request, _) = trigger_u2f_challenge(&mut state);
     let options = [("use_offline".to_owned(), "true".to_owned())].into();
     let signed = key.log_in(&sign_request);
     let verdict = run(&mut state, &Check { options, ..answer_request("alice", &signed, &transaction) });

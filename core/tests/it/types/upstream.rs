@@ -18,31 +18,32 @@ use tessera_core::token::with_sealed_server;
 use tessera_core::user::Serial;
 
 use super::{enroll_err, init_for, login};
-use crate::policies::site::p;
+use crate::policies::site::policy_with_action;
 use crate::state::TestState;
 use crate::tokens::{
-    RFC_OTPS, RFC_SEED, answer_request, check_request, enroll, init, serial_request, some, with_token,
+    RFC_OTPS, RFC_SEED, answer_request, check_request, enroll, init, serial_request, some_string,
+    state_with_token,
 };
 
 const ACCEPTED: &str = r#"{"result": {"status": true, "value": true}, "detail": {"x": 1}}"#;
 const REJECT_BODY: &str = r#"{"result": {"status": true, "value": false}}"#;
-const LENGTHS_BODY: &str = r#"{"result": {"status": true, "value": true},
+const OTP_LENGTHS_REPLY_BODY: &str = r#"{"result": {"status": true, "value": true},
     "detail": {"auth_info": [["pin_length", 6], ["otp_length", 6]]}}"#;
 const CHALLENGE_BODY: &str = r#"{"result": {"status": true, "value": false},
     "detail": {"transactionid": "77", "message": "sms submitted"}}"#;
 
 /// Builds an enrollment request for alice's token `A`, which delegates to token `OATH1` on a remote server.
-fn remote(checks_pin: Option<bool>) -> Init {
+fn remote_token_init(checks_pin: Option<bool>) -> Init {
     let remote = UpstreamParams {
-        server: some("https://one.example/, https://two.example"),
-        serial: some("OATH1"),
+        server: some_string("https://one.example/, https://two.example"),
+        serial: some_string("OATH1"),
         checks_pin,
         ..UpstreamParams::default()
     };
     Init { seed: SeedSource::default(), remote, ..init_for("remote", "") }
 }
 
-fn http(path: &str, user: &str, pass: &str, parameters: &[(&str, &str)]) -> Question {
+fn http_forward_question(path: &str, user: &str, pass: &str, parameters: &[(&str, &str)]) -> Question {
     let server = |url: &str| RemoteServer::Http { url: format!("{url}{path}"), verify_tls: true };
     let parameters = parameters.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
     let state = |(name, text): &(String, String)| (name == "state").then(|| text.clone());
@@ -56,11 +57,11 @@ fn http(path: &str, user: &str, pass: &str, parameters: &[(&str, &str)]) -> Ques
 }
 
 fn serial_query(pass: &str) -> Question {
-    http("/validate/check_s", "", pass, &[("serial", "OATH1")])
+    http_forward_question("/validate/check_s", "", pass, &[("serial", "OATH1")])
 }
 
 fn pin_query(pass: &str) -> Question {
-    http("/validate/check_s", "", pass, &[("serial", "OATH1"), ("auth_info", "true")])
+    http_forward_question("/validate/check_s", "", pass, &[("serial", "OATH1"), ("auth_info", "true")])
 }
 
 fn mock_reply(state: &mut TestState, question: Question, body: &str) {
@@ -74,7 +75,7 @@ fn query_count(state: &TestState) -> usize {
 #[test]
 fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
     let mut state = TestState::with_users();
-    assert_eq!(enroll(&mut state, &remote(None)).seed_text, None);
+    assert_eq!(enroll(&mut state, &remote_token_init(None)).seed_text, None);
     mock_reply(&mut state, serial_query("123456"), ACCEPTED);
     mock_reply(&mut state, serial_query("654321"), REJECT_BODY);
     mock_reply(&mut state, serial_query("000000"), "<html>");
@@ -92,8 +93,8 @@ fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
 
 #[test]
 fn pin_and_otp_are_sent_if_the_pin_is_checked_upstream() {
-    let mut state = with_token(&remote(Some(false)));
-    mock_reply(&mut state, pin_query("theirs123456"), LENGTHS_BODY);
+    let mut state = state_with_token(&remote_token_init(Some(false)));
+    mock_reply(&mut state, pin_query("theirs123456"), OTP_LENGTHS_REPLY_BODY);
     mock_reply(&mut state, pin_query("pin123456"), REJECT_BODY);
     login(&mut state, "theirs123456", true);
     let verdict = state.run(&Check { auth_info: true, ..check_request("alice", "theirs123456") }).unwrap();
@@ -106,7 +107,7 @@ fn pin_and_otp_are_sent_if_the_pin_is_checked_upstream() {
 /// An upstream outage must not lock users out.
 #[test]
 fn unavailable_server_does_not_count_as_a_failure() {
-    let mut state = with_token(&remote(None));
+    let mut state = state_with_token(&remote_token_init(None));
     for _ in 0..12 {
         login(&mut state, "pin123456", false);
     }
@@ -118,20 +119,27 @@ fn unavailable_server_does_not_count_as_a_failure() {
 fn upstream_user_is_the_configured_or_submitted_name() {
     let mut state = TestState::with_users();
     let named = |user: Option<&str>| {
-        let server = some("https://one.example https://two.example");
-        let (user, realm) = (user.map(str::to_owned), some("theirs"));
-        Init { remote: UpstreamParams { server, user, realm, ..UpstreamParams::default() }, ..remote(None) }
+        let server = some_string("https://one.example https://two.example");
+        let (user, realm) = (user.map(str::to_owned), some_string("theirs"));
+        Init {
+            remote: UpstreamParams { server, user, realm, ..UpstreamParams::default() },
+            ..remote_token_init(None)
+        }
     };
     enroll(&mut state, &named(Some("al")));
-    mock_reply(&mut state, http("/validate/check", "al", "123456", &[("realm", "theirs")]), ACCEPTED);
+    mock_reply(
+        &mut state,
+        http_forward_question("/validate/check", "al", "123456", &[("realm", "theirs")]),
+        ACCEPTED,
+    );
     login(&mut state, "pin123456", true);
     enroll(&mut state, &named(None));
-    mock_reply(&mut state, http("", "alice", "123456", &[("realm", "corp")]), ACCEPTED);
+    mock_reply(&mut state, http_forward_question("", "alice", "123456", &[("realm", "corp")]), ACCEPTED);
     login(&mut state, "pin123456", true);
     // The upstream server has its own users, so it gets the submitted name rather than the canonical one.
     let alice = state.directory.iter_mut().find(|user| user.entry.login == "alice").unwrap();
     Arc::make_mut(&mut alice.entry).ignores_case = true;
-    mock_reply(&mut state, http("", "ALICE", "123456", &[("realm", "corp")]), ACCEPTED);
+    mock_reply(&mut state, http_forward_question("", "ALICE", "123456", &[("realm", "corp")]), ACCEPTED);
     assert!(state.run(&check_request("ALICE", "pin123456")).unwrap().accepted);
     state.set("remote.verify_ssl_certificate", "False");
     login(&mut state, "pin123456", false);
@@ -142,7 +150,7 @@ fn upstream_user_is_the_configured_or_submitted_name() {
 /// The upstream challenge is wrapped in a local one, and the answer is forwarded with the upstream transaction id.
 #[test]
 fn upstream_challenges_are_relayed() {
-    let mut state = with_token(&remote(Some(false)));
+    let mut state = state_with_token(&remote_token_init(Some(false)));
     mock_reply(&mut state, pin_query("theirs"), CHALLENGE_BODY);
     login(&mut state, "theirs", false);
     assert_eq!(state.usage("A").fail_count, 1, "without the policy it is a wrong OTP");
@@ -152,7 +160,7 @@ fn upstream_challenges_are_relayed() {
     assert_eq!(issued.message, "sms submitted");
     let answer = |pass: &str| answer_request("alice", pass, issued.transaction_id.as_str());
     let parameters = [("serial", "OATH1"), ("state", "77"), ("auth_info", "true")];
-    let upstream_query = |pass: &str| http("/validate/check_s", "", pass, &parameters);
+    let upstream_query = |pass: &str| http_forward_question("/validate/check_s", "", pass, &parameters);
     mock_reply(&mut state, upstream_query("111111"), REJECT_BODY);
     mock_reply(&mut state, upstream_query("222222"), ACCEPTED);
     assert!(!state.run(&answer("111111")).unwrap().accepted);
@@ -161,12 +169,12 @@ fn upstream_challenges_are_relayed() {
 }
 
 fn set_challenge_response(state: &mut TestState) {
-    state.run(&p("challenge_response=*").request()).unwrap();
+    state.run(&policy_with_action("challenge_response=*").request()).unwrap();
 }
 
 #[test]
 fn locally_checked_pin_triggers_a_challenge() {
-    let mut state = with_token(&remote(None));
+    let mut state = state_with_token(&remote_token_init(None));
     set_challenge_response(&mut state);
     let issued = state.run(&check_request("alice", "pin")).unwrap();
     let Some(ChallengeReply::One(issued)) = issued.challenge else { panic!("{issued:?}") };
@@ -176,10 +184,10 @@ fn locally_checked_pin_triggers_a_challenge() {
     assert!(state.run(&answer).unwrap().accepted);
 }
 
-fn radius(checks_pin: Option<bool>) -> Init {
+fn radius_token_init(checks_pin: Option<bool>) -> Init {
     let radius = UpstreamParams {
-        server: some("radius.example:1645"),
-        user: some("al"),
+        server: some_string("radius.example:1645"),
+        user: some_string("al"),
         secret: Some("geheim".into()),
         checks_pin,
         ..UpstreamParams::default()
@@ -187,7 +195,7 @@ fn radius(checks_pin: Option<bool>) -> Init {
     Init { seed: SeedSource::default(), radius, ..init_for("radius", "") }
 }
 
-fn packet(pass: &str, state: Option<&str>) -> Question {
+fn radius_question(pass: &str, state: Option<&str>) -> Question {
     let server = RemoteServer::Radius {
         host: "radius.example".to_owned(),
         port: 1645,
@@ -204,16 +212,16 @@ fn packet(pass: &str, state: Option<&str>) -> Question {
 #[test]
 fn radius_server_accepts_rejects_and_challenges() {
     let mut state = TestState::with_users();
-    assert_eq!(enroll(&mut state, &radius(None)).seed_text, None, "the secret is not shown");
+    assert_eq!(enroll(&mut state, &radius_token_init(None)).seed_text, None, "the secret is not shown");
     let sealed = state.token("A").seed.clone().unwrap();
     assert_eq!(state.keyring.open(Purpose::Seed, "A", &sealed).unwrap().as_slice(), b"67656865696d");
     set_challenge_response(&mut state);
     let challenged = RemoteReply::Challenged { state: "0x00ff".to_owned(), message: "Enter code".to_owned() };
     for (question, reply) in [
-        (packet("pin123456", None), RemoteReply::Accepted),
-        (packet("wrong", None), RemoteReply::Rejected),
-        (packet("ask", None), challenged),
-        (packet("4711", Some("0x00ff")), RemoteReply::Accepted),
+        (radius_question("pin123456", None), RemoteReply::Accepted),
+        (radius_question("wrong", None), RemoteReply::Rejected),
+        (radius_question("ask", None), challenged),
+        (radius_question("4711", Some("0x00ff")), RemoteReply::Accepted),
     ] {
         state.answers.push((question, Answer::Remote(reply)));
     }
@@ -222,10 +230,10 @@ fn radius_server_accepts_rejects_and_challenges() {
     let issued = state.run(&check_request("alice", "ask")).unwrap();
     let Some(ChallengeReply::One(issued)) = issued.challenge else { panic!("{issued:?}") };
     assert_eq!(issued.message, "Enter code");
-    let transaction_id = some(issued.transaction_id.as_str());
+    let transaction_id = some_string(issued.transaction_id.as_str());
     assert!(state.run(&Check { transaction_id, ..check_request("alice", "4711") }).unwrap().accepted);
-    enroll(&mut state, &radius(Some(true)));
-    state.answers.push((packet("123456", None), Answer::Remote(RemoteReply::Accepted)));
+    enroll(&mut state, &radius_token_init(Some(true)));
+    state.answers.push((radius_question("123456", None), Answer::Remote(RemoteReply::Accepted)));
     login(&mut state, "pin123456", true);
     let by_serial = serial_request("A", "pin123456");
     assert!(state.run(&by_serial).unwrap().accepted, "it needs no user");
@@ -234,7 +242,7 @@ fn radius_server_accepts_rejects_and_challenges() {
 #[test]
 fn upstream_parameters_are_required() {
     let without = |change: fn(&mut UpstreamParams)| {
-        let (mut remote, mut radius) = (remote(None), radius(None));
+        let (mut remote, mut radius) = (remote_token_init(None), radius_token_init(None));
         change(&mut remote.remote);
         change(&mut radius.radius);
         (enroll_err(&remote), enroll_err(&radius))
@@ -249,7 +257,7 @@ fn upstream_parameters_are_required() {
     let table: [(Change, &str); 2] =
         [(|params| params.user = None, "radius.user"), (|params| params.secret = None, "radius.secret")];
     for (change, name) in table {
-        let mut request = self::radius(None);
+        let mut request = radius_token_init(None);
         change(&mut request.radius);
         assert_eq!(enroll_err(&request), Refusal::MissingParameter(name));
     }
@@ -261,7 +269,11 @@ fn server_password_is_never_exposed() {
     let mut state = TestState::with_users();
     state.put(Key::FormatLevel, Record::FormatLevel(UPGRADES_LEVEL));
     let server = |url: &str| {
-        let remote = UpstreamParams { server: some(url), serial: some("OATH1"), ..UpstreamParams::default() };
+        let remote = UpstreamParams {
+            server: some_string(url),
+            serial: some_string("OATH1"),
+            ..UpstreamParams::default()
+        };
         Init { seed: SeedSource::default(), remote, ..init_for("remote", "") }
     };
     enroll(&mut state, &server("https://me:geheim@one.example/, https://two.example"));
@@ -287,20 +299,20 @@ fn server_password_is_never_exposed() {
 }
 
 /// Sets up remote token `A` and RADIUS token `R`, whose servers are down, and local token `B` with the RFC 4226 seed.
-fn with_local_token() -> TestState {
-    let mut state = with_token(&remote(None));
-    enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
+fn state_with_local_token() -> TestState {
+    let mut state = state_with_token(&remote_token_init(None));
+    enroll(&mut state, &Init { serial: some_string("R"), ..radius_token_init(Some(true)) });
     enroll(&mut state, &init("B", RFC_SEED, "pin", "alice"));
     let down = Answer::Unavailable("no server can be reached".to_owned());
     for otp in RFC_OTPS.iter().chain(&["000000"]) {
-        state.answers.extend([(serial_query(otp), down.clone()), (packet(otp, None), down.clone())]);
+        state.answers.extend([(serial_query(otp), down.clone()), (radius_question(otp, None), down.clone())]);
     }
     state
 }
 
 #[test]
 fn local_match_skips_upstream_servers() {
-    let mut state = with_local_token();
+    let mut state = state_with_local_token();
     login(&mut state, &format!("pin{}", RFC_OTPS[0]), true);
     assert_eq!((query_count(&state), &*state.last_audit().serial), (0, "B"));
     // This OTP could be valid for the upstream tokens.
@@ -313,7 +325,7 @@ fn local_match_skips_upstream_servers() {
     let failures = ["A", "R", "B"].map(|serial| state.usage(serial).fail_count);
     assert_eq!(failures, [0, 0, 1], "an outage does not count as a failure");
     mock_reply(&mut state, serial_query("111111"), ACCEPTED);
-    state.answers.push((packet("111111", None), Answer::Remote(RemoteReply::Rejected)));
+    state.answers.push((radius_question("111111", None), Answer::Remote(RemoteReply::Rejected)));
     login(&mut state, "pin111111", true);
     assert_eq!((&*state.last_audit().serial, state.usage("B").fail_count), ("A", 0));
 }
@@ -322,7 +334,7 @@ fn local_match_skips_upstream_servers() {
 /// Tokens that share the PIN are the exception, because their OTPs could otherwise be guessed without limit.
 #[test]
 fn an_outage_counts_only_against_tokens_with_the_same_pin() {
-    let mut state = with_token(&remote(None));
+    let mut state = state_with_token(&remote_token_init(None));
     enroll(&mut state, &init("B", RFC_SEED, "other", "alice"));
     login(&mut state, "pin123456", false);
     assert_eq!(["A", "B"].map(|serial| state.usage(serial).fail_count), [0, 0]);
@@ -336,7 +348,7 @@ fn an_outage_counts_only_against_tokens_with_the_same_pin() {
     login(&mut state, &format!("other{}", RFC_OTPS[0]), true);
 
     // Only the upstream server checks this PIN, so its validity is unknown.
-    enroll(&mut state, &Init { serial: some("R"), ..radius(None) });
+    enroll(&mut state, &Init { serial: some_string("R"), ..radius_token_init(None) });
     login(&mut state, "nip123456", false);
     assert_eq!(["A", "B", "C", "R"].map(|serial| state.usage(serial).fail_count), [1, 1, 1, 0]);
 }
@@ -344,9 +356,9 @@ fn an_outage_counts_only_against_tokens_with_the_same_pin() {
 /// Matching an empty PIN proves nothing about the caller.
 #[test]
 fn guesses_still_count_during_an_outage() {
-    let mut state = with_token(&Init { pin: None, ..remote(None) });
+    let mut state = state_with_token(&Init { pin: None, ..remote_token_init(None) });
     enroll(&mut state, &init("B", RFC_SEED, "other", "alice"));
-    enroll(&mut state, &Init { serial: some("S"), pin: Some("word".into()), ..init_for("spass", "") });
+    enroll(&mut state, &Init { serial: some_string("S"), pin: Some("word".into()), ..init_for("spass", "") });
     login(&mut state, "123456", false);
     login(&mut state, "guess", false);
     assert_eq!(["B", "S"].map(|serial| state.usage(serial).fail_count), [2, 2]);
@@ -378,26 +390,27 @@ fn result_while_pending(state: &TestState, pass: &str, slow_query: &Question) ->
 
 #[test]
 fn one_accepting_server_is_enough() {
-    let mut state = with_token(&remote(None));
-    enroll(&mut state, &Init { serial: some("R"), ..radius(Some(true)) });
+    let mut state = state_with_token(&remote_token_init(None));
+    enroll(&mut state, &Init { serial: some_string("R"), ..radius_token_init(Some(true)) });
     mock_reply(&mut state, serial_query("123456"), ACCEPTED);
     mock_reply(&mut state, serial_query("654321"), REJECT_BODY);
-    assert_eq!(result_while_pending(&state, "pin123456", &packet("123456", None)), Some(true));
-    assert_eq!(result_while_pending(&state, "pin654321", &packet("654321", None)), None);
+    assert_eq!(result_while_pending(&state, "pin123456", &radius_question("123456", None)), Some(true));
+    assert_eq!(result_while_pending(&state, "pin654321", &radius_question("654321", None)), None);
     // The order does not matter.
-    state.answers.push((packet("123456", None), Answer::Remote(RemoteReply::Accepted)));
+    state.answers.push((radius_question("123456", None), Answer::Remote(RemoteReply::Accepted)));
     assert_eq!(result_while_pending(&state, "pin123456", &serial_query("123456")), Some(true));
     login(&mut state, "pin123456", true);
 }
 
-/// Version 0.1.0 can only read plaintext passwords, so they stay unencrypted while such a node may be in the cluster.
+/// Version 0.1.0 can only read plaintext passwords, so they stay unencrypted while a node running that version may be
+/// in the cluster.
 #[test]
 fn legacy_plaintext_password_works_and_can_be_encrypted() {
     let mut state = TestState::with_users();
-    state.set_level(1);
+    state.set_format_level(1);
     let url = "http://me:geheim@one.example";
-    let mut request = remote(None);
-    request.remote.server = some(url);
+    let mut request = remote_token_init(None);
+    request.remote.server = some_string(url);
     enroll(&mut state, &request);
     assert_eq!(state.token("A").info.get("remote.server"), Some(&InfoValue::Text(url.into())));
     let mut question = serial_query("123456");

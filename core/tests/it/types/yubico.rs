@@ -12,7 +12,7 @@ use crate::tokens::{RFC_SEED, enroll, init};
 
 const OTP: &str = "vvincredibletrerdegkkrkkneieultcjdghrejjbckh";
 
-fn yubico(id: Option<&str>) -> Init {
+fn yubico_init_request(id: Option<&str>) -> Init {
     Init { seed: SeedSource::default(), yubico_id: id.map(str::to_owned), ..init_for("yubico", "") }
 }
 
@@ -28,7 +28,7 @@ fn question(otp: &str) -> Question {
 /// Mocks a server that returns this status and signature.
 fn state(status: &str, signature: &str) -> TestState {
     let mut state = TestState::with_users();
-    let enrolled = enroll(&mut state, &yubico(Some("vvincrediblexxxx")));
+    let enrolled = enroll(&mut state, &yubico_init_request(Some("vvincrediblexxxx")));
     assert_eq!(enrolled.seed_text, None);
     assert_eq!(state.token("A").digits, 44);
     state.set("yubico.url", "https://one.example/verify, https://two.example/verify");
@@ -129,9 +129,12 @@ fn token_is_skipped_without_a_server_or_configuration() {
 
 #[test]
 fn public_id_is_required() {
-    assert_eq!(enroll_err(&yubico(None)), Refusal::MissingParameter("yubico.tokenid"));
+    assert_eq!(enroll_err(&yubico_init_request(None)), Refusal::MissingParameter("yubico.tokenid"));
     for id in ["", "vvincredibl"] {
-        assert!(matches!(enroll_err(&yubico(Some(id))), Refusal::InvalidParameter { .. }), "{id:?}");
+        assert!(
+            matches!(enroll_err(&yubico_init_request(Some(id))), Refusal::InvalidParameter { .. }),
+            "{id:?}"
+        );
     }
 }
 

@@ -7,18 +7,18 @@ use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
-use super::{assert_locks, enroll_err, init_for, login};
+use super::{assert_locks_after_failures, enroll_err, init_for, login};
 use crate::state::TestState;
-use crate::tokens::{RFC_OTPS, RFC_SEED, enroll, init, resync_request, with_token};
+use crate::tokens::{RFC_OTPS, RFC_SEED, enroll, init, resync_request, state_with_token};
 
 const KEY: &str = "9163508031b20d2fbb1868954e041729";
 const PREFIX: &str = "ecebeeejedecebeg";
-const AT_256: &str = "fcniufvgvjturjgvinhebbbertjnihit";
+const OTP_AT_COUNTER_256: &str = "fcniufvgvjturjgvinhebbbertjnihit";
 const AT_257: &str = "tbkfkdhnfjbjnkcbtbcckklhvgkljifu";
 const AT_258: &str = "ktvkekfgufndgbfvctgfrrkinergbtdj";
-const AT_512: &str = "hutbgchjucnjnhlcnfijckbniegbglrt";
+const OTP_AT_COUNTER_512: &str = "hutbgchjucnjnhlcnfijckbniegbglrt";
 const AT_768: &str = "kehbefcrnlfejedfdulubuldfbhdlicc";
-const BROKEN: &str = "fcniufvgvjturjgvinhebbvvvvvvvvvv";
+const CORRUPT_OTP: &str = "fcniufvgvjturjgvinhebbvvvvvvvvvv";
 
 fn state(public_uid: Option<&str>) -> TestState {
     let mut state = TestState::with_users();
@@ -29,7 +29,7 @@ fn state(public_uid: Option<&str>) -> TestState {
     state
 }
 
-fn submitted(otp: &str) -> String {
+fn submitted_password(otp: &str) -> String {
     format!("pin{PREFIX}{otp}")
 }
 
@@ -37,29 +37,29 @@ fn submitted(otp: &str) -> String {
 fn replayed_and_older_otps_are_rejected() {
     let mut state = state(Some(PREFIX));
     assert_eq!(state.token("A").digits, 48);
-    login(&mut state, &submitted(AT_257), true);
+    login(&mut state, &submitted_password(AT_257), true);
     assert_eq!(state.usage("A").next_counter, 258);
-    for used in [AT_257, AT_256] {
-        login(&mut state, &submitted(used), false);
+    for used in [AT_257, OTP_AT_COUNTER_256] {
+        login(&mut state, &submitted_password(used), false);
     }
-    login(&mut state, &submitted(AT_258).to_uppercase().replace("PIN", "pin"), true);
-    login(&mut state, &submitted(AT_768), true);
-    login(&mut state, &submitted(AT_512), false);
+    login(&mut state, &submitted_password(AT_258).to_uppercase().replace("PIN", "pin"), true);
+    login(&mut state, &submitted_password(AT_768), true);
+    login(&mut state, &submitted_password(OTP_AT_COUNTER_512), false);
     assert_eq!(state.usage("A").next_counter, 769);
 }
 
 #[test]
 fn invalid_otps_are_rejected() {
     let mut state = state(Some(PREFIX));
-    let other_prefix = format!("pin{}{AT_256}", "c".repeat(16));
+    let other_prefix = format!("pin{}{OTP_AT_COUNTER_256}", "c".repeat(16));
     let table = [
-        submitted(BROKEN),
-        submitted(&AT_256[1..]),
-        format!("{}c", submitted(AT_256)),
-        format!("pin{AT_256}"),
-        format!("{PREFIX}{AT_256}"),
-        submitted(&AT_256.replace('f', "a")),
-        submitted(&AT_256.replace('f', "ü")),
+        submitted_password(CORRUPT_OTP),
+        submitted_password(&OTP_AT_COUNTER_256[1..]),
+        format!("{}c", submitted_password(OTP_AT_COUNTER_256)),
+        format!("pin{OTP_AT_COUNTER_256}"),
+        format!("{PREFIX}{OTP_AT_COUNTER_256}"),
+        submitted_password(&OTP_AT_COUNTER_256.replace('f', "a")),
+        submitted_password(&OTP_AT_COUNTER_256.replace('f', "ü")),
         other_prefix,
         "pin".to_owned(),
     ];
@@ -68,15 +68,19 @@ fn invalid_otps_are_rejected() {
         state.change_usage("A", |usage| usage.fail_count = 0);
         assert_eq!((state.usage("A").next_counter, state.usage("A").info.len()), (0, 0), "{wrong}");
     }
-    assert_locks(&mut state, &submitted(BROKEN), &submitted(AT_256));
+    assert_locks_after_failures(
+        &mut state,
+        &submitted_password(CORRUPT_OTP),
+        &submitted_password(OTP_AT_COUNTER_256),
+    );
 }
 
 #[test]
 fn any_prefix_is_accepted_without_a_public_id() {
     let mut state = state(None);
     assert_eq!(state.token("A").digits, 48);
-    login(&mut state, &format!("pin{}{AT_256}", "c".repeat(16)), true);
-    login(&mut state, &submitted(AT_257), true);
+    login(&mut state, &format!("pin{}{OTP_AT_COUNTER_256}", "c".repeat(16)), true);
+    login(&mut state, &submitted_password(AT_257), true);
 }
 
 /// An empty public id is valid, even if the token previously had one.
@@ -85,41 +89,42 @@ fn otp_without_a_public_id_has_32_characters() {
     let mut state = state(Some(PREFIX));
     enroll(&mut state, &Init { public_uid: Some(String::new()), ..init_for("yubikey", KEY) });
     assert_eq!(state.token("A").digits, 32);
-    let found = state.run(&SerialByOtp { otp: Some(AT_256.into()), ..SerialByOtp::default() }).unwrap();
+    let found =
+        state.run(&SerialByOtp { otp: Some(OTP_AT_COUNTER_256.into()), ..SerialByOtp::default() }).unwrap();
     assert_eq!(found.unwrap().serial, "A".into());
-    login(&mut state, &format!("pin{AT_256}"), true);
-    login(&mut state, &format!("pin{AT_256}"), false);
+    login(&mut state, &format!("pin{OTP_AT_COUNTER_256}"), true);
+    login(&mut state, &format!("pin{OTP_AT_COUNTER_256}"), false);
 }
 
 /// LinOTP stores the private id before it has checked the PIN; we do not.
 #[test]
 fn private_id_is_stored_only_after_a_successful_login() {
     let mut state = state(None);
-    login(&mut state, &format!("nip{PREFIX}{AT_256}"), false);
+    login(&mut state, &format!("nip{PREFIX}{OTP_AT_COUNTER_256}"), false);
     assert_eq!(state.usage("A").info.get("yubikey.tokenid"), None);
-    login(&mut state, &submitted(AT_256), true);
+    login(&mut state, &submitted_password(OTP_AT_COUNTER_256), true);
     let known = Some(InfoValue::Text("adb0ee7dd24a".into()));
     assert_eq!(state.usage("A").info.get("yubikey.tokenid"), known.as_ref());
     state.change_usage("A", |usage| {
         usage.info.insert("yubikey.tokenid".into(), InfoValue::Text("adb0ee7dd24b".into()));
     });
-    login(&mut state, &submitted(AT_257), false);
+    login(&mut state, &submitted_password(AT_257), false);
     // Re-enrolling clears the private id, because the key may have changed.
     enroll(&mut state, &init_for("yubikey", KEY));
     assert_eq!(state.usage("A").info.get("yubikey.tokenid"), None);
-    login(&mut state, &submitted(AT_257), true);
+    login(&mut state, &submitted_password(AT_257), true);
 }
 
 #[test]
 fn resync_needs_consecutive_otps_not_below_the_counter() {
     for (next, first, second, expected) in [
-        (0, AT_256, AT_257, true),
-        (256, AT_256, AT_257, true),
-        (257, AT_256, AT_257, false),
-        (0, AT_257, AT_256, false),
-        (0, AT_256, AT_258, false),
-        (0, AT_256, AT_256, false),
-        (0, AT_256, BROKEN, false),
+        (0, OTP_AT_COUNTER_256, AT_257, true),
+        (256, OTP_AT_COUNTER_256, AT_257, true),
+        (257, OTP_AT_COUNTER_256, AT_257, false),
+        (0, AT_257, OTP_AT_COUNTER_256, false),
+        (0, OTP_AT_COUNTER_256, AT_258, false),
+        (0, OTP_AT_COUNTER_256, OTP_AT_COUNTER_256, false),
+        (0, OTP_AT_COUNTER_256, CORRUPT_OTP, false),
     ] {
         let mut state = state(None);
         state.change_usage("A", |usage| usage.next_counter = next);
@@ -162,7 +167,7 @@ fn key_and_public_id_are_validated() {
 /// A slot in OATH-HOTP mode is an `hmac` token with a serial of its own.
 #[test]
 fn slot_in_hotp_mode_is_an_event_based_token() {
-    let mut state = with_token(&init("UBOM01382015_2", RFC_SEED, "pin", "alice"));
+    let mut state = state_with_token(&init("UBOM01382015_2", RFC_SEED, "pin", "alice"));
     login(&mut state, &format!("pin{}", RFC_OTPS[0]), true);
     login(&mut state, &format!("pin{}", RFC_OTPS[0]), false);
 }

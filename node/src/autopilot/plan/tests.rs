@@ -2,7 +2,7 @@ use super::*;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn rules() -> AutopilotSettings {
+fn autopilot_settings() -> AutopilotSettings {
     AutopilotSettings { promote_after: SECOND * 2, remove_dead_after: Some(SECOND * 60), voters_min: 3 }
 }
 
@@ -42,13 +42,13 @@ fn case(voters: &[u64], learners: &[u64]) -> Case {
             members: all().map(|id| (id, address(id))).collect(),
             health: all().map(|id| (id, healthy)).collect(),
             preferred_leaders: BTreeSet::new(),
-            surplus: BTreeSet::new(),
+            surplus_nodes: BTreeSet::new(),
         },
     }
 }
 
 impl Case {
-    fn change(mut self, id: u64, change: impl FnOnce(&mut NodeMemberV1)) -> Self {
+    fn modify_member(mut self, id: u64, change: impl FnOnce(&mut NodeMemberV1)) -> Self {
         match self.record.nodes.get_mut(&id) {
             Some(NodeEntry::Member(member)) => change(member),
             other => panic!("{other:?}"),
@@ -57,7 +57,7 @@ impl Case {
     }
 
     fn replaces(self, new: u64, old: u64) -> Self {
-        self.change(new, |member| member.replaces = Some(old))
+        self.modify_member(new, |member| member.replaces = Some(old))
     }
 
     fn health(mut self, id: u64, health: Health) -> Self {
@@ -66,7 +66,7 @@ impl Case {
     }
 
     /// Marks a node as unreachable for `seconds`.
-    fn dead(self, id: u64, seconds: u32) -> Self {
+    fn with_dead_node(self, id: u64, seconds: u32) -> Self {
         self.health(id, Health { unreachable_for: Some(SECOND * seconds), ..Health::default() })
     }
 
@@ -75,7 +75,7 @@ impl Case {
         self
     }
 
-    fn recorded(mut self, id: u64) -> Self {
+    fn with_recorded_member(mut self, id: u64) -> Self {
         self.record.nodes.insert(id, NodeEntry::Member(member(id)));
         self
     }
@@ -83,7 +83,7 @@ impl Case {
     #[track_caller]
     #[expect(clippy::needless_pass_by_value, reason = "a table of values reads better without references")]
     fn check(&self, expected: Option<Step>) {
-        assert_eq!(next(&self.record, &self.view, &rules()), expected, "{:?}", self.view);
+        assert_eq!(next(&self.record, &self.view, &autopilot_settings()), expected, "{:?}", self.view);
     }
 }
 
@@ -91,12 +91,12 @@ impl Case {
 fn healthy_cluster_needs_no_step() {
     case(&[1], &[]).check(None);
     case(&[1, 2, 3], &[]).check(None);
-    case(&[1, 2, 3], &[]).dead(3, 59).check(None);
+    case(&[1, 2, 3], &[]).with_dead_node(3, 59).check(None);
 }
 
 #[test]
 fn recorded_member_becomes_learner_then_voter() {
-    case(&[1], &[]).recorded(2).check(Some(Step::AddLearner(2, address(2))));
+    case(&[1], &[]).with_recorded_member(2).check(Some(Step::AddLearner(2, address(2))));
     case(&[1], &[2]).check(Some(Step::Promote(2)));
     case(&[1, 2, 3], &[4, 5]).check(Some(Step::Promote(4)));
 }
@@ -113,7 +113,7 @@ fn learner_is_promoted_only_after_staying_healthy() {
     case(Health { healthy_for: None, unreachable_for: None, lag: Some(0) }).check(None);
     case(Health::default()).check(None);
     // Initial members only need to catch up with the log.
-    let first = |health: Health| case(health).change(4, |member| member.first = true);
+    let first = |health: Health| case(health).modify_member(4, |member| member.first = true);
     first(health(0, Some(0))).check(Some(Step::Promote(4)));
     first(health(0, Some(MAX_PROMOTION_LAG))).check(None);
 }
@@ -121,21 +121,25 @@ fn learner_is_promoted_only_after_staying_healthy() {
 #[test]
 fn no_promotion_if_it_would_lose_quorum() {
     // Quorum is three of five: the two live voters plus the new one.
-    case(&[1, 2, 3, 4], &[5]).dead(3, 1).dead(4, 1).check(Some(Step::Promote(5)));
-    case(&[1, 2, 3, 4, 6], &[5]).dead(2, 1).dead(3, 1).dead(4, 1).check(None);
+    case(&[1, 2, 3, 4], &[5]).with_dead_node(3, 1).with_dead_node(4, 1).check(Some(Step::Promote(5)));
+    case(&[1, 2, 3, 4, 6], &[5]).with_dead_node(2, 1).with_dead_node(3, 1).with_dead_node(4, 1).check(None);
 }
 
 #[test]
 fn retired_member_is_removed_if_quorum_remains() {
     case(&[1, 2, 3], &[4]).retired(4).check(Some(Step::Remove(4)));
     case(&[1, 2, 3], &[]).retired(3).check(Some(Step::Remove(3)));
-    case(&[1, 2, 3], &[]).retired(3).dead(3, 1).check(Some(Step::Remove(3)));
-    case(&[1, 2, 3], &[]).retired(3).dead(2, 1).check(None);
+    case(&[1, 2, 3], &[]).retired(3).with_dead_node(3, 1).check(Some(Step::Remove(3)));
+    case(&[1, 2, 3], &[]).retired(3).with_dead_node(2, 1).check(None);
     case(&[1, 2], &[]).retired(2).check(Some(Step::Remove(2)));
-    case(&[1, 2, 3, 4, 5], &[]).retired(5).dead(3, 1).dead(4, 1).check(None);
-    case(&[1, 2, 3, 4, 5], &[]).retired(4).dead(3, 1).dead(4, 1).check(Some(Step::Remove(4)));
+    case(&[1, 2, 3, 4, 5], &[]).retired(5).with_dead_node(3, 1).with_dead_node(4, 1).check(None);
+    case(&[1, 2, 3, 4, 5], &[])
+        .retired(4)
+        .with_dead_node(3, 1)
+        .with_dead_node(4, 1)
+        .check(Some(Step::Remove(4)));
     // A node that cannot be removed yet does not block the removal of another node.
-    case(&[1, 2, 3], &[4]).retired(3).dead(2, 1).retired(4).check(Some(Step::Remove(4)));
+    case(&[1, 2, 3], &[4]).retired(3).with_dead_node(2, 1).retired(4).check(Some(Step::Remove(4)));
 }
 
 #[test]
@@ -143,16 +147,20 @@ fn retired_leader_transfers_leadership_to_remaining_voter() {
     case(&[1, 2, 3], &[]).retired(1).check(Some(Step::TransferLeadership(2)));
     let tail = Health { healthy_for: None, unreachable_for: None, lag: Some(7) };
     case(&[1, 2, 3], &[]).retired(1).health(2, tail).check(Some(Step::TransferLeadership(3)));
-    case(&[1, 2, 3, 4], &[]).retired(1).retired(2).dead(3, 1).check(Some(Step::TransferLeadership(4)));
+    case(&[1, 2, 3, 4], &[])
+        .retired(1)
+        .retired(2)
+        .with_dead_node(3, 1)
+        .check(Some(Step::TransferLeadership(4)));
     // Without node 2 there is no quorum, and leadership is never transferred to a node that is being removed.
-    case(&[1, 2, 3], &[]).retired(1).retired(2).dead(3, 1).check(None);
+    case(&[1, 2, 3], &[]).retired(1).retired(2).with_dead_node(3, 1).check(None);
     case(&[1, 2, 3, 4], &[]).retired(1).retired(2).check(Some(Step::TransferLeadership(3)));
     case(&[1], &[]).retired(1).check(None);
 }
 
 #[test]
 fn replacement_swaps_voters_in_one_step() {
-    case(&[1, 2, 3], &[4]).replaces(4, 3).dead(3, 5).check(Some(Step::Replace { old: 3, new: 4 }));
+    case(&[1, 2, 3], &[4]).replaces(4, 3).with_dead_node(3, 5).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 3).check(Some(Step::Replace { old: 3, new: 4 }));
     case(&[1, 2, 3], &[4]).replaces(4, 1).check(Some(Step::TransferLeadership(2)));
     // The swap waits until the replacement has caught up.
@@ -161,19 +169,19 @@ fn replacement_swaps_voters_in_one_step() {
     case(&[1, 2], &[4]).replaces(4, 3).check(Some(Step::Promote(4)));
     // The replacement is a voter but the old ID is still a member, e.g. after a leader change.
     case(&[1, 2, 4], &[3]).replaces(4, 3).check(Some(Step::Retire(3)));
-    case(&[1, 2, 4], &[]).replaces(4, 3).recorded(3).check(Some(Step::Retire(3)));
+    case(&[1, 2, 4], &[]).replaces(4, 3).with_recorded_member(3).check(Some(Step::Retire(3)));
     case(&[1, 2, 4], &[3]).replaces(4, 3).retired(3).check(Some(Step::Remove(3)));
 }
 
 #[test]
 fn wiped_machine_rejoins_after_old_id_is_removed() {
     let same_address =
-        |case: Case| case.replaces(4, 3).change(4, |new| new.raft_addr = address(3).raft_addr.into());
-    let wiped_case = || same_address(case(&[1, 2, 3], &[]).dead(3, 5).recorded(4));
+        |case: Case| case.replaces(4, 3).modify_member(4, |new| new.raft_addr = address(3).raft_addr.into());
+    let wiped_case = || same_address(case(&[1, 2, 3], &[]).with_dead_node(3, 5).with_recorded_member(4));
     wiped_case().check(Some(Step::Retire(3)));
     wiped_case().retired(3).check(Some(Step::Remove(3)));
     // Without a quorum, the replacement has to wait.
-    wiped_case().dead(2, 1).check(None);
+    wiped_case().with_dead_node(2, 1).check(None);
     let mut gone = wiped_case().retired(3);
     gone.view.voters.remove(&3);
     gone.view.members.remove(&3);
@@ -183,21 +191,21 @@ fn wiped_machine_rejoins_after_old_id_is_removed() {
 
 #[test]
 fn address_change_is_propagated() {
-    let moved = case(&[1, 2, 3], &[]).change(2, |member| member.raft_addr = "new:1".into());
+    let moved = case(&[1, 2, 3], &[]).modify_member(2, |member| member.raft_addr = "new:1".into());
     moved.check(Some(Step::Move(2, Member { raft_addr: "new:1".to_owned(), ..address(2) })));
 }
 
 #[test]
 fn dead_voters_are_retired_only_if_safe() {
-    case(&[1, 2, 3, 4, 5], &[]).dead(5, 60).check(Some(Step::Retire(5)));
-    case(&[1, 2, 3, 4, 5], &[]).dead(5, 59).check(None);
-    case(&[1, 2, 3, 4], &[]).dead(4, 60).check(Some(Step::Retire(4)));
-    case(&[1, 2, 3], &[]).dead(3, 600).check(None);
-    // With two of five dead, removal keeps a quorum. With three dead, it does not.
-    case(&[1, 2, 3, 4, 5], &[]).dead(4, 60).dead(5, 60).check(Some(Step::Retire(4)));
-    case(&[1, 2, 3, 4, 5], &[]).dead(3, 60).dead(4, 60).dead(5, 60).check(None);
-    let no_removal = AutopilotSettings { remove_dead_after: None, ..rules() };
-    let dead = case(&[1, 2, 3, 4, 5], &[]).dead(5, 6000);
+    case(&[1, 2, 3, 4, 5], &[]).with_dead_node(5, 60).check(Some(Step::Retire(5)));
+    case(&[1, 2, 3, 4, 5], &[]).with_dead_node(5, 59).check(None);
+    case(&[1, 2, 3, 4], &[]).with_dead_node(4, 60).check(Some(Step::Retire(4)));
+    case(&[1, 2, 3], &[]).with_dead_node(3, 600).check(None);
+    // If two of five voters are dead, one can be removed without losing quorum. If three are dead, none can be removed.
+    case(&[1, 2, 3, 4, 5], &[]).with_dead_node(4, 60).with_dead_node(5, 60).check(Some(Step::Retire(4)));
+    case(&[1, 2, 3, 4, 5], &[]).with_dead_node(3, 60).with_dead_node(4, 60).with_dead_node(5, 60).check(None);
+    let no_removal = AutopilotSettings { remove_dead_after: None, ..autopilot_settings() };
+    let dead = case(&[1, 2, 3, 4, 5], &[]).with_dead_node(5, 6000);
     assert_eq!(next(&dead.record, &dead.view, &no_removal), None);
 }
 
@@ -246,15 +254,15 @@ fn refusal_gives_reason_and_remedy() {
 fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
     let step = |mut case: Case, preferred: &[u64]| {
         case.view.preferred_leaders = preferred.iter().copied().collect();
-        next(&case.record, &case.view, &rules())
+        next(&case.record, &case.view, &autopilot_settings())
     };
     let three_voters = || case(&[1, 2, 3], &[]);
     let restarted = Health { healthy_for: Some(SECOND), unreachable_for: None, lag: Some(0) };
     assert_eq!(step(three_voters(), &[3]), Some(Step::TransferLeadership(3)));
-    assert_eq!(step(three_voters().dead(2, 1), &[2, 3]), Some(Step::TransferLeadership(3)));
+    assert_eq!(step(three_voters().with_dead_node(2, 1), &[2, 3]), Some(Step::TransferLeadership(3)));
     assert_eq!(step(three_voters(), &[]), None);
     assert_eq!(step(three_voters(), &[1, 3]), None);
-    assert_eq!(step(three_voters().dead(3, 1), &[3]), None);
+    assert_eq!(step(three_voters().with_dead_node(3, 1), &[3]), None);
     assert_eq!(step(three_voters().health(3, restarted), &[3]), None);
     assert_eq!(step(case(&[1, 2, 3], &[4]), &[4]), Some(Step::Promote(4)));
 }
@@ -262,14 +270,18 @@ fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
 #[test]
 fn a_surplus_voter_is_retired_only_if_it_is_gone_and_removal_is_safe() {
     let step = |mut case: Case| {
-        case.view.surplus = [4, 5].into();
-        next(&case.record, &case.view, &AutopilotSettings { remove_dead_after: None, ..rules() })
+        case.view.surplus_nodes = [4, 5].into();
+        next(&case.record, &case.view, &AutopilotSettings { remove_dead_after: None, ..autopilot_settings() })
     };
     let five_voters = || case(&[1, 2, 3, 4, 5], &[]);
-    assert_eq!(step(five_voters().dead(4, 30).dead(5, 30)), Some(Step::Retire(4)));
+    assert_eq!(step(five_voters().with_dead_node(4, 30).with_dead_node(5, 30)), Some(Step::Retire(4)));
     assert_eq!(step(five_voters()), None, "still running");
-    assert_eq!(step(five_voters().dead(4, 29)), None, "may be restarting");
-    assert_eq!(step(five_voters().dead(3, 86_400)), None, "declared");
-    assert_eq!(step(five_voters().dead(2, 1).dead(3, 1).dead(4, 30)), None, "no quorum");
-    assert_eq!(step(case(&[1, 2, 4], &[]).dead(4, 30)), None, "below the minimum");
+    assert_eq!(step(five_voters().with_dead_node(4, 29)), None, "may be restarting");
+    assert_eq!(step(five_voters().with_dead_node(3, 86_400)), None, "declared");
+    assert_eq!(
+        step(five_voters().with_dead_node(2, 1).with_dead_node(3, 1).with_dead_node(4, 30)),
+        None,
+        "no quorum"
+    );
+    assert_eq!(step(case(&[1, 2, 4], &[]).with_dead_node(4, 30)), None, "below the minimum");
 }

@@ -2,15 +2,16 @@ use zeroize::Zeroizing;
 
 use super::*;
 
-/// Generated in Python from the format description, with `cryptography` for argon2id (64 KiB, 2 passes) and AES-GCM,
-/// `hmac`, `zlib`.
+/// Generated in Python from the format description, using the modules `hmac`, `zlib` and `cryptography`, which provides
+/// argon2id (64 KiB, 2 passes) and AES-GCM.
 ///
 /// Passphrase `correct horse battery`, salt 00 to 0f, chunks of 8 bytes: `12345678`, `abcdefgh`, `xyz`.
 const PASSPHRASE_VECTOR: &str = "54455353424b55500101000102030405060708090a0b0c0d0e0f400000000200000001000000080000007e82b9ba\
     b731157842ab3f65c265d3f73c6359d8d885b33c7968317a9b2b0d9a3732b53499592c9bd7cd8413a7f1b289ae7efa2057ccc4b32c7781fca325474\
     a38aaf9b5e96082dbc7a7ef73b24863897faafef87d041f05374057ad50becadb624bc1ce6da53a";
-/// Generated the same way: key 07 repeated, salt 10 to 1f, 4-byte chunks (`1234` and an empty one).
-const KEY_VECTOR: &str = "54455353424b55500102101112131415161718191a1b1c1d1e1f00000000000000000000000004000000d34486418531a9a4\
+/// Generated in the same way as the previous vector. Every key byte is 0x07, the salt is the bytes 0x10 to 0x1f, and
+/// the chunk size is 4 bytes (the chunk `1234`, then an empty chunk).
+const KEY_TEST_VECTOR: &str = "54455353424b55500102101112131415161718191a1b1c1d1e1f00000000000000000000000004000000d34486418531a9a4\
     8f63b3c92f1a808ca90d43d2befc091d33f3e115e1c1860aecbceb6e365047f553611336428416353659efd1f913e0eabeac6e20d957f3d053e071ae6\
     ff4f6ee";
 
@@ -46,7 +47,7 @@ fn reads_independently_generated_files() {
         read(&unhex(PASSPHRASE_VECTOR), &passphrase("correct horse battery")).unwrap(),
         b"12345678abcdefghxyz"
     );
-    assert_eq!(read(&unhex(KEY_VECTOR), &key(7)).unwrap(), b"1234");
+    assert_eq!(read(&unhex(KEY_TEST_VECTOR), &key(7)).unwrap(), b"1234");
 }
 
 #[test]
@@ -61,7 +62,7 @@ fn round_trips_any_length() {
 }
 
 #[test]
-fn same_content_encrypts_differently() {
+fn same_plaintext_yields_different_ciphertexts() {
     let (first, second) = (encrypt(b"the same content", &key(9)), encrypt(b"the same content", &key(9)));
     assert_ne!(first[HEADER_AND_MAC_LEN..], second[HEADER_AND_MAC_LEN..]);
 }
@@ -87,7 +88,7 @@ fn each_failure_has_a_distinct_message() {
     let file = unhex(PASSPHRASE_VECTOR);
     let right = passphrase("correct horse battery");
     assert_rejected(&file, &passphrase("correct horse batterz"), "wrong passphrase");
-    assert_rejected(&unhex(KEY_VECTOR), &key(8), "wrong backup key");
+    assert_rejected(&unhex(KEY_TEST_VECTOR), &key(8), "wrong backup key");
     assert_rejected(&file, &key(7), "the file is encrypted with passphrase, but backup key was given");
     assert_rejected(&file[..60], &right, "this is not a Tessera backup");
     assert_rejected(b"", &right, "this is not a Tessera backup");
@@ -110,7 +111,7 @@ fn each_failure_has_a_distinct_message() {
 
 #[test]
 fn detects_any_modified_byte() {
-    for (file, secret) in [(unhex(KEY_VECTOR), key(7)), (encrypt(b"content", &key(7)), key(7))] {
+    for (file, secret) in [(unhex(KEY_TEST_VECTOR), key(7)), (encrypt(b"content", &key(7)), key(7))] {
         for at in 0..file.len() {
             let mut changed = file.clone();
             changed[at] ^= 0x10;
@@ -143,8 +144,8 @@ fn detects_reordered_chunks() {
 #[test]
 fn rejects_excessive_cost_parameters() {
     let head = |memory_kib, passes, queues, chunk| {
-        let cost = Cost { memory_kib, passes, lanes: queues };
-        let mut bytes = Header { source: PASSPHRASE, salt: [0; 16], cost, chunk }.encode();
+        let cost = KdfCost { memory_kib, passes, lanes: queues };
+        let mut bytes = Header { source: PASSPHRASE, salt: [0; 16], cost, chunk_size: chunk }.encode();
         bytes.extend_from_slice(&[0; 32]);
         bytes
     };

@@ -62,11 +62,11 @@ impl Network {
         locked(&self.nodes).get(&id).cloned()
     }
 
-    pub(super) fn cut(&self, from: NodeId, to: NodeId) {
+    pub(super) fn cut_link(&self, from: NodeId, to: NodeId) {
         locked(&self.cut_links).insert((from, to));
     }
 
-    /// Cuts both directions between `group` and the rest of `all`.
+    /// Cuts the links in both directions between the nodes in `group` and the other nodes in `all`.
     pub(super) fn partition(&self, group: &BTreeSet<NodeId>, all: &[NodeId]) {
         for other in all.iter().filter(|id| !group.contains(id)) {
             locked(&self.cut_links).extend(group.iter().flat_map(|one| [(*one, *other), (*other, *one)]));
@@ -85,7 +85,7 @@ impl Network {
     }
 }
 
-/// A node's network handle. `target` is used when it acts as an openraft connection.
+/// A node's handle to the simulated network. `target` is used only when the handle serves as an openraft connection.
 #[derive(Clone)]
 pub(super) struct Endpoint {
     network: Arc<Network>,

@@ -12,7 +12,7 @@ use crate::history::{ChainedRow, History, HistoryHead, chain_row};
 const ROWS: u64 = 500;
 const START_MS: u64 = 1_795_293_000_000;
 
-fn audit(number: u64) -> AuditRowV1 {
+fn sample_audit_row(number: u64) -> AuditRowV1 {
     AuditRowV1 {
         at: UnixMillis(START_MS + number * 3_600_000),
         action: if number.is_multiple_of(3) { "admin/init" } else { "validate/check" }.into(),
@@ -26,7 +26,7 @@ fn audit(number: u64) -> AuditRowV1 {
 
 fn row(number: u64) -> HistoryRow {
     if number.is_multiple_of(50) {
-        let at = audit(number).at;
+        let at = sample_audit_row(number).at;
         HistoryRow::Report(ReportRowV1 {
             at,
             status: "total".into(),
@@ -34,7 +34,7 @@ fn row(number: u64) -> HistoryRow {
             ..ReportRowV1::default()
         })
     } else {
-        HistoryRow::Audit(audit(number))
+        HistoryRow::Audit(sample_audit_row(number))
     }
 }
 
@@ -59,13 +59,13 @@ fn populated_history(dir: &Path) -> History {
 }
 
 fn like(column: Column, pattern: &str) -> Condition {
-    Condition { column, any_of: vec![Pattern::like(pattern)] }
+    Condition { column, any_of: vec![Pattern::from_like_pattern(pattern)] }
 }
 
 /// Returns the numbers of the matching audit rows, starting at `first`.
 fn expected_rows(first: u64, predicate: impl Fn(u64, &AuditRowV1) -> bool) -> Vec<u64> {
     (first..=ROWS)
-        .filter(|number| !number.is_multiple_of(50) && predicate(*number, &audit(*number)))
+        .filter(|number| !number.is_multiple_of(50) && predicate(*number, &sample_audit_row(*number)))
         .collect()
 }
 
@@ -91,14 +91,14 @@ fn check(history: &History, first: u64) {
         (vec![like(Column::LogLevel, "WARN")], false, |_, _| false),
     ];
     for (conditions, any, predicate) in cases {
-        let query = Query { conditions, any, ..Query::default() };
+        let query = Query { conditions, match_any: any, ..Query::default() };
         let numbers = expected_rows(first, predicate);
         let total = u64::try_from(numbers.len()).unwrap();
         let found = history.reader().search(&query, ROWS).unwrap();
-        assert_eq!(found, SearchResult { total, numbers: numbers.clone() }, "{:?}", query.conditions);
+        assert_eq!(found, SearchResult { total, row_numbers: numbers.clone() }, "{:?}", query.conditions);
         let page = Query { descending: true, skip: 3, take: 5, ..query };
         let last = numbers.into_iter().rev().skip(3).take(5).collect();
-        assert_eq!(history.reader().search(&page, ROWS).unwrap(), SearchResult { total, numbers: last });
+        assert_eq!(history.reader().search(&page, ROWS).unwrap(), SearchResult { total, row_numbers: last });
     }
 }
 
@@ -114,11 +114,11 @@ fn search_matches_full_scan() {
     let reports = Query { kind: RowKind::Report, ..Query::default() };
     assert_eq!(
         history.reader().search(&reports, 120).unwrap(),
-        SearchResult { total: 2, numbers: vec![50, 100] }
+        SearchResult { total: 2, row_numbers: vec![50, 100] }
     );
-    let written = audit(10).at..audit(13).at;
+    let written = sample_audit_row(10).at..sample_audit_row(13).at;
     let found = history.reader().search(&Query { time_range: written, ..Query::default() }, ROWS).unwrap();
-    assert_eq!(found.numbers, [10, 11, 12]);
+    assert_eq!(found.row_numbers, [10, 11, 12]);
 }
 
 #[test]
@@ -132,9 +132,9 @@ fn filter_combines_with_conditions() {
         Filter::except(is(Column::Info, "info 3")),
     ]);
     let conditions = vec![like(Column::User, "user1"), like(Column::User, "user3")];
-    let query = Query { conditions, any: true, filter, ..Query::default() };
+    let query = Query { conditions, match_any: true, filter, ..Query::default() };
     let numbers = expected_rows(1, |_, row| &*row.user == "user1" && &*row.info != "info 3");
-    assert_eq!(history.reader().search(&query, ROWS).unwrap().numbers, numbers);
+    assert_eq!(history.reader().search(&query, ROWS).unwrap().row_numbers, numbers);
     let none = Query { filter: Filter::Any(Vec::new()), ..Query::default() };
     assert_eq!(history.reader().search(&none, ROWS).unwrap(), SearchResult::default());
 }
@@ -144,17 +144,17 @@ fn sorts_by_text_column() {
     let dir = tempfile::tempdir().unwrap();
     let history = populated_history(dir.path());
     let mut all = expected_rows(1, |_, _| true);
-    all.sort_by_key(|number| (audit(*number).user, *number));
+    all.sort_by_key(|number| (sample_audit_row(*number).user, *number));
     for (skip, take) in [(0, 10), (120, 7), (0, u64::MAX), (1000, 5)] {
         let query = Query { sort: Column::User, skip, take, ..Query::default() };
         let page = |all: &mut dyn Iterator<Item = u64>| -> Vec<u64> {
             all.skip(usize::try_from(skip).unwrap()).take(usize::try_from(take).unwrap()).collect()
         };
         let found = history.reader().search(&query, ROWS).unwrap();
-        assert_eq!(found.numbers, page(&mut all.iter().copied()));
+        assert_eq!(found.row_numbers, page(&mut all.iter().copied()));
         let query = Query { descending: true, ..query };
         let found = history.reader().search(&query, ROWS).unwrap();
-        assert_eq!(found.numbers, page(&mut all.iter().rev().copied()));
+        assert_eq!(found.row_numbers, page(&mut all.iter().rev().copied()));
     }
 }
 

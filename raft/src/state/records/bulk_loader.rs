@@ -40,7 +40,7 @@ impl RecordLoader {
         {
             self.insert(key, &record, slot);
         } else {
-            // Unlike the fast decoder, the general one reports what is wrong.
+            // Unlike the fast decoder, the general-purpose decoder reports why decoding failed.
             let (key, slot): (Key, (Revision, u64, Record)) = codec::decode_plain(encoded)?;
             self.insert(key, &slot.2, &codec::encode_plain(&slot)?);
         }

@@ -10,7 +10,7 @@ use tessera_core::txn::{Dependency, Expectation, Outcome, Revision, Txn, TxnId};
 use tessera_raft::batch::{Batch, Command, CommandReply, decode_command, encode_command};
 use tessera_raft::{codec, type_config::Payload};
 
-use super::{NOW, check, check_enum, golden, usage};
+use super::{NOW, check, check_enum, read_golden_file, usage};
 
 fn audit() -> AuditRowV1 {
     AuditRowV1 {
@@ -102,7 +102,7 @@ fn transactions_and_outcomes_match_golden_bytes() {
 #[test]
 fn commands_and_batches_match_golden_bytes() {
     check_enum("command", commands());
-    for (name, bytes) in golden("command") {
+    for (name, bytes) in read_golden_file("command") {
         let (_, command) = commands().into_iter().find(|(known, _)| *known == name).unwrap();
         assert_eq!(decode_command(&bytes).unwrap(), command);
         assert!((0..bytes.len()).all(|end| decode_command(&bytes[..end]).is_err()), "truncated {name}");
@@ -120,7 +120,7 @@ fn commands_and_batches_match_golden_bytes() {
     let commands: Vec<Bytes> =
         commands().iter().take(4).map(|(_, command)| encode_command(command).unwrap()).collect();
     let batch = Batch { time: NOW, commands };
-    let bytes = golden("batch").remove("all").unwrap();
+    let bytes = read_golden_file("batch").remove("all").unwrap();
     assert_eq!(batch.encode().unwrap().0, bytes, "the batch encoding has changed");
     assert_eq!(Batch::decode(&Payload(bytes.into())).unwrap(), batch);
 }
@@ -128,7 +128,8 @@ fn commands_and_batches_match_golden_bytes() {
 /// Rows inside commands use a separate decoder, and an undecodable command would stop the node.
 #[test]
 fn every_row_kind_decodes_inside_a_command() {
-    let history = golden("history_row").values().map(|row| codec::decode_plain(row).unwrap()).collect();
+    let history =
+        read_golden_file("history_row").values().map(|row| codec::decode_plain(row).unwrap()).collect();
     let command =
         Command::Txn { id: TxnId { session: 1, sequence: 2 }, acked_below: 1, txn: Txn { history, ..txn() } };
     assert_eq!(decode_command(&encode_command(&command).unwrap()).unwrap(), command);

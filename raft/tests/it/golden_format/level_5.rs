@@ -30,7 +30,7 @@ pub(super) fn quota() -> Record {
     }))
 }
 
-pub(super) const fn signed_out() -> Record {
+pub(super) const fn signed_out_record() -> Record {
     Record::SignedOut(SignedOutV1 { at: UnixMillis(200), expires_at: UnixMillis(300) })
 }
 

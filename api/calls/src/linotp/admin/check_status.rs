@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Flag, SERIAL, TRANSACTION, USER, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Flag, SERIAL, TRANSACTION_PARAMS, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::tokens::list_challenges::{ChallengeView, CheckStatus, TokenChallenges};
@@ -53,9 +53,9 @@ struct TokenInfo {
     info: Map<String, Value>,
 }
 
-pub(crate) const CHECK_STATUS: Doc =
-    Doc::new("Lists token challenges.", &[value::<StatusResponse>()]).takes(&[
-        TRANSACTION,
+pub(crate) const CHECK_STATUS: Doc = Doc::new("Lists token challenges.", &[value::<StatusResponse>()])
+    .with_params(&[
+        TRANSACTION_PARAMS,
         SERIAL,
         USER,
         &[optional("open", Flag, "include closed challenges; has no effect with `user`")],
@@ -65,8 +65,8 @@ pub(crate) const CHECK_STATUS: Doc =
 pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let request = CheckStatus {
-        transaction: params.owned("transactionid").or_else(|| params.transaction().map(str::to_owned)),
-        serial: params.owned("serial"),
+        transaction: params.get_owned("transactionid").or_else(|| params.transaction().map(str::to_owned)),
+        serial: params.get_owned("serial"),
         user: call.user(),
         include_closed: params.is_set("open"),
     };
@@ -81,7 +81,7 @@ fn status(entry: TokenChallenges) -> Status {
         challenges: Members(challenges.collect()),
         tokeninfo: TokenInfo {
             token_type: entry.token.token_type,
-            info: entry.token.info.object(),
+            info: entry.token.info.to_json_object(),
             token: Members(token_fields(entry.token)),
         },
     }

@@ -7,7 +7,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::copy_pin_or_owner::{CopyParams, CopyPin, CopyUser};
 
 fn copy_params(call: &Call) -> CopyParams {
-    CopyParams { from: call.params.owned("from"), to: call.params.owned("to") }
+    CopyParams { from: call.params.get_owned("from"), to: call.params.get_owned("to") }
 }
 
 const COPY_PARAMS: &[Param] = &[
@@ -16,7 +16,7 @@ const COPY_PARAMS: &[Param] = &[
 ];
 
 pub(crate) const COPY_TOKEN_PIN: Doc =
-    Doc::new("Copies the PIN from one token to another.", &[value::<bool>()]).takes(&[COPY_PARAMS]);
+    Doc::new("Copies the PIN from one token to another.", &[value::<bool>()]).with_params(&[COPY_PARAMS]);
 
 pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
     call.run(CopyPin(copy_params(&call))).await?;
@@ -25,7 +25,7 @@ pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const COPY_TOKEN_USER: Doc =
     Doc::new("Copies the owner and realms from one token to another.", &[value::<bool>()])
-        .takes(&[COPY_PARAMS]);
+        .with_params(&[COPY_PARAMS]);
 
 pub(crate) async fn copy_token_user(call: Call) -> Result<Reply, Failure> {
     call.run(CopyUser(copy_params(&call))).await?;

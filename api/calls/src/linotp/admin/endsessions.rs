@@ -14,13 +14,13 @@ struct EndedSessions {
     sessions: u32,
     /// The number of user-created links that were revoked.
     links: u32,
-    /// Whether the user can log in as an administrator, in which case those sessions were ended too.
+    /// Whether the user can log in as an administrator, in which case the user's administrator sessions were ended too.
     administrator: bool,
 }
 
 pub(crate) const END_SESSIONS: Doc = Doc::new("Ends all sessions of a user or an administrator.", &[value::<EndedSessions>()])
     .notes("Requires the `disable` permission in the user's realm. The caller's own session stays valid. Tessera extension.")
-    .takes(&[USER]);
+    .with_params(&[USER]);
 
 pub(crate) async fn end_sessions(call: Call) -> Result<Reply, Failure> {
     let SignOutSummary { sessions, links, administrator } =

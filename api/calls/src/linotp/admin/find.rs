@@ -24,7 +24,7 @@ struct Owner<'a> {
 pub(crate) const GET_SERIAL_BY_OTP: Doc =
     Doc::new("Finds the token that generated an OTP.", &[value::<Owner<'_>>()])
         .notes("Does not change any counter. If no token matches, all three strings are empty.")
-        .takes(&[&[
+        .with_params(&[&[
             required("otp", Secret, "the OTP"),
             optional("type", Text, "filter by token type"),
             optional("realm", Text, "filter by realm"),
@@ -36,8 +36,8 @@ pub(crate) async fn get_serial_by_otp(mut call: Call) -> Result<Reply, Failure> 
     let params = &call.params;
     let request = SerialByOtp {
         otp,
-        token_type: params.owned("type"),
-        realm: params.owned("realm"),
+        token_type: params.get_owned("type"),
+        realm: params.get_owned("realm"),
         assigned: match params.text("assigned") {
             Some("1") => Some(true),
             Some("0") => Some(false),
@@ -64,7 +64,7 @@ pub(crate) const CHECK_SERIAL: Doc = Doc::new(
     "Checks whether a serial number is free and suggests another if not.",
     &[value::<Proposal<'_>>()],
 )
-.takes(&[ONE_SERIAL]);
+.with_params(&[ONE_SERIAL]);
 
 pub(crate) async fn check_serial(call: Call) -> Result<Reply, Failure> {
     let requested = call.params.non_empty("serial").ok_or(Refusal::MissingParameter("serial"))?;
@@ -87,7 +87,7 @@ pub(crate) const TOTP_LOOKUP: Doc = Doc::new(
     "Finds the time at which a TOTP token generates an OTP.",
     &[value_with_detail::<bool, TotpMatch<'_>>()],
 )
-.takes(&[
+.with_params(&[
     ONE_SERIAL,
     &[
         required("otp", Secret, "the OTP"),
@@ -99,9 +99,9 @@ pub(crate) const TOTP_LOOKUP: Doc = Doc::new(
 pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp");
     let request = TotpLookup {
-        serial: call.params.owned("serial"),
+        serial: call.params.get_owned("serial"),
         otp: otp.clone(),
-        window: call.params.owned("window"),
+        window: call.params.get_owned("window"),
     };
     let found = call.run(request).await.map_err(Failure::with_zero_id)?;
     let Some(OtpTimeStep { serial, counter, seconds, span }) = found else { return Ok(reply::value(false)) };

@@ -1,6 +1,7 @@
 //! `ANY /admin/getsession`: login for `linotpadm.py` and scripts that predate LinOTP 3.2.
 //!
-//! Only Basic authentication is offered. Digest would need every password stored as a plain MD5.
+//! Only Basic authentication is offered. Digest authentication would require storing every password as a plain MD5
+//! hash.
 
 use data_encoding::BASE64;
 use http::header::{AUTHORIZATION, HeaderMap, HeaderValue, WWW_AUTHENTICATE};

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Flag, Number, ONE_SERIAL, OneOf, Param, QR, Secret, Text, USER, optional,
+    AnyJson, Content, Doc, Flag, Number, ONE_SERIAL, OneOf, Param, QR_PARAMS, Secret, Text, USER, optional,
     required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
@@ -18,7 +18,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::EnrollmentDetail;
 
 /// The width of the seed's QR code, in pixels.
-const SEED_WIDTH: u32 = 200;
+const SEED_QR_CODE_WIDTH: u32 = 200;
 
 #[derive(Serialize, JsonSchema)]
 struct QrImage {
@@ -132,7 +132,7 @@ pub(crate) const INIT: Doc = Doc::new(
     &[value_with_detail::<bool, Detail<'_>>(), Content::Other("image/png"), Content::Other("text/html")],
 )
 .notes("If the serial number exists, that token is reinitialised. Its type must match.")
-.takes(&[COMMON_PARAMS, USER, SEED_PARAMS, TYPE_PARAMS, UPSTREAM_PARAMS, QR]);
+.with_params(&[COMMON_PARAMS, USER, SEED_PARAMS, TYPE_PARAMS, UPSTREAM_PARAMS, QR_PARAMS]);
 
 pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
     let request = read(&mut call)?;
@@ -153,7 +153,7 @@ impl ReplyFormat {
         Ok(Self {
             qr: params.text("qr").map(QrFormat::parse),
             width: params.number("width")?,
-            alt: params.owned("alt"),
+            alt: params.get_owned("alt"),
         })
     }
 
@@ -170,11 +170,11 @@ impl ReplyFormat {
 pub(crate) const VERIFY: Doc =
     Doc::new("Verifies the first OTP of a new token and activates the token.", &[value::<bool>()])
         .notes("For tokens enrolled with `verify`. Consumes the OTP. Tessera extension.")
-        .takes(&[ONE_SERIAL, &[required("otp", Secret, "the OTP, without the PIN")]]);
+        .with_params(&[ONE_SERIAL, &[required("otp", Secret, "the OTP, without the PIN")]]);
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").ok_or(Refusal::MissingParameter("otp"))?;
-    Ok(reply::value(call.run(VerifyEnrollment { serial: call.params.owned("serial"), otp }).await?))
+    Ok(reply::value(call.run(VerifyEnrollment { serial: call.params.get_owned("serial"), otp }).await?))
 }
 
 pub(crate) fn enrollment_json(enrolled: &EnrolledToken) -> Reply {
@@ -229,7 +229,7 @@ fn seed_qr_image(text: &SecretText) -> QrImage {
         order: "1",
         description: "OTP seed",
         value: format!("seed://{bare}"),
-        img: image_tag(bare, Some(SEED_WIDTH), None),
+        img: image_tag(bare, Some(SEED_QR_CODE_WIDTH), None),
         svg: svg_uri(bare),
     }
 }

@@ -22,7 +22,7 @@ struct InviteResponse<'a> {
 
 pub(crate) const INVITE: Doc = Doc::new("Creates a token for a user and a one-time link to set it up.", &[value::<InviteResponse<'_>>()])
     .notes("Requires the `selfservice.url` setting and permission to enroll this token type. Revokes the user's previous link. Tessera extension.")
-    .takes(&[
+    .with_params(&[
         USER,
         &[
             optional("type", OneOf(&["totp", "hmac", "fido2", "push", "qr"]), "token type (default: `totp`)"),

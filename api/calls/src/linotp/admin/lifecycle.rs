@@ -6,39 +6,41 @@ use tessera_api_http::endpoint_doc::{
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply};
-use tessera_core::decide::rights::token_selection::{ChangeCount, NoMatch};
+use tessera_core::decide::rights::token_selection::{ChangeCount, UnmatchedSelector};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 
 /// Replies with the number of affected tokens. If there are none, the reply explains why.
 fn count_reply(count: ChangeCount) -> Reply {
     let detail = count.missing.map(|missing| {
         Message::new(match missing {
-            NoMatch::Serial(serial) => format!("No token with serial {serial}"),
-            NoMatch::User(user) => format!("No tokens for this user: {user}"),
+            UnmatchedSelector::Serial(serial) => format!("No token with serial {serial}"),
+            UnmatchedSelector::User(user) => format!("No tokens for this user: {user}"),
         })
     });
     reply::success(count.tokens, 1, detail)
 }
 
 /// The schema of the reply built by `count_reply`.
-const COUNT: Content = value_with_detail::<u64, Message>();
+const COUNT_REPLY: Content = value_with_detail::<u64, Message>();
 const NEW_PIN: Param = optional("pin", Secret, "a new PIN");
 
-pub(crate) const REMOVE: Doc =
-    Doc::new("Removes tokens.", &[COUNT]).takes(&[&[optional("serial", List, "serial numbers")], USER]);
+pub(crate) const REMOVE: Doc = Doc::new("Removes tokens.", &[COUNT_REPLY])
+    .with_params(&[&[optional("serial", List, "serial numbers")], USER]);
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     let request = Remove { serials: call.params.list("serial"), user: call.user() };
     Ok(count_reply(call.run(request).await?))
 }
 
-pub(crate) const ENABLE: Doc = Doc::new("Enables tokens.", &[COUNT]).takes(&[SERIAL, USER]).listing();
+pub(crate) const ENABLE: Doc =
+    Doc::new("Enables tokens.", &[COUNT_REPLY]).with_params(&[SERIAL, USER]).listing();
 
 pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
     set_active(call, true).await
 }
 
-pub(crate) const DISABLE: Doc = Doc::new("Disables tokens.", &[COUNT]).takes(&[SERIAL, USER]).listing();
+pub(crate) const DISABLE: Doc =
+    Doc::new("Disables tokens.", &[COUNT_REPLY]).with_params(&[SERIAL, USER]).listing();
 
 pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
     set_active(call, false).await
@@ -51,7 +53,7 @@ async fn set_active(call: Call, active: bool) -> Result<Reply, Failure> {
 
 pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<bool>()])
     .notes("The tokens are added to all of the user's realms. Without a user, they are unassigned.")
-    .takes(&[&[required("serial", List, "serial numbers")], USER, &[NEW_PIN]]);
+    .with_params(&[&[required("serial", List, "serial numbers")], USER, &[NEW_PIN]]);
 
 /// The `id` of the reply is the number of serials, or 0 on errors.
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
@@ -62,16 +64,16 @@ pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const UNASSIGN: Doc =
-    Doc::new("Unassigns a token.", &[value::<bool>()]).takes(&[ONE_SERIAL, &[NEW_PIN]]);
+    Doc::new("Unassigns a token.", &[value::<bool>()]).with_params(&[ONE_SERIAL, &[NEW_PIN]]);
 
 pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
     let pin = call.params.take_secret("pin");
-    call.run(Unassign { serial: call.params.owned("serial"), pin }).await?;
+    call.run(Unassign { serial: call.params.get_owned("serial"), pin }).await?;
     Ok(reply::value(true))
 }
 
 pub(crate) const RESET: Doc =
-    Doc::new("Resets token fail counters.", &[COUNT]).takes(&[SERIAL, USER]).listing();
+    Doc::new("Resets token fail counters.", &[COUNT_REPLY]).with_params(&[SERIAL, USER]).listing();
 
 pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
     let counts = call.run_on_selected_tokens(|selection| Reset { selection }).await?;

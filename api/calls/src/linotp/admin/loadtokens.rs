@@ -29,7 +29,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     "File uploads get an XML reply. With `report=lines`, the reply is one JSON line per batch. If a retry \
      may succeed, the last line has a `stop_code`: `unavailable`, `outcome_unknown` or `busy`.",
 )
-.takes(&[&[
+.with_params(&[&[
     required("file", File, "the token file to import"),
     required(
         "type",
@@ -59,7 +59,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
 .upload();
 
 pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
-    let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };
+    let Some(permit) = call.shared.acquire_import_permit().await else { return Ok(Reply::busy()) };
     let (content, form) = take_uploaded_file(&mut call.params)?;
     let (options, text) = match read(&mut call.params, content, &form) {
         Ok(read) => read,
@@ -79,7 +79,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     }
     let ParsedFile { job, failed, .. } = parsed_file;
     let first = if dry_run { preview::first_rows(&job.rows) } else { Vec::new() };
-    let mut summary = Summary { preview: first, failed, ..Summary::default() };
+    let mut summary = Summary { preview: first, failed_rows: failed, ..Summary::default() };
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
     // Spawn a task so that the import continues if the client disconnects.
     let task = tokio::spawn(async move {

@@ -15,7 +15,7 @@ use tessera_core::secret::SecretText;
 pub(crate) const LOGIN: Doc =
     Doc::new("Starts an administrator session.", &[value_with_detail::<bool, Message>(), value_with_detail::<bool, Rejection>()])
         .notes("Sets the cookies `access_token_cookie` and `csrf_access_token`, plus copies with cluster-specific names.")
-        .takes(&[&[
+        .with_params(&[&[
             required("username", Text, "username"),
             required("password", Secret, "password"),
             optional("otp", Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
@@ -25,7 +25,7 @@ pub(crate) const LOGIN: Doc =
 
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password").unwrap_or_default();
-    let second = call.params.take_secret("otp").map(|otp| (otp, call.params.owned("transactionid")));
+    let second = call.params.take_secret("otp").map(|otp| (otp, call.params.get_owned("transactionid")));
     Ok(match sign_in(&call, call.params.text("username").unwrap_or_default(), password, second).await? {
         Ok(admitted) => start_session(&call, &admitted, false),
         Err(why) => login_rejected(why),
@@ -59,7 +59,8 @@ pub(crate) async fn sign_in(
 #[derive(Clone, Copy, Serialize, JsonSchema)]
 pub(crate) struct Rejection {
     pub(crate) message: &'static str,
-    /// Stable code: `bad_credentials`, `otp_required` or `basic_auth_required`. Tessera extension.
+    /// A stable reason code: `bad_credentials`, `otp_required` or `basic_auth_required`. This field is a Tessera
+    /// extension.
     pub(super) reason: &'static str,
 }
 
@@ -80,9 +81,12 @@ pub(super) fn start_session(call: &Call, admin: &AuthenticatedAdmin, is_legacy: 
         Ok((issued, names)) => {
             let detail = Message::new(format!("Login successful for {}", admin.administrator.login));
             let reply = reply::success(true, 1, Some(detail));
-            let reply =
-                if is_legacy { shared.settings.cookies().set_legacy(reply, &issued.id) } else { reply };
-            shared.settings.cookies().set(reply, &names, &issued.token, &issued.csrf)
+            let reply = if is_legacy {
+                shared.settings.cookie_options().set_legacy_cookie(reply, &issued.id)
+            } else {
+                reply
+            };
+            shared.settings.cookie_options().set(reply, &names, &issued.token, &issued.csrf)
         }
         Err(_) => Reply::unavailable(),
     }

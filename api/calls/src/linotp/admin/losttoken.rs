@@ -9,7 +9,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
 
 #[derive(Serialize, JsonSchema)]
-struct Value<'a> {
+struct LostTokenValue<'a> {
     serial: &'a str,
     init: bool,
     user: u8,
@@ -23,25 +23,26 @@ struct Value<'a> {
 }
 
 pub(crate) const LOSTTOKEN: Doc =
-    Doc::new("Issues a temporary replacement for a lost token.", &[value::<Value<'_>>()]).takes(&[
-        ONE_SERIAL,
-        &[
-            optional("type", OneOf(&["password", "email", "sms"]), "replacement token type"),
-            optional("email", Text, "email address; defaults to the owner's"),
-            optional("mobile", Text, "phone number; defaults to the owner's"),
-        ],
-    ]);
+    Doc::new("Issues a temporary replacement for a lost token.", &[value::<LostTokenValue<'_>>()])
+        .with_params(&[
+            ONE_SERIAL,
+            &[
+                optional("type", OneOf(&["password", "email", "sms"]), "replacement token type"),
+                optional("email", Text, "email address; defaults to the owner's"),
+                optional("mobile", Text, "phone number; defaults to the owner's"),
+            ],
+        ]);
 
 pub(crate) async fn losttoken(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let request = LostToken {
-        serial: params.owned("serial"),
-        kind: params.owned("type"),
-        email: params.owned("email"),
-        mobile: params.owned("mobile"),
+        serial: params.get_owned("serial"),
+        kind: params.get_owned("type"),
+        email: params.get_owned("email"),
+        mobile: params.get_owned("mobile"),
     };
     let Replacement { serial, token_type, password, end_date, copies_pin } = call.run(request).await?;
-    Ok(reply::value(Value {
+    Ok(reply::value(LostTokenValue {
         serial: serial.as_str(),
         init: true,
         user: 1,

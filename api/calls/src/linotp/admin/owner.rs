@@ -12,24 +12,25 @@ use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 pub(crate) const GET_TOKEN_OWNER: Doc =
     Doc::new("Shows the owner of a token.", &[value::<BTreeMap<String, String>>()])
         .notes("Returns the user's attributes from the resolver, or none if the token is unassigned.")
-        .takes(&[ONE_SERIAL]);
+        .with_params(&[ONE_SERIAL]);
 
 pub(crate) async fn get_token_owner(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(call.run(TokenOwner { serial: call.params.owned("serial") }).await?))
+    Ok(reply::value(call.run(TokenOwner { serial: call.params.get_owned("serial") }).await?))
 }
 
-pub(crate) const TOKEN_REALM: Doc = Doc::new("Replaces the realms of a token.", &[value::<u32>()]).takes(&[
-    ONE_SERIAL,
-    &[required(
-        "realms",
-        List,
-        "realms, as a list or comma-separated; an empty string removes the token from all realms",
-    )],
-]);
+pub(crate) const TOKEN_REALM: Doc = Doc::new("Replaces the realms of a token.", &[value::<u32>()])
+    .with_params(&[
+        ONE_SERIAL,
+        &[required(
+            "realms",
+            List,
+            "realms, as a list or comma-separated; an empty string removes the token from all realms",
+        )],
+    ]);
 
 pub(crate) async fn token_realm(call: Call) -> Result<Reply, Failure> {
     // Accepts a comma-separated string or `realms[]`.
     let realms = call.params.has("realms").then(|| call.params.list("realms").join(","));
-    call.run(SetTokenRealms { serial: call.params.owned("serial"), realms }).await?;
+    call.run(SetTokenRealms { serial: call.params.get_owned("serial"), realms }).await?;
     Ok(reply::value(1_u32))
 }

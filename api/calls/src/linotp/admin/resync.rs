@@ -10,7 +10,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 
 pub(crate) const RESYNC: Doc = Doc::new("Resyncs tokens using two consecutive OTPs.", &[value::<bool>()])
-    .takes(&[
+    .with_params(&[
         SERIAL,
         USER,
         &[
@@ -24,7 +24,7 @@ pub(crate) const RESYNC: Doc = Doc::new("Resyncs tokens using two consecutive OT
 pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     let otp1 = otp(&mut call.params, "otp1")?;
     let otp2 = otp(&mut call.params, "otp2")?;
-    let challenges = call.params.owned("challenge1").zip(call.params.owned("challenge2"));
+    let challenges = call.params.get_owned("challenge1").zip(call.params.get_owned("challenge2"));
     let request = Resync { selection: call.selection(), otp1, otp2, challenges };
     Ok(reply::value(call.run(request).await?))
 }

@@ -14,7 +14,7 @@ use tessera_core::token::init::CardPins;
 
 pub(crate) const SET: Doc = Doc::new("Changes token properties.", &[value::<Members<u64>>()])
     .notes("Parameter names are case-insensitive. Returns the number of changed tokens per property.")
-    .takes(&[
+    .with_params(&[
         SERIAL,
         USER,
         &[
@@ -41,7 +41,7 @@ pub(crate) const SET: Doc = Doc::new("Changes token properties.", &[value::<Memb
 
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
-    let changes = changes(&call.params)?;
+    let changes = parse_property_changes(&call.params)?;
     let parts = call
         .run_on_selected_tokens(move |selection| SetProperties { selection, changes: changes.clone() })
         .await?;
@@ -56,14 +56,14 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Members(members)))
 }
 
-fn changes(params: &Params) -> Result<Vec<TokenProperty>, Refusal> {
+fn parse_property_changes(params: &Params) -> Result<Vec<TokenProperty>, Refusal> {
     let parsed = params.iter().map(|(name, text)| TokenProperty::parse(name, text));
     Ok(parsed.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
 }
 
 pub(crate) const SET_PIN: Doc =
     Doc::new("Sets the PIN that is typed into the token itself.", &[value::<Members<u64>>()])
-        .takes(&[ONE_SERIAL, CARD_PINS]);
+        .with_params(&[ONE_SERIAL, CARD_PINS]);
 
 const CARD_PINS: &[Param] = &[
     optional("userpin", Secret, "the PIN; required unless the token is on a smart card"),
@@ -74,10 +74,10 @@ pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let pins = CardPins {
         user: call.params.take_secret("userpin"),
-        security_officer: call.params.take_secret("sopin"),
+        security_officer_pin: call.params.take_secret("sopin"),
     };
-    let pins_set = [("set userpin", pins.user.is_some()), ("set sopin", pins.security_officer.is_some())];
-    let request = SetPin { serial: call.params.owned("serial"), pins };
+    let pins_set = [("set userpin", pins.user.is_some()), ("set sopin", pins.security_officer_pin.is_some())];
+    let request = SetPin { serial: call.params.get_owned("serial"), pins };
     call.run(request).await.map_err(Failure::with_zero_id)?;
     let set = pins_set.into_iter().filter(|(_, is_given)| *is_given).map(|(name, _)| (name.to_owned(), 1));
     Ok(reply::value(Members(set.collect())))
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn parameter_names_are_case_insensitive() {
         let params = decode(Some("OTPLEN=8&serial=A1&maxfailcount=3&x=y"), BodyKind::None, b"").unwrap();
-        let changes = changes(&params.lowercased()).unwrap();
+        let changes = parse_property_changes(&params.lowercased()).unwrap();
         assert_eq!(changes, [TokenProperty::OtpLen(8), TokenProperty::MaxFailCount(3)]);
     }
 }

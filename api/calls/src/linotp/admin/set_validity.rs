@@ -11,7 +11,7 @@ use crate::linotp::system::config::param_map;
 pub(crate) const SET_VALIDITY: Doc =
     Doc::new("Limits when and how often tokens can be used.", &[value::<Vec<String>>()])
         .notes("Names are case-insensitive. `unlimited` removes a limit; unknown serial numbers are skipped.")
-        .takes(&[&[
+        .with_params(&[&[
             required("tokens", List, "serial numbers"),
             optional("countAuthMax", Text, "maximum number of logins"),
             optional("countAuthSuccessMax", Text, "maximum number of successful logins"),

@@ -84,7 +84,7 @@ struct ResultSet {
 
 pub(crate) const SHOW: Doc =
     Doc::new("Lists tokens.", &[value::<Listing>(), Content::Other("application/force-download")])
-        .takes(&[
+        .with_params(&[
             USER,
             &[
                 optional("serial", Text, "serial number; `*` is a wildcard"),
@@ -133,14 +133,14 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
 fn parse_request(call: &Call) -> ShowTokens {
     let params = &call.params;
     ShowTokens {
-        serial: params.owned("serial"),
+        serial: params.get_owned("serial"),
         user: call.user(),
-        view_realm: params.owned("viewrealm"),
-        filter: params.owned("filter"),
-        sort_by: params.owned("sortby"),
+        view_realm: params.get_owned("viewrealm"),
+        filter: params.get_owned("filter"),
+        sort_by: params.get_owned("sortby"),
         descending: params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
         page: params.text("page").map(str::to_owned),
-        page_size: params.owned("pagesize"),
+        page_size: params.get_owned("pagesize"),
         user_fields: user_fields(params),
         ..ShowTokens::default()
     }
@@ -204,7 +204,7 @@ pub(crate) fn token_fields(row: TokenRow) -> Vec<(String, Cell)> {
 
 fn base_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     let text = Cell::Text;
-    let info = if structured { Cell::Object(row.info.object()) } else { text(row.info.text()) };
+    let info = if structured { Cell::Object(row.info.to_json_object()) } else { text(row.info.text()) };
     let (class, user_id) = match row.owner {
         Some(owner) => (owner.resolver.to_string(), owner.user_id.to_string()),
         None => Default::default(),
@@ -263,7 +263,7 @@ mod tests {
             count_window: 10,
             sync_window: 1000,
             active: true,
-            // date -u -d @1795293016 +'%a, %d %b %Y %H:%M:%S GMT'
+            // The expected date was computed with `date -u -d @1795293016 +'%a, %d %b %Y %H:%M:%S GMT'`.
             created_at: UnixMillis::from_seconds(1_795_293_016),
             last_success_at: None,
             last_match_at: None,

@@ -12,11 +12,11 @@ use tessera_core::resolver_failure::ResolverFailure;
 
 pub(crate) const TESTRESOLVER: Doc = Doc::new("Tests a resolver's connection.", &[value::<Value>()])
     .notes("A failed test has a `cause`: a stable code such as `credentials_refused` or `no_response`.")
-    .takes(&[&[required("name", Text, "the resolver")]])
+    .with_params(&[&[required("name", Text, "the resolver")]])
     .listing();
 
 pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
-    let outcome = call.run(TestResolver { name: call.params.owned("name") }).await?;
+    let outcome = call.run(TestResolver { name: call.params.get_owned("name") }).await?;
     Ok(reply::value(render(outcome)))
 }
 
@@ -32,7 +32,7 @@ fn render(outcome: TestResolverReply) -> Value {
             }
             response
         }
-        (_, Ok(ResolverTest::Rows(rows))) => {
+        (_, Ok(ResolverTest::RowCount(rows))) => {
             json!({ "result": true, "desc": { "rows": rows, "err_string": "" } })
         }
         (_, Ok(ResolverTest::RowsWithWarning { rows, problem })) => {
@@ -83,7 +83,7 @@ mod tests {
             ),
             (
                 ResolverKind::Sql,
-                Ok(ResolverTest::Rows(3)),
+                Ok(ResolverTest::RowCount(3)),
                 json!({"result": true, "desc": {"rows": 3, "err_string": ""}}),
             ),
             (

@@ -3,17 +3,17 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, SERIAL, USER, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, false_status};
+use tessera_api_http::reply::{self, Reply, status_false_reply};
 use tessera_core::decide::tokens::unpair::Unpair;
 
 pub(crate) const UNPAIR: Doc =
     Doc::new("Unpairs a token from its app.", &[value::<bool>(), Content::FalseStatus])
-        .takes(&[SERIAL, USER]);
+        .with_params(&[SERIAL, USER]);
 
 /// Unpairs a token. The reply never says why a request was rejected; only the audit log does.
 pub(crate) async fn unpair(call: Call) -> Result<Reply, Failure> {
     match call.run(Unpair { selection: call.selection() }).await {
-        Err(Failure::Refused { .. }) => Ok(false_status()),
+        Err(Failure::Refused { .. }) => Ok(status_false_reply()),
         Err(failure @ (Failure::Unaudited(_) | Failure::Status { .. } | Failure::Run(_))) => Err(failure),
         Ok(()) => Ok(reply::value(true)),
     }

@@ -11,7 +11,7 @@ use tessera_core::facts::SearchTerm;
 const RESERVED_PARAMS: [&str; 5] = ["user", "realm", "resConf", "page", "rp"];
 
 pub(crate) const USERLIST: Doc = Doc::new("Searches users.", &[streamed::<Members<String>>()])
-    .takes(&[USER, PAGE])
+    .with_params(&[USER, PAGE])
     .extra_params("filter on the user attribute of the same name; `*` is a wildcard")
     .listing();
 

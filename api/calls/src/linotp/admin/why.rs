@@ -15,7 +15,7 @@ use tessera_node::audit::AuditLogRow;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Answer")]
-struct WhyResponse {
+struct LoginDiagnosisResponse {
     /// `ready` if the user can log in, otherwise one of:
     ///
     /// `locked`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
@@ -23,8 +23,8 @@ struct WhyResponse {
     /// `user_forbidden`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
     /// `account_disabled`, `account_expired`, `account_locked`, `password_expired` or `password_must_change`.
     reason: &'static str,
-    /// Why Active Directory rejects the user's password, even if logins do not need it: `account_locked`,
-    /// `password_expired` or `password_must_change`.
+    /// Why Active Directory rejects the user's password: `account_locked`, `password_expired` or
+    /// `password_must_change`. This is reported even if logins do not require the password.
     #[serde(skip_serializing_if = "Option::is_none")]
     password_problem: Option<&'static str>,
     user: String,
@@ -61,26 +61,27 @@ struct LastLogin {
     client: String,
 }
 
-pub(crate) const WHY: Doc = Doc::new("Explains why a user cannot log in.", &[value::<WhyResponse>()])
-    .notes("Tessera extension.")
-    .takes(&[
-        USER,
-        &[optional(
-            "client",
-            Text,
-            "the address the user logs in from; if omitted, address-specific policies also apply",
-        )],
-    ]);
+pub(crate) const WHY: Doc =
+    Doc::new("Explains why a user cannot log in.", &[value::<LoginDiagnosisResponse>()])
+        .notes("Tessera extension.")
+        .with_params(&[
+            USER,
+            &[optional(
+                "client",
+                Text,
+                "the address the user logs in from; if omitted, address-specific policies also apply",
+            )],
+        ]);
 
 pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
-    let request = Diagnose { user: call.user(), client: call.params.owned("client") };
+    let request = Diagnose { user: call.user(), client: call.params.get_owned("client") };
     let Diagnosis { login, realm, reason, password_problem, rules, tokens, can_view_audit_log } =
         call.run(request).await?;
     let last_login = match &realm {
         Some(realm) if can_view_audit_log => last_login::find(&call, &login, realm).await?,
         Some(_) | None => None,
     };
-    Ok(reply::value(WhyResponse {
+    Ok(reply::value(LoginDiagnosisResponse {
         reason: reason.name(),
         password_problem: password_problem.map(DiagnosisReason::name),
         user: login,

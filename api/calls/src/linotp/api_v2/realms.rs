@@ -41,7 +41,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const USERS: Doc = Doc::new("Searches for users in a realm.", &[streamed::<User>()])
     .notes("`rp` without `page` returns the first page.")
-    .takes(&[&[path_param("realm", "name of the realm")], PAGE])
+    .with_params(&[&[path_param("realm", "name of the realm")], PAGE])
     .extra_params(ATTRIBUTE_FILTER_DOC)
     .listing();
 

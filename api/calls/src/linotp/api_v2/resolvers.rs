@@ -6,7 +6,7 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, OneOf, Param, optional, path_param, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, LazyList, Reply};
 use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::users::resolver_users::{ListResolvers, ResolverUser, ResolverUsers};
@@ -52,7 +52,7 @@ const RESOLVER: Param = path_param("resolver", "name of the resolver");
 const NOT_FOUND: &[(u16, &str)] = &[(404, "The resolver or user was not found.")];
 
 pub(crate) const USERS: Doc = Doc::new("Searches for users in a resolver.", &[value::<Paged<User>>()])
-    .takes(&[
+    .with_params(&[
         &[RESOLVER],
         PAGING,
         &[optional("sortBy", OneOf(&USER_FIELDS), "field to sort by (default: `username`)")],
@@ -73,10 +73,10 @@ fn map_not_found(failure: Failure) -> Failure {
 pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let (page, size) = paging(params)?;
-    let sort_by = params.owned("sortBy").unwrap_or_else(|| "username".to_owned());
+    let sort_by = params.get_owned("sortBy").unwrap_or_else(|| "username".to_owned());
     let descending = params.text("sortOrder").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
     if !USER_FIELDS.contains(&sort_by.as_str()) {
-        return Err(invalid("sortBy", "unknown user field").into());
+        return Err(invalid_param("sortBy", "unknown user field").into());
     }
     let request = ResolverUsers {
         resolver: call.path_param("resolver").to_owned(),
@@ -99,7 +99,7 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const USER: Doc = Doc::new("Shows a user from a resolver.", &[value::<User>()])
-    .takes(&[&[RESOLVER, path_param("user", "ID of the user in the resolver")]])
+    .with_params(&[&[RESOLVER, path_param("user", "ID of the user in the resolver")]])
     .statuses(NOT_FOUND);
 
 pub(crate) async fn user(call: Call) -> Result<Reply, Failure> {

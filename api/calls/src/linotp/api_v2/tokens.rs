@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, OneOf, Text, optional, path_param, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
@@ -116,7 +116,7 @@ fn iso_8601(at: UnixMillis) -> String {
 
 impl Token {
     fn new(row: TokenRow) -> Self {
-        let info: Map<String, Value> = row.info.object();
+        let info: Map<String, Value> = row.info.to_json_object();
         let info_value = |key: &str| info.get(key).cloned().unwrap_or_default();
         let date = |key: &str| match row.info.0.get(key) {
             Some(InfoValue::Text(text)) => parse_validity(text).map(iso_8601),
@@ -174,7 +174,7 @@ fn parse_request(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
     let params = &call.params;
     let (page, size) = paging(params)?;
     if size == Some(0) && page > 0 {
-        return Err(invalid("page", "must be 0 when pageSize is 0"));
+        return Err(invalid_param("page", "must be 0 when pageSize is 0"));
     }
     let sort = params.non_empty("sortBy").unwrap_or("serial");
     let sort_by =
@@ -185,22 +185,22 @@ fn parse_request(call: &Call) -> Result<(ShowTokens, u64), Refusal> {
             realm: Some(params.non_empty("realm").unwrap_or("*").to_owned()),
             ..UserParams::default()
         },
-        view_realm: params.owned("realm"),
-        filter: params.owned("searchTerm"),
-        sort_by: Some(sort_by.ok_or_else(|| invalid("sortBy", "unknown token field"))?),
+        view_realm: params.get_owned("realm"),
+        filter: params.get_owned("searchTerm"),
+        sort_by: Some(sort_by.ok_or_else(|| invalid_param("sortBy", "unknown token field"))?),
         descending: params.text("sortOrder").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
         page: (size != Some(0)).then(|| page.saturating_add(1).to_string()),
         page_size: size.map(|size| size.to_string()),
-        owner_id: params.owned("userId"),
-        resolver_name: params.owned("resolverName"),
+        owner_id: params.get_owned("userId"),
+        resolver_name: params.get_owned("resolverName"),
         strict: true,
         ..ShowTokens::default()
     };
     Ok((show, page))
 }
 
-pub(crate) const LIST: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()])
-    .takes(&[
+pub(crate) const LIST_TOKENS: Doc = Doc::new("Lists tokens.", &[value::<Paged<Token>>()])
+    .with_params(&[
         PAGING,
         &[
             optional(
@@ -247,7 +247,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const GET: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<EmptyObject>()])
     .notes("Returns an empty object if the token does not exist.")
-    .takes(&[&[path_param("serial", "serial number")]]);
+    .with_params(&[&[path_param("serial", "serial number")]]);
 
 /// Returns an empty object for a token that does not exist, or that the administrator may not see.
 pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {

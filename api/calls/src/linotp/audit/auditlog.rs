@@ -5,15 +5,15 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Flag, Number, Text, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid};
-use tessera_api_http::reply::{self, Reply, one_line};
+use tessera_api_http::params::{Params, invalid_param};
+use tessera_api_http::reply::{self, Reply, to_single_line_json};
 use tessera_api_ops::audit::{find, patterns};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
 use tessera_node::audit::AuditLogRow;
 
-use super::{COLUMNS, RowFormat, quoted};
+use super::{COLUMNS, RowFormat, quote_administrator};
 
 const DEFAULT_PAGE_SIZE: u64 = 15;
 
@@ -59,7 +59,7 @@ struct Page<'a> {
 const FILTER_DOC: &str = "filter on this column; `*` is a wildcard";
 
 pub(crate) const AUDITLOG: Doc = Doc::new("Lists audit log rows, newest first.", &[value::<Page<'_>>()])
-    .takes(&[&[
+    .with_params(&[&[
         optional("page", Number, "page number, starting at 0"),
         optional("pageSize", Number, "rows per page (default: 15); 0 for all"),
         optional("sortBy", Text, "column to sort by; `id` if omitted or unknown"),
@@ -89,12 +89,12 @@ pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
     let pages = if size == 0 { 1 } else { found.total.div_ceil(size) };
     let head = format!(
         "{{\"page\": {page}, \"pageSize\": {}, \"totalPages\": {pages}, \"totalRecords\": {}, \"pageRecords\": [",
-        found.numbers.len(),
+        found.row_numbers.len(),
         found.total
     );
     let (before, after) = reply::envelope_parts();
     let format = RowFormat::json(before + &head, encode_record, format!("]}}{after}"));
-    format.reply(audit_log, found.numbers, permits).await
+    format.reply(audit_log, found.row_numbers, permits).await
 }
 
 fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> {
@@ -110,7 +110,7 @@ fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> 
         };
         conditions.push(Condition { column: *column, any_of });
     }
-    let skip = page.checked_mul(size).ok_or_else(|| invalid("page", "page is out of range"))?;
+    let skip = page.checked_mul(size).ok_or_else(|| invalid_param("page", "page is out of range"))?;
     Ok(Query {
         conditions,
         sort: params.non_empty("sortBy").and_then(find_column).unwrap_or(Column::Number),
@@ -121,11 +121,11 @@ fn parse_query(params: &Params, page: u64, size: u64) -> Result<Query, Refusal> 
     })
 }
 
-fn encode_record(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<u8> {
+fn encode_record(AuditLogRow { number, row, integrity_verified: proven }: &AuditLogRow) -> Vec<u8> {
     fn non_empty(text: &str) -> Option<&str> {
         Some(text).filter(|text| !text.is_empty())
     }
-    one_line(&Record {
+    to_single_line_json(&Record {
         id: *number,
         timestamp: timestamp(row.at),
         serial: non_empty(&row.serial),
@@ -135,7 +135,7 @@ fn encode_record(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<u8> {
         token_type: non_empty(&row.token_type),
         user: non_empty(&row.user),
         realm: non_empty(&row.realm),
-        administrator: non_empty(&row.administrator).map(quoted),
+        administrator: non_empty(&row.administrator).map(quote_administrator),
         info: non_empty(&row.info),
         linotp_server: non_empty(&row.server),
         client: non_empty(&row.client),

@@ -1,8 +1,8 @@
 //! `GET /audit/trail`: exports the hash-chained, signed audit log for offline verification. Requires permission to view
 //! the audit log.
 //!
-//! Each line is a JSON object: the starting position in the chain, then the rows with their hashes. `tessera audit
-//! verify --file` checks it; docs/operations.md explains how to verify it with other tools.
+//! Each line is a JSON object: the starting position in the chain, then the rows with their hashes.
+//! `tessera audit verify --file` checks the export; docs/operations.md explains how to verify it with other tools.
 
 use data_encoding::HEXLOWER;
 use http::HeaderValue;
@@ -10,7 +10,7 @@ use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Number, optional};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply, one_line};
+use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply, to_single_line_json};
 use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_node::audit::AuditLogReader;
 use tessera_node::telemetry::request_span;
@@ -23,7 +23,7 @@ pub(crate) const EXPORT: Doc = Doc::new(
     "Exports the audit log with its hashes and signatures.",
     &[Content::Other("application/x-ndjson")],
 )
-.takes(&[&[optional("from", Number, "first row to export; defaults to the oldest")]]);
+.with_params(&[&[optional("from", Number, "first row to export; defaults to the oldest")]]);
 
 pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);
@@ -46,8 +46,9 @@ async fn send(audit_log: AuditLogReader, from: u64, sender: ChunkSender) {
             return;
         }
     };
-    let mut text =
-        one_line(&json!({"before": {"number": before.number, "hash": HEXLOWER.encode(&before.hash)}}));
+    let mut text = to_single_line_json(
+        &json!({"before": {"number": before.number, "hash": HEXLOWER.encode(&before.hash)}}),
+    );
     text.push(b'\n');
     loop {
         if !sender.send(std::mem::take(&mut text)).await {
@@ -65,7 +66,7 @@ async fn send(audit_log: AuditLogReader, from: u64, sender: ChunkSender) {
             }
         };
         for (position, row) in rows {
-            text.extend(one_line(
+            text.extend(to_single_line_json(
                 &json!({"number": position.number, "hash": HEXLOWER.encode(&position.hash), "row": row}),
             ));
             text.push(b'\n');

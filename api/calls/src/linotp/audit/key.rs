@@ -10,7 +10,7 @@ use tessera_core::decide::admins::audit_access::ViewAudit;
 
 #[derive(Serialize, JsonSchema)]
 struct Key {
-    /// `Ed25519`.
+    /// The signature algorithm, always `Ed25519`.
     algorithm: &'static str,
     /// The public key in PEM format.
     public_key: Option<String>,

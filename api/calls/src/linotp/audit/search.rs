@@ -6,17 +6,17 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Param, Text, bare, optional};
+use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Param, Text, bare_json, optional};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid};
-use tessera_api_http::reply::{Reply, one_line, quoted_cell};
+use tessera_api_http::params::{Params, invalid_param};
+use tessera_api_http::reply::{Reply, quoted_cell, to_single_line_json};
 use tessera_api_ops::audit::{filter, find, patterns};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{CLEARANCE_LEVEL, Column, Condition, LOG_LEVEL, Pattern, Query, timestamp};
 use tessera_core::decision::Refusal;
 use tessera_node::audit::AuditLogRow;
 
-use super::{COLUMNS, RowFormat, quoted};
+use super::{COLUMNS, RowFormat, quote_administrator};
 
 const CSV: HeaderValue = HeaderValue::from_static("text/csv; charset=utf-8");
 const ATTACHMENT: HeaderValue = HeaderValue::from_static("attachment; filename=linotp-audit.csv");
@@ -92,7 +92,7 @@ const FILTERS: &[Param] = &[
 ];
 
 pub(crate) const SEARCH: Doc =
-    Doc::new("Searches the audit log.", &[bare::<Page>(), Content::Other("text/csv")]).takes(&[
+    Doc::new("Searches the audit log.", &[bare_json::<Page>(), Content::Other("text/csv")]).with_params(&[
         FILTERS,
         filter::PARAMS,
         &[
@@ -125,12 +125,12 @@ pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
             if with_names { |row| json_row(row, true) } else { |row| json_row(row, false) },
             format!("], \"total\": {}}}", found.total),
         );
-        return format.reply(audit_log, found.numbers, permits).await;
+        return format.reply(audit_log, found.row_numbers, permits).await;
     }
     let prefix = if with_names { csv_line(&CELL_NAMES.map(Value::from)) } else { String::new() };
     let row = |row: &AuditLogRow| csv_line(&cells(row)).into_bytes();
     let format = RowFormat { content_type: CSV, prefix, separator: "", suffix: "\n".to_owned(), row };
-    Ok(format.reply(audit_log, found.numbers, permits).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
+    Ok(format.reply(audit_log, found.row_numbers, permits).await?.header(CONTENT_DISPOSITION, ATTACHMENT))
 }
 
 /// Parses the query and the page number.
@@ -139,11 +139,11 @@ pub(crate) fn parse_query(params: &Params) -> Result<(Query, u64), Refusal> {
     let (page, rows) = (number("page").unwrap_or(1), number("rp").unwrap_or(DEFAULT_PAGE_SIZE));
     let is_paged = params.has("page") || params.has("rp");
     let (skip, take) = if is_paged { ((page - 1).saturating_mul(rows), rows) } else { (0, u64::MAX) };
-    let sort = params.non_empty("sortname").map(|name| column("sortname", name));
+    let sort = params.non_empty("sortname").map(|name| parse_column("sortname", name));
     let sort = sort.transpose()?.unwrap_or(Column::Number);
     let query = Query {
         conditions: conditions(params)?,
-        any: params.is_set("or"),
+        match_any: params.is_set("or"),
         sort,
         descending: params.text("sortorder").is_some_and(|text| text.eq_ignore_ascii_case("desc")),
         skip,
@@ -166,20 +166,20 @@ fn conditions(params: &Params) -> Result<Vec<Condition>, Refusal> {
             let pairs = parts.map(|part| part.split_once('=').ok_or_else(|| unknown_column("query", part)));
             let parsed = pairs.map(|pair| {
                 let (name, pattern) = pair?;
-                Ok((!pattern.is_empty()).then_some(condition(column("query", name)?, pattern)))
+                Ok((!pattern.is_empty()).then_some(condition(parse_column("query", name)?, pattern)))
             });
             Ok(parsed.collect::<Result<Vec<_>, Refusal>>()?.into_iter().flatten().collect())
         }
-        Some(name) => Ok(vec![condition(column("qtype", name)?, query)]),
+        Some(name) => Ok(vec![condition(parse_column("qtype", name)?, query)]),
     }
 }
 
 fn condition(column: Column, pattern: &str) -> Condition {
-    Condition { column, any_of: patterns(column, pattern, Pattern::like) }
+    Condition { column, any_of: patterns(column, pattern, Pattern::from_like_pattern) }
 }
 
 /// Looks up a column by its parameter name or cell name.
-fn column(parameter: &str, name: &str) -> Result<Column, Refusal> {
+fn parse_column(parameter: &str, name: &str) -> Result<Column, Refusal> {
     let name = if name.trim() == "token_type" { "tokentype" } else { name.trim() };
     let known = COLUMNS.iter().find(|(_, known, _)| *known == name);
     known.map(|(column, _, _)| *column).ok_or_else(|| unknown_column(parameter, name))
@@ -187,10 +187,10 @@ fn column(parameter: &str, name: &str) -> Result<Column, Refusal> {
 
 fn unknown_column(parameter: &str, name: &str) -> Refusal {
     let names: Vec<&str> = COLUMNS.iter().map(|(_, name, _)| *name).collect();
-    invalid(parameter, &format!("'{name}' is not one of {}", names.join(", ")))
+    invalid_param(parameter, &format!("'{name}' is not one of {}", names.join(", ")))
 }
 
-fn cells(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<Value> {
+fn cells(AuditLogRow { number, row, integrity_verified: proven }: &AuditLogRow) -> Vec<Value> {
     vec![
         json!(number),
         json!(timestamp(row.at)),
@@ -202,7 +202,7 @@ fn cells(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<Value> {
         json!(row.token_type),
         json!(row.user),
         json!(row.realm),
-        json!(quoted(&row.administrator)),
+        json!(quote_administrator(&row.administrator)),
         json!(row.action_detail),
         json!(row.info),
         json!(row.server),
@@ -214,7 +214,12 @@ fn cells(AuditLogRow { number, row, proven }: &AuditLogRow) -> Vec<Value> {
 
 fn json_row(row: &AuditLogRow, with_names: bool) -> Vec<u8> {
     let reason = row.row.failure_reason().map(FailureReason::code);
-    one_line(&Row { id: row.number, cell: cells(row), data: with_names.then_some(CELL_NAMES), reason })
+    to_single_line_json(&Row {
+        id: row.number,
+        cell: cells(row),
+        data: with_names.then_some(CELL_NAMES),
+        reason,
+    })
 }
 
 /// Formats a CSV line as comma-separated JSON strings and numbers.
@@ -271,7 +276,7 @@ mod tests {
 
     #[test]
     fn csv_cells_are_json_with_formulas_escaped() {
-        // python3: json.dumps([5, "a'b'", "é"], separators=(",", ":"))[1:-1]
+        // The expected value was generated in Python with `json.dumps([5, "a'b'", "é"], separators=(",", ":"))[1:-1]`.
         assert_eq!(csv_line(&[json!(5), json!("a\"b\""), json!("\u{e9}")]), "5,\"a'b'\",\"\\u00e9\"\n");
         assert_eq!(csv_line(&[json!(-1), json!("=1+1"), json!("-1")]), "-1,\"'=1+1\",\"-1\"\n");
     }

@@ -20,7 +20,7 @@ pub(crate) const GETMULTIOTP: Doc =
         .notes(
             "Must be enabled in the node settings, the system configuration and a policy. The policy limits the count.",
         )
-        .takes(&[
+        .with_params(&[
             ONE_SERIAL,
             &[
                 required("count", Number, "number of OTPs"),
@@ -31,7 +31,7 @@ pub(crate) const GETMULTIOTP: Doc =
 pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
     // A non-numeric value is reported as a missing count.
     let count = call.params.non_empty("count").and_then(|count| count.trim().parse().ok());
-    let request = GetOtps { serial: call.params.owned("serial"), count };
+    let request = GetOtps { serial: call.params.get_owned("serial"), count };
     let list = call.run(request).await.map_err(|failure| map_failure("getmultiotp", failure))?;
     if call.params.non_empty("view").is_some() {
         return Ok(disable_caching(Reply::html(printable_page(&list))));
@@ -73,7 +73,7 @@ fn render(list: &OtpList) -> OtpListResponse<'_> {
             (entries.collect(), Some((*shift, *length)))
         }
         UpcomingOtps::Days(values) => {
-            (values.iter().map(|(date, otp)| (day(*date), plain_otp(otp))).collect(), None)
+            (values.iter().map(|(date, otp)| (format_day(*date), plain_otp(otp))).collect(), None)
         }
     };
     OtpListResponse {
@@ -91,7 +91,7 @@ fn plain_otp(otp: &SecretText) -> OtpEntry<'_> {
 }
 
 /// Formats a date as `YY-MM-DD`.
-fn day(DateTime { year, month, day, .. }: DateTime) -> String {
+fn format_day(DateTime { year, month, day, .. }: DateTime) -> String {
     format!("{:02}-{month:02}-{day:02}", year % 100)
 }
 
@@ -106,7 +106,7 @@ fn printable_page(list: &OtpList) -> String {
             values.iter().map(|(_, begins, otp)| (begins.format("%F %T"), otp.expose())).collect(),
         ),
         UpcomingOtps::Days(values) => {
-            ("Day", values.iter().map(|(date, otp)| (day(*date), otp.expose())).collect())
+            ("Day", values.iter().map(|(date, otp)| (format_day(*date), otp.expose())).collect())
         }
     };
     let title = format!("{} {}", list.token_type, list.serial);

@@ -14,7 +14,7 @@ use super::{disable_caching, map_failure};
 pub(crate) const GETOTP: Doc =
     Doc::new("Returns a token's current OTP.", &[value::<OtpResponse<'_>>(), value::<NoUniqueToken<'_>>()])
         .notes("Must be enabled in the node settings, the system configuration and a policy.")
-        .takes(&[SERIAL, USER]);
+        .with_params(&[SERIAL, USER]);
 
 #[derive(Serialize, JsonSchema)]
 struct OtpResponse<'a> {

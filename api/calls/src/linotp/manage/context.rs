@@ -42,8 +42,8 @@ pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
         user: Members(user),
         permissions: Permissions {
             in_realm: view.by_realm.into_iter().map(|(realm, rights)| (realm.to_string(), rights)).collect(),
-            any_realm: view.any_realm,
-            global: view.global,
+            any_realm: view.permissions_in_any_realm,
+            global: view.global_permissions,
         },
     };
     Ok(reply::success(true, 1, Some(context)))

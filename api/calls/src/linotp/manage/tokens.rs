@@ -18,7 +18,7 @@ type Cells =
 pub(crate) const TOKEN_VIEW: Doc =
     Doc::new("Lists tokens in table format.", &[value::<Table<Vec<AnyJson>>>()])
         .notes("`qtype` can be `loginname`, `realm` or `all`.")
-        .takes(&[GRID_PARAMS])
+        .with_params(&[GRID_PARAMS])
         .listing();
 
 /// `qtype` selects the field to search: `loginname`, `realm` or `all`.
@@ -30,7 +30,7 @@ pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
         page: Some(grid.page.to_string()),
         page_size: Some(grid.size.to_string()),
         // The grid reloads the current page after a deletion, even if that page is now past the end.
-        allow_past_end: true,
+        allow_page_past_end: true,
         ..ShowTokens::default()
     };
     match grid.field.as_deref() {
@@ -70,7 +70,7 @@ fn cells(token: TokenRow) -> Cells {
 }
 
 pub(crate) const TOKEN_INFO: Doc =
-    Doc::new("Shows a token as HTML.", &[Content::Other("text/html")]).takes(&[ONE_SERIAL]);
+    Doc::new("Shows a token as HTML.", &[Content::Other("text/html")]).with_params(&[ONE_SERIAL]);
 
 /// Renders a table with one row per token field.
 pub(crate) async fn token_info(call: Call) -> Result<Reply, Failure> {
@@ -80,10 +80,12 @@ pub(crate) async fn token_info(call: Call) -> Result<Reply, Failure> {
     let found =
         call.run(ShowTokens { serial: Some(serial), page, page_size, ..ShowTokens::default() }).await?;
     // Pages and scripts find the cells by this class.
-    const CELL: &str = "<td class=tokeninfoOuterTable>";
+    const CELL_START_TAG: &str = "<td class=tokeninfoOuterTable>";
     let mut html = "<table class=tokeninfoOuterTable>".to_owned();
     for (name, value) in found.rows.into_iter().flat_map(text_fields) {
-        for part in ["<tr>", CELL, &escape(&name), "</td>", CELL, &escape(&value), "</td></tr>"] {
+        for part in
+            ["<tr>", CELL_START_TAG, &escape(&name), "</td>", CELL_START_TAG, &escape(&value), "</td></tr>"]
+        {
             html.push_str(part);
         }
     }

@@ -3,7 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, LazyList, Reply};
 use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::directory::user::UserParams;
@@ -18,20 +18,20 @@ const COLUMNS: [&str; 8] =
 
 pub(crate) const USER_VIEW: Doc = Doc::new("Lists users in table format.", &[value::<Table<Vec<String>>>()])
     .notes("`qtype` is the name of an attribute.")
-    .takes(&[GRID_PARAMS, &[optional("realm", Text, "realm name; omit for the default realm")]])
+    .with_params(&[GRID_PARAMS, &[optional("realm", Text, "realm name; omit for the default realm")]])
     .listing();
 
 pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
     let grid = GridQuery::read(&call.params)?;
     let sort_by = grid.sort_by.as_deref().unwrap_or("username");
     let Some(column) = COLUMNS.into_iter().find(|name| *name == sort_by) else {
-        return Err(invalid("sortname", "unknown column").into());
+        return Err(invalid_param("sortname", "unknown column").into());
     };
     let term = SearchTerm {
         field: grid.field.unwrap_or_else(|| "username".to_owned()),
         pattern: grid.query.unwrap_or_else(|| "*".to_owned()),
     };
-    let user = UserParams { realm: call.params.owned("realm"), ..UserParams::default() };
+    let user = UserParams { realm: call.params.get_owned("realm"), ..UserParams::default() };
     let (mut users, list) = call.run_list(UserList { user, terms: vec![term] }).await?;
     sort(&mut users, grid.descending, |user| cell(user, column));
     let total = u64::try_from(users.len()).unwrap_or(u64::MAX);

@@ -10,7 +10,7 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Number, OneOf, Text, optional, streamed};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply, quoted_cell};
 use tessera_api_ops::reporting::{date_param, visible_reports};
 use tessera_core::audit::ReportRowV1;
@@ -67,16 +67,18 @@ struct Paging {
 }
 
 pub(crate) const SHOW_DOC: Doc =
-    Doc::new("Lists the reports.", &[streamed::<ReportEntry>(), Content::Other("text/csv")]).takes(&[&[
-        REALMS,
-        optional("status", Text, "comma-separated states (default: all)"),
-        optional("date", Text, "earliest report date, `YYYY-MM-DD`"),
-        optional("sortby", OneOf(&SORTABLE_COLUMNS), "column to sort by (default: `timestamp`)"),
-        optional("sortdir", OneOf(&["asc", "desc"]), "sort direction"),
-        optional("page", Number, "page number, starting at 1; omit for all rows"),
-        optional("pagesize", Number, "reports per page (default: 50)"),
-        optional("outform", OneOf(&["json", "csv"]), "reply format"),
-    ]]);
+    Doc::new("Lists the reports.", &[streamed::<ReportEntry>(), Content::Other("text/csv")]).with_params(&[
+        &[
+            REALMS,
+            optional("status", Text, "comma-separated states (default: all)"),
+            optional("date", Text, "earliest report date, `YYYY-MM-DD`"),
+            optional("sortby", OneOf(&SORTABLE_COLUMNS), "column to sort by (default: `timestamp`)"),
+            optional("sortdir", OneOf(&["asc", "desc"]), "sort direction"),
+            optional("page", Number, "page number, starting at 1; omit for all rows"),
+            optional("pagesize", Number, "reports per page (default: 50)"),
+            optional("outform", OneOf(&["json", "csv"]), "reply format"),
+        ],
+    ]);
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -86,7 +88,9 @@ pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let size = params.number::<usize>("pagesize")?.filter(|size| *size > 0);
     let sort = params.non_empty("sortby").unwrap_or("timestamp").to_owned();
     if !SORTABLE_COLUMNS.contains(&sort.as_str()) {
-        return Err(invalid("sortby", &format!("expected one of {}", SORTABLE_COLUMNS.join(", "))).into());
+        return Err(
+            invalid_param("sortby", &format!("expected one of {}", SORTABLE_COLUMNS.join(", "))).into()
+        );
     }
     let descending = params.text("sortdir").is_some_and(|text| text.eq_ignore_ascii_case("desc"));
     let csv = params.text("outform") == Some("csv");

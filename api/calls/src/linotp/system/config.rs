@@ -40,7 +40,7 @@ impl From<WallTime> for PolicyClock {
 pub(crate) const SET_CONFIG: Doc =
     Doc::new("Sets configuration entries.", &[value_with_detail::<Members<bool>, PolicyClock>()])
         .notes("Pass a single entry as `key` and `value`, or several entries as one parameter each.")
-        .takes(&[&[
+        .with_params(&[&[
             optional("key", Text, "name of a single entry"),
             optional("value", Text, "the value"),
             optional("type", Text, "`password` stores the value encrypted"),
@@ -66,7 +66,7 @@ pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const SET_DEFAULT: Doc =
-    Doc::new("Sets the defaults for new tokens.", &[value::<Members<bool>>()]).takes(&[&[
+    Doc::new("Sets the defaults for new tokens.", &[value::<Members<bool>>()]).with_params(&[&[
         optional("DefaultMaxFailCount", Number, "failed logins before a token is locked"),
         optional("DefaultSyncWindow", Number, "resync window"),
         optional("DefaultCountWindow", Number, "look-ahead window"),
@@ -80,20 +80,23 @@ pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<AnyJson>>()])
-    .takes(&[&[optional("key", Text, "return only this entry")]]);
+    .with_params(&[&[optional("key", Text, "return only this entry")]]);
 
 pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
-    let request = GetConfig { key: call.params.owned("key"), other_parameters: !call.params.is_empty() };
+    let request =
+        GetConfig { key: call.params.get_owned("key"), has_other_parameters: !call.params.is_empty() };
     Ok(match call.run(request).await? {
         ConfigView::All(entries) => reply::value(entries),
-        ConfigView::One(key, value) => reply::value(Members(vec![(format!("getConfig {key}"), value)])),
+        ConfigView::SingleEntry(key, value) => {
+            reply::value(Members(vec![(format!("getConfig {key}"), value)]))
+        }
     })
 }
 
 pub(crate) const DEL_CONFIG: Doc = Doc::new("Removes a configuration entry.", &[value::<Members<bool>>()])
-    .takes(&[&[required("key", Text, "entry name")]]);
+    .with_params(&[&[required("key", Text, "entry name")]]);
 
 pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
-    let key = call.run(DelConfig { key: call.params.owned("key") }).await?;
+    let key = call.run(DelConfig { key: call.params.get_owned("key") }).await?;
     Ok(success_map_reply([format!("delConfig {key}")]))
 }

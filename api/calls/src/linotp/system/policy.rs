@@ -14,7 +14,7 @@ use tessera_api_http::endpoint_doc::{
     value_with_detail,
 };
 use tessera_api_http::error::{self, Failure};
-use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
@@ -78,7 +78,7 @@ struct ExplanationEntry<'a> {
     reason: String,
 }
 
-fn by_name(policies: &[Arc<Policy>]) -> Members<PolicyResponse<'_>> {
+fn policies_by_name(policies: &[Arc<Policy>]) -> Members<PolicyResponse<'_>> {
     Members(
         policies
             .iter()
@@ -110,7 +110,7 @@ const FILTER: &[Param] = &[
 pub(crate) const SET_POLICY: Doc =
     Doc::new("Creates or updates a policy.", &[value_with_detail::<Members<Members<bool>>, Message>()])
         .notes("`detail.message` warns about OTP parameters that some apps ignore.")
-        .takes(&[&[
+        .with_params(&[&[
             required("name", Text, "policy name"),
             required("action", Text, "comma-separated actions"),
             required("scope", Text, "scope"),
@@ -146,7 +146,7 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const DEL_POLICY: Doc =
     Doc::new("Removes policies.", &[value::<Members<Members<Members<bool>>>>()])
-        .takes(&[&[required("name", Text, "comma-separated names"), ENFORCE]]);
+        .with_params(&[&[required("name", Text, "comma-separated names"), ENFORCE]]);
 
 pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
     let request = DelPolicy { name: raw_param(&call.params, "name"), enforce: is_forced(&call.params) };
@@ -159,16 +159,16 @@ pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
 
 fn filter(params: &Params) -> GetPolicy {
     GetPolicy {
-        name: params.owned("name"),
-        realm: params.owned("realm"),
-        scope: params.owned("scope"),
+        name: params.get_owned("name"),
+        realm: params.get_owned("realm"),
+        scope: params.get_owned("scope"),
         ..GetPolicy::default()
     }
 }
 
 pub(crate) const GET_POLICY: Doc =
     Doc::new("Shows policies.", &[value::<Members<PolicyResponse<'_>>>(), Content::Other("text/plain")])
-        .takes(&[
+        .with_params(&[
             FILTER,
             &[
                 optional("action", Text, "filter by action"),
@@ -179,7 +179,7 @@ pub(crate) const GET_POLICY: Doc =
         ]);
 
 /// Old clients append a file name when exporting.
-pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.takes(&[
+pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.with_params(&[
     FILTER,
     &[
         path_param("file", "not used"),
@@ -193,14 +193,14 @@ pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.takes(&[
 pub(crate) async fn get_policy(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);
     let request = GetPolicy {
-        action: call.params.owned("action"),
-        user: call.params.owned("user"),
-        inactive: call.params.non_empty("display_inactive").is_some(),
+        action: call.params.get_owned("action"),
+        user: call.params.get_owned("user"),
+        include_inactive: call.params.non_empty("display_inactive").is_some(),
         ..filter(&call.params)
     };
     let policies = call.run(request).await?;
     if !call.params.text("export").is_some_and(|text| text.eq_ignore_ascii_case("true")) {
-        return Ok(reply::value(by_name(&policies)));
+        return Ok(reply::value(policies_by_name(&policies)));
     }
     let file = export(policies.iter().map(AsRef::as_ref));
     let plain = HeaderValue::from_static("text/plain; charset=utf-8");
@@ -243,7 +243,7 @@ fn row(policy: &Policy) -> Row<'_> {
 }
 
 pub(crate) const POLICIES_FLEXI: Doc =
-    Doc::new("Lists policies in table format.", &[Content::Other("text/html")]).takes(&[
+    Doc::new("Lists policies in table format.", &[Content::Other("text/html")]).with_params(&[
         FILTER,
         &[
             optional("sortname", Text, "column to sort by (default: `name`)"),
@@ -271,7 +271,7 @@ pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const CHECK_POLICY: Doc =
-    Doc::new("Lists the policies that allow an action.", &[value::<Permission>()]).takes(&[&[
+    Doc::new("Lists the policies that allow an action.", &[value::<Permission>()]).with_params(&[&[
         required("user", Text, "username"),
         required("realm", Text, "the user's realm"),
         required("scope", Text, "scope"),
@@ -293,7 +293,7 @@ pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
         PolicyCheckResult::Unrestricted(scope) => {
             (true, json!(format!("scope {scope} has no active policies, so everything is allowed")))
         }
-        PolicyCheckResult::Policies(policies) => (!policies.is_empty(), json!(by_name(&policies))),
+        PolicyCheckResult::Policies(policies) => (!policies.is_empty(), json!(policies_by_name(&policies))),
     };
     Ok(reply::value(Permission { allowed, policy }))
 }
@@ -308,13 +308,13 @@ fn reason(verdict: &Applicability) -> String {
         Applicability::Mismatch(column) => format!("the {} does not match", column.name()),
         Applicability::NeverMatches(problem) => format!("the time does not match; {problem}"),
         Applicability::Inactive => "not active".to_owned(),
-        Applicability::Broken(problem) => format!("the request would fail: {problem}"),
+        Applicability::Unparsable(problem) => format!("the request would fail: {problem}"),
     }
 }
 
 pub(crate) const EXPLAIN_POLICY: Doc =
     Doc::new("Explains why each policy does or does not apply.", &[value::<Vec<ExplanationEntry<'_>>>()])
-        .takes(&[&[
+        .with_params(&[&[
             required("scope", Text, "scope"),
             required("action", Text, "action"),
             optional("user", Text, "username"),
@@ -328,17 +328,17 @@ pub(crate) const EXPLAIN_POLICY: Doc =
             ),
         ]]);
 
-/// Tessera extension.
+/// This endpoint is a Tessera extension; LinOTP does not have it.
 pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);
     let params = &call.params;
     let request = ExplainPolicy {
-        scope: params.owned("scope"),
-        action: params.owned("action"),
-        user: params.owned("user"),
-        realm: params.owned("realm"),
+        scope: params.get_owned("scope"),
+        action: params.get_owned("action"),
+        user: params.get_owned("user"),
+        realm: params.get_owned("realm"),
         client: raw_param(params, "client"),
-        draft: params.owned("draft"),
+        draft: params.get_owned("draft"),
     };
     let explanations = call.run(request).await?;
     let rows: Vec<ExplanationEntry<'_>> = explanations
@@ -363,7 +363,7 @@ fn definition(definition: &Definition) -> Value {
         (AllowedValues::Any, ValueKind::IntOrDuration) => ("value", json!(["int", "duration"])),
         (AllowedValues::Any, _) => return response,
         (AllowedValues::OneOf(list), _) => ("value", list.iter().map(|text| value(text)).collect()),
-        (AllowedValues::Within(min, max), _) => ("value", (min..=max).map(Value::from).collect()),
+        (AllowedValues::Range(min, max), _) => ("value", (min..=max).map(Value::from).collect()),
         (AllowedValues::ListOf(list), _) => ("range", list.iter().map(|text| value(text)).collect()),
     };
     if let Some(object) = response.as_object_mut() {
@@ -376,11 +376,11 @@ pub(crate) const GET_POLICY_DEF: Doc = Doc::new(
     "Lists the available actions.",
     &[value::<Members<AnyJson>>()],
 )
-.takes(&[&[optional("scope", Text, "filter by scope")]]);
+.with_params(&[&[optional("scope", Text, "filter by scope")]]);
 
 pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);
-    let scope = call.params.owned("scope");
+    let scope = call.params.get_owned("scope");
     let has_scope = scope.is_some();
     let scopes = call.run(GetPolicyDef { scope }).await?;
     let actions = |list: &[&'static Definition]| {
@@ -410,7 +410,7 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     "Imports a policy file.",
     &[Content::Other("text/xml"), value::<bool>(), value::<DryRunSummary>()],
 )
-.takes(&[&[
+.with_params(&[&[
     optional("file", File, "a policy file exported by `getPolicy`"),
     optional(
         "preview",
@@ -435,7 +435,8 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
     let encoding = call.params.text("encoding").unwrap_or_default();
     let file = match upload {
         Some(bytes) => Some(
-            decode_text(bytes.to_vec(), encoding).map_err(|problem| invalid("file", &problem.to_string()))?,
+            decode_text(bytes.to_vec(), encoding)
+                .map_err(|problem| invalid_param("file", &problem.to_string()))?,
         ),
         None => raw_param(&call.params, "file"),
     };

@@ -43,11 +43,12 @@ impl From<ProviderView> for ProviderResponse {
 
 const TYPE: Param = required("type", OneOf(&["sms", "email", "push", "voice"]), "provider type");
 const NAME: Param = required("name", Text, "provider name: letters, digits, `_` and `-`");
-const MANAGED: Param = optional("managed", Secret, "password that protects the provider's definition");
+const MANAGED_PASSWORD_PARAM: Param =
+    optional("managed", Secret, "password that protects the provider's definition");
 
-fn provider_ref(call: &mut Call) -> ProviderParams {
+fn provider_params(call: &mut Call) -> ProviderParams {
     let managed = call.params.take_secret("managed").filter(|password| !password.expose().is_empty());
-    ProviderParams { channel: call.params.owned("type"), name: call.params.owned("name"), managed }
+    ProviderParams { channel: call.params.get_owned("type"), name: call.params.get_owned("name"), managed }
 }
 
 fn change_reply(outcome: ProviderChangeOutcome) -> Reply {
@@ -64,7 +65,7 @@ pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message prov
         "The first provider of a type becomes the default. Masked passwords in `config` are left unchanged. \
          Settings that would have no effect are rejected.",
     )
-    .takes(&[&[
+    .with_params(&[&[
         TYPE,
         NAME,
         required(
@@ -75,17 +76,17 @@ pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message prov
         required("timeout", Text, "timeout in seconds, or connect and read timeouts such as `3,30`"),
         optional("config", Secret, "provider settings as a JSON object"),
         optional("default", Flag, "make this the default provider for its type"),
-        MANAGED,
+        MANAGED_PASSWORD_PARAM,
     ]]);
 
 pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
-    let target = provider_ref(&mut call);
+    let target = provider_params(&mut call);
     let config = call.params.take_secret("config");
     let params = &call.params;
     let request = SetProvider {
         params: target,
-        class: params.owned("class"),
-        timeout: params.owned("timeout"),
+        class: params.get_owned("class"),
+        timeout: params.get_owned("timeout"),
         config,
         default: params.text("default").is_some_and(|text| text.eq_ignore_ascii_case("true")),
     };
@@ -97,10 +98,10 @@ pub(crate) const GET_PROVIDER: Doc = Doc::new(
     "Lists the providers of a type, with passwords masked.",
     &[value::<Members<ProviderResponse>>()],
 )
-.takes(&[&[TYPE, optional("name", Text, "filter by name"), MANAGED]]);
+.with_params(&[&[TYPE, optional("name", Text, "filter by name"), MANAGED_PASSWORD_PARAM]]);
 
 pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
-    let target = provider_ref(&mut call);
+    let target = provider_params(&mut call);
     let found = call.run(GetProvider(target)).await?;
     let providers: Vec<(String, ProviderResponse)> =
         found.into_iter().map(|(name, view)| (name, view.into())).collect();
@@ -109,10 +110,10 @@ pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const DEL_PROVIDER: Doc =
     Doc::new("Removes a provider unless a policy refers to it.", &[value_with_detail::<bool, Message>()])
-        .takes(&[&[TYPE, NAME, MANAGED]]);
+        .with_params(&[&[TYPE, NAME, MANAGED_PASSWORD_PARAM]]);
 
 pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
-    let target = provider_ref(&mut call);
+    let target = provider_params(&mut call);
     Ok(change_reply(call.run(DelProvider(target)).await?))
 }
 
@@ -120,10 +121,10 @@ pub(crate) const SET_DEFAULT_PROVIDER: Doc = Doc::new(
     "Sets the provider to use when no policy specifies one.",
     &[value_with_detail::<bool, Message>()],
 )
-.takes(&[&[TYPE, NAME, MANAGED]]);
+.with_params(&[&[TYPE, NAME, MANAGED_PASSWORD_PARAM]]);
 
 pub(crate) async fn set_default_provider(mut call: Call) -> Result<Reply, Failure> {
-    let target = provider_ref(&mut call);
+    let target = provider_params(&mut call);
     Ok(change_reply(call.run(SetDefaultProvider(target)).await?))
 }
 
@@ -132,12 +133,13 @@ pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with
         "Without `to`, checks connectivity and credentials. With `to`, sends a message, which requires permission to \
          write the configuration.",
     )
-    .takes(&[&[TYPE, NAME, optional("to", Text, "phone number or address to send a test message to")]]);
+    .with_params(&[&[TYPE, NAME, optional("to", Text, "phone number or address to send a test message to")]]);
 
 pub(crate) async fn test_provider(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
-    let target = ProviderParams { channel: params.owned("type"), name: params.owned("name"), managed: None };
-    let request = TestProvider { params: target, to: params.owned("to") };
+    let target =
+        ProviderParams { channel: params.get_owned("type"), name: params.get_owned("name"), managed: None };
+    let request = TestProvider { params: target, to: params.get_owned("to") };
     let outcome = call.run(request).await?;
     Ok(change_reply(outcome.problem.map_or(ProviderChangeOutcome::Applied, ProviderChangeOutcome::Rejected)))
 }

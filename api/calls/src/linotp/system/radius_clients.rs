@@ -39,7 +39,7 @@ struct RadiusClients {
     clients: Vec<RadiusClient>,
     /// The addresses on which this node listens for RADIUS.
     listening: Vec<String>,
-    /// The latest packet dropped for each reason in the last ten minutes.
+    /// For each drop reason, the most recently dropped packet from the last ten minutes.
     dropped: Vec<DroppedPacket>,
     /// Absent on older nodes, which ignore `nas_identifier` and `record_accounting`.
     supports_options: bool,
@@ -60,7 +60,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     });
     let node = &call.shared.node;
     let dropped =
-        call.shared.metrics.drops.recent(node.store().now()).into_iter().map(|(reason, from, at)| {
+        call.shared.metrics.drop_tracker.recent(node.store().now()).into_iter().map(|(reason, from, at)| {
             DroppedPacket {
                 address: from.to_string(),
                 reason: reason.message(Language::English),
@@ -82,32 +82,37 @@ struct GeneratedSecret<'a> {
     secret: Option<&'a str>,
 }
 
-pub(crate) const SET: Doc = Doc::new("Adds or updates a RADIUS client.", &[value::<GeneratedSecret<'_>>()])
-    .notes("Omitted parameters keep their current values.")
-    .takes(&[
-        NAME,
-        &[
-            optional("address", Text, "comma-separated source addresses and networks"),
-            optional(
-                "secret",
-                Secret,
-                "the shared secret, 16 characters or more; generated if the client has none",
-            ),
-            optional("certificate", Text, "host name in the client's certificate, for RADIUS over TLS"),
-            optional("realm", Text, "realm of the client's users; if empty, taken from the username"),
-            optional("allow_unsigned", Flag, "accept requests without a Message-Authenticator"),
-            optional("nas_identifier", Text, "match only requests with this NAS-Identifier; if empty, any"),
-            optional("record_accounting", Flag, "write the start and end of sessions to the audit log"),
-            optional("new", Flag, "`true` to create only, `false` to update only"),
-        ],
-    ]);
+pub(crate) const SET_RADIUS_CLIENT: Doc =
+    Doc::new("Adds or updates a RADIUS client.", &[value::<GeneratedSecret<'_>>()])
+        .notes("Omitted parameters keep their current values.")
+        .with_params(&[
+            NAME,
+            &[
+                optional("address", Text, "comma-separated source addresses and networks"),
+                optional(
+                    "secret",
+                    Secret,
+                    "the shared secret, 16 characters or more; generated if the client has none",
+                ),
+                optional("certificate", Text, "host name in the client's certificate, for RADIUS over TLS"),
+                optional("realm", Text, "realm of the client's users; if empty, taken from the username"),
+                optional("allow_unsigned", Flag, "accept requests without a Message-Authenticator"),
+                optional(
+                    "nas_identifier",
+                    Text,
+                    "match only requests with this NAS-Identifier; if empty, any",
+                ),
+                optional("record_accounting", Flag, "write the start and end of sessions to the audit log"),
+                optional("new", Flag, "`true` to create only, `false` to update only"),
+            ],
+        ]);
 
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     let request = read(&mut call.params)?;
     Ok(reply::value(GeneratedSecret { secret: call.run(request).await?.as_ref().map(SecretText::expose) }))
 }
 
-pub(crate) const REMOVE: Doc = Doc::new("Removes a RADIUS client.", &[value::<bool>()]).takes(&[NAME]);
+pub(crate) const REMOVE: Doc = Doc::new("Removes a RADIUS client.", &[value::<bool>()]).with_params(&[NAME]);
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     call.run(RemoveRadiusClient(call.params.required("name")?.to_owned())).await?;
@@ -117,7 +122,7 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
 pub(crate) const TEST: Doc =
     Doc::new("Simulates a login from a RADIUS client and returns the reply.", &[value::<RadiusTestResult>()])
         .notes("Consumes the OTP; a wrong OTP counts as a failed login. No packet is sent.")
-        .takes(&[
+        .with_params(&[
             NAME,
             &[
                 required("user", Text, "User-Name"),
@@ -127,6 +132,6 @@ pub(crate) const TEST: Doc =
             ],
         ]);
 
-pub(crate) async fn test(mut call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn test_radius_client(mut call: Call) -> Result<Reply, Failure> {
     run_test(&mut call).await.map(reply::value)
 }

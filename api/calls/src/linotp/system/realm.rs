@@ -44,10 +44,10 @@ fn listing(realms: Vec<RealmView>) -> Reply {
 const NAME: Param = required("realm", Text, "realm name");
 
 pub(crate) const GET_REALMS: Doc = Doc::new("Lists realms.", &[value::<Members<Realm>>()])
-    .takes(&[&[optional("realm", Text, "realm to return; an unknown name returns all realms")]]);
+    .with_params(&[&[optional("realm", Text, "realm to return; an unknown name returns all realms")]]);
 
 pub(crate) async fn get_realms(call: Call) -> Result<Reply, Failure> {
-    Ok(listing(call.run(GetRealms { realm: call.params.owned("realm") }).await?))
+    Ok(listing(call.run(GetRealms { realm: call.params.get_owned("realm") }).await?))
 }
 
 pub(crate) const GET_DEFAULT_REALM: Doc =
@@ -57,14 +57,15 @@ pub(crate) async fn get_default_realm(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetDefaultRealm).await?))
 }
 
-pub(crate) const SET_REALM: Doc = Doc::new("Creates or updates a realm.", &[value::<bool>()])
-    .takes(&[&[NAME, required("resolvers", List, "resolver specifications, as a list or comma-separated")]]);
+pub(crate) const SET_REALM: Doc = Doc::new("Creates or updates a realm.", &[value::<bool>()]).with_params(&[
+    &[NAME, required("resolvers", List, "resolver specifications, as a list or comma-separated")],
+]);
 
 pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     // Accepts a comma-separated string or `resolvers[]`.
     let resolvers = params.has("resolvers").then(|| params.list("resolvers").join(","));
-    call.run(SetRealm { realm: params.owned("realm"), resolvers }).await?;
+    call.run(SetRealm { realm: params.get_owned("realm"), resolvers }).await?;
     Ok(reply::value(true))
 }
 
@@ -82,16 +83,16 @@ struct DelRealmResult {
 }
 
 pub(crate) const DEL_REALM: Doc =
-    Doc::new("Removes a realm.", &[value::<DelRealmResponse>()]).takes(&[&[NAME]]);
+    Doc::new("Removes a realm.", &[value::<DelRealmResponse>()]).with_params(&[&[NAME]]);
 
 pub(crate) async fn del_realm(call: Call) -> Result<Reply, Failure> {
-    let result = call.run(DelRealm { realm: call.params.owned("realm") }).await?;
+    let result = call.run(DelRealm { realm: call.params.get_owned("realm") }).await?;
     Ok(reply::value(DelRealmResponse { del_realm: DelRealmResult { result } }))
 }
 
 pub(crate) const CHANGE_ALIASES: Doc =
     Doc::new("Adds and removes aliases of a realm, and returns its aliases.", &[value::<Vec<String>>()])
-        .takes(&[&[
+        .with_params(&[&[
             NAME,
             optional("add", List, "aliases to add, as a list or comma-separated"),
             optional("remove", List, "aliases to remove, as a list or comma-separated"),
@@ -101,18 +102,21 @@ pub(crate) async fn change_aliases(call: Call) -> Result<Reply, Failure> {
     let names = |parameter: &str| -> Vec<String> {
         call.params.list(parameter).iter().flat_map(|list| list.split(',')).map(str::to_owned).collect()
     };
-    let request =
-        ChangeRealmAliases { realm: call.params.owned("realm"), add: names("add"), remove: names("remove") };
+    let request = ChangeRealmAliases {
+        realm: call.params.get_owned("realm"),
+        add: names("add"),
+        remove: names("remove"),
+    };
     let aliases: Vec<String> = call.run(request).await?.iter().map(ToString::to_string).collect();
     Ok(reply::value(aliases))
 }
 
 pub(crate) const SET_DEFAULT_REALM: Doc = Doc::new("Sets or clears the default realm.", &[value::<bool>()])
-    .takes(&[&[optional("realm", Text, "realm name")]]);
+    .with_params(&[&[optional("realm", Text, "realm name")]]);
 
 pub(crate) async fn set_default_realm(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
-    Ok(reply::value(call.run(SetDefaultRealm { realm: call.params.owned("realm") }).await?))
+    Ok(reply::value(call.run(SetDefaultRealm { realm: call.params.get_owned("realm") }).await?))
 }
 
 #[cfg(test)]

@@ -41,7 +41,7 @@ struct ResolverResponse {
     spec: String,
     admin: bool,
     immutable: bool,
-    /// Present only for managed resolvers.
+    /// Present only for managed resolvers, whose users are imported.
     #[serde(skip_serializing_if = "Option::is_none")]
     readonly: Option<bool>,
 }
@@ -59,7 +59,7 @@ struct MissingResolver {
 const RESOLVER: Param = required("resolver", Text, "resolver name");
 
 pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, updates or renames a resolver.", &[value::<bool>()])
-    .takes(&[&[
+    .with_params(&[&[
         required("name", Text, "resolver name"),
         required("type", OneOf(&["passwdresolver", "ldapresolver", "sqlresolver"]), "resolver type"),
         optional("previous_name", Text, "current name, when updating or renaming"),
@@ -76,7 +76,7 @@ pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
     let request = SetResolver {
         name: text("name"),
         kind: text("type"),
-        previous_name: params.owned("previous_name"),
+        previous_name: params.get_owned("previous_name"),
         readonly: text("readonly"),
         parameters,
     };
@@ -87,7 +87,7 @@ pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
 pub(crate) const GET_RESOLVERS: Doc = Doc::new("Lists resolvers.", &[value::<Members<ResolverSummary>>()]);
 
 pub(crate) async fn get_resolvers(call: Call) -> Result<Reply, Failure> {
-    Ok(listing(call.run(GetResolvers).await?))
+    Ok(resolver_list_reply(call.run(GetResolvers).await?))
 }
 
 impl From<ResolverView> for ResolverSummary {
@@ -104,14 +104,14 @@ impl From<ResolverView> for ResolverSummary {
     }
 }
 
-fn listing(resolvers: Vec<ResolverView>) -> Reply {
+fn resolver_list_reply(resolvers: Vec<ResolverView>) -> Reply {
     let members = resolvers.into_iter().map(|view| (view.name.clone(), view.into()));
     reply::value(Members::<ResolverSummary>(members.collect()))
 }
 
 pub(crate) const GET_RESOLVER: Doc =
     Doc::new("Shows a resolver.", &[value::<ResolverResponse>(), value::<MissingResolver>()])
-        .takes(&[&[RESOLVER]]);
+        .with_params(&[&[RESOLVER]]);
 
 pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
@@ -139,11 +139,11 @@ fn render(view: ResolverView) -> Reply {
 }
 
 pub(crate) const DEL_RESOLVER: Doc =
-    Doc::new("Removes a resolver.", &[value::<bool>()]).takes(&[&[RESOLVER]]);
+    Doc::new("Removes a resolver.", &[value::<bool>()]).with_params(&[&[RESOLVER]]);
 
 pub(crate) async fn del_resolver(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
-    Ok(reply::value(call.run(DelResolver { resolver: call.params.owned("resolver") }).await?))
+    Ok(reply::value(call.run(DelResolver { resolver: call.params.get_owned("resolver") }).await?))
 }
 
 #[cfg(test)]
@@ -153,7 +153,7 @@ mod tests {
 
     use super::*;
 
-    fn view(readonly: bool) -> ResolverView {
+    fn sample_resolver_view(readonly: bool) -> ResolverView {
         ResolverView {
             name: "pwres".to_owned(),
             kind: "passwdresolver",
@@ -174,13 +174,16 @@ mod tests {
     fn resolver_replies_match_linotp() {
         let spec = "useridresolver.PasswdIdResolver.IdResolver.pwres";
         assert_eq!(
-            value_of(&listing(vec![view(false)])),
+            value_of(&resolver_list_reply(vec![sample_resolver_view(false)])),
             json!({"pwres": {"resolvername": "pwres", "entry": "linotp.passwdresolver.fileName.pwres",
                 "type": "passwdresolver", "spec": spec, "admin": false, "immutable": false}})
         );
-        assert_eq!(value_of(&listing(vec![view(true)]))["pwres"]["readonly"], true);
         assert_eq!(
-            value_of(&render(view(false))),
+            value_of(&resolver_list_reply(vec![sample_resolver_view(true)]))["pwres"]["readonly"],
+            true
+        );
+        assert_eq!(
+            value_of(&render(sample_resolver_view(false))),
             json!({"type": "passwdresolver", "data": {"fileName": "/etc/passwd"}, "resolver": "pwres",
                 "spec": spec, "admin": false, "immutable": false})
         );

@@ -24,15 +24,13 @@ struct ModuleState {
     result: Option<bool>,
 }
 
-pub(crate) const SETUP_SECURITY_MODULE: Doc = Doc::new(
-    "Checks whether secrets can be decrypted.",
-    &[value::<SecurityModule>()],
-)
-.takes(&[&[optional("hsm_id", OneOf(&[MODULE_NAME]), "the module to unlock")]]);
+pub(crate) const SETUP_SECURITY_MODULE: Doc =
+    Doc::new("Checks whether secrets can be decrypted.", &[value::<SecurityModule>()])
+        .with_params(&[&[optional("hsm_id", OneOf(&[MODULE_NAME]), "the module to unlock")]]);
 
 pub(crate) async fn setup_security_module(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
-    let module = call.params.owned("hsm_id");
+    let module = call.params.get_owned("hsm_id");
     let is_unlock = module.is_some();
     let connected = call.run(SetupSecurityModule { module }).await?;
     let state = ModuleState {

@@ -35,10 +35,12 @@ pub(crate) async fn is_support_valid(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const SET_SUPPORT: Doc =
-    Doc::new("Installs a subscription file.", &[value::<bool>(), Content::Other("text/xml")]).takes(&[&[
-        required("license", Text, "the file, as text or as an upload"),
-        optional("format", OneOf(&["xml"]), "reply format"),
-    ]]);
+    Doc::new("Installs a subscription file.", &[value::<bool>(), Content::Other("text/xml")]).with_params(&[
+        &[
+            required("license", Text, "the file, as text or as an upload"),
+            optional("format", OneOf(&["xml"]), "reply format"),
+        ],
+    ]);
 
 /// Supports `format=xml` for forms that display the reply in a frame.
 pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {

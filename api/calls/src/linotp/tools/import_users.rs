@@ -9,7 +9,7 @@ use serde_json::Value;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, File, Flag, OneOf, Text, optional, required, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_http::settings::BODY_BYTES_MAX;
 use tessera_core::decide::users::resolver::ImportUsers;
@@ -35,7 +35,7 @@ const PREVIEW_USERS: usize = 5;
 
 pub(crate) const IMPORT_USERS: Doc =
     Doc::new("Replaces a managed resolver's users with those in a file.", &[value::<ImportResponse>()])
-        .takes(&[&[
+        .with_params(&[&[
             required("file", File, "the user file to import"),
             required("resolver", Text, "resolver name; created if it does not exist"),
             optional("format", OneOf(&["csv", "passwd", "password"]), "file format (default: `csv`)"),
@@ -65,7 +65,7 @@ pub(crate) async fn import_users(mut call: Call) -> Result<Reply, Failure> {
     let resolver = ResolverName::from(resolver);
     // Parsing needs many times the file size in memory, so large files count towards the limit on concurrent imports.
     let import_permit = if content.len() > BODY_BYTES_MAX {
-        let Some(permit) = call.shared.import_permit().await else { return Ok(Reply::busy()) };
+        let Some(permit) = call.shared.acquire_import_permit().await else { return Ok(Reply::busy()) };
         Some(permit)
     } else {
         None
@@ -114,7 +114,7 @@ fn file_format(params: &Params) -> Result<UserFileFormat, Refusal> {
     match params.non_empty("format").unwrap_or("csv") {
         "passwd" | "password" => return Ok(UserFileFormat::Passwd),
         "csv" => {}
-        _ => return Err(invalid("format", "expected csv or passwd")),
+        _ => return Err(invalid_param("format", "expected csv or passwd")),
     }
     let mut format = UserFileFormat::default();
     if let UserFileFormat::Csv { delimiter, quote, skip_header, columns } = &mut format {
@@ -133,14 +133,14 @@ fn char_param(params: &Params, name: &str) -> Result<Option<char>, Refusal> {
     let mut characters = text.chars();
     match (characters.next(), characters.next()) {
         (Some(character), None) => Ok(Some(character)),
-        _ => Err(invalid(name, "expected a single character")),
+        _ => Err(invalid_param(name, "expected a single character")),
     }
 }
 
 /// Accepts columns as numbers or as numeric strings, which LinOTP's web interface sends.
 fn parse_column_mapping(text: &str) -> Result<BTreeMap<String, usize>, Refusal> {
     let bad_mapping =
-        || invalid("column_mapping", "expected a JSON object such as {\"username\": 0, \"userid\": 1}");
+        || invalid_param("column_mapping", "expected a JSON object such as {\"username\": 0, \"userid\": 1}");
     let mapping: BTreeMap<String, Value> = serde_json::from_str(text).map_err(|_| bad_mapping())?;
     let column = |value: &Value| match value.as_str() {
         Some(text) => text.trim().parse().ok(),

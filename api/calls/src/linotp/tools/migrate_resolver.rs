@@ -22,11 +22,11 @@ pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
     "Moves token assignments from one resolver to another, matching users by username.",
     &[value::<MigrationResponse>()],
 )
-.takes(&[&[required("from", Text, "source resolver"), required("to", Text, "target resolver")]])
+.with_params(&[&[required("from", Text, "source resolver"), required("to", Text, "target resolver")]])
 .listing();
 
 pub(crate) async fn migrate_resolver(call: Call) -> Result<Reply, Failure> {
-    let request = MigrateResolver { from: call.params.owned("from"), to: call.params.owned("to") };
+    let request = MigrateResolver { from: call.params.get_owned("from"), to: call.params.get_owned("to") };
     let MigrationSummary { from, to, tokens, total } = call.run(request).await?;
     let message = format!("{tokens} tokens of {total} migrated");
     Ok(reply::value(MigrationResponse { src: from.into(), target: to.into(), value: true, message }))

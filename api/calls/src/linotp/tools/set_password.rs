@@ -19,13 +19,13 @@ pub(crate) const SET_PASSWORD: Doc = Doc::new(
     &[value_with_detail::<bool, ReplyDetail>()],
 )
 .notes("This ends your sessions.")
-.takes(&[&[
+.with_params(&[&[
     required("old_password", Secret, "current password"),
     required("new_password", Secret, "new password, at least 8 characters"),
 ]]);
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
     let (old, new) = (call.params.take_secret("old_password"), call.params.take_secret("new_password"));
-    call.run(ChangeOwnPassword { old, new }).await?;
+    call.run(ChangeOwnPassword { old_password: old, new }).await?;
     Ok(reply::success(true, 1, Some(ReplyDetail { detail: "password changed" })))
 }

@@ -8,7 +8,7 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
-use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassigned};
+use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassignedToken};
 use tessera_core::decision::Refusal;
 use tessera_core::user::Serial;
 
@@ -19,7 +19,7 @@ const REPLIES: &[Content] = &[value::<Members<AnyJson>>()];
 const fn token_doc(summary: &'static str) -> Doc {
     Doc::new(summary, REPLIES)
         .notes("Returns `{}` if the user does not own the token.")
-        .takes(&[SESSION, ONE_SERIAL])
+        .with_params(&[SESSION, ONE_SERIAL])
 }
 
 async fn run(call: &Call, change: Change, key: &str) -> Result<Reply, Failure> {
@@ -28,7 +28,7 @@ async fn run(call: &Call, change: Change, key: &str) -> Result<Reply, Failure> {
         matches!(change, Change::Unassign(_) | Change::Resync(..)),
         !matches!(change, Change::Description(_)),
     );
-    match call.run_in_session(name, ChangeToken { serial: call.params.owned("serial"), change }).await {
+    match call.run_in_session(name, ChangeToken { serial: call.params.get_owned("serial"), change }).await {
         Ok(done) => {
             let response =
                 reply::value(json!({ key: if is_flag { Value::from(done) } else { Value::from(1) } }));
@@ -65,7 +65,7 @@ pub(crate) async fn reset(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Reset, "reset Failcounter").await
 }
 
-pub(crate) const UNASSIGN: Doc = token_doc("Unassigns one of the user's tokens.").takes(&[
+pub(crate) const UNASSIGN: Doc = token_doc("Unassigns one of the user's tokens.").with_params(&[
     SESSION,
     ONE_SERIAL,
     &[optional("pin", Secret, "new PIN; cleared if omitted")],
@@ -76,7 +76,7 @@ pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "unassign token").await
 }
 
-pub(crate) const SET_PIN: Doc = token_doc("Sets the PIN of one of the user's tokens.").takes(&[
+pub(crate) const SET_PIN: Doc = token_doc("Sets the PIN of one of the user's tokens.").with_params(&[
     SESSION,
     ONE_SERIAL,
     &[required("userpin", Secret, "the PIN")],
@@ -87,18 +87,15 @@ pub(crate) async fn set_pin(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "set userpin").await
 }
 
-pub(crate) const SET_MPIN: Doc = token_doc("Sets the PIN that the user types into an mOTP app.").takes(&[
-    SESSION,
-    ONE_SERIAL,
-    &[required("pin", Secret, "the PIN")],
-]);
+pub(crate) const SET_MPIN: Doc = token_doc("Sets the PIN that the user types into an mOTP app.")
+    .with_params(&[SESSION, ONE_SERIAL, &[required("pin", Secret, "the PIN")]]);
 
 pub(crate) async fn set_mpin(mut call: Call) -> Result<Reply, Failure> {
     let change = Change::DevicePin(call.params.take_secret("pin"));
     run(&call, change, "set userpin").await
 }
 
-pub(crate) const RESYNC: Doc = token_doc("Resyncs one of the user's tokens.").takes(&[
+pub(crate) const RESYNC: Doc = token_doc("Resyncs one of the user's tokens.").with_params(&[
     SESSION,
     ONE_SERIAL,
     &[required("otp1", Secret, "first OTP"), required("otp2", Secret, "the next OTP")],
@@ -109,15 +106,19 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     run(&call, change, "resync Token").await
 }
 
-pub(crate) const DESCRIBE: Doc = Doc::new("Sets the description of one of the user's tokens.", REPLIES)
-    .takes(&[SESSION, ONE_SERIAL, &[required("description", Text, "the description")]]);
+pub(crate) const SET_TOKEN_DESCRIPTION: Doc =
+    Doc::new("Sets the description of one of the user's tokens.", REPLIES).with_params(&[
+        SESSION,
+        ONE_SERIAL,
+        &[required("description", Text, "the description")],
+    ]);
 
-pub(crate) async fn describe(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn set_token_description(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Description(call.params.text("description").map(str::to_owned)), "set description")
         .await
 }
 
-pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", REPLIES).takes(&[
+pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", REPLIES).with_params(&[
     SESSION,
     ONE_SERIAL,
     &[optional("description", Text, "the description"), optional("pin", Secret, "the PIN")],
@@ -126,22 +127,25 @@ pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
     let params = &mut call.params;
     let action = ClaimToken {
-        serial: params.owned("serial"),
-        description: params.owned("description"),
+        serial: params.get_owned("serial"),
+        description: params.get_owned("description"),
         pin: params.take_secret("pin"),
     };
     call.run_in_session("assign", action).await?;
     Ok(reply::value(json!({ "assign token": true })))
 }
 
-pub(crate) const FIND: Doc = Doc::new("Finds the unassigned token that generated an OTP.", REPLIES).takes(&[
-    SESSION,
-    &[required("otp", Secret, "the OTP (not consumed)"), optional("type", Text, "filter by token type")],
-]);
+pub(crate) const FIND_TOKEN_BY_OTP: Doc =
+    Doc::new("Finds the unassigned token that generated an OTP.", REPLIES).with_params(&[
+        SESSION,
+        &[required("otp", Secret, "the OTP (not consumed)"), optional("type", Text, "filter by token type")],
+    ]);
 
 pub(crate) async fn find(mut call: Call) -> Result<Reply, Failure> {
-    let action =
-        FindUnassigned { otp: call.params.take_secret("otp"), token_type: call.params.owned("type") };
+    let action = FindUnassignedToken {
+        otp: call.params.take_secret("otp"),
+        token_type: call.params.get_owned("type"),
+    };
     let found = call.run_in_session("getSerialByOtp", action).await?;
     let outcome = if found.is_some() { ReplyOutcome::Ok } else { ReplyOutcome::Rejected };
     Ok(reply::value(json!({ "serial": found.as_ref().map_or("", Serial::as_str) })).outcome(outcome))

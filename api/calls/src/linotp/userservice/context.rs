@@ -47,7 +47,7 @@ fn public_context(options: &LoginPageInfo, extra: Map<String, Value>) -> Map<Str
         ("autoenroll", options.auto_enrolls.into()),
         ("footer_text", options.footer.as_deref().into()),
         ("imprint_url", options.imprint.as_deref().into()),
-        ("privacy_notice_url", options.privacy.as_deref().into()),
+        ("privacy_notice_url", options.privacy_notice.as_deref().into()),
     ]);
     settings.extend(extra);
     json_object([
@@ -60,7 +60,7 @@ fn public_context(options: &LoginPageInfo, extra: Map<String, Value>) -> Map<Str
 
 pub(crate) const CONTEXT: Doc =
     Doc::new("Returns the user's identity and permissions.", &[value_with_detail::<bool, AnyJson>()])
-        .takes(&[SESSION]);
+        .with_params(&[SESSION]);
 
 pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
     let account = require_account(&call, "context").await?;
@@ -109,14 +109,14 @@ fn user_attributes(user: &KnownUser) -> BTreeMap<&str, &str> {
 
 pub(crate) const USERINFO: Doc =
     Doc::new("Returns the user's attributes from the resolver.", &[value::<BTreeMap<String, String>>()])
-        .takes(&[SESSION]);
+        .with_params(&[SESSION]);
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(user_attributes(&require_account(&call, "userinfo").await?.user)))
 }
 
 pub(crate) const TOKENS: Doc = Doc::new("Lists the user's own tokens.", &[value::<Vec<AnyJson>>()])
-    .takes(&[SESSION, &[optional("active", Flag, "filter by enabled state")]]);
+    .with_params(&[SESSION, &[optional("active", Flag, "filter by enabled state")]]);
 
 pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
     let active = call.params.flag("active")?;

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, ONE_SERIAL, QR, Secret, Text, optional, required, value, value_with_detail,
+    AnyJson, Doc, ONE_SERIAL, QR_PARAMS, Secret, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, image_tag};
@@ -16,13 +16,13 @@ use super::SESSION;
 use crate::linotp::admin::init::{self, ReplyFormat};
 
 pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::INIT.replies)
-    .takes(&[
+    .with_params(&[
         SESSION,
         &[
             required("type", Text, "token type"),
             optional("pin", Secret, "required if the user has `setOTPPIN`, otherwise rejected"),
         ],
-        QR,
+        QR_PARAMS,
     ])
     .extra_params("same parameters as `/admin/init`; owner, realm, scope and state are ignored");
 
@@ -37,36 +37,39 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const BEGIN_PASSKEY: Doc =
     Doc::new("Returns fresh passkey creation options for a token.", &[value_with_detail::<bool, AnyJson>()])
-        .takes(&[SESSION, ONE_SERIAL]);
+        .with_params(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn begin(call: Call) -> Result<Reply, Failure> {
     Ok(init::enrollment_json(
         &call
-            .run_in_session("fido2_activate_begin", EnrollmentStep::Renew(call.params.owned("serial")))
+            .run_in_session("fido2_activate_begin", EnrollmentStep::Renew(call.params.get_owned("serial")))
             .await?,
     ))
 }
 
 pub(crate) const FINISH_PASSKEY: Doc =
-    Doc::new("Registers a passkey created by the browser.", &[value_with_detail::<bool, AnyJson>()]).takes(
-        &[SESSION, ONE_SERIAL, &[required("attestationResponse", Text, "the browser's response as JSON")]],
-    );
+    Doc::new("Registers a passkey created by the browser.", &[value_with_detail::<bool, AnyJson>()])
+        .with_params(&[
+            SESSION,
+            ONE_SERIAL,
+            &[required("attestationResponse", Text, "the browser's response as JSON")],
+        ]);
 
 pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
     let action = EnrollmentStep::Register {
-        serial: call.params.owned("serial"),
-        attestation: call.params.owned("attestationResponse"),
+        serial: call.params.get_owned("serial"),
+        attestation: call.params.get_owned("attestationResponse"),
         pin: None,
     };
     Ok(init::enrollment_json(&call.run_in_session("fido2_activate_finish", action).await?))
 }
 
 pub(crate) const OCRA: Doc = Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<AnyJson>()])
-    .takes(&[SESSION, ONE_SERIAL, &[required("activationcode", Secret, "the code shown by the app")]]);
+    .with_params(&[SESSION, ONE_SERIAL, &[required("activationcode", Secret, "the code shown by the app")]]);
 
 pub(crate) async fn ocra(mut call: Call) -> Result<Reply, Failure> {
     let action = EnrollmentStep::ActivateOcra {
-        serial: call.params.owned("serial"),
+        serial: call.params.get_owned("serial"),
         code: call.params.take_secret("activationcode"),
     };
     let user = call.run_in_session("activateocratoken", ShowAccount).await?.user;

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Text, bare, optional};
+use tessera_api_http::endpoint_doc::{Doc, Text, bare_json, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::audit::user_history::own_rows;
+use tessera_api_ops::audit::user_history::rows_of_session_user;
 use tessera_core::audit::search::timestamp;
 use tessera_node::audit::AuditLogRow;
 
@@ -28,8 +28,8 @@ struct Row {
 }
 
 pub(crate) const HISTORY: Doc =
-    Doc::new("Lists the user's audit log entries, at most 500 at a time.", &[bare::<Grid>()])
-        .takes(&[
+    Doc::new("Lists the user's audit log entries, at most 500 at a time.", &[bare_json::<Grid>()])
+        .with_params(&[
             SESSION,
             &[optional("page", Text, "page number, starting at 1"), optional("rp", Text, "rows per page")],
         ])
@@ -37,7 +37,7 @@ pub(crate) const HISTORY: Doc =
 
 pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let (query, page) = search::parse_query(&call.params)?;
-    let (rows, total) = own_rows(&call, query).await?;
+    let (rows, total) = rows_of_session_user(&call, query).await?;
     let row = |AuditLogRow { number, row, .. }: AuditLogRow| {
         let date = timestamp(row.at).replace('T', " ").replace("+00:00", "000");
         let success = if row.success { "1" } else { "0" };

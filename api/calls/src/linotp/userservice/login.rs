@@ -4,10 +4,10 @@ use data_encoding::BASE32;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Secret, TRANSACTION, Text, optional, value, value_with_detail,
+    AnyJson, Content, Doc, Secret, TRANSACTION_PARAMS, Text, optional, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::selfservice_cookie::{AUTH_COOKIE, LOGIN_COOKIE};
 use tessera_core::decide::rejected_request::RejectedRequest;
@@ -26,9 +26,9 @@ use super::{SESSION, response};
 
 pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one or more steps.", &[value_with_detail::<bool, AnyJson>()])
     .notes("Pass `session` to continue: `serial` issues a challenge, `otp` answers it, and `transactionid` polls for a phone's response. `session` alone polls the pending challenge, or issues one.")
-    .takes(&[
+    .with_params(&[
         SESSION,
-        TRANSACTION,
+        TRANSACTION_PARAMS,
         &[
             optional("username", Text, "username, optionally with a realm"),
             optional("login", Text, "alias of `username`"),
@@ -46,7 +46,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     if call.user_session().is_none() {
         return first_step(call, otp.unwrap_or_default()).await;
     }
-    let rejection = response::verdict(false, 0, None);
+    let rejection = response::verdict_reply(false, 0, None);
     match next_step(&call, otp).await {
         Err(Failure::Refused { refusal: Refusal::NoSession, .. }) => {
             Ok(call.with_linotp_cookie(rejection, LOGIN_COOKIE, None))
@@ -57,8 +57,9 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
 }
 
 fn read_credentials(call: &Call, password: SecretText, otp: SecretText) -> SignInFields {
-    let login = call.params.owned("username").or_else(|| call.params.owned("login")).unwrap_or_default();
-    SignInFields { login, realm: call.params.owned("realm"), password, otp }
+    let login =
+        call.params.get_owned("username").or_else(|| call.params.get_owned("login")).unwrap_or_default();
+    SignInFields { login, realm: call.params.get_owned("realm"), password, otp }
 }
 
 async fn first_step(mut call: Call, otp: SecretText) -> Result<Reply, Failure> {
@@ -67,7 +68,7 @@ async fn first_step(mut call: Call, otp: SecretText) -> Result<Reply, Failure> {
     let Some((issued, stage)) =
         call.sign_in("login", SignIn { kind: SessionKind::Userservice, credentials }).await?
     else {
-        return Ok(response::verdict(false, 0, None));
+        return Ok(response::verdict_reply(false, 0, None));
     };
     let mut detail = None;
     if stage != SessionStage::Complete {
@@ -78,14 +79,18 @@ async fn first_step(mut call: Call, otp: SecretText) -> Result<Reply, Failure> {
             json!({ "message": "credential verified - additional authentication parameter required", "tokenList": tokens }),
         );
     }
-    Ok(call.with_linotp_cookie(response::verdict(detail.is_none(), 0, detail), LOGIN_COOKIE, Some(&issued)))
+    Ok(call.with_linotp_cookie(
+        response::verdict_reply(detail.is_none(), 0, detail),
+        LOGIN_COOKIE,
+        Some(&issued),
+    ))
 }
 
 async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failure> {
     let verify_factor = |step| {
         call.run_in_session(
             "login",
-            VerifyFactor::new(VerifyPurpose::SignIn, step, call.params.owned("serial")),
+            VerifyFactor::new(VerifyPurpose::SignIn, step, call.params.get_owned("serial")),
         )
     };
     let transaction = call.params.transaction().map(str::to_owned);
@@ -101,7 +106,9 @@ async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failur
                 .await?;
             let state = poll.challenges.first().map(response::challenge_state);
             match empty_otp {
-                _ if poll.can_collect => (verify_factor(VerifyStep::Collect).await?, state),
+                _ if poll.phone_has_responded => {
+                    (verify_factor(VerifyStep::CollectPhoneResponse).await?, state)
+                }
                 _ if !has_transaction && state.is_none() => {
                     (verify_factor(VerifyStep::Challenge).await?, None)
                 }
@@ -112,7 +119,7 @@ async fn next_step(call: &Call, otp: Option<SecretText>) -> Result<Reply, Failur
     };
     let detail =
         detail.or_else(|| proven.prompt.as_ref().map(|prompt| response::challenge_detail(prompt).into()));
-    let reply = response::verdict(proven.accepted, 0, detail);
+    let reply = response::verdict_reply(proven.accepted, 0, detail);
     Ok(match &proven.new_session {
         Some(issued) => call.with_linotp_cookie(reply, LOGIN_COOKIE, Some(issued)),
         None => reply,
@@ -123,7 +130,7 @@ pub(crate) const AUTH: Doc = Doc::new(
     "Signs a user in to self-service in one step, as older portals do.",
     &[value::<bool>(), Content::Failure],
 )
-.takes(&[&[
+.with_params(&[&[
     optional("login", Text, "username, optionally with a realm"),
     optional("username", Text, "alias of `login`"),
     optional("realm", Text, "the user's realm"),
@@ -137,7 +144,7 @@ pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
     let parts = both.expose().split_once(':').and_then(|(otp, password)| decode(otp).zip(decode(password)));
     let Some((otp, password)) = parts else {
         match call
-            .run(RejectedRequest::new(invalid(
+            .run(RejectedRequest::new(invalid_param(
                 "password",
                 "expected two base32 strings separated by a colon",
             )))
@@ -146,9 +153,9 @@ pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
     let credentials = Credentials::SingleStep(read_credentials(&call, password, otp));
     Ok(match call.sign_in("auth", SignIn { kind: SessionKind::Userservice, credentials }).await? {
         Some((issued, _)) => {
-            call.with_linotp_cookie(response::verdict(true, 0, None), AUTH_COOKIE, Some(&issued))
+            call.with_linotp_cookie(response::verdict_reply(true, 0, None), AUTH_COOKIE, Some(&issued))
         }
-        None => response::verdict(false, 0, None),
+        None => response::verdict_reply(false, 0, None),
     })
 }
 
@@ -162,7 +169,7 @@ pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
         secret,
     }))
     .await?;
-    Ok([LOGIN_COOKIE, AUTH_COOKIE]
-        .iter()
-        .fold(response::verdict(true, 0, None), |reply, name| call.with_linotp_cookie(reply, name, None)))
+    Ok([LOGIN_COOKIE, AUTH_COOKIE].iter().fold(response::verdict_reply(true, 0, None), |reply, name| {
+        call.with_linotp_cookie(reply, name, None)
+    }))
 }

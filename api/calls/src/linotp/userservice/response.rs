@@ -23,7 +23,10 @@ pub(super) fn token(own_token: &OwnToken) -> Map<String, Value> {
         (Some(state), _) => json!({ "status": "not completed", "detail": state }),
     };
     let overrides = [
-        ("LinOtp.TokenInfo", if row.info.0.is_empty() { json!("") } else { json!(row.info.object()) }),
+        (
+            "LinOtp.TokenInfo",
+            if row.info.0.is_empty() { json!("") } else { json!(row.info.to_json_object()) },
+        ),
         ("LinOtp.CreationDate", date(Some(row.created_at))),
         ("LinOtp.LastAuthSuccess", date(row.last_success_at)),
         ("LinOtp.LastAuthMatch", date(row.last_match_at)),
@@ -66,7 +69,7 @@ pub(super) fn challenge_state(status: &ChallengeStatus) -> Value {
 
 /// Renders a login result. The self-service app treats any `detail` as a further login step, so the final reply
 /// omits it even if a policy asks for details.
-pub(super) fn verdict(accepted: bool, id: u64, detail: Option<Value>) -> Reply {
+pub(super) fn verdict_reply(accepted: bool, id: u64, detail: Option<Value>) -> Reply {
     reply::success(accepted, id, detail).outcome(if accepted {
         ReplyOutcome::Ok
     } else {

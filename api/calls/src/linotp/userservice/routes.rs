@@ -16,7 +16,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Any "/userservice/userinfo", User => context::{userinfo, USERINFO};
         Any "/userservice/usertokenlist", User => context::{tokens, TOKENS};
         Any "/userservice/history", User => history::{history, HISTORY};
-        Any "/userservice/getSerialByOtp", User => change::{find, FIND};
+        Any "/userservice/getSerialByOtp", User => change::{find, FIND_TOKEN_BY_OTP};
         Post "/userservice/assign", User => change::{assign, ASSIGN};
         Post "/userservice/unassign", User => change::{unassign, UNASSIGN};
         Post "/userservice/enable", User => change::{enable, ENABLE};
@@ -26,7 +26,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Post "/userservice/resync", User => change::{resync, RESYNC};
         Post "/userservice/setpin", User => change::{set_pin, SET_PIN};
         Post "/userservice/setmpin", User => change::{set_mpin, SET_MPIN};
-        Post "/userservice/setdescription", User => change::{describe, DESCRIBE};
+        Post "/userservice/setdescription", User => change::{set_token_description, SET_TOKEN_DESCRIPTION};
         Any "/userservice/verify", User => verify::{verify, VERIFY};
         Post "/userservice/enroll", User => enroll::{enroll, ENROLL};
         Post "/userservice/activate_init", User => verify::{activate, ACTIVATE};

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, ONE_SERIAL, Secret, TRANSACTION, Text, optional, required, value, value_with_detail,
+    AnyJson, Doc, ONE_SERIAL, Secret, TRANSACTION_PARAMS, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
@@ -23,9 +23,9 @@ pub(crate) const VERIFY: Doc = Doc::new(
 .notes(
     "`serial` alone issues a challenge; a transaction ID alone returns its status. A test counts as a login.",
 )
-.takes(&[
+.with_params(&[
     SESSION,
-    TRANSACTION,
+    TRANSACTION_PARAMS,
     &[
         optional("serial", Text, "token serial number"),
         optional("otp", Secret, "the OTP or challenge response"),
@@ -33,7 +33,8 @@ pub(crate) const VERIFY: Doc = Doc::new(
 ]);
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
-    let (serial, transaction) = (call.params.owned("serial"), call.params.transaction().map(str::to_owned));
+    let (serial, transaction) =
+        (call.params.get_owned("serial"), call.params.transaction().map(str::to_owned));
     if let Some(otp) = call.params.take_secret("otp") {
         let proven = call
             .run_in_session(
@@ -44,7 +45,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
                 },
             )
             .await?;
-        return Ok(response::verdict(proven.accepted, 1, None));
+        return Ok(response::verdict_reply(proven.accepted, 1, None));
     }
     if transaction.is_none() {
         let challenge = call
@@ -52,7 +53,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
             .await?
             .prompt;
         let refusal = Refusal::Other("cannot issue a challenge for this token".to_owned());
-        return Ok(response::verdict(
+        return Ok(response::verdict_reply(
             false,
             1,
             Some(response::challenge_detail(&challenge.ok_or(Failure::Refused { refusal, id: 1 })?).into()),
@@ -65,20 +66,24 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
             Refusal::Other("the transaction ID must match exactly one open challenge".to_owned()).into()
         );
     };
-    if poll.can_collect {
-        call.run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Collect, None))
-            .await?;
+    if poll.phone_has_responded {
+        call.run_in_session(
+            "verify",
+            VerifyFactor::new(VerifyPurpose::Test, VerifyStep::CollectPhoneResponse, None),
+        )
+        .await?;
     }
-    Ok(response::verdict(status.valid, 1, Some(response::challenge_state(status))))
+    Ok(response::verdict_reply(status.valid, 1, Some(response::challenge_state(status))))
 }
 
-/// Maps a refusal to `false`, because these endpoints only report a missing session or permission.
+/// Maps a refusal to `false`, because the only errors that these endpoints report are a missing session and a missing
+/// permission.
 fn refusal_as_false(result: Result<Reply, Failure>) -> Result<Reply, Failure> {
     match result {
         Err(Failure::Refused { refusal, .. })
             if !matches!(refusal, Refusal::NoSession | Refusal::NotAllowed(_)) =>
         {
-            Ok(response::verdict(false, 0, None))
+            Ok(response::verdict_reply(false, 0, None))
         }
         result => result,
     }
@@ -86,17 +91,17 @@ fn refusal_as_false(result: Result<Reply, Failure>) -> Result<Reply, Failure> {
 
 pub(crate) const ACTIVATE: Doc =
     Doc::new("Issues the first challenge to a paired phone.", &[value_with_detail::<bool, AnyJson>()])
-        .takes(&[SESSION, ONE_SERIAL]);
+        .with_params(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
     let action =
-        VerifyFactor::new(VerifyPurpose::Activate, VerifyStep::Challenge, call.params.owned("serial"));
+        VerifyFactor::new(VerifyPurpose::Activate, VerifyStep::Challenge, call.params.get_owned("serial"));
     refusal_as_false(call.run_in_session("activate_init", action).await.map(|proven| {
         let detail = proven
             .prompt
             .and_then(|prompt| prompt.challenge)
             .map(|issued| validate::response::challenge_fields(&issued).into());
-        response::verdict(detail.is_some(), 0, detail)
+        response::verdict_reply(detail.is_some(), 0, detail)
     }))
 }
 
@@ -104,7 +109,11 @@ pub(crate) const STATUS: Doc = Doc::new(
     "Checks whether a phone has answered its first challenge.",
     &[value_with_detail::<bool, AnyJson>()],
 )
-.takes(&[SESSION, TRANSACTION, &[optional("use_offline", Text, "if present, include offline login data")]]);
+.with_params(&[
+    SESSION,
+    TRANSACTION_PARAMS,
+    &[optional("use_offline", Text, "if present, include offline login data")],
+]);
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     let transaction = Some(call.params.transaction().unwrap_or_default().to_owned());
@@ -115,9 +124,9 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const FINISH_OCRA: Doc =
-    Doc::new("Runs the last step of an OCRA2 rollout.", &[value::<AnyJson>()]).takes(&[
+    Doc::new("Runs the last step of an OCRA2 rollout.", &[value::<AnyJson>()]).with_params(&[
         SESSION,
-        TRANSACTION,
+        TRANSACTION_PARAMS,
         &[required("pass", Secret, "the app's response")],
     ]);
 

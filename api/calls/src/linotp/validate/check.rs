@@ -5,7 +5,7 @@ use std::convert::identity;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Flag, Param, QR, Secret, Text, USER, optional, value_with_detail,
+    AnyJson, Content, Doc, Flag, Param, QR_PARAMS, Secret, Text, USER, optional, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Members, Reply};
@@ -36,7 +36,7 @@ const CHECK_REPLIES: &[Content] = &[
     Content::Other("image/png"),
 ];
 
-/// Parameters shared by all checks, apart from the user.
+/// Parameters shared by all check endpoints, excluding the parameters that identify the user.
 pub(super) const OPTIONS: &[Param] = &[
     optional(
         "pass",
@@ -60,7 +60,7 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECK_REPLIES)
         "Every failure returns `false`. `detail.transactionid` indicates a challenge. With the \
          `detail_on_fail` policy, `detail.error` explains a failure and `detail.reason` is its stable code.",
     )
-    .takes(&[USER, OPTIONS, QR, passkey::ASSERTION])
+    .with_params(&[USER, OPTIONS, QR_PARAMS, passkey::ASSERTION])
     .extra_params("an option specific to the token type")
     .idempotent();
 
@@ -81,7 +81,7 @@ pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
 pub(super) fn read(call: &mut Call) -> Check {
     let pass = call.params.take_secret("pass");
     let user = call.user();
-    if let Some(challenge) = call.params.owned("challenge") {
+    if let Some(challenge) = call.params.get_owned("challenge") {
         // If `challenge` is not empty, ignore all other options, including `serial` and `state`.
         let options = BTreeMap::from([("challenge".to_owned(), challenge)]);
         return Check { user, pass, options, source: source(call), ..Check::default() };
@@ -90,8 +90,8 @@ pub(super) fn read(call: &mut Call) -> Check {
     Check {
         user,
         pass,
-        serial: params.owned("serial"),
-        token_type: params.owned("token_type"),
+        serial: params.get_owned("serial"),
+        token_type: params.get_owned("token_type"),
         transaction_id: params.transaction().map(str::to_owned),
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(call),

@@ -1,9 +1,9 @@
 //! `ANY /validate/check_s`: check by serial.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, QR, USER, value_with_detail};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, QR_PARAMS, USER, value_with_detail};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Members, Reply, false_status};
+use tessera_api_http::reply::{Members, Reply, status_false_reply};
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 
 use super::check::{OPTIONS, options};
@@ -20,7 +20,7 @@ pub(crate) const CHECK_S: Doc = Doc::new(
         Content::Other("image/png"),
     ],
 )
-.takes(&[USER, OPTIONS, QR])
+.with_params(&[USER, OPTIONS, QR_PARAMS])
 .extra_params("an option specific to the token type")
 .idempotent();
 
@@ -30,9 +30,9 @@ pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let request = CheckSerial(Check {
         user: call.user(),
-        serial: params.owned("serial"),
+        serial: params.get_owned("serial"),
         pass,
-        token_type: params.owned("token_type"),
+        token_type: params.get_owned("token_type"),
         transaction_id: params.transaction().map(str::to_owned),
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(&call),
@@ -43,7 +43,7 @@ pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
     let qr = QrOptions::read(&call.params);
     Ok(match idempotency::run(&call, request, CheckSerial).await? {
         CheckOutcome::Verdict(verdict) => render(&verdict, qr.as_ref()),
-        CheckOutcome::Refused => false_status(),
+        CheckOutcome::Refused => status_false_reply(),
         CheckOutcome::Reply(reply) => reply,
     })
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, Secret, TRANSACTION, Text, USER, optional, value_with_detail,
+    AnyJson, Doc, Secret, TRANSACTION_PARAMS, Text, USER, optional, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
@@ -41,8 +41,8 @@ struct Token<'a> {
 pub(crate) const CHECK_STATUS: Doc =
     Doc::new("Returns the status of challenges.", &[value_with_detail::<bool, Members<AnyJson>>()])
         .notes("`true` means that challenges exist; `detail.transactions` lists them by ID. A login is complete when one is `closed` with `valid_tan`.")
-        .takes(&[
-            TRANSACTION,
+        .with_params(&[
+            TRANSACTION_PARAMS,
             USER,
             &[
                 optional("pass", Secret, "the PIN"),
@@ -58,7 +58,7 @@ pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
         transaction_id: params.transaction().map(str::to_owned),
         pass,
         user: call.user(),
-        serial: params.owned("serial"),
+        serial: params.get_owned("serial"),
         offline: params.has("use_offline"),
     };
     match call.run(request).await {
@@ -88,7 +88,7 @@ pub(crate) fn render(found: &TransactionStatus) -> Reply {
                 token: Token {
                     serial: challenge.serial.as_str(),
                     token_type: challenge.token_type,
-                    offline_info: challenge.offline.as_ref(),
+                    offline_info: challenge.offline_data.as_ref(),
                 },
             };
             (challenge.transaction_id.as_str(), status)

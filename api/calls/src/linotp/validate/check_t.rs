@@ -5,7 +5,8 @@ use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Flag, QR, Secret, TRANSACTION, Text, optional, required, value_with_detail,
+    AnyJson, Content, Doc, Flag, QR_PARAMS, Secret, TRANSACTION_PARAMS, Text, optional, required,
+    value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
@@ -33,15 +34,15 @@ pub(crate) const CHECK_T: Doc = Doc::new(
         Content::Other("image/png"),
     ],
 )
-.takes(&[
-    TRANSACTION,
+.with_params(&[
+    TRANSACTION_PARAMS,
     &[
         required("pass", Secret, "the challenge response"),
         optional("token_type", Text, "filter challenges by token type"),
         optional("auth_info", Flag, "return the PIN and OTP lengths"),
         CALLING_STATION_ID,
     ],
-    QR,
+    QR_PARAMS,
 ])
 .extra_params("an option specific to the token type");
 
@@ -51,7 +52,7 @@ pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
     let request = CheckTransaction {
         transaction_id: params.transaction().map(str::to_owned),
         pass,
-        token_type: params.owned("token_type"),
+        token_type: params.get_owned("token_type"),
         auth_info: params.text("auth_info").is_some_and(|text| text.eq_ignore_ascii_case("true")),
         options: options(&call),
         source: source(&call),

@@ -13,7 +13,11 @@ use super::response::login_failed;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
     Doc::new("Checks a YubiKey OTP.", &[value_with_detail::<bool, Members<AnyJson>>()])
-        .takes(&[&[required("pass", Secret, "PIN followed by the YubiKey OTP, which identifies the token")]])
+        .with_params(&[&[required(
+            "pass",
+            Secret,
+            "PIN followed by the YubiKey OTP, which identifies the token",
+        )]])
         .extra_params("an option specific to the token type");
 
 pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {

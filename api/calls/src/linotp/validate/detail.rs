@@ -14,7 +14,8 @@ use tessera_core::decide::login::validate::Verdict;
 #[serde(untagged)]
 pub(super) enum Member {
     Json(Value),
-    /// Resolver attributes. A JSON value would not preserve their order.
+    /// The user's attributes from the resolver. `Members` is used because a generic JSON value would not preserve their
+    /// order.
     User(Members<Option<String>>),
 }
 
@@ -30,7 +31,8 @@ pub(super) fn verdict_fields(verdict: &Verdict) -> Vec<(String, Value)> {
     entries
 }
 
-/// Returns the `detail` fields, starting with the verdict's own. Returns `None` if there is nothing but `auth_info`.
+/// Returns the `detail` fields, starting with the fields from the verdict itself. Returns `None` if there is nothing
+/// but `auth_info`.
 pub(super) fn from_verdict(verdict: &Verdict) -> Option<Members<Member>> {
     let mut entries = verdict_fields(verdict);
     if verdict.detail.is_none() && entries.is_empty() {

@@ -47,7 +47,7 @@ pub(crate) const REALM_FACETS: Doc = Doc::new(
     "Lists the trusted U2F facets of a realm.",
     &[bare_with_media_type::<TrustedFacetList>(MEDIA_TYPE)],
 )
-.takes(&[&[path_param("realm", "the realm")]])
+.with_params(&[&[path_param("realm", "the realm")]])
 .notes("Set by the `u2f_valid_facets` policy.");
 
 pub(crate) async fn realm_facets(call: Call) -> Result<Reply, Failure> {

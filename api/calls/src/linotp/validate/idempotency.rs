@@ -14,7 +14,7 @@ pub(super) enum CheckOutcome {
     Verdict(Box<Verdict>),
     /// Reported as a failed login.
     Refused,
-    /// A client error, which must not look like a failed login.
+    /// An error reply for an invalid request. It must be distinguishable from a failed login.
     Reply(Reply),
 }
 

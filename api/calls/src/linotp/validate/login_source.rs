@@ -13,7 +13,7 @@ pub(crate) const CALLING_STATION_ID: Param = optional(
 /// Returns the end user's origin as reported by the client.
 pub(crate) fn source(call: &Call) -> LoginSource {
     LoginSource {
-        station: call.params.text("calling_station_id").and_then(CallingStation::new),
+        calling_station: call.params.text("calling_station_id").and_then(CallingStation::new),
         ..LoginSource::default()
     }
 }

@@ -5,7 +5,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, OneOf, Param, Text, bare, optional, value_with_detail};
+use tessera_api_http::endpoint_doc::{
+    Content, Doc, OneOf, Param, Text, bare_json, optional, value_with_detail,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::login::passkey::{
@@ -40,7 +42,7 @@ pub(crate) struct Detail<'a> {
 pub(crate) const INITIALIZE: Doc =
     Doc::new("Issues a challenge for a usernameless passkey login.", &[value_with_detail::<bool, Detail<'_>>(), Content::Failure])
         .notes("Send the response to `/validate/check`. Nothing is stored, and `value` is false because no user has logged in yet.")
-        .takes(&[&[
+        .with_params(&[&[
             optional("type", OneOf(&["passkey"]), "the challenge type"),
             optional("realm", Text, "realm that determines the domain; omit for the default"),
         ]]);
@@ -53,7 +55,7 @@ pub(crate) async fn begin(call: &Call) -> Result<PasskeyChallenge, Failure> {
     if let Some(requested) = call.params.non_empty("type").filter(|requested| *requested != "passkey") {
         return Err(Refusal::invalid("type", format!("unknown type '{requested}', expected passkey")).into());
     }
-    call.run(BeginPasskey { realm: call.params.owned("realm") }).await
+    call.run(BeginPasskey { realm: call.params.get_owned("realm") }).await
 }
 
 impl<'a> Detail<'a> {
@@ -78,9 +80,11 @@ struct OriginList {
     origins: Vec<String>,
 }
 
-pub(crate) const RELATED_ORIGINS: Doc =
-    Doc::new("Lists the other origins on which this site's passkeys may be used.", &[bare::<OriginList>()])
-        .notes("Set by the `fido2_origins` policy. Must be reachable on the relying party's domain.");
+pub(crate) const RELATED_ORIGINS: Doc = Doc::new(
+    "Lists the other origins on which this site's passkeys may be used.",
+    &[bare_json::<OriginList>()],
+)
+.notes("Set by the `fido2_origins` policy. Must be reachable on the relying party's domain.");
 
 pub(crate) async fn related_origins(call: Call) -> Result<Reply, Failure> {
     Ok(Reply::bare_json(&OriginList { origins: call.run(RelatedOrigins).await? }))
@@ -110,7 +114,7 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
         transaction_id: call.params.transaction().map(str::to_owned),
         answer: SecretText::new(answer.to_string()),
         user: call.user(),
-        serial: call.params.owned("serial"),
+        serial: call.params.get_owned("serial"),
         signs_text: false,
     };
     match call.run(request).await {

@@ -1,9 +1,9 @@
 //! Endpoints for `qr` and `push` token apps: `/validate/pair`, `accept_transaction` and `reject_transaction`.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Param, TRANSACTION, Text, required, value};
+use tessera_api_http::endpoint_doc::{Content, Doc, Param, TRANSACTION_PARAMS, Text, required, value};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Reply, ReplyOutcome, false_status};
+use tessera_api_http::reply::{self, Reply, ReplyOutcome, status_false_reply};
 use tessera_core::decide::login::phone_app::{LinotpPushResponse, Pair};
 
 use super::response::login_failed;
@@ -11,20 +11,21 @@ use super::response::login_failed;
 pub(crate) const PAIR: Doc =
     Doc::new("Pairs a token with the calling app.", &[value::<bool>(), Content::FalseStatus])
         .notes("On success, `status` is `true` but `value` is still `false`.")
-        .takes(&[&[required("pairing_response", Text, "the app's key, encrypted for the server")]]);
+        .with_params(&[&[required("pairing_response", Text, "the app's key, encrypted for the server")]]);
 
 pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
-    match call.run(Pair { response: call.params.owned("pairing_response") }).await {
+    match call.run(Pair { response: call.params.get_owned("pairing_response") }).await {
         Ok(()) => Ok(reply::value(false)),
-        Err(Failure::Refused { .. }) => Ok(false_status()),
+        Err(Failure::Refused { .. }) => Ok(status_false_reply()),
         Err(other) => Err(other),
     }
 }
 
 const SIGNATURE_PARAMS: &[Param] = &[required("signature", Text, "the app's signature")];
 
-pub(crate) const ACCEPT: Doc = Doc::new("Confirms a login from the `push` token app.", &[value::<bool>()])
-    .takes(&[TRANSACTION, SIGNATURE_PARAMS]);
+pub(crate) const ACCEPT_TRANSACTION: Doc =
+    Doc::new("Confirms a login from the `push` token app.", &[value::<bool>()])
+        .with_params(&[TRANSACTION_PARAMS, SIGNATURE_PARAMS]);
 
 pub(crate) async fn accept(call: Call) -> Result<Reply, Failure> {
     decide(&call, true).await
@@ -32,7 +33,7 @@ pub(crate) async fn accept(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const REJECT: Doc = Doc::new("Declines a login from the `push` token app.", &[value::<bool>()])
     .notes("`true` means that the rejection was recorded.")
-    .takes(&[TRANSACTION, SIGNATURE_PARAMS]);
+    .with_params(&[TRANSACTION_PARAMS, SIGNATURE_PARAMS]);
 
 pub(crate) async fn reject(call: Call) -> Result<Reply, Failure> {
     decide(&call, false).await
@@ -41,7 +42,7 @@ pub(crate) async fn reject(call: Call) -> Result<Reply, Failure> {
 async fn decide(call: &Call, accepts: bool) -> Result<Reply, Failure> {
     let request = LinotpPushResponse {
         transaction_id: call.params.transaction().map(str::to_owned),
-        signature: call.params.owned("signature"),
+        signature: call.params.get_owned("signature"),
         accepts,
     };
     match call.run(request).await {

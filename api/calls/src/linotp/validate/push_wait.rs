@@ -19,13 +19,13 @@ pub(crate) enum PhoneConfirmation {
     Unconfirmed,
 }
 
-/// Waits for the phone if a policy requires it.
+/// Waits for the user to confirm the login on their phone, if a policy requires waiting.
 pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneConfirmation, Failure> {
     let Some((token, seconds)) = verdict.pending_push() else { return Ok(PhoneConfirmation::NotRequired) };
     let limit = Duration::from_secs(seconds);
     call.extend_timeout(limit);
     // Boxed to keep the future small for logins that do not wait.
-    if !Box::pin(call.shared.node.wait_confirmed(&token.transaction_id, limit)).await? {
+    if !Box::pin(call.shared.node.wait_for_confirmation(&token.transaction_id, limit)).await? {
         return Ok(PhoneConfirmation::Unconfirmed);
     }
     Ok(PhoneConfirmation::Confirmed(Box::new(Check {
@@ -33,8 +33,8 @@ pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneC
         pass: Some(SecretText::default()),
         serial: Some(token.serial.to_string()),
         transaction_id: Some(token.transaction_id.to_string()),
-        // Derive a new key, because the client's key was already used to issue the challenge. It is deterministic so
-        // that a retry on another node gets the same result.
+        // Derive a new idempotency key, because the client's key was already used to issue the challenge. The
+        // derivation is deterministic, so that a retry on another node gets the same result.
         idempotency_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
         source: source(call),
         ..Check::default()

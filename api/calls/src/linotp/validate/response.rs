@@ -109,7 +109,7 @@ impl QrOptions {
     /// Reads `qr`, `width` and `alt`; an empty `qr` counts as absent.
     pub(super) fn read(params: &Params) -> Option<Self> {
         let form = QrFormat::parse(params.non_empty("qr")?);
-        Some(Self { form, width: params.number("width").unwrap_or(None), alt: params.owned("alt") })
+        Some(Self { form, width: params.number("width").unwrap_or(None), alt: params.get_owned("alt") })
     }
 
     fn reply(&self, challenge: &ChallengeReply) -> Option<Reply> {
@@ -143,7 +143,7 @@ impl QrOptions {
     }
 }
 
-/// Builds the reply to a failed login. It gives no reason.
+/// Builds the reply to a failed login. The reply does not reveal why the login failed.
 pub(super) fn login_failed() -> Reply {
     reply::login_result(false).outcome(ReplyOutcome::Rejected)
 }

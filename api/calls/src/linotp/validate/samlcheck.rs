@@ -15,24 +15,24 @@ use super::push_wait::{self, PhoneConfirmation};
 use super::response::{login_failed, render_as};
 
 #[derive(Serialize, JsonSchema)]
-struct Value {
+struct SamlCheckValue {
     auth: bool,
     attributes: BTreeMap<&'static str, Option<String>>,
 }
 
 pub(crate) const SAMLCHECK: Doc = Doc::new(
     "Checks a user's OTP and returns their attributes.",
-    &[value_with_detail::<Value, Members<AnyJson>>(), value_with_detail::<bool, Members<AnyJson>>()],
+    &[value_with_detail::<SamlCheckValue, Members<AnyJson>>(), value_with_detail::<bool, Members<AnyJson>>()],
 )
 .notes("`attributes` is populated when `allowSamlAttributes` is `True` and the login succeeds.")
-.takes(&[USER, OPTIONS])
+.with_params(&[USER, OPTIONS])
 .extra_params("an option specific to the token type");
 
 pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
     let request = CheckSaml(check::read(&mut call));
     match run(&call, request).await {
         Ok(result) => {
-            let value = Value { auth: result.verdict.accepted, attributes: result.attributes };
+            let value = SamlCheckValue { auth: result.verdict.accepted, attributes: result.attributes };
             Ok(render_as(&value, &result.verdict))
         }
         Err(Failure::Refused { .. }) => Ok(login_failed()),

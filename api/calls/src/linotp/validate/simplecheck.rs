@@ -1,4 +1,4 @@
-//! `ANY /validate/simplecheck`: replies with a smiley, which PAM modules compare byte for byte.
+//! `ANY /validate/simplecheck`: replies with an ASCII smiley such as `:-)`, which PAM modules compare byte for byte.
 
 use std::convert::identity;
 
@@ -18,7 +18,7 @@ const REJECTED: &str = ":-(";
 pub(crate) const SIMPLECHECK: Doc =
     Doc::new("Checks a user's OTP and returns `:-)` or `:-(`.", &[Content::Other("text/html")])
         .notes("A challenge returns `:-(` followed by the transaction ID and the prompt.")
-        .takes(&[USER, OPTIONS])
+        .with_params(&[USER, OPTIONS])
         .extra_params("an option specific to the token type")
         .idempotent();
 

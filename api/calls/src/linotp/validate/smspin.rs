@@ -15,7 +15,7 @@ const TOKEN_TYPE: &str = "sms";
 pub(crate) const SMSPIN: Doc =
     Doc::new("Sends an OTP by SMS if the PIN is correct.", &[value_with_detail::<bool, Members<AnyJson>>()])
         .notes("`true` means that the SMS is being sent.")
-        .takes(&[USER, OPTIONS])
+        .with_params(&[USER, OPTIONS])
         .extra_params("an option specific to the token type");
 
 pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {

@@ -46,7 +46,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<CreatedKey<'_>>()])
     .notes("Send the key as `Authorization: Bearer <key>`. No login or CSRF token is needed.")
-    .takes(&[&[
+    .with_params(&[&[
         required("name", Text, "key name, as used in policies and the audit log"),
         required(
             "scope",
@@ -59,15 +59,15 @@ pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<Created
 pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
     let lifetime = params.number("lifetime")?;
-    let request = CreateApiKey { name: params.owned("name"), scopes: params.list("scope"), lifetime };
+    let request = CreateApiKey { name: params.get_owned("name"), scopes: params.list("scope"), lifetime };
     let new = call.run(request).await?;
     Ok(reply::value(CreatedKey { key: new.key.expose(), expires: new.expires_at.map(UnixMillis::seconds) }))
 }
 
 pub(crate) const REVOKE: Doc =
     Doc::new("Revokes an API key. Returns `false` if it does not exist.", &[value::<bool>()])
-        .takes(&[&[required("name", Text, "key name")]]);
+        .with_params(&[&[required("name", Text, "key name")]]);
 
 pub(crate) async fn revoke(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(call.run(RevokeApiKey { name: call.params.owned("name") }).await?))
+    Ok(reply::value(call.run(RevokeApiKey { name: call.params.get_owned("name") }).await?))
 }

@@ -32,10 +32,10 @@ pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
     }
 }
 
-pub(crate) const VERIFIED: Doc =
+pub(crate) const MARK_VERIFIED_DOC: Doc =
     Doc::new("Records that a backup has just been stored and verified.", &[value::<bool>()]);
 
-pub(crate) async fn verified(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn mark_verified(call: Call) -> Result<Reply, Failure> {
     call.run(ConfirmBackup).await?;
     Ok(reply::value(true))
 }

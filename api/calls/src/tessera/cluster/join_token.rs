@@ -19,8 +19,8 @@ struct Token {
     replaces: Option<u64>,
 }
 
-pub(crate) const TOKEN: Doc =
-    Doc::new("Issues a join token for a new node.", &[value::<Token>()]).takes(&[&[
+pub(crate) const ISSUE_JOIN_TOKEN: Doc = Doc::new("Issues a join token for a new node.", &[value::<Token>()])
+    .with_params(&[&[
         optional("replaces", Number, "the member that the new node replaces"),
         optional("lifetime", Number, "token lifetime in seconds"),
     ]]);

@@ -50,7 +50,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ROTATE: Doc = Doc::new("Rotates to a new cluster key.", &[value::<Members<u32>>()])
-    .takes(&[&[optional("key", Number, "key ID; defaults to this node's newest key")]]);
+    .with_params(&[&[optional("key", Number, "key ID; defaults to this node's newest key")]]);
 
 /// Switches to a key that all nodes hold. The leader then re-encrypts existing secrets; [`status`] shows the progress.
 /// Idempotent.
@@ -68,7 +68,7 @@ fn render(status: &KeyStatus) -> Status {
     let ids: BTreeSet<KeyId> = check_values
         .keys()
         .chain(key_usage.sealed.keys())
-        .chain(key_usage.pins.keys())
+        .chain(key_usage.pin_counts_by_key.keys())
         .chain(&status.current)
         .copied()
         .collect();
@@ -76,7 +76,7 @@ fn render(status: &KeyStatus) -> Status {
         id: id.0,
         check: check_values.get(id).copied().unwrap_or_default().to_owned(),
         sealed: key_usage.sealed.get(id).copied().unwrap_or_default(),
-        pins: key_usage.pins.get(id).copied().unwrap_or_default(),
+        pins: key_usage.pin_counts_by_key.get(id).copied().unwrap_or_default(),
         pin_key_stored: key_usage.pin_keys.contains(id),
         needed: required.contains(id),
     };

@@ -19,7 +19,7 @@ struct RemovalStatus {
 }
 
 pub(crate) const REMOVE: Doc =
-    Doc::new("Removes a member from the cluster.", &[value::<RemovalStatus>()]).takes(&[&[NODE]]);
+    Doc::new("Removes a member from the cluster.", &[value::<RemovalStatus>()]).with_params(&[&[NODE]]);
 
 /// Removes a member, unless the reachable nodes would then lose quorum. A leader transfers leadership first.
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {

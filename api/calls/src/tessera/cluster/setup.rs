@@ -49,7 +49,7 @@ struct SetupKeys<'a> {
     certificate_lifetime_seconds: u64,
 }
 
-/// Logs the cause, whose paths are not for anonymous callers.
+/// Logs the cause instead of returning it, because it contains file paths that anonymous callers must not see.
 fn unreadable_keys(error: impl std::error::Error) -> Refusal {
     tracing::error!(%error, "failed to read the keys for a new node");
     Refusal::Other("the node failed to read its keys; see its log".to_owned())
@@ -68,7 +68,7 @@ pub(crate) const TOKEN: Doc = Doc::new(
     "Issues a setup token, whose holder can obtain the cluster's keys.",
     &[value::<IssuedSetupToken>()],
 )
-.takes(&[&[
+.with_params(&[&[
     optional("replaces", Number, "the member that the new node replaces"),
     optional("lifetime", Number, "token lifetime in seconds"),
 ]]);
@@ -102,7 +102,7 @@ pub(crate) const REDEEM: Doc = Doc::new(
     "Exchanges a setup token for the cluster's keys, once.",
     &[value::<SetupKeys<'static>>(), Content::Failure],
 )
-.takes(&[&[
+.with_params(&[&[
     required("secret", Secret, "the part of the setup token before the dot"),
     required("address", Text, "the new node's cluster address"),
 ]]);
@@ -111,7 +111,7 @@ pub(crate) async fn redeem(mut call: Call) -> Result<Reply, Failure> {
     let token = call.params.take_secret("secret").ok_or(Refusal::MissingParameter("secret"))?;
     let raft_addr = call.params.required("address")?.to_owned();
     let config = call.shared.node.config();
-    // Read the files first, so that an unreadable one does not use up the token.
+    // Read the CA files first, so that the setup token is not consumed if a file turns out to be unreadable.
     let (ca, renewal) = load_ca(config)?;
     let cluster_key = ClusterKeys::load(&config.cluster.key_file).map_err(unreadable_keys)?.text();
     let node = call.run(RedeemSetupToken { token, raft_addr }).await?;

@@ -17,7 +17,7 @@ struct SnapshotStarted {
 
 pub(crate) const SNAPSHOT: Doc =
     Doc::new("Triggers a snapshot on cluster members.", &[value::<Vec<SnapshotStarted>>()])
-        .takes(&[&[optional("node", Number, "node ID; all nodes if omitted")]]);
+        .with_params(&[&[optional("node", Number, "node ID; all nodes if omitted")]]);
 
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();

@@ -18,7 +18,7 @@ struct Member {
     /// `null` if the member is unreachable.
     role: Option<String>,
     voter: bool,
-    /// `settled`, `joining` or `leaving`.
+    /// The node's membership state: `settled`, `joining` or `leaving`.
     condition: &'static str,
     /// Why a departing member cannot be removed yet.
     hindrance: Option<String>,
@@ -110,15 +110,15 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Status {
         node: local.node_id,
         leader: local.leader,
-        quorum: local.quorum,
+        quorum: local.has_quorum,
         term: local.term,
         clock_offset_ms: node.store().clock_offset_ms(),
         format_level: local.format_level,
         diverged,
-        tolerates: members.tolerates,
+        tolerates: members.failure_tolerance,
         nodes: nodes.collect(),
         expected: members.expected,
-        invited: members.invited,
+        invited: members.invited_nodes,
         warnings,
     }))
 }

@@ -18,7 +18,7 @@ struct Leader {
 }
 
 pub(crate) const TRANSFER: Doc =
-    Doc::new("Transfers leadership to a member.", &[value::<Leader>()]).takes(&[&[NODE]]);
+    Doc::new("Transfers leadership to a member.", &[value::<Leader>()]).with_params(&[&[NODE]]);
 
 pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;

@@ -100,13 +100,13 @@ fn unsafe_methods_require_the_csrf_token() {
     assert!(!is_accepted(&Method::GET, &HeaderMap::new(), None, &no_revocations));
 }
 
-/// Version 0.1.0 knows only the common cookie names, and leaves the others as they are.
+/// Version 0.1.0 knows only the cookie names that all clusters share, and leaves the other cookies unchanged.
 #[test]
 fn newest_session_wins_for_all_methods() {
     let eve = Administrator { login: "eve".to_owned(), ..admin() };
     let older = issue(&eve, identity(), KEY, UnixMillis::from_seconds(999_000), LIFETIME).unwrap();
     let newer = issue(&admin(), identity(), KEY, NOW, LIFETIME).unwrap();
-    let [own, _] = CookieNames::new(KEY).cluster_specific();
+    let [own, _] = CookieNames::new(KEY).cluster_specific_names();
     for (first, second) in [(&older, &newer), (&newer, &older)] {
         let mut headers = headers(second, Some(&newer.csrf));
         headers.append(COOKIE, HeaderValue::from_str(&format!("{own}={}", first.token)).unwrap());

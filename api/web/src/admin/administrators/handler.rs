@@ -16,7 +16,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::facts::{Administrator, Caller};
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::definitions;
-use tessera_core::resolver_name::{ADMIN_REALM, is_local_admins, name_of};
+use tessera_core::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use tessera_core::user::{RealmName, ResolverSpec};
 
 use super::view::{AdminResolver, AdminRights, AdministratorsPage, Dialog, LocalAdmin, TokenAccess};
@@ -37,7 +37,7 @@ const READ_ONLY_RIGHTS: [&str; 5] =
 pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     let username =
         call.params.text("username").or(call.params.text("about")).unwrap_or_default().trim().to_owned();
-    let Some(action) = call.params.owned("action") else {
+    let Some(action) = call.params.get_owned("action") else {
         let dialog = call.params.text("ask").map(Dialog::parse).unwrap_or_default();
         return render_page(&call, dialog, &username, None).await;
     };
@@ -52,7 +52,7 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
 
 /// Returns the caller's username if the caller is a local administrator.
 fn local_admin_username(call: &Call) -> Option<&str> {
-    let admin = call.caller.administrator.as_ref().filter(|admin| is_local_admins(&admin.resolver));
+    let admin = call.caller.administrator.as_ref().filter(|admin| is_local_admin_resolver(&admin.resolver));
     admin.map(|admin| admin.login.as_str())
 }
 
@@ -61,7 +61,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
     let password = call.params.take_secret("password");
     let flash_action = match action {
         "add" => {
-            call.run_as("admins/add", AddAdmin { login, password }).await?;
+            call.run_as_action("admins/add", AddAdmin { login, password }).await?;
             "create"
         }
         "password" if local_admin_username(call) == Some(username) => {
@@ -71,18 +71,22 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             .into());
         }
         "password" => {
-            call.run_as("admins/password", SetAdminPassword { login, password }).await?;
+            call.run_as_action("admins/password", SetAdminPassword { login, password }).await?;
             "password"
         }
         "own" => {
             let old = call.params.take_secret("old_password");
-            call.run_as("tools/setPassword", ChangeOwnPassword { old, new: password.clone() }).await?;
+            call.run_as_action(
+                "tools/setPassword",
+                ChangeOwnPassword { old_password: old, new: password.clone() },
+            )
+            .await?;
             let login = local_admin_username(call).unwrap_or_default().to_owned();
             let request = AdminLogin { login, password: password.unwrap_or_default() };
             return sign_in_again(call, request).await;
         }
         "remove" => {
-            call.run_as("admins/remove", RemoveAdmin { login }).await?;
+            call.run_as_action("admins/remove", RemoveAdmin { login }).await?;
             "remove"
         }
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
@@ -92,7 +96,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
 
 /// Starts a new session, because changing the password ended the current one.
 async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failure> {
-    let Some(admin) = call.run_as("admin/login", request).await? else {
+    let Some(admin) = call.run_as_action("admin/login", request).await? else {
         return Ok(see_other("/manage/login"));
     };
     let shared = &call.shared;
@@ -101,7 +105,7 @@ async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failur
         Ok((issued, names)) => {
             let flash = Flash { action: "password", subject: &admin.administrator.login, count: 1 };
             let redirect = flash.redirect_in_session(&issued.csrf, PAGE);
-            shared.settings.cookies().set(redirect, &names, &issued.token, &issued.csrf)
+            shared.settings.cookie_options().set(redirect, &names, &issued.token, &issued.csrf)
         }
         Err(_) => see_other("/manage/login"),
     })
@@ -115,22 +119,22 @@ async fn render_page(
 ) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     // Any administrator may change their own password.
-    let show_lists = dialog != Dialog::OwnPassword || ctx.may("system/read");
+    let show_lists = dialog != Dialog::ChangeOwnPassword || ctx.has_right("system/read");
     let (locals, resolvers) = match show_lists {
         true => (local_admins(call).await?, admin_resolvers(call, &ctx).await?),
         false => (Vec::new(), Vec::new()),
     };
-    // A link must not put arbitrary text into a dialog.
+    // A crafted link must not be able to inject arbitrary text into a dialog.
     let is_unknown = matches!(dialog, Dialog::Password | Dialog::Remove)
         && problem.is_none()
         && locals.iter().all(|local| local.login != username);
     let page = AdministratorsPage {
-        locals: &locals,
+        local_admins: &locals,
         resolvers: &resolvers,
         dialog: if is_unknown { Dialog::Closed } else { dialog },
         username,
         problem: problem.as_deref(),
-        may_write: ctx.may("system/write"),
+        may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(call, Tab::Administrators.name(ctx.language), &page.render(ctx.language)))
@@ -138,13 +142,14 @@ async fn render_page(
 
 /// Returns the resolvers of the admin realm.
 async fn resolvers(call: &Call) -> Result<Vec<ResolverSpec>, Failure> {
-    let realms = call.run_as("system/getRealms", GetRealms { realm: Some(ADMIN_REALM.to_owned()) }).await?;
+    let realms =
+        call.run_as_action("system/getRealms", GetRealms { realm: Some(ADMIN_REALM.to_owned()) }).await?;
     Ok(realms.into_iter().find(|realm| realm.admin).map(|realm| realm.resolvers).unwrap_or_default())
 }
 
 async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
-    let all = call.run_as("admins/list", ListAdmins).await?;
-    let resolver = resolvers(call).await?.into_iter().find(is_local_admins);
+    let all = call.run_as_action("admins/list", ListAdmins).await?;
+    let resolver = resolvers(call).await?.into_iter().find(is_local_admin_resolver);
     let mut locals = Vec::new();
     for login in all {
         let login = login.to_string();
@@ -164,15 +169,15 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
 }
 
 fn summarize_rights(rights: &AdminView) -> AdminRights {
-    let has = |name: &str| rights.global.contains(name);
+    let has = |name: &str| rights.global_permissions.contains(name);
     let has_all = |scope: Scope| {
         let mut all = definitions(scope).map(|action| format!("{}/{}", scope.name(), action.name));
-        all.all(|name| rights.any_realm.contains(&name) || has(&name))
+        all.all(|name| rights.permissions_in_any_realm.contains(&name) || has(&name))
     };
     let token_actions = |all: &BTreeSet<String>| -> Vec<String> {
         all.iter().filter(|right| right.starts_with("admin/")).cloned().collect()
     };
-    let global_actions = token_actions(&rights.any_realm);
+    let global_actions = token_actions(&rights.permissions_in_any_realm);
     let realm_actions: Vec<(&RealmName, Vec<String>)> = rights
         .by_realm
         .iter()
@@ -186,7 +191,7 @@ fn summarize_rights(rights: &AdminView) -> AdminRights {
         tokens: match (global_actions.is_empty(), realm_actions.is_empty()) {
             (false, _) => TokenAccess::Everywhere,
             (true, false) => {
-                TokenAccess::In(realm_actions.iter().map(|(realm, _)| realm.to_string()).collect())
+                TokenAccess::InRealms(realm_actions.iter().map(|(realm, _)| realm.to_string()).collect())
             }
             (true, true) => TokenAccess::NoRealms,
         },
@@ -199,15 +204,15 @@ fn summarize_rights(rights: &AdminView) -> AdminRights {
 
 async fn admin_resolvers(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
     let specs: Vec<ResolverSpec> =
-        resolvers(call).await?.into_iter().filter(|spec| !is_local_admins(spec)).collect();
+        resolvers(call).await?.into_iter().filter(|spec| !is_local_admin_resolver(spec)).collect();
     if specs.is_empty() {
         return Ok(Vec::new());
     }
-    let may_view = ctx.rights.has_in_realms("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
+    let may_view = ctx.rights.has_right_in_realms("admin/userlist", &[RealmName::from(ADMIN_REALM)]);
     let found = match may_view {
         true => {
             let request = FindUsers { text: String::new(), realm: Some(ADMIN_REALM.to_owned()) };
-            Some(call.run_as("admin/userlist", request).await?)
+            Some(call.run_as_action("admin/userlist", request).await?)
         }
         false => None,
     };
@@ -227,7 +232,7 @@ fn admin_resolver(spec: &ResolverSpec, found: Option<&UserSearchResult>) -> Admi
         (full_name(field("givenname"), field("surname"), &login), login)
     });
     AdminResolver {
-        is_reachable: !found.unavailable.contains(&name),
+        is_reachable: !found.unavailable_resolvers.contains(&name),
         users: names.collect(),
         total: Some(total),
         name,
@@ -243,7 +248,7 @@ mod tests {
         AdminView {
             by_realm: [(RealmName::from("lab"), set(realm)), (RealmName::from("office"), BTreeSet::new())]
                 .into(),
-            global: set(global),
+            global_permissions: set(global),
             ..AdminView::default()
         }
     }
@@ -251,7 +256,7 @@ mod tests {
     #[test]
     fn summarizes_rights() {
         let summary = summarize_rights(&rights(&["admin/show", "admin/enable"], &["audit/view"]));
-        assert_eq!(summary.tokens, TokenAccess::In(vec!["lab".to_owned()]));
+        assert_eq!(summary.tokens, TokenAccess::InRealms(vec!["lab".to_owned()]));
         assert!(
             summary.can_view_audit_log
                 && !summary.read_only

@@ -8,7 +8,7 @@ use crate::admin::resolvers::view::user_count;
 use crate::admin::settings::view::Tab;
 use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, button, field, hidden};
+use crate::components::{Form, Icon, button, field, hidden_input};
 
 const PAGE: &str = "/manage/administrators";
 
@@ -19,7 +19,7 @@ pub(crate) enum Dialog {
     Add,
     Password,
     /// Change the caller's own password.
-    OwnPassword,
+    ChangeOwnPassword,
     Remove,
 }
 
@@ -27,7 +27,7 @@ impl Dialog {
     const ALL: [(Self, &'static str); 4] = [
         (Self::Add, "add"),
         (Self::Password, "password"),
-        (Self::OwnPassword, "own"),
+        (Self::ChangeOwnPassword, "own"),
         (Self::Remove, "remove"),
     ];
 
@@ -41,7 +41,7 @@ impl Dialog {
 pub(crate) enum TokenAccess {
     #[default]
     NoRealms,
-    In(Vec<String>),
+    InRealms(Vec<String>),
     Everywhere,
 }
 
@@ -58,13 +58,13 @@ pub(crate) struct AdminRights {
 }
 
 impl AdminRights {
-    pub(crate) fn sentence(&self, language: Language) -> String {
+    pub(crate) fn summary_sentence(&self, language: Language) -> String {
         if self.full_access {
             return language.say("Has full access.", "Hat Vollzugriff.").to_owned();
         }
         let token_scope = match &self.tokens {
             TokenAccess::NoRealms => None,
-            TokenAccess::In(realms) => {
+            TokenAccess::InRealms(realms) => {
                 Some(say!(language, "tokens in {0}", "Token in {0}", join_list(language, realms)))
             }
             TokenAccess::Everywhere => Some(language.say("all tokens", "alle Token").to_owned()),
@@ -125,7 +125,7 @@ pub(crate) struct AdminResolver {
 
 #[derive(Clone, Debug)]
 pub(crate) struct AdministratorsPage<'a> {
-    pub(crate) locals: &'a [LocalAdmin],
+    pub(crate) local_admins: &'a [LocalAdmin],
     pub(crate) resolvers: &'a [AdminResolver],
     pub(crate) dialog: Dialog,
     pub(crate) username: &'a str,
@@ -161,7 +161,7 @@ impl AdministratorsPage<'_> {
             section {
                 div.head { h2 { (language.say("Local administrators", "Lokale Administratoren")) } }
                 ul.card.items.lines {
-                    @for local in self.locals { (self.local_row(language, local)) }
+                    @for local in self.local_admins { (self.local_row(language, local)) }
                 }
                 p.soft.small {
                     (language.say("Local administrators can sign in even when all resolvers are down, so the last one cannot be removed.",
@@ -182,7 +182,7 @@ impl AdministratorsPage<'_> {
                 (Icon::People)
                 div {
                     h3 { (local.login) @if local.is_caller { " " span.soft { (language.say("that’s you", "das sind Sie")) } } }
-                    p.soft { (local.rights.sentence(language)) }
+                    p.soft { (local.rights.summary_sentence(language)) }
                 }
                 div.buttons {
                     @if local.is_caller {
@@ -190,7 +190,7 @@ impl AdministratorsPage<'_> {
                     } @else if self.may_write {
                         (ask("", "password", language.say("Reset password…", "Neues Passwort…")))
                     }
-                    @if self.may_write && self.locals.len() > 1 { (ask("stop", "remove", language.say("Remove…", "Entfernen…"))) }
+                    @if self.may_write && self.local_admins.len() > 1 { (ask("stop", "remove", language.say("Remove…", "Entfernen…"))) }
                 }
             }
         }
@@ -239,12 +239,12 @@ impl AdministratorsPage<'_> {
             Dialog::Password => (
                 say!(language, "New password for {username}", "Neues Passwort für {username}"),
                 language.say("Existing sessions end immediately.", "Bestehende Sitzungen enden sofort."),
-                html! { (hidden("username", username)) (new_password_field(language, true)) },
+                html! { (hidden_input("username", username)) (new_password_field(language, true)) },
                 "main",
                 "password",
                 language.say("Save", "Speichern"),
             ),
-            Dialog::OwnPassword => (
+            Dialog::ChangeOwnPassword => (
                 language.say("Change your password", "Passwort ändern").to_owned(),
                 language.say(
                     "You will stay signed in here. Other sessions will end.",
@@ -258,7 +258,7 @@ impl AdministratorsPage<'_> {
             Dialog::Remove => (
                 say!(language, "Remove {username}?", "{username} entfernen?"),
                 self.removal_warning(language),
-                hidden("username", username),
+                hidden_input("username", username),
                 "stop",
                 "remove",
                 language.say("Remove", "Entfernen"),
@@ -278,7 +278,7 @@ impl AdministratorsPage<'_> {
     }
 
     fn removal_warning(&self, language: Language) -> &'static str {
-        if self.locals.iter().any(|local| local.is_caller && local.login == self.username) {
+        if self.local_admins.iter().any(|local| local.is_caller && local.login == self.username) {
             language.say(
                 "This is your own account. You will be signed out immediately.",
                 "Das ist Ihr eigenes Konto. Sie werden sofort abgemeldet.",
@@ -357,7 +357,8 @@ mod tests {
 
     #[test]
     fn describes_rights_in_one_sentence() {
-        let realms = |names: &[&str]| TokenAccess::In(names.iter().map(|name| (*name).to_owned()).collect());
+        let realms =
+            |names: &[&str]| TokenAccess::InRealms(names.iter().map(|name| (*name).to_owned()).collect());
         for (rights, english, german) in [
             (
                 AdminRights { full_access: true, ..AdminRights::default() },
@@ -386,8 +387,8 @@ mod tests {
             ),
             (AdminRights::default(), "Has no permissions.", "Hat keine Berechtigungen."),
         ] {
-            assert_eq!(rights.sentence(Language::English), english);
-            assert_eq!(rights.sentence(Language::German), german);
+            assert_eq!(rights.summary_sentence(Language::English), english);
+            assert_eq!(rights.summary_sentence(Language::German), german);
         }
     }
 }

@@ -26,7 +26,7 @@ const EXPIRY_WARNING_DAYS: u64 = 14;
 const DEFAULT_LIFETIME_DAYS: &str = "90";
 
 pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {
-    let name = call.params.owned("name").or(call.params.owned("about")).unwrap_or_default();
+    let name = call.params.get_owned("name").or(call.params.get_owned("about")).unwrap_or_default();
     let dialog = match call.params.text("action").or(call.params.text("ask")) {
         Some("create") => Dialog::Create(draft(&call.params)),
         Some("revoke") => Dialog::Revoke(name.clone()),
@@ -50,7 +50,7 @@ fn draft(params: &Params) -> Draft {
         name: params.text("name").unwrap_or_default().trim().to_owned(),
         scopes: params.list("scope"),
         read_only: params.has("read"),
-        days: params.text("days").unwrap_or(DEFAULT_LIFETIME_DAYS).to_owned(),
+        lifetime_days: params.text("days").unwrap_or(DEFAULT_LIFETIME_DAYS).to_owned(),
     }
 }
 
@@ -64,13 +64,13 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
                 scopes: draft.scopes.iter().map(|scope| format!("{scope}{suffix}")).collect(),
                 lifetime: days.map(|days| days.saturating_mul(DAY)),
             };
-            let new = call.run_as("admins/keys/create", request).await?;
+            let new = call.run_as_action("admins/keys/create", request).await?;
             let ctx = AdminContext::open(call, Section::Settings).await?;
             let page = new_key_page(ctx.language, &draft.name, new.key.expose());
             Ok(ctx.page(Tab::Keys.name(ctx.language), &page, None))
         }
         Dialog::Revoke(name) => {
-            if !call.run_as("admins/keys/revoke", RevokeApiKey { name: Some(name.clone()) }).await? {
+            if !call.run_as_action("admins/keys/revoke", RevokeApiKey { name: Some(name.clone()) }).await? {
                 return Err(Refusal::Other(format!("API key '{name}' not found")).into());
             }
             Ok(Flash { action: "revoke", subject: name, count: 1 }.redirect_to(call, PAGE))
@@ -81,9 +81,9 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
 
 async fn render_page(call: &Call, dialog: &Dialog, problem: Option<String>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
-    let may_view = ctx.may("audit/view");
+    let may_view = ctx.has_right("audit/view");
     let mut keys = Vec::new();
-    for (name, record) in call.run_as("admins/keys", ListApiKeys).await? {
+    for (name, record) in call.run_as_action("admins/keys", ListApiKeys).await? {
         let last = if may_view { last_use(call, ctx.now, name.as_str()).await? } else { None };
         keys.push(Key {
             name: name.to_string(),
@@ -95,7 +95,7 @@ async fn render_page(call: &Call, dialog: &Dialog, problem: Option<String>) -> R
             last_used: last.map(|at| ctx.timestamp(call, at)),
         });
     }
-    // A link must not put arbitrary text into a dialog.
+    // Check that the key exists, so that a crafted link cannot put arbitrary text into the dialog.
     let is_unknown = matches!(dialog, Dialog::Revoke(name) if keys.iter().all(|key| key.name != *name));
     let dialog = if is_unknown && problem.is_none() { &Dialog::Closed } else { dialog };
     let page = ApiKeysPage {
@@ -103,7 +103,7 @@ async fn render_page(call: &Call, dialog: &Dialog, problem: Option<String>) -> R
         lookback_days: may_view.then_some(LOOKBACK_DAYS),
         dialog,
         problem: problem.as_deref(),
-        may_write: ctx.may("system/write"),
+        may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(call, Tab::Keys.name(ctx.language), &page.render(ctx.language)))
@@ -113,7 +113,7 @@ fn expiry(now: UnixMillis, expires_at: Option<UnixMillis>) -> Expiry {
     match expires_at {
         Some(end) if end <= now => Expiry::Expired,
         Some(end) if end <= now.plus_seconds(EXPIRY_WARNING_DAYS * DAY) => Expiry::Soon,
-        Some(_) | None => Expiry::NotSoon,
+        Some(_) | None => Expiry::NotExpiringSoon,
     }
 }
 
@@ -131,7 +131,7 @@ async fn last_use(call: &Call, now: UnixMillis, name: &str) -> Result<Option<Uni
     };
     let audit_log = call.shared.node.audit_log().await?;
     let found = audit_log.search(query).await.map_err(search_failure)?;
-    let rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
+    let rows = audit_log.rows(found.row_numbers).await.map_err(search_failure)?;
     Ok(rows.first().map(|row| row.row.at))
 }
 
@@ -143,10 +143,10 @@ mod tests {
     fn highlights_keys_that_expire_soon() {
         let now = UnixMillis::from_seconds(1_795_293_000);
         for (seconds, expected) in
-            [(0, Expiry::Expired), (13 * DAY, Expiry::Soon), (15 * DAY, Expiry::NotSoon)]
+            [(0, Expiry::Expired), (13 * DAY, Expiry::Soon), (15 * DAY, Expiry::NotExpiringSoon)]
         {
             assert_eq!(expiry(now, Some(now.plus_seconds(seconds))), expected);
         }
-        assert_eq!(expiry(now, None), Expiry::NotSoon);
+        assert_eq!(expiry(now, None), Expiry::NotExpiringSoon);
     }
 }

@@ -7,7 +7,7 @@ use tessera_api_http::say;
 use crate::admin::settings::view::Tab;
 use crate::components::form::{checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
+use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
 
 const PAGE: &str = "/manage/keys";
 
@@ -67,7 +67,7 @@ pub(crate) struct Key {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expiry {
-    NotSoon,
+    NotExpiringSoon,
     /// Expires within two weeks.
     Soon,
     Expired,
@@ -80,7 +80,7 @@ pub(crate) struct Draft {
     pub(crate) scopes: Vec<String>,
     pub(crate) read_only: bool,
     /// Lifetime in days; empty for no expiry.
-    pub(crate) days: String,
+    pub(crate) lifetime_days: String,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -144,10 +144,10 @@ impl ApiKeysPage<'_> {
                 div {
                     h3 { (key.name) " " span.code.soft { (key.scopes.join(", ")) } }
                     p.soft {
-                        (language.say("Created ", "Erstellt ")) (key.created.short(language))
+                        (language.say("Created ", "Erstellt ")) (key.created.render_short(language))
                         @if !key.created_by.is_empty() { (say!(language, " by {0}", " von {0}", key.created_by)) }
                         @match (&key.last_used, self.lookback_days) {
-                            (Some(last), _) => { " · " (language.say("last used ", "zuletzt benutzt ")) (last.long(language)) }
+                            (Some(last), _) => { " · " (language.say("last used ", "zuletzt benutzt ")) (last.render_long(language)) }
                             (None, Some(days)) => { " · " (say!(language, "not used for {days} days", "seit {days} Tagen nicht benutzt")) }
                             (None, None) => {}
                         }
@@ -182,7 +182,7 @@ impl ApiKeysPage<'_> {
                 }
             }
             (checkbox("read", "1", draft.read_only, language.say("Read-only", "Nur Lesezugriff")))
-            (field("days", language.say("Valid for", "Gültig für"), "", None, &dropdown("days", &lifetimes, &draft.days)))
+            (field("days", language.say("Valid for", "Gültig für"), "", None, &dropdown("days", &lifetimes, &draft.lifetime_days)))
             div.buttons {
                 button.button.main name="action" value="create" { (language.say("Create key", "Schlüssel erstellen")) }
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
@@ -198,7 +198,7 @@ impl ApiKeysPage<'_> {
                 "Anwendungen mit diesem Schlüssel verlieren sofort den Zugriff. Das lässt sich nicht rückgängig \
                  machen.")) }
             @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-            (hidden("name", name))
+            (hidden_input("name", name))
             div.buttons {
                 button.button.stop name="action" value="revoke" { (language.say("Revoke", "Widerrufen")) }
                 a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
@@ -214,13 +214,13 @@ impl Key {
             return html! { span.soft { (language.say("Never expires", "Unbefristet")) } };
         };
         let (style, prefix) = match self.expiry {
-            Expiry::NotSoon => {
-                return html! { span.soft { (language.say("Until ", "Bis ")) (expires_at.short(language)) } };
+            Expiry::NotExpiringSoon => {
+                return html! { span.soft { (language.say("Until ", "Bis ")) (expires_at.render_short(language)) } };
             }
             Expiry::Soon => (StatusStyle::Warn, language.say("Expires ", "Gültig bis ")),
             Expiry::Expired => (StatusStyle::Error, language.say("Expired ", "Abgelaufen ")),
         };
-        style.badge(&html! { (prefix) (expires_at.short(language)) })
+        style.badge(&html! { (prefix) (expires_at.render_short(language)) })
     }
 }
 

@@ -17,7 +17,7 @@ use crate::components::pager::{Pager, page_number};
 use crate::layout::Section;
 
 /// Entries per page, counted before repeats are collapsed.
-const ROWS: u64 = 50;
+const ROWS_PER_PAGE: u64 = 50;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("audit/search");
@@ -26,29 +26,31 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let page = page_number(&call.params);
     let mut query = Query {
         descending: true,
-        skip: (page - 1).saturating_mul(ROWS),
-        take: ROWS,
+        skip: (page - 1).saturating_mul(ROWS_PER_PAGE),
+        take: ROWS_PER_PAGE,
         ..filter::apply(Query::default(), &search, &call.shared.node)
     };
-    // Viewing the log appends an entry. Pin later pages to the time of the first, so that rows do not shift.
+    // Viewing the audit log itself appends an entry. Later pages therefore use the first page's timestamp as their
+    // cutoff, so that rows do not shift between pages.
     let until = call.params.number::<u64>("until")?.filter(|_| page > 1);
     query.time_range.end = query.time_range.end.min(UnixMillis(until.unwrap_or(u64::MAX)));
     let (audit_log, found, _permits) = find(&call, query).await?;
-    let rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
+    let rows = audit_log.rows(found.row_numbers).await.map_err(search_failure)?;
     let newest = rows.first().map_or(0, |row| row.row.at.0.saturating_add(1));
     let rows: Vec<Row> = rows.into_iter().map(|row| to_row(&call, row)).collect();
     let content = AuditPage {
         search: &search,
         rows: &rows,
-        pager: Pager { page, size: ROWS, total: found.total },
+        pager: Pager { page, size: ROWS_PER_PAGE, total: found.total },
         until: until.unwrap_or(newest),
     };
     let title = ctx.language.say("Audit log", "Audit-Log");
     Ok(ctx.page_with_flash(&call, title, &content.render(ctx.language)))
 }
 
-fn to_row(call: &Call, AuditLogRow { number, row, proven }: AuditLogRow) -> Row {
-    let event = recent_events::event(call, AuditLogRow { number, row: row.clone(), proven });
+fn to_row(call: &Call, AuditLogRow { number, row, integrity_verified: proven }: AuditLogRow) -> Row {
+    let event =
+        recent_events::event(call, AuditLogRow { number, row: row.clone(), integrity_verified: proven });
     let (actor, target) = actor_and_target(&row, &event.kind);
     Row {
         number,
@@ -75,7 +77,7 @@ fn actor_and_target(row: &AuditRowV1, kind: &EventKind) -> (String, String) {
         return (if row.user.is_empty() { String::new() } else { user }, row.serial.to_string());
     }
     let actor = recent_events::login_of(&row.administrator).to_owned();
-    // For a failure, show the reason. The target is still visible in the details.
+    // For a failed action, show the failure reason instead of the target. The target is still visible in the details.
     let target = match (row.success, &*row.serial) {
         (true, "") if row.info.is_empty() => user,
         (true, "") | (false, _) => row.info.to_string(),

@@ -13,16 +13,16 @@ use crate::admin::context::AdminContext;
 use crate::components::audit_event::{Event, EventKind};
 use crate::local_time;
 
-const ROWS: u64 = 8;
+const MAX_RECENT_EVENTS: u64 = 8;
 
 /// Returns the newest entries that match `columns` exactly, or `None` if the caller may not view the audit log.
-pub(crate) async fn newest(
+pub(crate) async fn newest_events(
     call: &Call,
     ctx: &AdminContext,
     columns: &[(Column, &str)],
     only_logins: bool,
 ) -> Result<Option<Vec<Event>>, Failure> {
-    if !ctx.may("audit/view") {
+    if !ctx.has_right("audit/view") {
         return Ok(None);
     }
     let exactly = |(column, text): &(Column, &str)| Condition {
@@ -36,12 +36,12 @@ pub(crate) async fn newest(
     let query = Query {
         conditions: columns.iter().map(exactly).chain(only_logins.then_some(logins)).collect(),
         descending: true,
-        take: ROWS,
+        take: MAX_RECENT_EVENTS,
         ..Query::default()
     };
     let audit_log = call.shared.node.audit_log().await?;
     let found = audit_log.search(query).await.map_err(search_failure)?;
-    let rows = audit_log.rows(found.numbers).await.map_err(search_failure)?;
+    let rows = audit_log.rows(found.row_numbers).await.map_err(search_failure)?;
     Ok(Some(rows.into_iter().map(|row| event(call, row)).collect()))
 }
 

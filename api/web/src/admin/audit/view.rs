@@ -36,7 +36,7 @@ pub(crate) struct Row {
 
 impl Row {
     /// Returns true if this entry can be collapsed with the preceding one.
-    fn repeats(&self, earlier: &Self) -> bool {
+    fn is_repeat_of(&self, earlier: &Self) -> bool {
         let english = Language::English;
         // A bulk action on many tokens is shown as one line.
         let same_target = self.target == earlier.target || self.is_successful_call();
@@ -181,11 +181,11 @@ fn day_section(language: Language, rows: &[Row]) -> Markup {
                 @match timestamp.day {
                     RelativeDay::Today => (language.say("Today", "Heute")),
                     RelativeDay::Yesterday => (language.say("Yesterday", "Gestern")),
-                    RelativeDay::ThisYear { .. } | RelativeDay::Other { .. } => (timestamp.short(language)),
+                    RelativeDay::ThisYear { .. } | RelativeDay::Other { .. } => (timestamp.render_short(language)),
                 }
             }
             ol.trail {
-                @for group in rows.chunk_by(Row::repeats) {
+                @for group in rows.chunk_by(Row::is_repeat_of) {
                     @match group {
                         [only] => (single_row(language, only)),
                         several => (collapsed_rows(language, several)),
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn links_keep_the_search() {
+    fn links_preserve_the_search_parameters() {
         let text = page(&[row(1, EventKind::LoggedIn, "T1")], Language::English);
         for address in [
             "/manage/audit?q=a%20b&amp;show=refused&amp;",

@@ -30,7 +30,7 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
 }
 
 /// `POST /manage/cluster/transfer`: transfers leadership to a node.
-pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn transfer_leadership(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("cluster/transfer");
     let node = node_param(&call)?;
     let result = cluster::transfer_leadership(&call, node).await.map(drop);
@@ -40,15 +40,18 @@ pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
 /// `POST /manage/cluster/snapshot`: triggers a snapshot on a node.
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;
-    call.run_as("cluster/snapshot", AuditClusterCommand { description: "snapshot ordered".to_owned() })
-        .await?;
+    call.run_as_action(
+        "cluster/snapshot",
+        AuditClusterCommand { description: "snapshot ordered".to_owned() },
+    )
+    .await?;
     let started = call.shared.node.store().trigger_snapshot_on(node).await;
     let started = started.map_err(|error| Refusal::Other(error.to_string()).into());
     report_result(&call, started, "snapshot", node).await
 }
 
 /// `POST /manage/cluster/compare`: compares the data of all nodes.
-pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn compare_node_data(call: Call) -> Result<Reply, Failure> {
     let comparisons =
         call.shared.node.store().compare_states(COMPARE_TIMEOUT).await.map_err(RunError::from)?;
     let (mut results, mut unreachable) = (Vec::new(), 0);

@@ -1,4 +1,5 @@
-//! Backup download. The node encrypts the file because the browser cannot; `tessera backup create` encrypts it locally.
+//! Backup download. The node encrypts the file because the browser cannot; `tessera backup create` instead encrypts the
+//! file on the client.
 
 use http::header::{CONTENT_DISPOSITION, HeaderValue};
 use tessera_api_http::call::Call;

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::page::PAGE;
-use crate::components::{Form, field, hidden};
+use crate::components::{Form, field, hidden_input};
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RemoveNodeForm<'a> {
@@ -23,7 +23,7 @@ impl RemoveNodeForm<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let node = self.node;
         let form = html! {
-            (hidden("node", &node.to_string()))
+            (hidden_input("node", &node.to_string()))
             div.buttons {
                 button.button.stop { (language.say("Remove permanently", "Endgültig entfernen")) }
                 (cancel_link(language))

@@ -25,7 +25,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Some("remove") => confirm_removal(&call).await,
         Some("backup") => {
             let ctx = AdminContext::open(&call, Section::Cluster).await?;
-            Ok(if ctx.may("cluster/backup") { backup::passphrase_form(&ctx, None) } else { see_other(PAGE) })
+            Ok(if ctx.has_right("cluster/backup") {
+                backup::passphrase_form(&ctx, None)
+            } else {
+                see_other(PAGE)
+            })
         }
         _ => render_page(&call, None).await,
     }
@@ -34,12 +38,12 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
 pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let cluster_view = ClusterView::fetch(&call.shared.node).await;
-    let has_quorum = cluster_view.members.tolerates.is_some();
-    let is_allowed = |right: &str| has_quorum && ctx.may(right);
+    let has_quorum = cluster_view.members.failure_tolerance.is_some();
+    let is_allowed = |right: &str| has_quorum && ctx.has_right(right);
     // The integrity panel is the slowest to compute, so automatic refreshes skip it.
     let integrity_panel = match call.page_request.is_fragment {
         true => None,
-        false => Some(integrity::handler::collect(call, &ctx, &cluster_view).await?),
+        false => Some(integrity::handler::load_integrity_panel(call, &ctx, &cluster_view).await?),
     };
     let rights =
         Rights { members: is_allowed("cluster/members"), maintenance: is_allowed("cluster/maintenance") };
@@ -47,13 +51,13 @@ pub(super) async fn render_page(call: &Call, problem: Option<&str>) -> Result<Re
         quorum: &cluster_view.quorum_status(),
         warnings: &cluster_view.warnings(rights),
         nodes: &cluster_view.nodes(rights),
-        joining: &cluster_view.joining_nodes(call, &ctx, rights),
-        safety: integrity_panel.as_ref(),
+        joining_nodes: &cluster_view.joining_nodes(call, &ctx, rights),
+        integrity_panel: integrity_panel.as_ref(),
         load: &local_node_load(call),
         permissions: ClusterPermissions {
             add: rights.members,
-            backup: is_allowed("cluster/backup"),
-            compare: rights.maintenance,
+            can_back_up: is_allowed("cluster/backup"),
+            compare_state: rights.maintenance,
             keys: is_allowed("cluster/keys"),
         },
         csrf: &ctx.csrf,
@@ -70,7 +74,7 @@ async fn confirm_removal(call: &Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let cluster_view = ClusterView::fetch(&call.shared.node).await;
     // The cluster may have changed since the link was rendered.
-    if !ctx.may("cluster/members") || cluster_view.members.may_remove(node).is_err() {
+    if !ctx.has_right("cluster/members") || cluster_view.members.may_remove(node).is_err() {
         return Ok(see_other(PAGE));
     }
     let fallback_url = cluster_view.fallback_url(node);

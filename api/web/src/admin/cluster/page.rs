@@ -5,7 +5,7 @@ pub(crate) const PAGE: &str = "/manage/cluster";
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ClusterPermissions {
     pub(crate) add: bool,
-    pub(crate) backup: bool,
-    pub(crate) compare: bool,
+    pub(crate) can_back_up: bool,
+    pub(crate) compare_state: bool,
     pub(crate) keys: bool,
 }

@@ -17,7 +17,7 @@ pub(crate) struct QuorumStatus {
     pub(crate) voters: usize,
     pub(crate) unreachable: Vec<u64>,
     /// How many more failures the cluster tolerates; `None` without a quorum.
-    pub(crate) tolerates: Option<usize>,
+    pub(crate) tolerated_failures: Option<usize>,
 }
 
 #[derive(Debug)]
@@ -25,9 +25,9 @@ pub(crate) struct ClusterPage<'a> {
     pub(crate) quorum: &'a QuorumStatus,
     pub(crate) warnings: &'a [Warning],
     pub(crate) nodes: &'a [Node],
-    pub(crate) joining: &'a [JoiningNode],
+    pub(crate) joining_nodes: &'a [JoiningNode],
     /// The integrity panel; `None` during an automatic refresh, which skips it.
-    pub(crate) safety: Option<&'a IntegrityPanel>,
+    pub(crate) integrity_panel: Option<&'a IntegrityPanel>,
     pub(crate) load: &'a Load,
     pub(crate) permissions: ClusterPermissions,
     pub(crate) csrf: &'a str,
@@ -48,7 +48,7 @@ impl QuorumStatus {
             "Only {live} of {all} voters are reachable. A quorum requires {needed}.",
             "Nur {live} von {all} stimmberechtigten Knoten sind erreichbar. Das Quorum erfordert {needed}."
         );
-        match self.tolerates {
+        match self.tolerated_failures {
             None => (
                 Tone::Error,
                 say(
@@ -83,7 +83,7 @@ impl QuorumStatus {
             ),
             Some(tolerated) if is_healthy => (
                 Tone::Success,
-                tolerance_headline(language, tolerated, is_healthy),
+                failure_tolerance_headline(language, tolerated, is_healthy),
                 say!(
                     language,
                     "{live} voters are in sync. Logins continue even with {tolerated} of them down.",
@@ -91,7 +91,7 @@ impl QuorumStatus {
                 ),
             ),
             Some(tolerated) => {
-                (Tone::Warn, tolerance_headline(language, tolerated, is_healthy), String::new())
+                (Tone::Warn, failure_tolerance_headline(language, tolerated, is_healthy), String::new())
             }
         }
     }
@@ -108,7 +108,7 @@ impl QuorumStatus {
     }
 }
 
-fn tolerance_headline(language: Language, tolerated: usize, is_healthy: bool) -> String {
+fn failure_tolerance_headline(language: Language, tolerated: usize, is_healthy: bool) -> String {
     let prefix = match is_healthy {
         true => language.say("Healthy.", "Alles in Ordnung."),
         false => language.say("Running with warnings.", "In Betrieb, mit Warnungen."),
@@ -133,11 +133,11 @@ impl ClusterPage<'_> {
                     (self.summary(language))
                     @for warning in self.warnings { (warning.render(language)) }
                     (nodes::view::table(language, self.nodes, self.csrf))
-                    @for joining in self.joining { (joining.card(language, self.csrf)) }
+                    @for joining in self.joining_nodes { (joining.card(language, self.csrf)) }
                 }
                 div.person {
                     div.halves {
-                        @if let Some(panel) = self.safety { (panel.render(language, self.permissions, self.csrf)) }
+                        @if let Some(panel) = self.integrity_panel { (panel.render(language, self.permissions, self.csrf)) }
                         (self.load.render(language))
                     }
                 }
@@ -149,7 +149,7 @@ impl ClusterPage<'_> {
         html! {
             header.head {
                 h1 { (language.say("Cluster", "Cluster")) }
-                @if self.permissions.backup {
+                @if self.permissions.can_back_up {
                     (button("", "/manage/cluster?ask=backup", None, language.say("Back up now…", "Jetzt sichern…")))
                 }
                 @if self.permissions.add {
@@ -170,8 +170,11 @@ mod tests {
     use super::*;
 
     fn summary_text(voter_count: usize, unreachable: &[u64], tolerance: Option<usize>) -> (Tone, String) {
-        let quorum =
-            QuorumStatus { voters: voter_count, unreachable: unreachable.to_vec(), tolerates: tolerance };
+        let quorum = QuorumStatus {
+            voters: voter_count,
+            unreachable: unreachable.to_vec(),
+            tolerated_failures: tolerance,
+        };
         let (tone, title, text) = quorum.summary(Language::English, unreachable.is_empty());
         (tone, format!("{title} {text}"))
     }

@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::doctor::cache::DoctorCache;
-use tessera_api_ops::doctor::{Description, Object, describe};
+use tessera_api_ops::doctor::{AffectedObject, Description, describe};
 use tessera_core::decide::system::doctor::Severity;
 
 use super::view::{self, DoctorPage};
@@ -35,13 +35,17 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
 fn url(ctx: &AdminContext, description: &Description) -> Option<String> {
     let name = url_encode(description.names.first().map_or("", String::as_str));
     match description.object {
-        Object::Setting => Some(format!("{}?q={name}", Tab::Settings.url())),
-        Object::Policy => Some(format!("{}/{name}", Section::Policies.url())),
-        Object::Administrator => Some(Tab::Administrators.url().to_owned()),
-        Object::Resolver => Some(format!("{}/{name}", Section::Resolvers.url())),
-        Object::RadiusClient => Some(Tab::Radius.url().to_owned()),
-        Object::Provider => Some(Section::Messages.url().to_owned()),
-        Object::Token => (!description.names.is_empty()).then(|| format!("{}/{name}", Section::Tokens.url())),
-        Object::Node | Object::Cluster => ctx.may("cluster/read").then(|| Section::Cluster.url().to_owned()),
+        AffectedObject::Setting => Some(format!("{}?q={name}", Tab::Settings.url())),
+        AffectedObject::Policy => Some(format!("{}/{name}", Section::Policies.url())),
+        AffectedObject::Administrator => Some(Tab::Administrators.url().to_owned()),
+        AffectedObject::Resolver => Some(format!("{}/{name}", Section::Resolvers.url())),
+        AffectedObject::RadiusClient => Some(Tab::Radius.url().to_owned()),
+        AffectedObject::Provider => Some(Section::Messages.url().to_owned()),
+        AffectedObject::Token => {
+            (!description.names.is_empty()).then(|| format!("{}/{name}", Section::Tokens.url()))
+        }
+        AffectedObject::Node | AffectedObject::Cluster => {
+            ctx.has_right("cluster/read").then(|| Section::Cluster.url().to_owned())
+        }
     }
 }

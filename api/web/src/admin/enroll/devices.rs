@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::components::token::{code_list, passkey_errors};
-use crate::components::{Icon, Timestamp, authenticator, hidden};
+use crate::components::{Icon, Timestamp, authenticator, hidden_input};
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pairing<'a> {
@@ -80,13 +80,13 @@ impl Passkey<'_> {
             div.work.person {
                 header.head { h1 { (language.say("Register the security key", "Schlüssel registrieren")) } }
                 form.card.form-card method="post" action="/manage/tokens/new" data-passkey=(self.creation_options) {
-                    (hidden("csrf_token", self.csrf))
-                    (hidden("type", "fido2"))
-                    (hidden("serial", self.serial))
-                    (hidden("user", self.owner.0))
-                    (hidden("realm", self.owner.1))
-                    (hidden("action", "register"))
-                    (hidden("attestationResponse", ""))
+                    (hidden_input("csrf_token", self.csrf))
+                    (hidden_input("type", "fido2"))
+                    (hidden_input("serial", self.serial))
+                    (hidden_input("user", self.owner.0))
+                    (hidden_input("realm", self.owner.1))
+                    (hidden_input("action", "register"))
+                    (hidden_input("attestationResponse", ""))
                     @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                     (passkey_errors(language, duplicate, &wrong_domain))
                     p { (language.say("Insert the key, select Register, then touch the key.", "Stecken Sie den Schlüssel ein, wählen Sie „Registrieren“ und berühren Sie dann den Schlüssel.")) }
@@ -127,7 +127,7 @@ pub(crate) fn link_page(
                      funktionierender E-Mail-Anbieter nötig.")) }
                 p.code.secret data-secret { (link) }
             }
-            p { (language.say("The link can be used once and is valid until ", "Der Einmal-Link ist gültig bis ")) (until.long(language)) ". "
+            p { (language.say("The link can be used once and is valid until ", "Der Einmal-Link ist gültig bis ")) (until.render_long(language)) ". "
                 (language.say("To revoke it, delete the token.", "Um ihn zu widerrufen, löschen Sie das Token.")) }
             p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
         }

@@ -35,7 +35,7 @@ const MAX_SUGGESTIONS: u64 = 50;
 const DEFAULT_DIGITS: u32 = 6;
 
 pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
-    let action = call.params.owned("action").unwrap_or_default();
+    let action = call.params.get_owned("action").unwrap_or_default();
     let result = match action.as_str() {
         "" => return form(&call, None).await,
         "create" => create(&mut call).await,
@@ -67,7 +67,7 @@ fn owner(call: &Call) -> (String, String) {
 
 async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    if !ctx.may_enroll() && !ctx.may("admin/assign") {
+    if !ctx.may_enroll() && !ctx.has_right("admin/assign") {
         return Err(
             Refusal::NotAllowed("you do not have permission to enroll or assign tokens".to_owned()).into()
         );
@@ -90,7 +90,7 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
         realms: &realms,
         serial: &serial,
         target: if method == EnrollMethod::Email { &contact.email } else { &contact.mobile },
-        unassigned: &unassigned,
+        unassigned_serials: &unassigned,
         problem,
         csrf: &ctx.csrf,
     };
@@ -101,7 +101,7 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
 async fn next_serial(call: &Call, method: EnrollMethod) -> Result<String, Failure> {
     match TokenType::find(method.code()).filter(|_| method.generates_codes()) {
         Some(token_type) => {
-            Ok(call.run_as("admin/check_serial", NextSerial { token_type }).await?.to_string())
+            Ok(call.run_as_action("admin/check_serial", NextSerial { token_type }).await?.to_string())
         }
         None => Ok(String::new()),
     }
@@ -116,7 +116,7 @@ async fn unassigned_serials(call: &Call) -> Result<Vec<String>, Failure> {
         ..ShowTokens::default()
     };
     Ok(call
-        .run_as("admin/show", show)
+        .run_as_action("admin/show", show)
         .await?
         .rows
         .into_iter()
@@ -137,7 +137,7 @@ impl Contact {
             return Ok(Self::default());
         }
         let unknown = Self { name: login.to_owned(), ..Self::default() };
-        if !ctx.may("admin/userlist") {
+        if !ctx.has_right("admin/userlist") {
             return Ok(unknown);
         }
         let term = SearchTerm { field: "username".to_owned(), pattern: login.to_owned() };
@@ -168,7 +168,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
     let mut request = Init { verify: method.generates_codes().then_some(true), ..enroll_params::read(call)? };
     let has_seed = request.seed.provided.is_some();
     request.seed.generate |= method.generates_codes() && !has_seed;
-    let enrolled = call.run_as("admin/init", request).await?;
+    let enrolled = call.run_as_action("admin/init", request).await?;
     let parameters = enrolled.otpauth_url.as_ref().and_then(|url| OtpParameters::from_uri(url.expose()));
     let digits = parameters.map_or(DEFAULT_DIGITS, |parameters| parameters.digits);
     let ctx = AdminContext::open(call, Section::Tokens).await?;
@@ -207,7 +207,7 @@ async fn create(call: &mut Call) -> Result<Reply, Failure> {
 async fn invite(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
     let request = Invite { token: enroll_params::read(call)?, send_email: true };
-    let invitation = call.run_as("admin/invite", request).await?;
+    let invitation = call.run_as_action("admin/invite", request).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let (until, back) = (ctx.timestamp(call, invitation.expires_at), user_url(&realm, &login));
     let page =
@@ -255,7 +255,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
     let (login, realm) = owner(call);
     let request = enroll_params::read(call)?;
     let retry = Init { attestation: None, ..request.clone() };
-    let problem = match call.run_as("admin/init", request).await {
+    let problem = match call.run_as_action("admin/init", request).await {
         Ok(enrolled) => {
             let serial = enrolled.serial.as_str();
             let back = return_url(&login, &realm, serial);
@@ -264,7 +264,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
         Err(Failure::Refused { refusal, .. }) => message(&refusal),
         Err(other) => return Err(other),
     };
-    let enrolled = call.run_as("admin/init", retry).await?;
+    let enrolled = call.run_as_action("admin/init", retry).await?;
     let ctx = AdminContext::open(call, Section::Tokens).await?;
     let creation_options = enrolled.detail.iter().find_map(|(_, detail)| match detail {
         EnrollmentDetail::Json(creation_options) => Some(creation_options.as_str()),
@@ -302,23 +302,23 @@ async fn assign(call: &Call) -> Result<Reply, Failure> {
         true => {
             let otp = Some(SecretText::from(submitted.as_str()));
             let request = SerialByOtp { otp, token_type: None, realm: None, assigned: Some(false) };
-            call.run_as("admin/getSerialByOtp", request).await?.map(|found| found.serial.to_string())
+            call.run_as_action("admin/getSerialByOtp", request).await?.map(|found| found.serial.to_string())
         }
         false => None,
     };
     let serial = otp_match.unwrap_or(submitted);
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
-    call.run_as("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
+    call.run_as_action("admin/assign", Assign { serials: vec![serial.clone()], user, pin: None }).await?;
     Ok(Flash { action: "assign", subject: &serial, count: 1 }.redirect_to(call, &user_url(&realm, &login)))
 }
 
 /// Verifies the first code and activates the token, or shows the form again with an error.
 async fn verify_first_code(call: &mut Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp").unwrap_or_default();
-    let serial = call.params.owned("serial").unwrap_or_default();
+    let serial = call.params.get_owned("serial").unwrap_or_default();
     let back = call.params.text("back").and_then(local_redirect).unwrap_or("/manage/tokens").to_owned();
     let digits = call.params.number("digits")?.unwrap_or(DEFAULT_DIGITS);
-    if call.run_as("admin/verify", VerifyEnrollment { serial: Some(serial.clone()), otp }).await? {
+    if call.run_as_action("admin/verify", VerifyEnrollment { serial: Some(serial.clone()), otp }).await? {
         return Ok(Flash { action: "create", subject: &serial, count: 1 }.redirect_to(call, &back));
     }
     let ctx = AdminContext::open(call, Section::Tokens).await?;

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::components::form::{dropdown, text, url_encode};
-use crate::components::{Form, Icon, authenticator, field, hidden};
+use crate::components::{Form, Icon, authenticator, field, hidden_input};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum EnrollMethod {
@@ -40,7 +40,7 @@ pub(crate) enum EnrollMethod {
 impl EnrollMethod {
     const COMMON: [Self; 6] =
         [Self::App, Self::Hardware, Self::Push, Self::Passkey, Self::Sms, Self::RecoveryCodes];
-    const OTHERS: [Self; 14] = [
+    const OTHER_METHODS: [Self; 14] = [
         Self::Email,
         Self::Yubikey,
         Self::Qr,
@@ -57,7 +57,7 @@ impl EnrollMethod {
         Self::Radius,
     ];
 
-    /// Returns the API name of the token type, or `stock` for existing tokens.
+    /// Returns the API name of the token type, or `stock` when assigning an existing token.
     pub(crate) const fn code(self) -> &'static str {
         match self {
             Self::App => "totp",
@@ -84,7 +84,7 @@ impl EnrollMethod {
     }
 
     pub(crate) fn parse(code: &str) -> Self {
-        let mut all = Self::COMMON.into_iter().chain(Self::OTHERS);
+        let mut all = Self::COMMON.into_iter().chain(Self::OTHER_METHODS);
         all.find(|method| method.code() == code).unwrap_or_default()
     }
 
@@ -126,11 +126,11 @@ pub(crate) struct EnrollForm<'a> {
     pub(crate) login: &'a str,
     pub(crate) realm: &'a str,
     pub(crate) realms: &'a [String],
-    /// Chosen in advance, so that submitting twice creates only one token.
+    /// The serial is chosen in advance, so that submitting the form twice creates only one token.
     pub(crate) serial: &'a str,
     /// The owner's phone number or email address.
     pub(crate) target: &'a str,
-    pub(crate) unassigned: &'a [String],
+    pub(crate) unassigned_serials: &'a [String],
     pub(crate) problem: Option<&'a str>,
     pub(crate) csrf: &'a str,
 }
@@ -150,9 +150,9 @@ impl EnrollForm<'_> {
                 header.head { h1 { (title) } }
                 nav.chips.ways aria-label=(language.say("Token type", "Token-Typ")) {
                     @for method in EnrollMethod::COMMON { (self.method_link(language, method)) }
-                    details open[EnrollMethod::OTHERS.contains(&self.method)] {
+                    details open[EnrollMethod::OTHER_METHODS.contains(&self.method)] {
                         summary.chip { (language.say("More", "Mehr")) }
-                        @for method in EnrollMethod::OTHERS { (self.method_link(language, method)) }
+                        @for method in EnrollMethod::OTHER_METHODS { (self.method_link(language, method)) }
                     }
                 }
                 (Form { action: "/manage/tokens/new", csrf: self.csrf }.wrap("card form-card enroll", &self.fields(language)))
@@ -192,7 +192,7 @@ impl EnrollForm<'_> {
         let has_pin = !matches!(self.method, EnrollMethod::Hardware);
         html! {
             @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
-            (hidden("type", self.method.code()))
+            (hidden_input("type", self.method.code()))
             (self.owner(language))
             (self.type_specific_fields(language))
             @if has_pin {
@@ -215,7 +215,7 @@ impl EnrollForm<'_> {
 
     fn owner(&self, language: Language) -> Markup {
         if !self.login.is_empty() {
-            return html! { (hidden("user", self.login)) (hidden("realm", self.realm)) };
+            return html! { (hidden_input("user", self.login)) (hidden_input("realm", self.realm)) };
         }
         let realms: Vec<(&str, &str)> =
             self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())).collect();
@@ -241,11 +241,11 @@ impl EnrollForm<'_> {
             EnrollMethod::Hardware => self.serial_field(language),
             EnrollMethod::Sms | EnrollMethod::Voice => html! {
                 (text_field("phone", language.say("Phone number", "Telefonnummer"), "", self.target))
-                (hidden("genkey", "1"))
+                (hidden_input("genkey", "1"))
             },
             EnrollMethod::Email => html! {
                 (text_field("email_address", language.say("Email address", "E-Mail-Adresse"), "", self.target))
-                (hidden("genkey", "1"))
+                (hidden_input("genkey", "1"))
             },
             EnrollMethod::Yubikey => html! {
                 (secret_field("otpkey", language.say("Secret key (hexadecimal)", "Geheimer Schlüssel (hexadezimal)"), language.say("From the file written by YubiKey Manager. To add keys in bulk, use Import or run tessera token program-yubikeys.", "Aus der Datei des YubiKey Managers. Für viele Schlüssel nutzen Sie den Import oder tessera token program-yubikeys.")))
@@ -271,8 +271,8 @@ impl EnrollForm<'_> {
             EnrollMethod::DayPassword => secret_field("otpkey", language.say("Secret", "Secret"), ""),
             EnrollMethod::Ocra => html! {
                 (text_field("ocrasuite", language.say("Suite", "Suite"), "OCRA-1:HOTP-SHA256-8:QN08", ""))
-                (hidden("genkey", "1"))
-                (hidden("sharedsecret", "1"))
+                (hidden_input("genkey", "1"))
+                (hidden_input("sharedsecret", "1"))
             },
             EnrollMethod::Forward => text_field(
                 "forward.serial",
@@ -300,8 +300,8 @@ impl EnrollForm<'_> {
     fn serial_field(&self, language: Language) -> Markup {
         let input = html! {
             input.input name="serial" id="serial" list="stock" autocomplete="off" autocapitalize="none" spellcheck="false" required
-                value=(self.unassigned.first().filter(|_| self.unassigned.len() == 1).map_or("", String::as_str));
-            datalist #stock { @for serial in self.unassigned { option value=(serial) {} } }
+                value=(self.unassigned_serials.first().filter(|_| self.unassigned_serials.len() == 1).map_or("", String::as_str));
+            datalist #stock { @for serial in self.unassigned_serials { option value=(serial) {} } }
         };
         let help = language.say(
             "It is printed on the back. You can also enter a code from the token.",
@@ -320,7 +320,7 @@ fn secret_field(name: &str, label: &str, help: &str) -> Markup {
     field(name, label, help, None, &input)
 }
 
-/// Renders the options for an existing seed and the code format.
+/// Renders the advanced options: entering an existing seed and choosing the OTP format.
 fn advanced_options(language: Language, is_time_based: bool) -> Markup {
     let default_label = language.say("Default", "Standard");
     html! {
@@ -362,7 +362,7 @@ fn radius_fields(language: Language) -> Markup {
 
 /// The page that shows a new seed. This is the only time that the seed is shown.
 #[derive(Clone, Copy)]
-// Not `Debug`: it holds a seed.
+// This type does not implement `Debug`, because it contains a seed.
 pub(crate) struct ScanPage<'a> {
     pub(crate) serial: &'a str,
     pub(crate) name: &'a str,
@@ -434,11 +434,11 @@ impl FirstCodeForm<'_> {
         let Self { serial, digits, return_url: back, problem, csrf } = self;
         html! {
             form.text #confirm method="post" action="/manage/tokens/new" data-part="confirm" {
-                (hidden("csrf_token", csrf))
-                (hidden("action", "confirm"))
-                (hidden("serial", serial))
-                (hidden("back", back))
-                (hidden("digits", &digits.to_string()))
+                (hidden_input("csrf_token", csrf))
+                (hidden_input("action", "confirm"))
+                (hidden_input("serial", serial))
+                (hidden_input("back", back))
+                (hidden_input("digits", &digits.to_string()))
                 h2 { label for="code" { (language.say("Enter the code from the app", "Code aus der App eingeben")) } }
                 @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
                 @else { p.soft { (language.say("The code is checked as soon as you finish typing.", "Der Code wird geprüft, sobald er vollständig ist.")) } }

@@ -18,7 +18,7 @@ use crate::layout::MinimalLayout;
 /// `ANY /manage/login`.
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let next = call.params.text("next").and_then(local_redirect).unwrap_or("/manage/").to_owned();
-    if let Some(proof) = call.params.owned("proof") {
+    if let Some(proof) = call.params.get_owned("proof") {
         return second_step(&mut call, &proof, &next).await;
     }
     let login = call.params.text("username").unwrap_or_default().to_owned();
@@ -29,21 +29,22 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         let problem = has_expired.then_some(Problem::SessionExpired);
         return Ok(page(&call, &LoginPage { login: &login, next: &next, problem }));
     };
-    let admin = match call.run_as(LOGIN, AdminLogin { login: login.clone(), password }).await {
-        Ok(Some(admin)) => admin,
-        // An unknown username, an ambiguous username and a wrong password all get the same response.
-        Ok(None) | Err(Failure::Refused { .. }) => {
-            let retry_page =
-                LoginPage { login: &login, next: &next, problem: Some(Problem::WrongCredentials) };
-            return Ok(page(&call, &retry_page)
-                .status(StatusCode::UNAUTHORIZED)
-                .outcome(ReplyOutcome::Rejected));
-        }
-        Err(other) => return Err(other),
-    };
+    let admin =
+        match call.run_as_action(LOGIN_AUDIT_ACTION, AdminLogin { login: login.clone(), password }).await {
+            Ok(Some(admin)) => admin,
+            // An unknown username, an ambiguous username and a wrong password all get the same response.
+            Ok(None) | Err(Failure::Refused { .. }) => {
+                let retry_page =
+                    LoginPage { login: &login, next: &next, problem: Some(Problem::WrongCredentials) };
+                return Ok(page(&call, &retry_page)
+                    .status(StatusCode::UNAUTHORIZED)
+                    .outcome(ReplyOutcome::Rejected));
+            }
+            Err(other) => return Err(other),
+        };
     let request = SecondFactor { administrator: admin.administrator.clone(), otp: None, transaction: None };
     if matches!(
-        call.run_as(LOGIN, request).await?,
+        call.run_as_action(LOGIN_AUDIT_ACTION, request).await?,
         SecondFactorResult::NotNeeded | SecondFactorResult::Accepted
     ) {
         return Ok(start_session(&call, &admin, &next));
@@ -59,7 +60,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
 }
 
 /// The action name in the audit log.
-const LOGIN: &str = "admin/login";
+const LOGIN_AUDIT_ACTION: &str = "admin/login";
 
 async fn second_step(call: &mut Call, proof: &str, next: &str) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("code");
@@ -69,15 +70,15 @@ async fn second_step(call: &mut Call, proof: &str, next: &str) -> Result<Reply, 
     let Ok(claims) = ScopedToken::FIRST_STEP.check(&*state, &keyring, proof, now) else {
         return Ok(page(call, &LoginPage { login: "", next, problem: Some(Problem::SessionExpired) }));
     };
-    let transaction = call.params.owned("transaction");
+    let transaction = call.params.get_owned("transaction");
     let request = SecondFactor { administrator: claims.administrator(), otp, transaction };
     let step = SecondFactorPage { prompt: "", proof, transaction: "", next, problem: None };
-    match call.run_as(LOGIN, request).await? {
+    match call.run_as_action(LOGIN_AUDIT_ACTION, request).await? {
         SecondFactorResult::Accepted | SecondFactorResult::NotNeeded => {
             let issued = session::renew(&*state, &keyring, &claims, now, shared.settings.lifetime());
             Ok(match (issued, session::names(&*state, &keyring)) {
                 (Ok(issued), Ok(names)) => {
-                    shared.settings.cookies().set(see_other(next), &names, &issued.token, &issued.csrf)
+                    shared.settings.cookie_options().set(see_other(next), &names, &issued.token, &issued.csrf)
                 }
                 (Err(_), _) | (_, Err(_)) => Reply::unavailable(),
             })
@@ -113,7 +114,7 @@ fn start_session(call: &Call, admin: &AuthenticatedAdmin, next: &str) -> Reply {
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
     match session::begin(&*state, &shared.node.keyring(), admin, now, shared.settings.lifetime()) {
         Ok((issued, names)) => {
-            shared.settings.cookies().set(see_other(next), &names, &issued.token, &issued.csrf)
+            shared.settings.cookie_options().set(see_other(next), &names, &issued.token, &issued.csrf)
         }
         Err(_) => Reply::unavailable(),
     }
@@ -124,12 +125,12 @@ pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
     let reply = see_other("/manage/login");
     let Some(Session { claims, names, .. }) = call.session.take() else { return Ok(reply) };
     let expires_at = claims.latest_expiry(call.shared.node.store().now(), call.shared.settings.lifetime());
-    call.run_as("admin/logout", RevokeSession { jti: claims.jti, expires_at }).await?;
+    call.run_as_action("admin/logout", RevokeSession { jti: claims.jti, expires_at }).await?;
     Ok(cookie::clear(reply, &names))
 }
 
 /// `POST /manage/language`: stores the language in a cookie and redirects back.
-pub(crate) async fn language(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn set_language(call: Call) -> Result<Reply, Failure> {
     let language = call.params.text("language").and_then(Language::from_code).unwrap_or_default();
     let line = format!("{LANGUAGE_COOKIE}={}; Max-Age=31536000; Path=/; SameSite=Lax", language.code());
     let reply = see_other(call.page_request.safe_redirect_target(&call.page_request.address));

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 
-use crate::components::{Form, field, hidden};
+use crate::components::{Form, field, hidden_input};
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct LoginPage<'a> {
@@ -58,7 +58,7 @@ impl LoginPage<'_> {
                 h1 { (language.say("Administration", "Verwaltung")) }
                 form.card.form-card method="post" action="/manage/login" {
                     (problem(language, self.problem))
-                    (hidden("next", self.next))
+                    (hidden_input("next", self.next))
                     (field("username", language.say("Username", "Benutzername"), "", None, &name))
                     (field("password", language.say("Password", "Passwort"), "", None, &password))
                     button.button.main.wide { (language.say("Sign in", "Anmelden")) }
@@ -83,9 +83,9 @@ impl SecondFactorPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let content = html! {
             (problem(language, self.problem))
-            (hidden("next", self.next))
-            (hidden("proof", self.proof))
-            (hidden("transaction", self.transaction))
+            (hidden_input("next", self.next))
+            (hidden_input("proof", self.proof))
+            (hidden_input("transaction", self.transaction))
             label.label for="code" { (language.say("Code from your token", "Code Ihres Tokens")) }
             div.try {
                 input.input.digits #code name="code" inputmode="numeric" autocomplete="one-time-code" required autofocus;

@@ -7,21 +7,21 @@ use tessera_api_http::say;
 type Bilingual = [&'static str; 2];
 
 /// The accepted spellings of one action value, and the label shown for it.
-type Value = (&'static [&'static str], Bilingual);
+type ValueLabel = (&'static [&'static str], Bilingual);
 
 /// A sentence template, with `{}` as the placeholder for the value.
 struct Phrase {
     scope: &'static str,
     action: &'static str,
     text: Bilingual,
-    values: &'static [Value],
+    values: &'static [ValueLabel],
 }
 
 const fn phrase(
     scope: &'static str,
     action: &'static str,
     text: Bilingual,
-    values: &'static [Value],
+    values: &'static [ValueLabel],
 ) -> Phrase {
     Phrase { scope, action, text, values }
 }
@@ -34,22 +34,23 @@ const SELFSERVICE: &str = "selfservice";
 const ON: &[&str] = &["true"];
 const OFF: &[&str] = &["false"];
 
-const PIN_MODE_LABELS: &[Value] = &[
+const PIN_MODE_LABELS: &[ValueLabel] = &[
     (&["0", "token_pin"], ["the token PIN, then the code", "die Token-PIN und dann den Code"]),
     (&["1", "password"], ["their password, then the code", "ihr Passwort und dann den Code"]),
     (&["2", "only_otp"], ["only the code", "nur den Code"]),
     (&["3", "ignore_pin"], ["any PIN, then the code", "eine beliebige PIN und dann den Code"]),
 ];
-const CAN_LOG_IN_LABELS: &[Value] =
+const CAN_LOG_IN_LABELS: &[ValueLabel] =
     &[(ON, ["can log in", "können sich"]), (OFF, ["cannot log in", "können sich nicht"])];
-const SENT_LABELS: &[Value] = &[(ON, ["is sent", "wird"]), (OFF, ["is not sent", "wird nicht"])];
-const DISCLOSURE_LABELS: &[Value] = &[(ON, ["is told", "wird"]), (OFF, ["is not told", "wird nicht"])];
-const ASSIGNMENT_LABELS: &[Value] = &[
+const SENT_LABELS: &[ValueLabel] = &[(ON, ["is sent", "wird"]), (OFF, ["is not sent", "wird nicht"])];
+const DISCLOSURE_LABELS: &[ValueLabel] = &[(ON, ["is told", "wird"]), (OFF, ["is not told", "wird nicht"])];
+const ASSIGNMENT_LABELS: &[ValueLabel] = &[
     (ON, ["is assigned that token", "bekommt es"]),
     (OFF, ["is not assigned that token", "bekommt es nicht"]),
 ];
-const ALLOW_DENY_LABELS: &[Value] = &[(ON, ["may", "dürfen"]), (OFF, ["may not", "dürfen nicht"])];
-const PERMISSION_LABELS: &[Value] = &[(ON, ["may", "dürfen sie"]), (OFF, ["may not", "dürfen sie nicht"])];
+const ALLOW_DENY_LABELS: &[ValueLabel] = &[(ON, ["may", "dürfen"]), (OFF, ["may not", "dürfen nicht"])];
+const PERMISSION_LABELS: &[ValueLabel] =
+    &[(ON, ["may", "dürfen sie"]), (OFF, ["may not", "dürfen sie nicht"])];
 
 const PHRASES: &[Phrase] = &[
     phrase(AUTHENTICATION, "otppin", ["Users enter {}", "Benutzer geben {} ein"], PIN_MODE_LABELS),
@@ -355,7 +356,7 @@ pub(crate) fn grant_phrase(
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sentence {
     pub(crate) before: String,
-    pub(crate) after: String,
+    pub(crate) text_after: String,
     /// Selectable values with their labels; empty for free text. The current value keeps its stored spelling.
     pub(crate) values: Vec<(String, &'static str)>,
 }
@@ -373,17 +374,18 @@ impl Sentence {
             }
         };
         let (before, after) = text.split_once("{}")?;
-        let value = |(aliases, [english, german]): &Value| {
+        let value = |(aliases, [english, german]): &ValueLabel| {
             let stored = aliases.iter().find(|value| **value == current).or(aliases.first());
             (stored.copied().unwrap_or_default().to_owned(), language.say(english, german))
         };
         let (before, after) = (capitalize(before), after.to_owned());
-        Some(Self { before, after, values: values.iter().map(value).collect() })
+        Some(Self { before, text_after: after, values: values.iter().map(value).collect() })
     }
 }
 
 pub(crate) fn action_sentence(language: Language, scope: &str, action: &str, value: &str) -> String {
-    let Some(Sentence { before, after, values }) = Sentence::of(language, scope, action, value) else {
+    let Some(Sentence { before, text_after: after, values }) = Sentence::of(language, scope, action, value)
+    else {
         return if value == "true" { action.to_owned() } else { format!("{action}: {value}") };
     };
     let label = values.iter().find(|(known, _)| known == value).map_or(value, |(_, text)| *text);

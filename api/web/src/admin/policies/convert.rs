@@ -41,7 +41,7 @@ pub(crate) fn differences(one: &PolicyFields, other: &PolicyFields) -> Vec<(&'st
 fn action(definition: Option<&Definition>, name: &str, value: String) -> Action {
     let input = match definition.map(|def| (def.values, def.kind)) {
         Some((AllowedValues::OneOf(list), _)) => ValueInput::Choice(list),
-        Some((AllowedValues::Within(min, max), _)) => ValueInput::Number(Some((min, max))),
+        Some((AllowedValues::Range(min, max), _)) => ValueInput::Number(Some((min, max))),
         Some((_, ValueType::Int)) => ValueInput::Number(None),
         Some((_, ValueType::Bool)) => ValueInput::Switch,
         Some((_, ValueType::Text | ValueType::Set | ValueType::IntOrDuration)) => ValueInput::Text,

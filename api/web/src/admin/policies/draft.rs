@@ -9,7 +9,7 @@ use tessera_core::policy::import_export::export;
 use tessera_core::policy::value::ValueType;
 use tessera_core::policy::{Policy, PolicyFields, Scope};
 
-use super::editor::OTHER;
+use super::editor::OTHER_OPTION;
 use super::model::FieldError;
 
 #[derive(Clone, Debug, Default)]
@@ -18,7 +18,7 @@ pub(crate) struct Draft {
     /// The stored policy as it was when the form was opened.
     pub(crate) original: String,
     pub(crate) is_new: bool,
-    /// Whether the last action was just added.
+    /// Whether the last action in the list has just been added.
     pub(crate) has_new_action: bool,
     pub(crate) action_query: String,
     /// The user and client address for the dry run.
@@ -147,7 +147,8 @@ fn normalize_newlines(text: &str) -> String {
 }
 
 impl FormFields<'_> {
-    /// Returns the raw text field if the user edited it. Otherwise calls `sentence` to get the guided editor's value.
+    /// Returns the contents of the raw text field if the user edited that field. Otherwise calls `sentence` to get the
+    /// guided editor's value.
     fn text(&self, name: &str, sentence: impl FnOnce(String) -> String) -> String {
         let read = |prefix: &str| self.0.text(&format!("{prefix}.{name}")).map(normalize_newlines);
         let original = read("s").unwrap_or_default();
@@ -160,7 +161,7 @@ impl FormFields<'_> {
     /// Returns the selected option, or the free-text value if "other" was selected.
     fn selected_value(&self, menu: &str, field: &str) -> Option<String> {
         let chosen = self.0.text(menu)?;
-        let text = if chosen == OTHER { self.0.text(field).unwrap_or_default() } else { chosen };
+        let text = if chosen == OTHER_OPTION { self.0.text(field).unwrap_or_default() } else { chosen };
         Some(text.trim().to_owned())
     }
 
@@ -189,7 +190,7 @@ fn initial_value(scope: Option<Scope>, key: &str) -> String {
     };
     match (definition.values, definition.kind) {
         (AllowedValues::OneOf(list), _) => list.first().copied().unwrap_or_default().to_owned(),
-        (AllowedValues::Within(least, _), _) => least.max(1).to_string(),
+        (AllowedValues::Range(least, _), _) => least.max(1).to_string(),
         (AllowedValues::ListOf(_), _) | (AllowedValues::Any, ValueType::Text | ValueType::Set) => {
             String::new()
         }
@@ -257,7 +258,8 @@ mod tests {
         assert_eq!(action(&[("add", "autosms")]), "otppin=1, smstext='a, b', autosms");
         assert_eq!(action(&[("do.0.otppin", "2"), ("t.action", "passthru")]), "passthru");
         let policy =
-            submit(&[("who", "eve"), ("where", OTHER), ("wheres", "a, b"), ("from", "10.0.0.0/8")]).policy;
+            submit(&[("who", "eve"), ("where", OTHER_OPTION), ("wheres", "a, b"), ("from", "10.0.0.0/8")])
+                .policy;
         assert_eq!((policy.user.as_deref(), policy.realm.as_deref()), (Some("eve"), Some("a, b")));
         assert_eq!(policy.client.as_deref(), Some("10.0.0.0/8"));
         let both = submit(&[("do.1.smstext", "it's \"x\"")]);

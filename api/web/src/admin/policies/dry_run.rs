@@ -37,7 +37,7 @@ impl DryRun<'_> {
                     "Geben Sie einen Benutzer ein, um die wirksamen Richtlinien zu sehen.")) }
             } @else {
                 (self.user_note(language))
-                @for (index, effect) in self.result.effects.iter().enumerate() { (self.effect(language, policy, index, effect)) }
+                @for (index, effect) in self.result.effects.iter().enumerate() { (self.render_effect(language, policy, index, effect)) }
             }
             @if let Some(writers) = &self.result.writers { (policy_editors_note(language, writers)) }
             @if let Some(impact) = self.result.impact { (impact_note(language, impact, policy)) }
@@ -62,7 +62,13 @@ impl DryRun<'_> {
         html! { p.soft { (text) } }
     }
 
-    fn effect(&self, language: Language, policy: &Policy, index: usize, effect: &ActionEffect) -> Markup {
+    fn render_effect(
+        &self,
+        language: Language,
+        policy: &Policy,
+        index: usize,
+        effect: &ActionEffect,
+    ) -> Markup {
         let ActionEffect { action, before, after, explanations } = effect;
         let text = |written| value(self.result.policy.scope, action, written);
         let (before, after) = (&before.as_ref().map(text), &after.as_ref().map(text));
@@ -103,7 +109,7 @@ impl DryRun<'_> {
         let (policy, verdict) = (&explanation.policy, &explanation.applicability);
         let (style, state) = match verdict {
             Applicability::Applies => (StatusStyle::Healthy, language.say("Applies", "Gilt")),
-            Applicability::Broken(_) => (StatusStyle::Error, language.say("Invalid", "Ungültig")),
+            Applicability::Unparsable(_) => (StatusStyle::Error, language.say("Invalid", "Ungültig")),
             Applicability::Overridden(_)
             | Applicability::Mismatch(_)
             | Applicability::NeverMatches(_)
@@ -126,7 +132,7 @@ impl DryRun<'_> {
         match verdict {
             Applicability::Applies => String::new(),
             Applicability::Inactive => language.say("it is disabled", "sie ist deaktiviert").to_owned(),
-            Applicability::Broken(problem) | Applicability::NeverMatches(problem) => problem.clone(),
+            Applicability::Unparsable(problem) | Applicability::NeverMatches(problem) => problem.clone(),
             Applicability::Mismatch(Column::Action) => {
                 language.say("it disables this action", "sie deaktiviert diese Aktion").to_owned()
             }
@@ -184,7 +190,7 @@ fn error_prefix(language: Language, field: Option<&PolicyField>) -> &'static str
 }
 
 fn impact_note(language: Language, impact: PolicyImpact, policy: &Policy) -> Markup {
-    let users = match impact.owners {
+    let users = match impact.owner_count {
         1 => language.say("1 user", "1 Benutzer").to_owned(),
         many => say!(language, "{0} users", "{0} Benutzer", language.number(many as u64)),
     };
@@ -243,7 +249,7 @@ pub(crate) fn policy_editors_note(language: Language, writers: &PolicyWriters) -
                 "Niemand könnte mehr Richtlinien ändern",
             ),
         )
-    } else if !writers.caller {
+    } else if !writers.includes_caller {
         (
             Tone::Warn,
             language.say(

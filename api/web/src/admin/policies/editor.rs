@@ -12,10 +12,10 @@ use super::dry_run::DryRun;
 use super::model::{FieldError, Policy};
 use super::view::{self, status_badge, url};
 use crate::components::form::{dropdown, text, url_encode};
-use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden};
+use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input};
 
 /// The menu option that reveals a free-text input.
-pub(crate) const OTHER: &str = "…";
+pub(crate) const OTHER_OPTION: &str = "…";
 /// Longer values get a multi-line input.
 const MAX_INLINE_LEN: usize = 60;
 
@@ -52,7 +52,7 @@ pub(crate) struct Editor<'a> {
     pub(crate) raw_actions: &'a str,
     pub(crate) is_new: bool,
     /// The stored policy as it was when the form was opened.
-    pub(crate) original: &'a str,
+    pub(crate) original_policy: &'a str,
     pub(crate) actions: &'a [Action],
     pub(crate) available_actions: &'a [Action],
     pub(crate) action_query: &'a str,
@@ -69,7 +69,7 @@ pub(crate) struct Editor<'a> {
 
 impl Editor<'_> {
     fn url(&self) -> String {
-        if self.is_new { view::NEW.to_owned() } else { url(&self.policy.name) }
+        if self.is_new { view::NEW_POLICY_PATH.to_owned() } else { url(&self.policy.name) }
     }
 
     pub(crate) fn render(&self, language: Language) -> Markup {
@@ -77,15 +77,15 @@ impl Editor<'_> {
             form.rule #rule method="post" action=(self.url()) data-draft="answer texts" {
                 // Pressing Enter in a field activates the form's first button.
                 button.hidden name="action" value="look" data-draft="answer texts" tabindex="-1" aria-hidden="true" {}
-                (hidden("csrf_token", self.csrf))
-                (hidden("seen", self.original))
+                (hidden_input("csrf_token", self.csrf))
+                (hidden_input("seen", self.original_policy))
                 (self.header(language))
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                 @if let Some(version) = self.conflict { (self.conflict_note(language, version)) }
                 div {
                     (self.condition_inputs(language))
                     ul.sentences { @for (index, action) in self.actions.iter().enumerate() {
-                        (self.sentence(language, index, action)) } }
+                        (self.render_action_sentence(language, index, action)) } }
                     (self.available_actions(language))
                 }
                 (self.app_warning(language))
@@ -172,7 +172,7 @@ impl Editor<'_> {
         let options: Vec<(String, String)> = any.into_iter().chain(all).collect();
         let other = language.say("these realms:", "diesen Realms:");
         let hint = language.say("office, partners", "office, partner");
-        menu_or_text(["where", "wheres"], &options, (realm, other), ("Realm", hint))
+        dropdown_or_text_field(["where", "wheres"], &options, (realm, other), ("Realm", hint))
     }
 
     fn time(&self, language: Language) -> Markup {
@@ -185,17 +185,22 @@ impl Editor<'_> {
         let other = language.say("at these times:", "zu diesen Zeiten:");
         let hint =
             language.say("minute hour day month weekday year", "Minute Stunde Tag Monat Wochentag Jahr");
-        menu_or_text(["when", "whens"], &options, (time, other), (language.say("Time", "Zeit"), hint))
+        dropdown_or_text_field(
+            ["when", "whens"],
+            &options,
+            (time, other),
+            (language.say("Time", "Zeit"), hint),
+        )
     }
 
-    fn sentence(&self, language: Language, index: usize, action: &Action) -> Markup {
+    fn render_action_sentence(&self, language: Language, index: usize, action: &Action) -> Markup {
         let Action { name, value, description, .. } = action;
         let id = format!("do.{index}.{name}");
         let sentence = Sentence::of(language, &self.policy.scope, name, value);
         let has_labels = sentence.as_ref().is_some_and(|sentence| !sentence.values.is_empty());
-        let Sentence { before, after, values } = sentence.unwrap_or_else(|| Sentence {
+        let Sentence { before, text_after: after, values } = sentence.unwrap_or_else(|| Sentence {
             before: format!("{name} "),
-            after: String::new(),
+            text_after: String::new(),
             values: Vec::new(),
         });
         html! {
@@ -247,8 +252,12 @@ impl Editor<'_> {
 
     fn action_option(&self, language: Language, action: &Action) -> Markup {
         let Action { name, value, description, .. } = action;
-        let label =
-            action_sentence(language, &self.policy.scope, name, if value.is_empty() { OTHER } else { value });
+        let label = action_sentence(
+            language,
+            &self.policy.scope,
+            name,
+            if value.is_empty() { OTHER_OPTION } else { value },
+        );
         let has_label = Sentence::of(language, &self.policy.scope, name, value).is_some();
         html! {
             li {
@@ -317,7 +326,7 @@ impl Editor<'_> {
             (raw_field("time", say("Minute, hour, day, month, weekday, year. Separate time windows with semicolons.",
                 "Minute, Stunde, Tag, Monat, Wochentag, Jahr. Zeitfenster durch Semikolons trennen."), &PolicyField::Time, time))
             (field("t.active", "active", "", None, &dropdown("t.active", &[("True", "True"), ("False", "False")], active)))
-            @for (name, value) in originals { (hidden(&format!("s.{name}"), value)) }
+            @for (name, value) in originals { (hidden_input(&format!("s.{name}"), value)) }
         }
     }
 
@@ -332,7 +341,7 @@ impl Editor<'_> {
                 button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
                 @if !self.is_new {
                     button.button name="action" value=(switch) { (text) }
-                    (button("", &format!("{}?copy={}", view::NEW, url_encode(name)), None, language.say("Duplicate",
+                    (button("", &format!("{}?copy={}", view::NEW_POLICY_PATH, url_encode(name)), None, language.say("Duplicate",
                         "Duplizieren")))
                     (button("stop", &format!("{}?ask=remove", self.url()), None, language.say("Delete…", "Löschen…")))
                 }
@@ -352,7 +361,7 @@ impl Editor<'_> {
                 "Jemand hat diese Richtlinie inzwischen geändert",
             ),
         };
-        let theirs = if conflict.is_deleted { view::ADDRESS.to_owned() } else { self.url() };
+        let theirs = if conflict.is_deleted { view::POLICIES_PATH.to_owned() } else { self.url() };
         html! {
             div.note.warn role="alert" {
                 (Icon::Warning)
@@ -391,7 +400,7 @@ fn inline_input(name: &str, value: &str, hint: &str, label: &str) -> Markup {
 }
 
 /// Renders a menu with a text input that appears when "other" is selected.
-fn menu_or_text(
+fn dropdown_or_text_field(
     [menu, field]: [&str; 2],
     options: &[(String, String)],
     (current, other): (&str, &str),
@@ -401,7 +410,7 @@ fn menu_or_text(
     html! {
         select.blank name=(menu) aria-label=(label) {
             @for (value, name) in options { option value=(value) selected[value == current] { (name) } }
-            option value=(OTHER) selected[!is_known] { (other) }
+            option value=(OTHER_OPTION) selected[!is_known] { (other) }
         }
         input.blank.other name=(field) value=(if is_known { "" } else { current }) placeholder=(hint) aria-label=(label)
             size=(hint.chars().count().clamp(8, 36)) autocomplete="off" autocapitalize="none" spellcheck="false";

@@ -20,7 +20,7 @@ use super::dry_run::DryRun;
 use super::editor::{EditConflict, Editor};
 use super::model::{self, FieldError};
 use super::templates::template_picker;
-use super::view::{self, Policies, confirm_removal, read_only_view, undo, url};
+use super::view::{self, Policies, confirm_removal, read_only_view, render_undo, url};
 use super::{convert, templates};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
@@ -37,11 +37,11 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     {
         return Ok(see_other(&url(&only.name)));
     }
-    let picker = match ctx.may(WRITE) {
+    let picker = match ctx.has_right(WRITE) {
         true => template_picker(ctx.language, &scopes(), false),
         false => Markup::default(),
     };
-    let content = search.index(view::ADDRESS, "").render_main(ctx.language, &picker);
+    let content = search.index(view::POLICIES_PATH, "").render_main(ctx.language, &picker);
     Ok(page_with_flash(&call, &ctx, ctx.language.say("Policies", "Richtlinien"), &content, None))
 }
 
@@ -51,7 +51,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         return submit(&call, Draft::from_form(&call.params, None)).await;
     }
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    ctx.require(WRITE)?;
+    ctx.require_permission(WRITE)?;
     let search = PolicySearch::run(&call, &ctx).await?;
     let source = call.params.text("copy").and_then(|name| search.get(name));
     let draft = match (source, call.params.text("scope")) {
@@ -62,7 +62,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         }
         (None, None) => {
             let picker = template_picker(ctx.language, &scopes(), true);
-            let content = search.index(view::ADDRESS, "").render_sidebar(ctx.language, &picker);
+            let content = search.index(view::POLICIES_PATH, "").render_sidebar(ctx.language, &picker);
             return Ok(page_with_flash(
                 &call,
                 &ctx,
@@ -93,12 +93,12 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
     let search = PolicySearch::run(&call, &ctx).await?;
     let policy = search.get(&name).ok_or_else(|| not_found(&name))?;
-    if ctx.may(WRITE) && call.params.text("ask") != Some("remove") {
+    if ctx.has_right(WRITE) && call.params.text("ask") != Some("remove") {
         let draft = Draft::stored(policy);
         return form(&call, &ctx, search, draft, SaveError::default()).await;
     }
     let description = convert::policy(policy);
-    let content = match ctx.may(WRITE) {
+    let content = match ctx.has_right(WRITE) {
         true => confirm_removal(ctx.language, &description, &export([policy]), &ctx.csrf),
         false => read_only_view(ctx.language, &description),
     };
@@ -109,8 +109,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
 fn scopes() -> Vec<templates::Scope> {
     let all = Scope::ALL.into_iter();
     let scopes =
-        all.map(|scope| templates::Scope { name: scope.name(), actions: definitions(scope).count() });
-    scopes.filter(|scope| scope.actions > 0).collect()
+        all.map(|scope| templates::Scope { name: scope.name(), action_count: definitions(scope).count() });
+    scopes.filter(|scope| scope.action_count > 0).collect()
 }
 
 fn not_found(name: &str) -> Refusal {
@@ -118,23 +118,26 @@ fn not_found(name: &str) -> Refusal {
 }
 
 async fn load_draft(call: &Call, name: &str) -> Result<Draft, Failure> {
-    let request = GetPolicy { name: Some(name.to_owned()), inactive: true, ..GetPolicy::default() };
-    let found = call.run_as("system/getPolicy", request).await?;
+    let request = GetPolicy { name: Some(name.to_owned()), include_inactive: true, ..GetPolicy::default() };
+    let found = call.run_as_action("system/getPolicy", request).await?;
     Ok(Draft::stored(found.first().ok_or_else(|| not_found(name))?))
 }
 
 async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
     let expected = call.params.text("seen").unwrap_or_default().to_owned();
     match call
-        .run_as("system/delPolicy", UpdatePolicy { name: name.to_owned(), expected, replacement: None })
+        .run_as_action(
+            "system/delPolicy",
+            UpdatePolicy { name: name.to_owned(), expected, replacement: None },
+        )
         .await
     {
         Ok(PolicyUpdateOutcome::Done) => {
-            Ok(Flash { action: "remove", subject: name, count: 1 }.redirect_to(call, view::ADDRESS))
+            Ok(Flash { action: "remove", subject: name, count: 1 }.redirect_to(call, view::POLICIES_PATH))
         }
         // The policy was changed concurrently. Show the current version and ask for confirmation again.
         Ok(PolicyUpdateOutcome::Conflict(Some(_))) => Ok(see_other(&format!("{}?ask=remove", url(name)))),
-        Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(view::ADDRESS)),
+        Ok(PolicyUpdateOutcome::Conflict(None)) => Ok(see_other(view::POLICIES_PATH)),
         Err(Failure::Refused { refusal, .. }) => {
             let draft = load_draft(call, name).await?;
             redisplay_form(
@@ -163,7 +166,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
         _ => return redisplay_form(call, draft, SaveError::default()).await,
     }
     let language = call.page_request.language;
-    let dry_run = call.run_as("system/explainPolicy", draft.dry_run()).await?;
+    let dry_run = call.run_as_action("system/explainPolicy", draft.dry_run()).await?;
     if !dry_run.problems.is_empty() || !draft.errors.is_empty() {
         let problem = language.say(
             "The policy was not saved. Fix the highlighted fields.",
@@ -179,7 +182,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     let name = draft.name();
     let new_policy = Some(draft.policy.clone());
     match call
-        .run_as(
+        .run_as_action(
             "system/setPolicy",
             UpdatePolicy { name: name.clone(), expected: draft.original.clone(), replacement: new_policy },
         )
@@ -226,7 +229,7 @@ async fn form(
     draft: Draft,
     save_error: SaveError,
 ) -> Result<Reply, Failure> {
-    let dry_run = call.run_as("system/explainPolicy", draft.dry_run()).await?;
+    let dry_run = call.run_as_action("system/explainPolicy", draft.dry_run()).await?;
     let configuration = call.shared.node.configuration();
     let realms = configuration.realms.keys().map(ToString::to_string);
     let realms: Vec<String> = realms.filter(|realm| realm != ADMIN_REALM).collect();
@@ -243,7 +246,7 @@ async fn form(
         policy: &policy,
         raw_actions: action,
         is_new: draft.is_new,
-        original: &draft.original,
+        original_policy: &draft.original,
         actions: &actions,
         available_actions: &choices,
         action_query: &draft.action_query,
@@ -257,7 +260,7 @@ async fn form(
         csrf: &ctx.csrf,
     };
     let (current_url, open) = match draft.is_new {
-        true => (view::ADDRESS.to_owned(), ""),
+        true => (view::POLICIES_PATH.to_owned(), ""),
         false => (url(&policy.name), policy.name.as_str()),
     };
     let content = search.index(&current_url, open).render_sidebar(ctx.language, &editor.render(ctx.language));
@@ -279,7 +282,7 @@ pub(super) fn page_with_flash(
 ) -> Reply {
     let flash = match selected {
         Some(policy) => policy_flash(call, ctx, policy),
-        None => list_flash(call, ctx).map(|text| (text, None)),
+        None => list_page_flash_message(call, ctx).map(|text| (text, None)),
     };
     let notice = flash.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
     ctx.page(title, content, notice)
@@ -287,7 +290,7 @@ pub(super) fn page_with_flash(
 
 fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(String, Option<Markup>)> {
     let (language, name) = (ctx.language, policy.name.as_str());
-    let undo = |action| Some(undo(language, name, &export([policy]), action, &ctx.csrf));
+    let undo = |action| Some(render_undo(language, name, &export([policy]), action, &ctx.csrf));
     match (Flash::read(call)?.action, policy.fields.active) {
         ("save", _) => Some((say!(language, "{name} saved", "{name} gespeichert"), None)),
         ("off", false) => Some((say!(language, "{name} disabled", "{name} deaktiviert"), undo("on"))),
@@ -296,7 +299,7 @@ fn policy_flash(call: &Call, ctx: &AdminContext, policy: &Policy) -> Option<(Str
     }
 }
 
-fn list_flash(call: &Call, ctx: &AdminContext) -> Option<String> {
+fn list_page_flash_message(call: &Call, ctx: &AdminContext) -> Option<String> {
     let language = ctx.language;
     let Flash { action, subject: name, count } = Flash::read(call)?;
     match action {
@@ -319,12 +322,13 @@ pub(super) struct PolicySearch {
 
 impl PolicySearch {
     pub(super) async fn run(call: &Call, ctx: &AdminContext) -> Result<Self, Failure> {
-        let all =
-            call.run_as("system/getPolicy", GetPolicy { inactive: true, ..GetPolicy::default() }).await?;
+        let all = call
+            .run_as_action("system/getPolicy", GetPolicy { include_inactive: true, ..GetPolicy::default() })
+            .await?;
         let query = call.params.text("q").unwrap_or_default().trim().to_owned();
         let description = all.iter().map(|policy| convert::policy(policy));
         let matching = description.filter(|policy| policy.matches(ctx.language, &query)).collect();
-        Ok(Self { all, matching, query, may_write: ctx.may(WRITE) })
+        Ok(Self { all, matching, query, may_write: ctx.has_right(WRITE) })
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&Policy> {

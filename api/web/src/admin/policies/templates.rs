@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 
 use super::action_labels::action_sentence;
-use super::view::NEW;
+use super::view::NEW_POLICY_PATH;
 use crate::components::form::url_encode;
 
 /// Scope, actions, and an optional label that replaces the generated sentence.
@@ -14,7 +14,7 @@ type Template = (&'static str, &'static str, Option<[&'static str; 2]>);
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scope {
     pub(crate) name: &'static str,
-    pub(crate) actions: usize,
+    pub(crate) action_count: usize,
 }
 
 const TOPICS: [([&str; 2], &[Template]); 4] = [
@@ -128,7 +128,7 @@ pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: boo
                         h3 { (say(topic)) }
                         ul.card.lines {
                             @for template in templates {
-                                li { a href={ (NEW) "?scope=" (template.0) "&do=" (url_encode(template.1)) } {
+                                li { a href={ (NEW_POLICY_PATH) "?scope=" (template.0) "&do=" (url_encode(template.1)) } {
                                     (label(template)) } }
                             }
                         }
@@ -138,8 +138,8 @@ pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: boo
             section {
                 h3 { (language.say("Or start from a scope", "Oder mit einem Bereich beginnen")) }
                 p.scopes {
-                    @for scope in scopes { a href={ (NEW) "?scope=" (scope.name) } { span.code { (scope.name) } " " span.soft {
-                        (scope.actions) } } }
+                    @for scope in scopes { a href={ (NEW_POLICY_PATH) "?scope=" (scope.name) } { span.code { (scope.name) } " " span.soft {
+                        (scope.action_count) } } }
                 }
             }
         }

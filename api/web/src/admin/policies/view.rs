@@ -10,12 +10,12 @@ use super::model::Policy;
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Tone, button, hidden};
+use crate::components::{Form, Icon, Note, Tone, button, hidden_input};
 
-pub(crate) const ADDRESS: &str = "/manage/policies";
-pub(crate) const NEW: &str = "/manage/policies/new";
-pub(super) const IMPORT: &str = "/manage/policies/import";
-const EXPORT: &str = "/system/getPolicy/policy.cfg?export=true&display_inactive=1";
+pub(crate) const POLICIES_PATH: &str = "/manage/policies";
+pub(crate) const NEW_POLICY_PATH: &str = "/manage/policies/new";
+pub(super) const IMPORT_PATH: &str = "/manage/policies/import";
+const EXPORT_URL: &str = "/system/getPolicy/policy.cfg?export=true&display_inactive=1";
 
 /// Maximum number of policies listed. The rest can be found by searching.
 const MAX_LISTED: usize = 250;
@@ -60,9 +60,9 @@ impl Topic {
 pub(crate) fn url(name: &str) -> String {
     match name {
         // These names collide with other routes, so percent-encode their first letter.
-        "new" => format!("{ADDRESS}/%6Eew"),
-        "import" => format!("{ADDRESS}/%69mport"),
-        _ => format!("{ADDRESS}/{}", url_encode(name)),
+        "new" => format!("{POLICIES_PATH}/%6Eew"),
+        "import" => format!("{POLICIES_PATH}/%69mport"),
+        _ => format!("{POLICIES_PATH}/{}", url_encode(name)),
     }
 }
 
@@ -145,16 +145,16 @@ impl Policies<'_> {
         html! {
             nav.index aria-label=(title) {
                 div.head {
-                    @if has_title { h2 { a href=(ADDRESS) { (title) } } } @else { h1 { (title) } }
+                    @if has_title { h2 { a href=(POLICIES_PATH) { (title) } } } @else { h1 { (title) } }
                     @if self.may_write {
-                        a.button.round href=(NEW) aria-label=(language.say("New policy", "Neue Richtlinie")) { (Icon::Plus) }
+                        a.button.round href=(NEW_POLICY_PATH) aria-label=(language.say("New policy", "Neue Richtlinie")) { (Icon::Plus) }
                     }
                 }
                 (search(language, self.current_url, (self.query, !has_title), language.say("Name, action, user or realm", "Name, Aktion, Benutzer oder Realm")))
                 div.groups #found { (self.groups(language)) }
                 footer.soft.small {
-                    @if self.may_write { a href=(IMPORT) { (language.say("Import…", "Importieren…")) } }
-                    @if !self.list.is_empty() { a href=(EXPORT) download { (language.say("Export all", "Alle exportieren")) } }
+                    @if self.may_write { a href=(IMPORT_PATH) { (language.say("Import…", "Importieren…")) } }
+                    @if !self.list.is_empty() { a href=(EXPORT_URL) download { (language.say("Export all", "Alle exportieren")) } }
                 }
             }
         }
@@ -213,13 +213,14 @@ pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
     }
 }
 
-/// Renders the delete confirmation. `version` is the one displayed, used to detect concurrent edits.
+/// Renders the delete confirmation. `version` is the policy version being displayed, and is used to detect concurrent
+/// edits.
 pub(crate) fn confirm_removal(language: Language, policy: &Policy, version: &str, csrf: &str) -> Markup {
     let address = url(&policy.name);
     let conditions = policy.conditions_summary(language);
     let buttons = html! {
         (Form { action: &address, csrf }.wrap("", &html! {
-            (hidden("seen", version))
+            (hidden_input("seen", version))
             button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
         }))
         (button("", &address, None, language.say("Cancel", "Abbrechen")))
@@ -239,11 +240,12 @@ pub(crate) fn confirm_removal(language: Language, policy: &Policy, version: &str
     html! { div.rule { (note.banner()) } }
 }
 
-/// Renders the button that undoes enabling or disabling. Has no effect if the policy no longer matches `version`.
-pub(crate) fn undo(language: Language, name: &str, version: &str, action: &str, csrf: &str) -> Markup {
+/// Renders the button that undoes enabling or disabling a policy. The button has no effect if the policy no longer
+/// matches `version`.
+pub(crate) fn render_undo(language: Language, name: &str, version: &str, action: &str, csrf: &str) -> Markup {
     let address = url(name);
     let button = html! {
-        (hidden("seen", version))
+        (hidden_input("seen", version))
         button.button.bare name="action" value=(action) { (language.say("Undo", "Rückgängig")) }
     };
     Form { action: &address, csrf }.wrap("", &button)

@@ -117,7 +117,7 @@ pub(crate) const fn class_label(kind: ProviderClass, language: Language) -> &'st
 /// Name of the dropdown that represents a mail server's two mutually exclusive TLS settings.
 pub(crate) const ENCRYPTION: &str = "encryption";
 
-/// Returns the fields of the form: the class's settings, with [`ENCRYPTION`] instead of the TLS switches.
+/// Returns the fields of the form: the provider class's settings, with [`ENCRYPTION`] instead of the TLS switches.
 pub(crate) fn fields_of(kind: ProviderClass) -> impl Iterator<Item = Field> {
     let value_type = FieldType::Choice(&["starttls", "tls", "none"]);
     provider::fields(kind).iter().filter_map(move |field| match field.role {

@@ -18,7 +18,7 @@ use crate::admin::field_translations;
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Note, Tone, button, field, hidden};
+use crate::components::{Form, Note, Tone, button, field, hidden_input};
 use crate::layout::Section;
 
 /// The displayed value of a setting. Never contains a password.
@@ -36,7 +36,7 @@ pub(crate) struct FormValues {
     pub(crate) timeout: String,
     pub(crate) json: String,
     /// The JSON as it was when the form was opened, used to detect edits.
-    pub(crate) original: String,
+    pub(crate) original_name: String,
     /// The recipient of the test message.
     pub(crate) to: String,
 }
@@ -175,7 +175,7 @@ impl Provider<'_> {
             html! { @for setting in fields { (setting_field(language, self.kind, &setting, form.values.get(setting.key))) } }
         };
         let needs_password = form.values.values().any(|value| *value == Value::MustReenter);
-        // A browser cannot point out a required field in a collapsed section.
+        // A browser cannot show the validation message for a required field inside a collapsed section.
         let needs_advanced_secret = fields_of(self.kind)
             .any(|field| field.is_advanced && form.values.get(field.key) == Some(&Value::MustReenter));
         let timeout_help = language.say(
@@ -183,7 +183,7 @@ impl Provider<'_> {
             "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
         );
         html! {
-            (hidden("seen", &form.original))
+            (hidden_input("seen", &form.original_name))
             @if needs_password {
                 p.problem { (language.say("For security, enter the password again before you continue.",
                     "Geben Sie das Passwort aus Sicherheitsgründen erneut ein.")) }
@@ -199,7 +199,7 @@ impl Provider<'_> {
                 summary { (language.say("More settings", "Weitere Einstellungen")) }
                 div.settings {
                     @if has_timeout_setting(self.kind) {
-                        (hidden("timeout", &form.timeout))
+                        (hidden_input("timeout", &form.timeout))
                     } @else {
                         (field("timeout", language.say("Timeout (seconds)", "Timeout (Sekunden)"), timeout_help, None, &text("timeout", "text", &form.timeout)))
                     }
@@ -352,7 +352,7 @@ fn text_area(name: &str, value: &str, is_code: bool) -> Markup {
 }
 
 fn setting_field(language: Language, kind: ProviderClass, setting: &Field, value: Option<&Value>) -> Markup {
-    let (label, help) = field_translations::provider(language, kind, setting);
+    let (label, help) = field_translations::provider_field_texts(language, kind, setting);
     let name = setting.key;
     let displayed = match value {
         Some(Value::Text(text)) => text.as_str(),

@@ -1,7 +1,7 @@
 //! Converts provider settings between JSON and form fields.
 
 use serde_json::{Map, Value, json};
-use tessera_api_http::params::{Params, invalid};
+use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::decision::Refusal;
 use tessera_core::fields::ignored_settings::is_set;
 use tessera_core::fields::provider::{OAUTH_CLIENT_SECRET, OAUTH_URL};
@@ -59,7 +59,7 @@ impl Draft {
         };
         let mut form_values = form(kind, &without_passwords(&displayed));
         let pretty_json =
-            serde_json::from_str(submitted).map(|text: Value| pretty(&without_passwords(&text)));
+            serde_json::from_str(submitted).map(|text: Value| pretty_json(&without_passwords(&text)));
         form_values.json = pretty_json.unwrap_or_else(|_| redact_secret_lines(submitted));
         form_values.timeout = params.text("timeout").unwrap_or_default().to_owned();
         form_values.to = params.text("to").unwrap_or_default().to_owned();
@@ -68,8 +68,8 @@ impl Draft {
 
     /// Returns the submitted values without passwords, for redisplay. Later edits are compared against `stored`.
     pub(crate) fn redisplay(self, stored: &Value) -> FormValues {
-        let json = if self.is_raw_edit { self.values.json } else { pretty(stored) };
-        FormValues { json, original: stored.to_string(), ..self.values }
+        let json = if self.is_raw_edit { self.values.json } else { pretty_json(stored) };
+        FormValues { json, original_name: stored.to_string(), ..self.values }
     }
 }
 
@@ -90,18 +90,18 @@ pub(crate) fn form(kind: ProviderClass, config: &Value) -> FormValues {
     };
     FormValues {
         values: fields_of(kind).map(|field| (field.key, value(&field))).collect(),
-        json: pretty(config),
-        original: config.to_string(),
+        json: pretty_json(config),
+        original_name: config.to_string(),
         ..FormValues::default()
     }
 }
 
-/// Returns true for the client secret if OAuth is used, and for the password if not.
+/// Returns true if the login method needs this secret field: the client secret for OAuth, or the password otherwise.
 fn fits_login_method(secret: &Field, uses_oauth: bool) -> bool {
     (secret.key == OAUTH_CLIENT_SECRET.key) == uses_oauth
 }
 
-fn pretty(config: &Value) -> String {
+fn pretty_json(config: &Value) -> String {
     serde_json::to_string_pretty(config).unwrap_or_default()
 }
 
@@ -110,7 +110,7 @@ fn find<'c>(config: &'c Value, name: &str) -> Option<&'c Value> {
     name.split('.').try_fold(config, |parent, part| parent.get(part)).filter(|value| !value.is_null())
 }
 
-fn is_on(config: &Value, name: &str) -> bool {
+fn is_flag_enabled(config: &Value, name: &str) -> bool {
     match config.get(name) {
         Some(Value::Bool(on)) => *on,
         Some(Value::String(text)) => text.trim().eq_ignore_ascii_case("true"),
@@ -123,14 +123,14 @@ fn to_plain_text(value: &Value) -> String {
 }
 
 fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
-    let is_enabled = |role| is_on(config, key_of(kind, role));
+    let is_enabled = |role| is_flag_enabled(config, key_of(kind, role));
     match (field.value_type, find(config, field.key)) {
         _ if field.key == ENCRYPTION => match (is_enabled(Role::ImplicitTls), is_enabled(Role::StartTls)) {
             (true, _) => "tls".to_owned(),
             (false, true) => "starttls".to_owned(),
             (false, false) => "none".to_owned(),
         },
-        (FieldType::Switch, _) => is_on(config, field.key).to_string(),
+        (FieldType::Switch, _) => is_flag_enabled(config, field.key).to_string(),
         // HTTP methods and authentication schemes are case-insensitive.
         (FieldType::Choice(all), Some(value)) => {
             let value = to_plain_text(value);
@@ -144,7 +144,7 @@ fn text(kind: ProviderClass, config: &Value, field: &Field) -> String {
                 members.iter().map(|(name, value)| format!("{name}: {}", to_plain_text(value))).collect();
             lines.join("\n")
         }
-        (FieldType::Json, Some(value)) if !value.is_string() => pretty(value),
+        (FieldType::Json, Some(value)) if !value.is_string() => pretty_json(value),
         (_, Some(value)) => to_plain_text(value),
     }
 }
@@ -203,15 +203,15 @@ fn read(field: &Field, input: &str, before: Option<&Value>) -> Result<Option<Val
     }
     Ok(Some(match field.value_type {
         FieldType::Switch => Value::Bool(input == "true"),
-        FieldType::Number => {
-            Value::from(input.parse::<u16>().map_err(|_| invalid(field.key, "expected a whole number"))?)
-        }
+        FieldType::Number => Value::from(
+            input.parse::<u16>().map_err(|_| invalid_param(field.key, "expected a whole number"))?,
+        ),
         FieldType::Mapping => {
             let mut members = Map::new();
             for line in input.lines().filter(|line| !line.trim().is_empty()) {
                 let (name, value) = line
                     .split_once(':')
-                    .ok_or_else(|| invalid(field.key, "each line needs a name, a colon and a value"))?;
+                    .ok_or_else(|| invalid_param(field.key, "each line needs a name, a colon and a value"))?;
                 let (name, value) = (name.trim(), value.trim());
                 let existing = before
                     .and_then(|before| before.get(name))
@@ -222,7 +222,7 @@ fn read(field: &Field, input: &str, before: Option<&Value>) -> Result<Option<Val
         }
         FieldType::Json => serde_json::from_str(input).map_err(|error| {
             let (line, column) = (error.line(), error.column());
-            invalid(field.key, &format!("invalid JSON (line {line}, column {column})"))
+            invalid_param(field.key, &format!("invalid JSON (line {line}, column {column})"))
         })?,
         FieldType::Text | FieldType::Multiline | FieldType::Choice(_) | FieldType::Secret => {
             Value::from(input)
@@ -289,7 +289,7 @@ mod tests {
     use super::*;
 
     fn submit(kind: ProviderClass, original: &Value, fields: &[(&str, &str)]) -> Draft {
-        let config = pretty(original).replace('\n', "\r\n");
+        let config = pretty_json(original).replace('\n', "\r\n");
         let mut body = form_urlencoded::Serializer::new(String::new());
         body.append_pair("seen", &original.to_string());
         if fields.iter().all(|(name, _)| *name != "config") {

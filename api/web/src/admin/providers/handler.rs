@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::provider::{
     DelProvider, ListProviders, ListedProvider, ProviderChangeOutcome, ProviderParams, SetDefaultProvider,
@@ -28,8 +28,9 @@ const DEFAULT_TIMEOUT: &str = "5";
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Messages).await?;
-    let rows: Vec<Row> = call.run_as("system/getProvider", ListProviders).await?.iter().map(row).collect();
-    let page = ProvidersPage { rows: &rows, may_write: ctx.may("system/write") };
+    let rows: Vec<Row> =
+        call.run_as_action("system/getProvider", ListProviders).await?.iter().map(row).collect();
+    let page = ProvidersPage { rows: &rows, may_write: ctx.has_right("system/write") };
     let title = Section::Messages.name(ctx.language);
     Ok(ctx.page_with_flash(&call, title, &page.render(ctx.language)))
 }
@@ -37,7 +38,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 /// `ANY /manage/messages/{type}/{name}`.
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
-        AdminContext::open(&call, Section::Messages).await?.require("system/write")?;
+        AdminContext::open(&call, Section::Messages).await?.require_permission("system/write")?;
     }
     let (channel, name) = (channel(&call)?, call.path_param("name").to_owned());
     let all = list_providers(&call, channel).await?;
@@ -45,20 +46,22 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
     let missing = || Refusal::Other(format!("{} provider {name} not found", channel.name()));
     let stored = found.ok_or_else(missing)?;
-    let kind = kind(&stored).ok_or_else(|| invalid("class", "not supported by this version"))?;
-    ProviderContext { channel, kind, name, is_only, stored: Some(stored) }.respond(call).await
+    let kind = kind(&stored).ok_or_else(|| invalid_param("class", "not supported by this version"))?;
+    ProviderContext { channel, kind, name, is_only_provider: is_only, stored: Some(stored) }
+        .respond(call)
+        .await
 }
 
 /// `ANY /manage/messages/{type}/new`.
 pub(crate) async fn create(call: Call) -> Result<Reply, Failure> {
-    AdminContext::open(&call, Section::Messages).await?.require("system/write")?;
+    AdminContext::open(&call, Section::Messages).await?.require_permission("system/write")?;
     let channel = channel(&call)?;
     let all = classes(channel);
     let requested = call.params.text("kind").unwrap_or_default();
     let kind = all.iter().find(|kind| class_name(**kind) == requested).or(all.first());
-    let kind = *kind.ok_or_else(|| invalid("type", "no provider class supports this type"))?;
+    let kind = *kind.ok_or_else(|| invalid_param("type", "no provider class supports this type"))?;
     let name = call.params.text("name").unwrap_or_default().trim().to_owned();
-    ProviderContext { channel, kind, name, is_only: false, stored: None }.respond(call).await
+    ProviderContext { channel, kind, name, is_only_provider: false, stored: None }.respond(call).await
 }
 
 fn channel(call: &Call) -> Result<Channel, Refusal> {
@@ -66,11 +69,11 @@ fn channel(call: &Call) -> Result<Channel, Refusal> {
     Channel::ALL
         .into_iter()
         .find(|channel| channel.name() == code)
-        .ok_or_else(|| invalid("type", &format!("'{code}' is not one of sms, email, voice, push")))
+        .ok_or_else(|| invalid_param("type", &format!("'{code}' is not one of sms, email, voice, push")))
 }
 
 async fn list_providers(call: &Call, channel: Channel) -> Result<Vec<ListedProvider>, Failure> {
-    let mut all = call.run_as("system/getProvider", ListProviders).await?;
+    let mut all = call.run_as_action("system/getProvider", ListProviders).await?;
     all.retain(|provider| provider.channel == channel);
     Ok(all)
 }
@@ -109,8 +112,8 @@ struct ProviderContext {
     channel: Channel,
     kind: ProviderClass,
     name: String,
-    is_only: bool,
-    /// `None` for a new provider.
+    is_only_provider: bool,
+    /// The stored provider, or `None` for a new provider.
     stored: Option<ListedProvider>,
 }
 
@@ -122,7 +125,7 @@ enum ActionOutcome {
 
 impl ProviderContext {
     async fn respond(self, mut call: Call) -> Result<Reply, Failure> {
-        let Some(action) = call.params.owned("action") else {
+        let Some(action) = call.params.get_owned("action") else {
             return self.page(&call, self.form().as_ref(), None, None).await;
         };
         // If the form has no settings, the action applies to the stored provider.
@@ -185,36 +188,38 @@ impl ProviderContext {
                 if let Some(problem) = self.find_conflict(call).await? {
                     return Ok(ActionOutcome::Failed(problem));
                 }
-                call.run_as("system/setProvider", self.definition(call, draft)?).await?;
+                call.run_as_action("system/setProvider", self.definition(call, draft)?).await?;
                 Ok(redirect(if self.stored.is_some() { "save" } else { "create" }, &page))
             }
             ("test", draft) => {
-                let to = call.params.owned("to").filter(|to| !to.trim().is_empty());
+                let to = call.params.get_owned("to").filter(|to| !to.trim().is_empty());
                 let is_send_test = to.is_some();
                 let ProviderTest { problem, response } = match draft {
                     Some(draft) => {
-                        call.run_as(
+                        call.run_as_action(
                             "system/testProvider",
                             TestProviderDraft { provider: self.definition(call, draft)?, to },
                         )
                         .await?
                     }
                     None => {
-                        call.run_as("system/testProvider", TestProvider { params: self.params(), to }).await?
+                        call.run_as_action("system/testProvider", TestProvider { params: self.params(), to })
+                            .await?
                     }
                 };
                 Ok(ActionOutcome::Tested(TestResult { problem, server_response: response, is_send_test }))
             }
             ("default", _) => {
                 ensure_changed(
-                    call.run_as("system/setDefaultProvider", SetDefaultProvider(self.params())).await?,
+                    call.run_as_action("system/setDefaultProvider", SetDefaultProvider(self.params()))
+                        .await?,
                 )?;
                 Ok(redirect("default", &page))
             }
             ("remove", _) => {
                 let managed = call.params.take_secret("managed");
                 ensure_changed(
-                    call.run_as(
+                    call.run_as_action(
                         "system/delProvider",
                         DelProvider(ProviderParams { managed, ..self.params() }),
                     )
@@ -234,7 +239,7 @@ impl ProviderContext {
         Ok(SetProvider {
             params: self.params(),
             class: Some(class.to_owned()),
-            timeout: call.params.owned("timeout").or_else(|| Some(DEFAULT_TIMEOUT.to_owned())),
+            timeout: call.params.get_owned("timeout").or_else(|| Some(DEFAULT_TIMEOUT.to_owned())),
             config: Some(SecretText::new(draft.config.clone())),
             default: false,
         })
@@ -266,13 +271,13 @@ impl ProviderContext {
             name: &self.name,
             is_new: self.stored.is_none(),
             is_default: self.stored.as_ref().is_some_and(|stored| stored.view.is_default),
-            is_only_provider: self.is_only,
+            is_only_provider: self.is_only_provider,
             used_by: self.stored.as_ref().map_or(&[], |stored| &stored.used_by),
             form,
             problem,
             test_result,
             confirm_removal: call.params.text("ask") == Some("remove"),
-            may_write: ctx.may("system/write"),
+            may_write: ctx.has_right("system/write"),
             csrf: &ctx.csrf,
         };
         Ok(ctx.page_with_flash(call, page.title(ctx.language), &page.render(ctx.language)))

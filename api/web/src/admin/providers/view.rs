@@ -16,7 +16,7 @@ use crate::components::{Icon, button};
 pub(crate) struct Row {
     pub(crate) channel: Channel,
     pub(crate) name: String,
-    /// `None` if this version does not support the class.
+    /// The provider class, or `None` if this version does not support the class.
     pub(crate) kind: Option<ProviderClass>,
     pub(crate) location: String,
     pub(crate) is_default: bool,
@@ -86,7 +86,7 @@ fn item(language: Language, row: &Row) -> Markup {
                     @if !row.location.is_empty() { ", " (row.location) }
                 }
                 @for usage in &row.used_by {
-                    p.soft.small { (language.say("Policy ", "Richtlinie ")) (usage.policy) (condition(language, usage)) }
+                    p.soft.small { (language.say("Policy ", "Richtlinie ")) (usage.policy) (usage_condition_label(language, usage)) }
                 }
             }
             (row.usage_badge(language))
@@ -95,7 +95,7 @@ fn item(language: Language, row: &Row) -> Markup {
 }
 
 /// Describes when a policy falls back to this provider.
-fn condition(language: Language, usage: &ProviderUsage) -> String {
+fn usage_condition_label(language: Language, usage: &ProviderUsage) -> String {
     let text =
         |after| say!(language, ", if {after} cannot be reached", ", falls {after} nicht erreichbar ist");
     usage.predecessor.as_ref().map(text).unwrap_or_default()
@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn empty_channel_explains_its_purpose() {
+    fn channel_without_providers_shows_an_explanation() {
         let row = Row {
             channel: Channel::Sms,
             name: "gateway".to_owned(),

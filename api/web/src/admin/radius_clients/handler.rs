@@ -17,7 +17,7 @@ use crate::layout::Section;
 const PAGE: &str = Tab::Radius.url();
 
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
-    let Some(action) = call.params.owned("action") else {
+    let Some(action) = call.params.get_owned("action") else {
         return render_page(&call, TestResult::default(), None).await;
     };
     match run_action(&mut call, &action).await {
@@ -35,11 +35,11 @@ async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
         "create" | "edit" => {
             let (is_new, allows_unsigned) = (Some(action == "create"), Some(allows_unsigned));
             let form = read(&mut call.params)?;
-            // A password field hides whitespace that was pasted along with the secret.
+            // Trim the secret, because a password field hides any whitespace that was pasted along with it.
             let secret = form.secret.as_ref().map(|secret| secret.expose().trim().into());
             let records_accounting = Some(records_accounting);
             let request = SetRadiusClient { is_new, secret, allows_unsigned, records_accounting, ..form };
-            if let Some(secret) = call.run_as("system/setRadiusClient", request).await? {
+            if let Some(secret) = call.run_as_action("system/setRadiusClient", request).await? {
                 let ctx = AdminContext::open(call, Section::Settings).await?;
                 return Ok(ctx.page(
                     Tab::Radius.name(ctx.language),
@@ -48,10 +48,10 @@ async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
                 ));
             }
         }
-        "remove" => call.run_as("system/delRadiusClient", RemoveRadiusClient(name.clone())).await?,
+        "remove" => call.run_as_action("system/delRadiusClient", RemoveRadiusClient(name.clone())).await?,
         "try" => {
             let RadiusTestResult { reply, attributes, reason } = run_test(call).await?;
-            let user = call.params.owned("user").unwrap_or_default();
+            let user = call.params.get_owned("user").unwrap_or_default();
             return render_page(call, TestResult { user, nas_identifier, reply, attributes, reason }, None)
                 .await;
         }
@@ -75,17 +75,18 @@ fn read_form(params: &Params) -> RadiusClientRow {
 
 async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
-    let rows = call.run_as("system/getRadiusClients", ListRadiusClients).await?.into_iter().map(|client| {
-        RadiusClientRow {
-            name: client.name.to_string(),
-            addresses: client.addresses().join(", "),
-            realm: client.record.realm.as_ref().map(ToString::to_string).unwrap_or_default(),
-            certificate: client.certificate().unwrap_or_default().to_owned(),
-            allows_unsigned: client.record.allows_unsigned,
-            nas_identifier: client.options.nas_identifier.as_deref().unwrap_or_default().to_owned(),
-            records_accounting: client.options.records_accounting,
-        }
-    });
+    let rows =
+        call.run_as_action("system/getRadiusClients", ListRadiusClients).await?.into_iter().map(|client| {
+            RadiusClientRow {
+                name: client.name.to_string(),
+                addresses: client.addresses().join(", "),
+                realm: client.record.realm.as_ref().map(ToString::to_string).unwrap_or_default(),
+                certificate: client.certificate().unwrap_or_default().to_owned(),
+                allows_unsigned: client.record.allows_unsigned,
+                nas_identifier: client.options.nas_identifier.as_deref().unwrap_or_default().to_owned(),
+                records_accounting: client.options.records_accounting,
+            }
+        });
     let (clients, params, node) = (rows.collect::<Vec<_>>(), &call.params, &call.shared.node);
     let stored = clients.iter().find(|client| Some(client.name.as_str()) == params.text("about"));
     let selected = if params.has("action") { Some(read_form(params)) } else { stored.cloned() };
@@ -96,7 +97,7 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
         (Some("try"), Some(selected)) => Dialog::Test(selected.name, test_result),
         _ => Dialog::Closed,
     };
-    let dropped = call.shared.metrics.drops.recent(ctx.now).into_iter();
+    let dropped = call.shared.metrics.drop_tracker.recent(ctx.now).into_iter();
     let page = RadiusClientsPage {
         clients,
         realms: node.configuration().realms.keys().map(ToString::to_string).collect(),
@@ -107,7 +108,7 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
             .collect(),
         dialog,
         problem,
-        may_write: ctx.may("system/write"),
+        may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(call, Tab::Radius.name(ctx.language), &page.render(ctx.language)))

@@ -8,7 +8,7 @@ use tessera_api_http::say;
 use crate::admin::settings::view::Tab;
 use crate::components::form::{checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
+use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
 
 const PAGE: &str = Tab::Radius.url();
 
@@ -75,7 +75,7 @@ impl RadiusClientsPage<'_> {
                 @for (reason, from, when) in &self.dropped {
                     p.problem {
                         (say!(language, "{node} dropped a packet from {from}", "{node} hat ein Paket von {from} verworfen"))
-                        " (" (when.long(language)) "): " (reason.message(language)) "."
+                        " (" (when.render_long(language)) "): " (reason.message(language)) "."
                     }
                 }
                 @if !self.clients.is_empty() {
@@ -147,7 +147,7 @@ impl RadiusClientsPage<'_> {
                     "Requests from this client will be ignored, so users can no longer log in through it.",
                     "Anfragen dieses Clients werden dann ignoriert. Anmeldungen über ihn sind nicht mehr möglich.",
                 );
-                let fields = html! { p.soft { (warning) } (hidden("name", name)) };
+                let fields = html! { p.soft { (warning) } (hidden_input("name", name)) };
                 (
                     say!(language, "Remove {name}?", "{name} entfernen?"),
                     fields,
@@ -185,7 +185,7 @@ impl RadiusClientsPage<'_> {
             @if is_new {
                 (text_field("name", &client.name, "Name", language.say("Shown in the audit log.", "Erscheint im Audit-Log.")))
             } @else {
-                (hidden("name", &client.name))
+                (hidden_input("name", &client.name))
             }
             (text_field("address", &client.addresses, language.say("Addresses", "Adressen"),
                 language.say("Source IP addresses or networks, such as 192.0.2.10, 10.1.0.0/16", "IP-Adressen oder Netze des Clients, etwa 192.0.2.10, 10.1.0.0/16")))
@@ -217,8 +217,8 @@ impl TestResult {
                     @for [name, value] in &self.attributes { p.code { (name) " = " (value) } }
                 }
             }
-            (hidden("name", name))
-            @if let Some([_, state]) = state { (hidden("state", state)) }
+            (hidden_input("name", name))
+            @if let Some([_, state]) = state { (hidden_input("state", state)) }
             (text_field("user", &self.user, "User-Name", ""))
             (field("pass", label, language.say("This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
                 "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch."), None, &password("pass")))

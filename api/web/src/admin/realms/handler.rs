@@ -15,68 +15,68 @@ use super::view::{Member, RealmPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::fields;
-use crate::admin::resolvers::handler::{other_resolvers, refusal, set_realm};
+use crate::admin::resolvers::handler::{extract_refusal, other_resolvers, set_realm};
 use crate::admin::resolvers::view::{ResolverType, realm_url};
 use crate::layout::Section;
 
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let name = RealmName::normalized(call.path_param("name"));
     let ctx = AdminContext::open(&call, Section::Resolvers).await?;
-    let overview = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
+    let overview = call.run_as_action("system/getResolvers", GetResolverOverview::default()).await?;
     let realm = overview.realms.iter().find(|realm| realm.name == name);
     let realm = realm.ok_or_else(|| Refusal::Other(format!("realm {name} not found")))?;
     let problem = match call.params.text("action") {
         None => None,
         Some(action) => match run_action(&call, action, realm, &overview).await {
             Ok(reply) => return Ok(reply),
-            Err(failure) => Some(refusal(failure)?.to_string()),
+            Err(failure) => Some(extract_refusal(failure)?.to_string()),
         },
     };
     let removal = match call.params.text("ask") {
         Some("remove") if problem.is_none() => Some(count_tokens(&call, &ctx, &name).await?),
         _ => None,
     };
-    let members: Vec<Member> = realm.resolvers.iter().map(|spec| member(spec, &overview)).collect();
+    let members: Vec<Member> = realm.resolvers.iter().map(|spec| to_realm_member(spec, &overview)).collect();
     let member_names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
     let page = RealmPage {
         name: name.as_str(),
         aliases: &realm.aliases,
         members: &members,
-        others: &other_resolvers(&overview, &member_names),
+        other_realms: &other_resolvers(&overview, &member_names),
         is_default: realm.default,
-        is_admin: realm.admin,
-        removal,
+        is_admin_realm: realm.admin,
+        delete_confirmation: removal,
         problem: problem.as_deref(),
-        may_change: ctx.may("system/write"),
-        may_list_users: ctx.may("admin/userlist"),
+        may_change: ctx.has_right("system/write"),
+        may_list_users: ctx.has_right("admin/userlist"),
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(&call, name.as_str(), &page.render(ctx.language)))
 }
 
-fn member(spec: &ResolverSpec, overview: &ResolverOverview) -> Member {
+fn to_realm_member(spec: &ResolverSpec, overview: &ResolverOverview) -> Member {
     let view = overview.resolvers.iter().map(|(view, _)| view).find(|view| view.spec == *spec);
     Member {
         name: name_of(spec).to_owned(),
         kind: view.map_or(ResolverType::Directory, fields::kind),
-        is_reachable: view.is_some() && !overview.unavailable.contains_key(spec),
+        is_reachable: view.is_some() && !overview.unavailable_resolvers.contains_key(spec),
     }
 }
 
 /// Counts the realm's tokens, if the administrator may view them.
 async fn count_tokens(call: &Call, ctx: &AdminContext, realm: &RealmName) -> Result<Option<u64>, Failure> {
-    if !ctx.rights.has_in_realms("admin/show", std::slice::from_ref(realm)) {
+    if !ctx.rights.has_right_in_realms("admin/show", std::slice::from_ref(realm)) {
         return Ok(None);
     }
     let show = ShowTokens {
         view_realm: Some(realm.to_string()),
         page: Some("1".to_owned()),
         page_size: Some("1".to_owned()),
-        allow_past_end: true,
+        allow_page_past_end: true,
         strict: true,
         ..ShowTokens::default()
     };
-    Ok(Some(call.run_as("admin/show", show).await?.tokens))
+    Ok(Some(call.run_as_action("admin/show", show).await?.tokens))
 }
 
 async fn run_action(
@@ -88,23 +88,24 @@ async fn run_action(
     let (name, page_url) = (&realm.name, realm_url(realm.name.as_str()));
     let flash_action = match action {
         "remove" => {
-            call.run_as("system/delRealm", DelRealm { realm: Some(name.to_string()) }).await?;
+            call.run_as_action("system/delRealm", DelRealm { realm: Some(name.to_string()) }).await?;
             return Ok(Flash { action: "remove", subject: name.as_str(), count: 1 }
                 .redirect_to(call, "/manage/stores"));
         }
         "default" => {
-            call.run_as("system/setDefaultRealm", SetDefaultRealm { realm: Some(name.to_string()) }).await?;
+            call.run_as_action("system/setDefaultRealm", SetDefaultRealm { realm: Some(name.to_string()) })
+                .await?;
             "default"
         }
         "no-default" => {
-            call.run_as("system/setDefaultRealm", SetDefaultRealm::default()).await?;
+            call.run_as_action("system/setDefaultRealm", SetDefaultRealm::default()).await?;
             "no-default"
         }
         "add-alias" | "remove-alias" => {
-            let alias = vec![call.params.owned("alias").unwrap_or_default()];
+            let alias = vec![call.params.get_owned("alias").unwrap_or_default()];
             let (add, remove) = if action == "add-alias" { (alias, Vec::new()) } else { (Vec::new(), alias) };
             let request = ChangeRealmAliases { realm: Some(name.to_string()), add, remove };
-            call.run_as("system/changeRealmAliases", request).await?;
+            call.run_as_action("system/changeRealmAliases", request).await?;
             "save"
         }
         _ => {

@@ -8,7 +8,7 @@ use tessera_core::user::RealmName;
 use crate::admin::resolvers::view::{
     ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
 };
-use crate::components::form::{dropdown, hidden, url_encode};
+use crate::components::form::{dropdown, hidden_input, url_encode};
 use crate::components::{Form, Icon, Note, Tone, button};
 
 #[derive(Clone, Debug)]
@@ -25,11 +25,11 @@ pub(crate) struct RealmPage<'a> {
     /// The realm's resolvers, in lookup order.
     pub(crate) members: &'a [Member],
     /// Resolvers that are not in the realm.
-    pub(crate) others: &'a [String],
+    pub(crate) other_realms: &'a [String],
     pub(crate) is_default: bool,
-    pub(crate) is_admin: bool,
+    pub(crate) is_admin_realm: bool,
     /// `Some` if the delete confirmation is shown. Holds the token count if the administrator may view it.
-    pub(crate) removal: Option<Option<u64>>,
+    pub(crate) delete_confirmation: Option<Option<u64>>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_change: bool,
     pub(crate) may_list_users: bool,
@@ -50,22 +50,22 @@ impl RealmPage<'_> {
             div.work.person {
                 div.head {
                     div.named { (breadcrumb_nav(language)) h1 { (self.name) } }
-                    @if self.removal.is_none() { (self.buttons(language)) }
+                    @if self.delete_confirmation.is_none() { (self.render_buttons(language)) }
                 }
                 p.soft { (self.description(language)) }
                 @if let Some(problem) = self.problem {
                     (Note { tone: Tone::Error, title: language.say("The action failed", "Aktion fehlgeschlagen"), text: problem, buttons: None }.inline())
                 }
-                @if let Some(tokens) = self.removal { (self.render_dialog(language, tokens)) } @else {
+                @if let Some(tokens) = self.delete_confirmation { (self.render_dialog(language, tokens)) } @else {
                     (self.resolver_list(language))
-                    @if !self.is_admin { (self.alias_list(language)) }
+                    @if !self.is_admin_realm { (self.alias_list(language)) }
                 }
             }
         }
     }
 
     const fn description(&self, language: Language) -> &'static str {
-        if self.is_admin {
+        if self.is_admin_realm {
             language.say(
                 "All users in these resolvers are administrators. Policies define their permissions.",
                 "Alle Benutzer dieser Resolver sind Administratoren. Richtlinien regeln ihre Berechtigungen.",
@@ -83,12 +83,12 @@ impl RealmPage<'_> {
         }
     }
 
-    fn buttons(&self, language: Language) -> Markup {
+    fn render_buttons(&self, language: Language) -> Markup {
         let page_url = realm_url(self.name);
         let users = format!("/manage/users?realm={}", url_encode(self.name));
         html! {
             @if self.may_list_users { (button("", &users, Some(Icon::People), language.say("Users", "Benutzer"))) }
-            @if self.may_change && !self.is_admin {
+            @if self.may_change && !self.is_admin_realm {
                 @if self.is_default { (self.action_button("", "no-default", language.say("Unset as default", "Standard aufheben"))) }
                 @else { (self.action_button("", "default", language.say("Make default", "Zum Standard machen"))) }
                 (button("stop", &format!("{page_url}?ask=remove"), None, language.say("Delete…", "Löschen…")))
@@ -101,14 +101,14 @@ impl RealmPage<'_> {
             section {
                 div.head { h2 { (language.say("Resolvers, in lookup order", "Reihenfolge der Resolver")) } }
                 ol.card.items.stores.members {
-                    @for (index, member) in self.members.iter().enumerate() { (self.member(language, index, member)) }
+                    @for (index, member) in self.members.iter().enumerate() { (self.render_member(language, index, member)) }
                 }
-                @if self.may_change && !self.others.is_empty() { (self.add_form(language)) }
+                @if self.may_change && !self.other_realms.is_empty() { (self.add_form(language)) }
             }
         }
     }
 
-    fn member(&self, language: Language, index: usize, member: &Member) -> Markup {
+    fn render_member(&self, language: Language, index: usize, member: &Member) -> Markup {
         let name = member.name.as_str();
         let up = say!(language, "Move {name} up", "{name} nach oben");
         html! {
@@ -121,7 +121,7 @@ impl RealmPage<'_> {
                 (reachability_badge(language, member.is_reachable))
                 @if self.may_change && self.members.len() > 1 {
                     (self.form("buttons", &html! {
-                        (hidden("store", name))
+                        (hidden_input("store", name))
                         @if index > 0 { button.button.round name="action" value="up" aria-label=(up) title=(up) { (Icon::Up) } }
                         button.button name="action" value="out" { (language.say("Remove", "Entfernen")) }
                     }))
@@ -132,7 +132,7 @@ impl RealmPage<'_> {
 
     fn add_form(&self, language: Language) -> Markup {
         let options: Vec<(&str, &str)> =
-            self.others.iter().map(|name| (name.as_str(), name.as_str())).collect();
+            self.other_realms.iter().map(|name| (name.as_str(), name.as_str())).collect();
         self.form(
             "addition",
             &html! {
@@ -173,7 +173,7 @@ impl RealmPage<'_> {
                 span { (alias) }
                 @if self.may_change {
                     (self.form("", &html! {
-                        (hidden("alias", alias))
+                        (hidden_input("alias", alias))
                         button.button name="action" value="remove-alias" aria-label=(label) { (language.say("Remove", "Entfernen")) }
                     }))
                 }

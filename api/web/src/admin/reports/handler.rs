@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::reporting::trend::{TrendPeriod, delete_old, trends};
+use tessera_api_ops::reporting::trend::{TrendPeriod, delete_old_reports, trends};
 use tessera_core::decide::reports::count_history::ReportedStatuses;
 use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
@@ -30,16 +30,16 @@ const ALL_REALMS: &str = "*";
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("reporting/delete_before");
-    let problem = match call.params.owned("action").as_deref() {
+    let problem = match call.params.get_owned("action").as_deref() {
         None => None,
-        Some("forget") => match delete_old(&call).await {
+        Some("forget") => match delete_old_reports(&call).await {
             Ok((date, _)) => {
                 return Ok(Flash { action: "forget", subject: &date, count: 1 }.redirect_to(&call, PAGE));
             }
             Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => Some(message(&refusal)),
             Err(other) => return Err(other),
         },
-        Some(other) => return Err(invalid("action", &format!("unknown action '{other}'")).into()),
+        Some(other) => return Err(invalid_param("action", &format!("unknown action '{other}'")).into()),
     };
     let ctx = AdminContext::open(&call, Section::Settings).await?;
     let (rows, all) = current_counts(&call, &ctx).await?.unzip();
@@ -48,22 +48,22 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Ok(period) => (period, None),
         Err(refusal) => (TrendPeriod::last_30_days(ctx.now), Some(message(&refusal))),
     };
-    let history = match ctx.may("reporting.access/period") {
+    let history = match ctx.has_right("reporting.access/period") {
         true => Some(TrendData::find(&call, &ctx, period).await?),
         false => None,
     };
     if rows.is_none() && history.is_none() {
-        ctx.require("monitoring/tokens")?;
+        ctx.require_permission("monitoring/tokens")?;
     }
     let cutoff = iso_date(UnixMillis(ctx.now.0.saturating_sub(DEFAULT_RETENTION_DAYS * DAY_MS)));
     let purge_before =
-        Some(cutoff.as_str()).filter(|_| has_dialog && ctx.may("reporting.access/delete_before"));
+        Some(cutoff.as_str()).filter(|_| has_dialog && ctx.has_right("reporting.access/delete_before"));
     let history = history.as_ref().map(|history| history.to_view(&ctx, purge_before));
     let problem = problem.or(period_error);
     let page = Reports {
         today: rows.as_deref(),
         totals: all.unwrap_or_default(),
-        may_count_users: ctx.may("monitoring/userinfo"),
+        may_count_users: ctx.has_right("monitoring/userinfo"),
         history: history.as_ref(),
         problem: problem.as_deref(),
         csrf: &ctx.csrf,
@@ -75,24 +75,24 @@ fn name(realm: &RealmName) -> String {
     if realm.as_str() == NO_REALM { String::new() } else { realm.to_string() }
 }
 
-/// Returns the counts per realm and in total, or `None` without permission to view them.
+/// Returns the counts per realm and in total, or `None` if the caller may not view them.
 async fn current_counts(
     call: &Call,
     ctx: &AdminContext,
 ) -> Result<Option<(Vec<(String, RealmCounts)>, RealmCounts)>, Failure> {
-    if !ctx.may("monitoring/tokens") {
+    if !ctx.has_right("monitoring/tokens") {
         return Ok(None);
     }
     let (realms, status) = (ALL_REALMS.to_owned(), "active,assigned".to_owned());
-    let found = call.run_as("monitoring/tokens", CountTokens { realms, status }).await?;
+    let found = call.run_as_action("monitoring/tokens", CountTokens { realms, status }).await?;
     let mut all = realm_counts(&found.summary);
     let mut rows: Vec<(String, RealmCounts)> =
         found.realms.iter().map(|(realm, counts)| (name(realm), realm_counts(counts))).collect();
-    if call.params.text("people") == Some("yes") && ctx.may("monitoring/userinfo") {
+    if call.params.text("people") == Some("yes") && ctx.has_right("monitoring/userinfo") {
         // A resolver can be in several realms. Count its users only once.
         let mut per_resolver = BTreeMap::new();
         for (realm, resolvers) in
-            call.run_as("monitoring/userinfo", CountUsers { realms: ALL_REALMS.to_owned() }).await?
+            call.run_as_action("monitoring/userinfo", CountUsers { realms: ALL_REALMS.to_owned() }).await?
         {
             if let Some((_, numbers)) = rows.iter_mut().find(|(name, _)| *name == realm.as_str()) {
                 numbers.users = Some(resolvers.values().sum());
@@ -111,7 +111,7 @@ fn realm_counts(counts: &Counts) -> RealmCounts {
         tokens: count("total"),
         enabled: count("active"),
         assigned: count("assigned"),
-        owners: count("total users"),
+        owner_count: count("total users"),
         users: None,
     }
 }
@@ -123,17 +123,20 @@ struct TrendData {
     days: u64,
     step_starts: Vec<Timestamp>,
     trends: Vec<TrendChart>,
-    is_recorded: bool,
+    reporting_enabled: bool,
 }
 
 impl TrendData {
     async fn find(call: &Call, ctx: &AdminContext, period: TrendPeriod) -> Result<Self, Failure> {
         let status = call.params.text("status").and_then(TokenStatus::parse).unwrap_or(TokenStatus::TOTAL);
         let found = trends(call, status, period).await?;
-        let is_recorded = match ctx.may("system/read") {
+        let is_recorded = match ctx.has_right("system/read") {
             true => {
                 let reported = call
-                    .run_as("system/getReportedStatuses", ReportedStatuses { realms: ALL_REALMS.to_owned() })
+                    .run_as_action(
+                        "system/getReportedStatuses",
+                        ReportedStatuses { realms: ALL_REALMS.to_owned() },
+                    )
                     .await?;
                 reported.iter().any(|(_, statuses)| !statuses.is_empty())
             }
@@ -142,8 +145,8 @@ impl TrendData {
         let realm_trends = found.into_iter().map(|(realm, trend)| TrendChart {
             realm: name(&realm),
             steps: trend.steps,
-            highest: trend.highest.map(|(count, at)| (count, at.map(|at| date(ctx.now, at)))),
-            all_time_peak: trend.all_time,
+            highest: trend.period_peak.map(|(count, at)| (count, at.map(|at| date(ctx.now, at)))),
+            all_time_peak: trend.all_time_peak,
         });
         Ok(Self {
             from: iso_date(period.from),
@@ -152,7 +155,7 @@ impl TrendData {
             days: period.days,
             step_starts: period.start_times().map(|at| date(ctx.now, at)).collect(),
             trends: realm_trends.collect(),
-            is_recorded,
+            reporting_enabled: is_recorded,
         })
     }
 
@@ -164,9 +167,9 @@ impl TrendData {
             days: self.days,
             step_starts: &self.step_starts,
             trends: &self.trends,
-            is_recorded: self.is_recorded,
-            may_export: ctx.may("reporting.access/show"),
-            may_purge: ctx.may("reporting.access/delete_before"),
+            is_recorded: self.reporting_enabled,
+            may_export: ctx.has_right("reporting.access/show"),
+            may_purge: ctx.has_right("reporting.access/delete_before"),
             purge_before,
         }
     }

@@ -13,18 +13,19 @@ pub(crate) struct RealmCounts {
     pub(crate) tokens: u64,
     pub(crate) enabled: u64,
     pub(crate) assigned: u64,
-    pub(crate) owners: u64,
+    pub(crate) owner_count: u64,
     /// Number of users in the resolvers, or `None` if not counted.
     pub(crate) users: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct TrendChart {
-    /// Empty for tokens without a realm.
+    /// The realm name; empty for tokens without a realm.
     pub(crate) realm: String,
     /// The peak count in each interval; `None` where there is no data.
     pub(crate) steps: Vec<Option<u64>>,
-    /// The period's peak and when it was reached (`None` if before the period).
+    /// The highest count in the period and the time it was reached. The time is `None` if that was before the period
+    /// began.
     pub(crate) highest: Option<(u64, Option<Timestamp>)>,
     pub(crate) all_time_peak: Option<u64>,
 }
@@ -100,7 +101,7 @@ impl Reports<'_> {
     fn current_counts_section(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
         let has_user_counts = self.totals.users.is_some();
         let line = |name: &str, counts: &RealmCounts| {
-            let RealmCounts { tokens, enabled, assigned, owners, users } = *counts;
+            let RealmCounts { tokens, enabled, assigned, owner_count: owners, users } = *counts;
             let (disabled, unassigned) = (tokens.saturating_sub(enabled), tokens.saturating_sub(assigned));
             html! {
                 tr {
@@ -203,7 +204,7 @@ impl TrendSection<'_> {
                                 td.end { b { (number(language, trend.highest.as_ref().map(|(count, _)| *count))) } }
                                 td.soft {
                                     @match &trend.highest {
-                                        Some((_, Some(when))) => (when.short(language)),
+                                        Some((_, Some(when))) => (when.render_short(language)),
                                         Some((_, None)) => (language.say("earlier", "vorher")),
                                         None => "–",
                                     }
@@ -241,7 +242,7 @@ impl TrendSection<'_> {
                         tbody {
                             @for (index, begin) in self.step_starts.iter().enumerate() {
                                 tr {
-                                    th scope="row" { (begin.short(language)) }
+                                    th scope="row" { (begin.render_short(language)) }
                                     @for trend in &visible { td.end { (number(language, trend.steps.get(index).copied().flatten())) } }
                                 }
                             }
@@ -290,7 +291,7 @@ fn purge_dialog(language: Language, day: &str, csrf: &str) -> Markup {
 }
 
 /// Chart height in SVG user units.
-const HEIGHT: u64 = 100;
+const CHART_HEIGHT: u64 = 100;
 
 /// Renders a step chart. `y_max` is the maximum across all charts, so that they share one scale.
 fn chart(language: Language, steps: &[Option<u64>], y_max: u64) -> Markup {
@@ -298,7 +299,7 @@ fn chart(language: Language, steps: &[Option<u64>], y_max: u64) -> Markup {
     let mut has_previous = false;
     for (index, count) in steps.iter().enumerate() {
         if let Some(count) = count {
-            let height = HEIGHT - (count.saturating_mul(HEIGHT) / y_max.max(1)).min(HEIGHT);
+            let height = CHART_HEIGHT - (count.saturating_mul(CHART_HEIGHT) / y_max.max(1)).min(CHART_HEIGHT);
             let begin = if has_previous { format!("V{height}") } else { format!("M{index} {height}") };
             path += &format!("{begin}H{}", index + 1);
         }
@@ -307,7 +308,7 @@ fn chart(language: Language, steps: &[Option<u64>], y_max: u64) -> Markup {
     let [first, last] = [steps.iter().flatten().next(), steps.iter().flatten().next_back()]
         .map(|count| number(language, count.copied()));
     html! {
-        svg.chart viewBox={ "0 -4 " (steps.len().max(1)) " " (HEIGHT + 8) } preserveAspectRatio="none" role="img"
+        svg.chart viewBox={ "0 -4 " (steps.len().max(1)) " " (CHART_HEIGHT + 8) } preserveAspectRatio="none" role="img"
             aria-label=(say!(language, "from {first} to {last}", "von {first} auf {last}")) {
             path d=(path) vector-effect="non-scaling-stroke" {}
         }
@@ -329,7 +330,7 @@ mod tests {
     #[test]
     fn hides_sections_without_permission() {
         let page = |today| {
-            let all = RealmCounts { tokens: 3, enabled: 2, assigned: 1, owners: 1, users: None };
+            let all = RealmCounts { tokens: 3, enabled: 2, assigned: 1, owner_count: 1, users: None };
             Reports { today, totals: all, may_count_users: false, history: None, problem: None, csrf: "" }
                 .render(Language::English)
                 .into_string()

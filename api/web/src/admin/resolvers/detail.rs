@@ -41,7 +41,7 @@ pub(crate) struct ResolverPage<'a> {
     pub(crate) is_reachable: bool,
     pub(crate) may_change: bool,
     /// Resolvers to which the administrator may move tokens.
-    pub(crate) targets: &'a [String],
+    pub(crate) migration_targets: &'a [String],
     pub(crate) dialog: Dialog,
     pub(crate) csrf: &'a str,
 }
@@ -52,7 +52,7 @@ impl ResolverPage<'_> {
             div.work.person {
                 div.head {
                     div.named { (breadcrumb_nav(language)) h1 { (self.name) } }
-                    @if self.may_change && self.dialog == Dialog::Closed && self.kind != ResolverType::Administrators { (self.buttons(language)) }
+                    @if self.may_change && self.dialog == Dialog::Closed && self.kind != ResolverType::Administrators { (self.render_buttons(language)) }
                 }
                 p.soft {
                     (self.kind.name(language)) " · "
@@ -71,12 +71,12 @@ impl ResolverPage<'_> {
         }
     }
 
-    fn buttons(&self, language: Language) -> Markup {
+    fn render_buttons(&self, language: Language) -> Markup {
         let page_url = resolver_url(self.name);
         let copy = format!("/manage/stores/new?from={}", form::url_encode(self.name));
         html! {
             @if self.kind != ResolverType::Imported { (button("", &copy, None, language.say("Duplicate", "Duplizieren"))) }
-            @if !self.targets.is_empty() {
+            @if !self.migration_targets.is_empty() {
                 (button("", &format!("{page_url}?ask=move"), Some(Icon::Swap), language.say("Move tokens…", "Token verschieben…")))
             }
             (button("stop", &format!("{page_url}?ask=remove"), None, language.say("Delete…", "Löschen…")))
@@ -88,13 +88,13 @@ impl ResolverPage<'_> {
         Form { action: &resolver_url(self.name), csrf: self.csrf }.wrap("card question boxed", &body)
     }
 
-    fn cancel(&self, language: Language) -> Markup {
+    fn cancel_button(&self, language: Language) -> Markup {
         button("", &resolver_url(self.name), None, language.say("Cancel", "Abbrechen"))
     }
 
     fn move_dialog(&self, language: Language) -> Markup {
         let options: Vec<(&str, &str)> =
-            self.targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
+            self.migration_targets.iter().map(|name| (name.as_str(), name.as_str())).collect();
         let label = language.say("Target resolver", "Ziel-Resolver");
         self.render_dialog(
             language.say("Move tokens to another resolver", "Token zu einem anderen Resolver verschieben"),
@@ -107,7 +107,7 @@ impl ResolverPage<'_> {
                 (field("to", label, "", None, &dropdown("to", &options, "")))
                 div.buttons {
                     button.button.main name="action" value="move" { (language.say("Move tokens", "Token verschieben")) }
-                    (self.cancel(language))
+                    (self.cancel_button(language))
                 }
             },
         )
@@ -120,7 +120,7 @@ impl ResolverPage<'_> {
                 div.card.question.boxed {
                     h2 { (say!(language, "{name} is still in use", "{name} wird noch verwendet")) }
                     p { (language.say("Remove it from these realms first: ", "Entfernen Sie den Resolver zuerst aus diesen Realms: ")) (links(self.realms, realm_url)) }
-                    div.buttons { (self.cancel(language)) }
+                    div.buttons { (self.cancel_button(language)) }
                 }
             };
         }
@@ -141,7 +141,7 @@ impl ResolverPage<'_> {
             &html! {
                 div.buttons {
                     button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
-                    (self.cancel(language))
+                    (self.cancel_button(language))
                 }
             },
         )
@@ -161,7 +161,7 @@ pub(crate) fn new(language: Language, kind: ResolverType, form: &Markup) -> Mark
 }
 
 /// Reports that a resolver was saved but could not be added to the realm.
-pub(crate) fn saved_without_realm(language: Language, name: &str, problem: &Markup) -> Markup {
+pub(crate) fn realm_assignment_failed_notice(language: Language, name: &str, problem: &Markup) -> Markup {
     html! {
         div.work.person {
             h1 { (say!(language, "{name} was saved but not added to a realm", "{name} ist gespeichert, aber in keinem Realm")) }

@@ -14,13 +14,14 @@ pub(crate) enum FormOutcome {
     Form(Markup),
 }
 
-/// Reports that the resolver was saved but not added to the realm, usually because another resolver there is down.
-pub(crate) fn saved_without_realm(ctx: &AdminContext, name: &str, refusal: &Refusal) -> Reply {
+/// Reports that the resolver was saved but not added to the realm, usually because another resolver in that realm is
+/// down.
+pub(crate) fn saved_without_realm_reply(ctx: &AdminContext, name: &str, refusal: &Refusal) -> Reply {
     let problem = TestResult::from(refusal).render(ctx.language);
     let title = say!(
         ctx.language,
         "{name} was saved but not added to a realm",
         "{name} ist gespeichert, aber in keinem Realm"
     );
-    ctx.page(&title, &detail::saved_without_realm(ctx.language, name, &problem), None)
+    ctx.page(&title, &detail::realm_assignment_failed_notice(ctx.language, name, &problem), None)
 }

@@ -2,7 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::users::realm::{GetRealms, RealmView, SetRealm};
 use tessera_core::decide::users::resolver::ResolverView;
@@ -22,9 +22,9 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         return match create_realm(&call).await {
             Ok(reply) => Ok(reply),
             Err(failure) => {
-                let problem = refusal(failure)?.to_string();
+                let problem = extract_refusal(failure)?.to_string();
                 let submitted = NewRealm {
-                    name: call.params.owned("realm").unwrap_or_default(),
+                    name: call.params.get_owned("realm").unwrap_or_default(),
                     resolvers: call.params.list("stores"),
                     problem: Some(problem),
                 };
@@ -38,15 +38,15 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 async fn render_page(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Resolvers).await?;
-    let overview = call.run_as("system/getResolvers", GetResolverOverview::default()).await?;
+    let overview = call.run_as_action("system/getResolvers", GetResolverOverview::default()).await?;
     let resolvers: Vec<ResolverRow> =
         overview.resolvers.iter().map(|(view, realms)| resolver_row(view, realms, &overview)).collect();
     let realms: Vec<Realm> = overview.realms.iter().map(realm_row).collect();
     let page = ResolversPage {
         resolvers: &resolvers,
         realms: &realms,
-        may_change: ctx.may("system/write"),
-        kinds: &kinds(&ctx),
+        may_change: ctx.has_right("system/write"),
+        kinds: &available_resolver_types(&ctx),
         new_realm: new_realm.as_ref(),
         csrf: &ctx.csrf,
     };
@@ -55,8 +55,8 @@ async fn render_page(call: &Call, new_realm: Option<NewRealm>) -> Result<Reply, 
 }
 
 /// Returns the resolver types that the administrator may add.
-pub(super) fn kinds(ctx: &AdminContext) -> Vec<ResolverType> {
-    let may_import = ctx.may("tools/import_users");
+pub(super) fn available_resolver_types(ctx: &AdminContext) -> Vec<ResolverType> {
+    let may_import = ctx.has_right("tools/import_users");
     ResolverType::CREATABLE.into_iter().filter(|kind| may_import || *kind != ResolverType::Imported).collect()
 }
 
@@ -66,7 +66,7 @@ fn resolver_row(view: &ResolverView, realms: &[RealmName], overview: &ResolverOv
         kind: fields::kind(view),
         location: fields::location(view),
         realms: realms.iter().map(ToString::to_string).collect(),
-        is_reachable: !overview.unavailable.contains_key(&view.spec),
+        is_reachable: !overview.unavailable_resolvers.contains_key(&view.spec),
     }
 }
 
@@ -82,13 +82,14 @@ fn realm_row(view: &RealmView) -> Realm {
 async fn create_realm(call: &Call) -> Result<Reply, Failure> {
     let name = new_realm_name(call, "realm").await?;
     let chosen = call.params.list("stores");
-    let all =
-        call.run_as("system/getResolvers", GetResolverOverview { probe_only: Some(String::new()) }).await?;
+    let all = call
+        .run_as_action("system/getResolvers", GetResolverOverview { probe_only: Some(String::new()) })
+        .await?;
     let views = all.resolvers.iter().map(|(view, _)| view);
     let specs: Vec<&ResolverSpec> =
         views.filter(|view| chosen.contains(&view.name)).map(|view| &view.spec).collect();
     if specs.is_empty() {
-        return Err(invalid("stores", "choose at least one resolver").into());
+        return Err(invalid_param("stores", "choose at least one resolver").into());
     }
     set_realm(call, &name, &specs).await?;
     Ok(Flash { action: "create", subject: name.as_str(), count: 1 }.redirect_to(call, "/manage/stores"))
@@ -97,21 +98,23 @@ async fn create_realm(call: &Call) -> Result<Reply, Failure> {
 /// Parses a realm name and checks that it is unused, because `SetRealm` would overwrite an existing realm.
 pub(super) async fn new_realm_name(call: &Call, parameter: &str) -> Result<RealmName, Failure> {
     let submitted = call.params.text(parameter).unwrap_or_default();
-    let name = RealmName::parse(submitted).map_err(|problem| invalid(parameter, &problem.to_string()))?;
-    let known = call.run_as("system/getRealms", GetRealms::default()).await?;
+    let name =
+        RealmName::parse(submitted).map_err(|problem| invalid_param(parameter, &problem.to_string()))?;
+    let known = call.run_as_action("system/getRealms", GetRealms::default()).await?;
     if known.iter().any(|realm| realm.name == name) {
-        return Err(invalid(parameter, "a realm with this name already exists").into());
+        return Err(invalid_param(parameter, "a realm with this name already exists").into());
     }
     Ok(name)
 }
 
 pub(crate) async fn set_realm(call: &Call, name: &RealmName, specs: &[&ResolverSpec]) -> Result<(), Failure> {
     let list = specs.iter().map(|spec| spec.as_str()).collect::<Vec<_>>().join(",");
-    call.run_as("system/setRealm", SetRealm { realm: Some(name.to_string()), resolvers: Some(list) }).await
+    call.run_as_action("system/setRealm", SetRealm { realm: Some(name.to_string()), resolvers: Some(list) })
+        .await
 }
 
 /// Extracts an error that a form can display. Permission and cluster errors are passed on to the error page.
-pub(crate) fn refusal(failure: Failure) -> Result<Refusal, Failure> {
+pub(crate) fn extract_refusal(failure: Failure) -> Result<Refusal, Failure> {
     match failure {
         Failure::Refused { refusal: Refusal::NotAllowed(_), .. }
         | Failure::Status { .. }

@@ -12,10 +12,10 @@ use super::test_result::{NEW_REALM, NameAndRealm};
 use super::view::ResolverType;
 
 /// Suggested name for the first realm.
-const FIRST_REALM: &str = "users";
+const SUGGESTED_FIRST_REALM: &str = "users";
 
 /// Returns the submitted or suggested name and realm. A resolver that is already in a realm stays there.
-pub(crate) async fn placement(
+pub(crate) async fn name_and_realm_fields(
     call: &Call,
     kind: ResolverType,
     stored: Option<&str>,
@@ -31,7 +31,7 @@ pub(crate) async fn placement(
     if has_realm {
         return Ok(NameAndRealm { name, ..NameAndRealm::default() });
     }
-    let mut realms: Vec<RealmView> = call.run_as("system/getRealms", GetRealms::default()).await?;
+    let mut realms: Vec<RealmView> = call.run_as_action("system/getRealms", GetRealms::default()).await?;
     realms.retain(|realm| !realm.admin);
     realms.sort_by_key(|realm| !realm.default);
     let suggested_realm = match (stored, realms.first()) {
@@ -39,7 +39,7 @@ pub(crate) async fn placement(
         (None, Some(realm)) => realm.name.to_string(),
         (None, None) => NEW_REALM.to_owned(),
     };
-    let new_realm = if realms.is_empty() { FIRST_REALM } else { "" };
+    let new_realm = if realms.is_empty() { SUGGESTED_FIRST_REALM } else { "" };
     Ok(NameAndRealm {
         name,
         realms: Some(realms.iter().map(|realm| realm.name.to_string()).collect()),
@@ -57,7 +57,7 @@ async fn unused_name(call: &Call, kind: ResolverType) -> Result<String, Failure>
         ResolverType::File => "files",
         ResolverType::Imported | ResolverType::Administrators => "people",
     };
-    let existing = call.run_as("system/getResolvers", GetResolvers).await?;
+    let existing = call.run_as_action("system/getResolvers", GetResolvers).await?;
     let is_free = |name: &String| existing.iter().all(|view| view.name != *name);
     let candidates = (2..=existing.len().saturating_add(2)).map(|number| format!("{name}-{number}"));
     Ok(std::iter::once(name.to_owned()).chain(candidates).find(is_free).unwrap_or_default())
@@ -74,9 +74,10 @@ pub(crate) async fn selected_realm(call: &Call) -> Result<Option<RealmName>, Fai
 
 /// Appends a resolver to a realm, creating the realm if necessary.
 pub(crate) async fn add_to_realm(call: &Call, realm: &RealmName, resolver: &str) -> Result<(), Failure> {
-    let view = call.run_as("system/getResolver", GetResolver { resolver: Some(resolver.to_owned()) }).await?;
+    let view =
+        call.run_as_action("system/getResolver", GetResolver { resolver: Some(resolver.to_owned()) }).await?;
     let view = view.ok_or_else(|| Refusal::UnknownResolver(resolver.to_owned()))?;
-    let realms = call.run_as("system/getRealms", GetRealms::default()).await?;
+    let realms = call.run_as_action("system/getRealms", GetRealms::default()).await?;
     let existing = realms.iter().find(|existing| existing.name == *realm);
     let mut specs: Vec<_> = existing.map_or_else(Vec::new, |existing| existing.resolvers.iter().collect());
     specs.push(&view.spec);

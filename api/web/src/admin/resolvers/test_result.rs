@@ -49,7 +49,7 @@ impl From<&Refusal> for TestResult {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NameAndRealm {
     pub(crate) name: String,
-    /// Selectable realms; `None` if the resolver is already in one.
+    /// The realms that the resolver can be added to, or `None` if it already belongs to a realm.
     pub(crate) realms: Option<Vec<String>>,
     /// The selected realm: [`NEW_REALM`], a name, or empty for none.
     pub(crate) realm: String,
@@ -57,7 +57,8 @@ pub(crate) struct NameAndRealm {
     pub(crate) problem: Option<String>,
 }
 
-/// The form value that means "create a new realm". It cannot clash, because it is not a valid realm name.
+/// The form value that means "create a new realm". It cannot clash with an existing realm, because it is not a valid
+/// realm name.
 pub(crate) const NEW_REALM: &str = ":new";
 
 impl NameAndRealm {
@@ -98,7 +99,7 @@ impl TestResult {
 
     pub(crate) fn render(&self, language: Language) -> Markup {
         match self {
-            Self::Failure(error) => failure(language, error),
+            Self::Failure(error) => render_failure(language, error),
             Self::PasswordRequired => error_note(
                 language.say("Enter the password again", "Passwort erneut eingeben"),
                 language.say(
@@ -130,7 +131,7 @@ impl TestResult {
                         buttons: None,
                     }.inline())
                     (table(language, sample))
-                    @if !note.is_empty() { (incomplete_warning(language, note)) }
+                    @if !note.is_empty() { (incomplete_result_warning(language, note)) }
                     @if *is_unencrypted { (unencrypted_warning(language)) }
                 }
             }
@@ -138,7 +139,10 @@ impl TestResult {
     }
 }
 
-pub(crate) fn failure(language: Language, ResolverFailure { cause, message }: &ResolverFailure) -> Markup {
+pub(crate) fn render_failure(
+    language: Language,
+    ResolverFailure { cause, message }: &ResolverFailure,
+) -> Markup {
     error_note(error_advice::title(language, cause), &error_advice::advice(language, cause), message)
 }
 
@@ -153,7 +157,7 @@ fn error_note(title: &str, help: &str, details: &str) -> Markup {
     }
 }
 
-fn incomplete_warning(language: Language, note: &str) -> Markup {
+fn incomplete_result_warning(language: Language, note: &str) -> Markup {
     html! {
         div.note.warn {
             (Tone::Warn.icon())

@@ -292,7 +292,7 @@ pub(crate) fn breadcrumb_nav(language: Language) -> Markup {
     breadcrumbs(&[(Section::Resolvers.url(), Section::Resolvers.name(language))], "")
 }
 
-pub(crate) fn type_page(language: Language, kinds: &[ResolverType]) -> Markup {
+pub(crate) fn type_selection_page(language: Language, kinds: &[ResolverType]) -> Markup {
     html! {
         div.work.person {
             div { (breadcrumb_nav(language)) h1 { (language.say("Choose a resolver type", "Resolver-Typ wählen")) } }

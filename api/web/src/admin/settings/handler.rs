@@ -28,12 +28,12 @@ struct Submission {
     problems: BTreeMap<String, String>,
     /// Key and value of the setting being added.
     new: (String, String),
-    new_problem: Option<String>,
+    new_setting_error: Option<String>,
 }
 
 pub(crate) async fn settings(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
-        AdminContext::open(&call, Section::Settings).await?.require("system/write")?;
+        AdminContext::open(&call, Section::Settings).await?.require_permission("system/write")?;
     }
     let submitted = match call.params.text("action") {
         Some("save") => match save(&call).await? {
@@ -86,7 +86,7 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
         changes.extend(value.map(|value| SettingChange { key, expected: original, value }));
     }
     add_custom_setting(call, &mut submission, &mut changes);
-    if !submission.problems.is_empty() || submission.new_problem.is_some() {
+    if !submission.problems.is_empty() || submission.new_setting_error.is_some() {
         return Ok(Err(submission));
     }
     apply_changes(call, changes, submission).await
@@ -111,12 +111,13 @@ fn add_custom_setting(call: &Call, submission: &mut Submission, changes: &mut Ve
     }
     let language = call.page_request.language;
     if key.is_empty() {
-        submission.new_problem = Some(language.say("Enter a name.", "Geben Sie einen Namen ein.").to_owned());
+        submission.new_setting_error =
+            Some(language.say("Enter a name.", "Geben Sie einen Namen ein.").to_owned());
     } else if call.shared.node.configuration().settings.entry(&key).is_some()
         || catalogue::find(&key).is_some()
     {
         let text = language.say("This setting already exists.", "Diese Einstellung gibt es bereits.");
-        submission.new_problem = Some(text.to_owned());
+        submission.new_setting_error = Some(text.to_owned());
     } else {
         changes.push(SettingChange { key, expected: String::new(), value: Some(value) });
     }
@@ -132,10 +133,11 @@ async fn apply_changes(
         return Ok(Ok(see_other(PAGE)));
     }
     let steps = changes.iter().map(|change| record_change(call, change)).collect();
-    match call.run_as("system/setConfig", ChangeSettings { changes }).await {
+    match call.run_as_action("system/setConfig", ChangeSettings { changes }).await {
         Ok(()) => {
             let saved = UndoRecord { at: call.shared.node.store().now().seconds(), changes: steps };
-            let signed = saved.signed(call.session.as_ref().map_or("", |session| &session.claims.csrf));
+            let signed =
+                saved.to_signed_string(call.session.as_ref().map_or("", |session| &session.claims.csrf));
             Ok(Ok(see_other(&format!("{PAGE}?saved={}", url_encode(&signed)))))
         }
         Err(Failure::Refused { refusal: Refusal::InvalidParameter { name, problem }, .. })
@@ -145,7 +147,7 @@ async fn apply_changes(
             Ok(Err(submission))
         }
         Err(Failure::Refused { refusal, .. }) if !matches!(refusal, Refusal::NotAllowed(_)) => {
-            submission.new_problem = Some(message(&refusal));
+            submission.new_setting_error = Some(message(&refusal));
             Ok(Err(submission))
         }
         Err(other) => Err(other),
@@ -188,7 +190,7 @@ fn normalize_newlines(text: &str) -> String {
 async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
     let language = ctx.language;
-    let stored = call.run_as("system/getConfig", ListSettings).await?;
+    let stored = call.run_as_action("system/getConfig", ListSettings).await?;
     let groups: Vec<(&'static Group, Vec<Row>)> = table::GROUPS
         .iter()
         .map(|group| (group, group.settings.iter().map(|spec| row(spec, &stored, &submission)).collect()))
@@ -199,29 +201,29 @@ async fn render_page(call: &Call, submission: Submission) -> Result<Reply, Failu
         .filter(|entry| !is_listed(&entry.key))
         .map(|entry| custom_setting(entry, &submission))
         .collect();
-    let now = call.shared.node.configuration().zone.wall_time(ctx.now);
+    let now = call.shared.node.configuration().time_zone.wall_time(ctx.now);
     let query = call.params.text("q").unwrap_or_default().trim();
     let page = SettingsPage {
         query,
         groups: &groups,
-        custom: &others,
-        new: (&submission.new.0, &submission.new.1, submission.new_problem.as_deref()),
+        custom_settings: &others,
+        new: (&submission.new.0, &submission.new.1, submission.new_setting_error.as_deref()),
         local_time: &format!("{:02}:{:02}", now.hour, now.minute),
-        may_write: ctx.may("system/write"),
+        may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
     };
     if let ([only], false) = (page.matching_keys().as_slice(), call.page_request.is_fragment) {
         return Ok(see_other(&format!("{PAGE}#{}", url_encode(only))));
     }
     let saved =
-        last_saved(call).filter(|_| submission.problems.is_empty() && submission.new_problem.is_none());
-    let line = saved.as_ref().map(|saved| (saved.sentence(language), saved.undo(&ctx, call)));
+        last_saved(call).filter(|_| submission.problems.is_empty() && submission.new_setting_error.is_none());
+    let line = saved.as_ref().map(|saved| (saved.describe_change(language), saved.render_undo(&ctx, call)));
     let notice = line.as_ref().map(|(text, undo)| Notice { tone: Tone::Success, text, undo: undo.clone() });
     Ok(ctx.page(Tab::Settings.name(language), &page.render(language), notice))
 }
 
 fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submission) -> Row {
-    // If stored keys differ only in case, the server uses the lower-case one first, then the upper-case one.
+    // If stored keys differ only in case, the server prefers the lowercase key, followed by the uppercase key.
     let rank = |entry: &&StoredSetting| {
         let prefix = entry.key.split("Challenge").next().unwrap_or_default();
         (prefix == prefix.to_lowercase(), prefix == prefix.to_uppercase())
@@ -238,7 +240,7 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submis
         value: submission.values.get(&key).cloned().unwrap_or(before),
         problem: submission.problems.get(&key).cloned(),
         key,
-        original,
+        original_value: original,
         default,
         has_secret,
     }

@@ -11,7 +11,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 
-use super::view::{saved_message, undo};
+use super::view::{render_undo, saved_message};
 use super::{catalogue, value};
 use crate::admin::context::AdminContext;
 use crate::components::form::url_encode;
@@ -39,7 +39,7 @@ fn signature(secret: &str, text: &str) -> String {
 }
 
 impl UndoRecord {
-    pub(crate) fn signed(&self, secret: &str) -> String {
+    pub(crate) fn to_signed_string(&self, secret: &str) -> String {
         let encode_changes = |with_values: bool| {
             let step = |step: &SavedChange| match &step.values {
                 Some((before, after)) if with_values => {
@@ -70,7 +70,7 @@ impl UndoRecord {
         Some(Self { at, changes: parts.filter_map(step).collect() })
     }
 
-    pub(crate) fn sentence(&self, language: Language) -> String {
+    pub(crate) fn describe_change(&self, language: Language) -> String {
         let change = |step: &'_ SavedChange| {
             let Some(spec) = catalogue::find(&step.key) else {
                 return (step.key.clone(), step.values.clone());
@@ -89,12 +89,12 @@ impl UndoRecord {
     }
 
     /// Renders the undo button while the change can still be undone.
-    pub(crate) fn undo(&self, ctx: &AdminContext, call: &Call) -> Option<Markup> {
+    pub(crate) fn render_undo(&self, ctx: &AdminContext, call: &Call) -> Option<Markup> {
         let has_all_values = self.changes.iter().all(|change| change.values.is_some());
         if !has_all_values || ctx.now.seconds().saturating_sub(self.at) > UNDO_WINDOW_SECONDS {
             return None;
         }
-        Some(undo(ctx.language, &ctx.csrf, call.params.text("saved").unwrap_or_default()))
+        Some(render_undo(ctx.language, &ctx.csrf, call.params.text("saved").unwrap_or_default()))
     }
 }
 
@@ -111,7 +111,7 @@ mod tests {
     fn rejects_other_sessions_and_tampering() {
         let steps = vec![saved_change("a:b,c!", Some(("", "x,y:ü%"))), saved_change("yubico.secret", None)];
         let saved = UndoRecord { at: 7, changes: steps };
-        let signed = saved.signed("secret");
+        let signed = saved.to_signed_string("secret");
         assert_eq!(UndoRecord::read("secret", &signed), Some(saved));
         assert_eq!(UndoRecord::read("other", &signed), None);
         assert_eq!(UndoRecord::read("secret", &signed.replace("yubico", "radius")), None);
@@ -124,14 +124,15 @@ mod tests {
             at: 7,
             changes: vec![saved_change("license.public_key", Some(("", &"k".repeat(2000))))],
         };
-        let read = UndoRecord::read("s", &saved.signed("s")).unwrap();
+        let read = UndoRecord::read("s", &saved.to_signed_string("s")).unwrap();
         assert_eq!(read.changes, [saved_change("license.public_key", None)]);
     }
 
     #[test]
     fn confirmation_uses_display_values() {
-        let description =
-            |steps: &[SavedChange]| UndoRecord { at: 0, changes: steps.to_vec() }.sentence(Language::English);
+        let description = |steps: &[SavedChange]| {
+            UndoRecord { at: 0, changes: steps.to_vec() }.describe_change(Language::English)
+        };
         assert_eq!(
             description(&[saved_change("PrependPin", Some(("True", "False")))]),
             "PIN before code: changed from on to off"

@@ -145,11 +145,11 @@ mod tests {
             ("splitAtSign", on(defaults.split_at_sign())),
             ("AutoResync", on(defaults.auto_resync_enabled())),
             ("DefaultResetFailCount", on(defaults.resets_fail_count())),
-            ("PassOnUserNotFound", on(defaults.passes_unknown_users())),
-            ("PassOnUserNoToken", on(defaults.passes_users_without_token())),
+            ("PassOnUserNotFound", on(defaults.accepts_unknown_users())),
+            ("PassOnUserNoToken", on(defaults.allows_users_without_token())),
             ("client.X_FORWARDED_FOR", on(defaults.trusts_x_forwarded_for())),
-            ("client.FORWARDED", on(defaults.trusts_forwarded())),
-            ("remote.verify_ssl_certificate", on(defaults.verifies_remote_servers())),
+            ("client.FORWARDED", on(defaults.trusts_forwarded_header())),
+            ("remote.verify_ssl_certificate", on(defaults.verifies_remote_certificates())),
             ("linotpGetotp.active", on(defaults.allows_otp_retrieval())),
         ] {
             let spec = find(key).unwrap();

@@ -7,7 +7,7 @@ use tessera_api_http::say;
 use super::catalogue::{self, Group, SettingSpec, SettingType};
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
-use crate::components::{Form, Note, Tone, hidden};
+use crate::components::{Form, Note, Tone, hidden_input};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tab {
@@ -71,7 +71,7 @@ pub(crate) struct Row {
     pub(crate) spec: &'static SettingSpec,
     pub(crate) key: String,
     /// The stored value; empty if unset or secret.
-    pub(crate) original: String,
+    pub(crate) original_value: String,
     pub(crate) value: String,
     /// The value that a new cluster starts with.
     pub(crate) default: String,
@@ -96,7 +96,7 @@ pub(crate) struct CustomSetting {
 pub(crate) struct SettingsPage<'a> {
     pub(crate) query: &'a str,
     pub(crate) groups: &'a [(&'static Group, Vec<Row>)],
-    pub(crate) custom: &'a [CustomSetting],
+    pub(crate) custom_settings: &'a [CustomSetting],
     /// Key, value and validation error of the setting being added.
     pub(crate) new: (&'a str, &'a str, Option<&'a str>),
     /// The current time in the configured zone, as `HH:MM`.
@@ -136,7 +136,7 @@ impl SettingsPage<'_> {
     fn problems(&self) -> Vec<&str> {
         let spec = self.rows().filter(|row| row.problem.is_some()).map(|row| row.key.as_str());
         let others = self
-            .custom
+            .custom_settings
             .iter()
             .filter(|setting| setting.problem.is_some())
             .map(|setting| setting.key.as_str());
@@ -172,7 +172,7 @@ impl SettingsPage<'_> {
         let builtin_keys =
             self.rows().filter(|row| matches_terms(&searchable_text(row))).map(|row| row.key.as_str());
         let custom_keys = self
-            .custom
+            .custom_settings
             .iter()
             .map(|setting| setting.key.as_str())
             .filter(|key| matches_terms(&key.to_lowercase()));
@@ -247,7 +247,7 @@ impl SettingsPage<'_> {
                     (language.say("Rarely used settings and custom keys, such as those set by your scripts.",
                         "Selten genutzte und eigene Einstellungen, etwa aus Ihren Skripten."))
                 }
-                @for setting in self.custom { (setting.render(language)) }
+                @for setting in self.custom_settings { (setting.render(language)) }
                 @if self.may_write {
                     div.setting #new {
                         div {
@@ -271,7 +271,7 @@ fn searchable_text(row: &Row) -> String {
     format!("{} {}", row.key, texts.join(" ")).to_lowercase()
 }
 
-fn remove_checkbox(language: Language, key: &str) -> Markup {
+fn removal_checkbox(language: Language, key: &str) -> Markup {
     html! {
         label.tick { input type="checkbox" name={ "drop:" (key) } value="1"; span { (language.say("Remove", "Entfernen")) } }
     }
@@ -292,7 +292,7 @@ impl Row {
                 div {
                     (self.input(language, &name))
                     @if self.has_secret {
-                        (remove_checkbox(language, &self.key))
+                        (removal_checkbox(language, &self.key))
                     } @else if spec.kind != SettingType::Secret {
                         span.soft.small {
                             @if self.is_changed { b { (language.say("Changed.", "Geändert.")) } " " }
@@ -300,7 +300,7 @@ impl Row {
                         }
                     }
                 }
-                (hidden(&format!("was:{}", self.key), &self.original))
+                (hidden_input(&format!("was:{}", self.key), &self.original_value))
             }
         }
     }
@@ -375,9 +375,9 @@ impl CustomSetting {
                         input.input type=(if self.is_secret { "password" } else { "text" }) id=(name) name=(name) value=(self.value)
                             placeholder=[hint] autocomplete=(if self.is_secret { "new-password" } else { "off" }) spellcheck="false";
                     }
-                    (remove_checkbox(language, &self.key))
+                    (removal_checkbox(language, &self.key))
                 }
-                (hidden(&format!("was:{}", self.key), &self.original))
+                (hidden_input(&format!("was:{}", self.key), &self.original))
             }
         }
     }
@@ -401,9 +401,9 @@ pub(crate) fn saved_message(language: Language, changes: &[(&str, Option<(String
     }
 }
 
-pub(crate) fn undo(language: Language, csrf: &str, saved: &str) -> Markup {
+pub(crate) fn render_undo(language: Language, csrf: &str, saved: &str) -> Markup {
     let content = html! {
-        (hidden("saved", saved))
+        (hidden_input("saved", saved))
         button.button.bare name="action" value="undo" { (language.say("Undo", "Rückgängig")) }
     };
     Form { action: Tab::Settings.url(), csrf }.wrap("", &content)

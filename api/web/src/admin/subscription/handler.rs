@@ -15,12 +15,12 @@ use crate::layout::Section;
 
 pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
-        AdminContext::open(&call, Section::Settings).await?.require("system/write")?;
+        AdminContext::open(&call, Section::Settings).await?.require_permission("system/write")?;
     }
     let result = match call.params.text("action") {
         Some("install") => install(&call).await.map(|()| "save"),
         Some("remove") => call
-            .run_as("system/delConfig", DelConfig { key: Some("license".to_owned()) })
+            .run_as_action("system/delConfig", DelConfig { key: Some("license".to_owned()) })
             .await
             .map(|_| "remove"),
         Some(_) | None => return render_page(&call, None).await,
@@ -38,15 +38,15 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
 }
 
 async fn install(call: &Call) -> Result<(), Failure> {
-    call.run_as("system/setSupport", SetSupport { license: read_license(&call.params)? }).await
+    call.run_as_action("system/setSupport", SetSupport { license: read_license(&call.params)? }).await
 }
 
 async fn render_page(call: &Call, problem: Option<String>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Settings).await?;
-    let stored = call.run_as("system/getSupportInfo", ShowSubscription).await?;
+    let stored = call.run_as_action("system/getSupportInfo", ShowSubscription).await?;
     let subscription = stored.as_ref().map(|stored| Subscription {
         licensee: stored.license.get("licensee").unwrap_or("–"),
-        usage: stored.used,
+        usage: stored.volume_usage,
         expires_at: stored.last_day.map(|day| ctx.timestamp(call, day)),
         problem: stored.problem.as_deref(),
         entries: &stored.license.entries,
@@ -55,7 +55,7 @@ async fn render_page(call: &Call, problem: Option<String>) -> Result<Reply, Fail
         subscription: subscription.as_ref(),
         confirm_removal: subscription.is_some() && call.params.text("ask") == Some("remove"),
         problem: problem.as_deref(),
-        may_write: ctx.may("system/write"),
+        may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(call, Tab::Subscription.name(ctx.language), &page.render(ctx.language)))

@@ -6,7 +6,7 @@ use tessera_api_http::say;
 use tessera_core::license::Volume;
 
 use crate::admin::settings::view::Tab;
-use crate::components::{Form, Note, Timestamp, Tone, button, hidden};
+use crate::components::{Form, Note, Timestamp, Tone, button, hidden_input};
 
 const PAGE: &str = "/manage/subscription";
 
@@ -41,12 +41,12 @@ impl SubscriptionPage<'_> {
                     Some(subscription) => { (subscription.render(language)) }
                     None => { (empty_state(language)) }
                 }
-                @if self.may_write { (self.upload(language)) }
+                @if self.may_write { (self.render_upload_form(language)) }
             }
         }
     }
 
-    fn upload(&self, language: Language) -> Markup {
+    fn render_upload_form(&self, language: Language) -> Markup {
         let title = match self.subscription {
             Some(_) => language.say("Replace the subscription", "Subskription ersetzen"),
             None => language.say("Install a subscription", "Datei einspielen"),
@@ -54,7 +54,7 @@ impl SubscriptionPage<'_> {
         html! {
             section {
                 form.question.card.ask method="post" action=(PAGE) enctype="multipart/form-data" {
-                    (hidden("csrf_token", self.csrf))
+                    (hidden_input("csrf_token", self.csrf))
                     h2 { (title) }
                     @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                     div.field {
@@ -128,7 +128,7 @@ impl Subscription<'_> {
                 dt { (language.say("Licensee", "Lizenznehmer")) } dd { (self.licensee) }
                 @if let Some(usage) = &usage { dt { (language.say("Usage", "Nutzung")) } dd { (usage) } }
                 dt { (language.say("Expires", "Endet")) }
-                dd { @match &self.expires_at { Some(ends) => { (ends.short(language)) } None => { (language.say("never", "nie")) } } }
+                dd { @match &self.expires_at { Some(ends) => { (ends.render_short(language)) } None => { (language.say("never", "nie")) } } }
             }
             details {
                 summary { (language.say("File contents", "Inhalt der Datei")) }

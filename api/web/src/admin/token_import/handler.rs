@@ -30,19 +30,19 @@ const MAX_LISTED_LINES: usize = 20;
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let mut call = call.audited_as("admin/loadtokens");
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
-    if !ctx.may("admin/import") {
+    if !ctx.has_right("admin/import") {
         return Err(
             Refusal::NotAllowed("you do not have permission to import into any realm".to_owned()).into()
         );
     }
-    let Some(action) = call.params.owned("action") else {
+    let Some(action) = call.params.get_owned("action") else {
         return Ok(match read_result(&call.params)? {
             Some(done) => ctx.page_with_flash(&call, title(&ctx), &done.render(ctx.language)),
             None => Upload::new(&call, &ctx).render_page(&call, &ctx, None, None),
         });
     };
     let mut upload = Upload::new(&call, &ctx);
-    let Some(permit) = call.shared.import_permit().await else {
+    let Some(permit) = call.shared.acquire_import_permit().await else {
         let busy_message = ctx.language.say(
             "Other files are being imported. Try again in a moment.",
             "Gerade werden andere Dateien importiert. Versuchen Sie es gleich noch einmal.",
@@ -143,7 +143,7 @@ impl Upload {
         preview: Option<&Preview>,
     ) -> Reply {
         let content = Import {
-            choices: &self.choices,
+            upload_options: &self.choices,
             realms: &realms(ctx),
             file: &self.file,
             problem,
@@ -159,7 +159,7 @@ impl Upload {
 fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Option<String> {
     let keyring = node.keyring();
     let file = HEXLOWER.encode(&keyring.fingerprint(text.expose().as_bytes()).ok()?);
-    let ImportOptions { format, options, realm, owners, enable } = options;
+    let ImportOptions { format, options, realm, owner_mode: owners, enable } = options;
     let realm = realm.as_ref().map_or("", |realm| realm.as_str());
     let (hash, start) = (&options.hashlib, &options.start_date);
     let all = format!("{file} {} {} {enable} {realm} {hash} {start}", format.name(), owners.name());
@@ -171,10 +171,11 @@ fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
     let right = "admin/import";
     let none = ctx
         .rights
-        .any_realm
+        .permissions_in_any_realm
         .contains(right)
         .then(|| (String::new(), ctx.language.say("None yet", "Noch keiner").to_owned()));
-    let allowed = ctx.realms().filter(|realm| ctx.rights.has_in_realms(right, std::slice::from_ref(*realm)));
+    let allowed =
+        ctx.realms().filter(|realm| ctx.rights.has_right_in_realms(right, std::slice::from_ref(*realm)));
     none.into_iter().chain(allowed.map(|realm| (realm.to_string(), realm.to_string()))).collect()
 }
 
@@ -206,9 +207,9 @@ async fn preview_import(
     file_fingerprint: &str,
 ) -> Result<Preview, ImportJobError> {
     let ParsedFile { job, skipped, failed, has_owners } = parsed;
-    let mut summary = Summary { failed, ..Summary::default() };
+    let mut summary = Summary { failed_rows: failed, ..Summary::default() };
     call.shared.node.dry_run_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
-    let Summary { imported, unchanged, replaced, failed, .. } = summary;
+    let Summary { imported, unchanged, replaced, failed_rows: failed, .. } = summary;
     Ok(Preview {
         created: number(imported - unchanged - replaced),
         replaced: number(replaced),
@@ -247,14 +248,14 @@ async fn import(
     let ParsedFile { job, skipped, failed, .. } = parsed;
     let (node, caller) = (call.shared.node.clone(), call.caller.clone());
     let import = token_import::Import { node, job, dry_run: false, caller, permit };
-    let mut summary = Summary { failed, ..Summary::default() };
+    let mut summary = Summary { failed_rows: failed, ..Summary::default() };
     // Run in a separate task so that the import continues if the client disconnects.
     let task = tokio::spawn(async move {
         import.run(&mut |reports| summary.add(reports)).await?;
         Ok::<_, ImportJobError>(summary)
     });
     let summary = task.await.map_err(|_| RunError::Unavailable)??;
-    let Summary { imported, unchanged, replaced, failed, .. } = summary;
+    let Summary { imported, unchanged, replaced, failed_rows: failed, .. } = summary;
     let rejected = skipped_lines(&skipped, &failed);
     let lines: Vec<String> =
         rejected.iter().take(MAX_LISTED_LINES).map(|(line, _)| line.to_string()).collect();
@@ -275,7 +276,7 @@ fn read_result(params: &Params) -> Result<Option<ImportResult>, Refusal> {
         created,
         replaced: number("replaced")?,
         unchanged: number("unchanged")?,
-        lines: lines.filter_map(|line| line.parse().ok()).take(MAX_LISTED_LINES).collect(),
+        skipped_lines: lines.filter_map(|line| line.parse().ok()).take(MAX_LISTED_LINES).collect(),
         skipped: number("left")?,
     }))
 }

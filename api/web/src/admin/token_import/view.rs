@@ -7,7 +7,7 @@ use tessera_core::import::ImportProblem;
 
 use crate::components::form::{dropdown, text};
 use crate::components::token::TokenTypeLabel;
-use crate::components::{Icon, Note, Tone, button, field, hidden};
+use crate::components::{Icon, Note, Tone, button, field, hidden_input};
 
 const MAX_LISTED_ERRORS: usize = 50;
 
@@ -60,12 +60,12 @@ pub(crate) struct Preview {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Import<'a> {
-    pub(crate) choices: &'a UploadOptions,
+    pub(crate) upload_options: &'a UploadOptions,
     pub(crate) realms: &'a [(String, String)],
     pub(crate) file: &'a str,
     pub(crate) problem: Option<&'a str>,
     pub(crate) preview: Option<&'a Preview>,
-    /// Whether the file must be selected again, as happens without JavaScript.
+    /// Whether the user must select the file again, which is necessary when JavaScript is disabled.
     pub(crate) must_reselect_file: bool,
     pub(crate) csrf: &'a str,
 }
@@ -80,7 +80,7 @@ impl Import<'_> {
                 }
                 (progress(language))
                 form.import #import method="post" action="/manage/tokens/import" enctype="multipart/form-data" data-upload {
-                    (hidden("csrf_token", self.csrf))
+                    (hidden_input("csrf_token", self.csrf))
                     (drop_zone(language))
                     (encryption_fields(language))
                     div #preview { (self.result(language)) }
@@ -106,7 +106,7 @@ impl Import<'_> {
             @if self.file.is_empty() {
                 button.button.main name="action" value="preview" { (language.say("Preview", "Vorschau")) }
             } @else {
-                (self.choices(language))
+                (self.upload_option_fields(language))
             }
             @if let Some(preview) = self.preview {
                 (line_errors(language, &preview.line_errors))
@@ -150,15 +150,15 @@ impl Import<'_> {
             _ => Tone::Warn,
         };
         let buttons = html! {
-            (hidden("seen", fingerprint))
+            (hidden_input("seen", fingerprint))
             button.button.main name="action" value="import" { (verb) }
         };
         Note { tone, title: &title, text: &parts.join(" · "), buttons: (to_import > 0).then_some(buttons) }
             .banner()
     }
 
-    fn choices(&self, language: Language) -> Markup {
-        let UploadOptions { format, realm, owners, enable } = self.choices;
+    fn upload_option_fields(&self, language: Language) -> Markup {
+        let UploadOptions { format, realm, owners, enable } = self.upload_options;
         let mut formats: Vec<(&str, &str)> =
             FORMATS.iter().map(|(code, [english, german])| (*code, language.say(english, german))).collect();
         if format.is_empty() {
@@ -352,7 +352,7 @@ pub(crate) struct ImportResult {
     pub(crate) replaced: u64,
     pub(crate) unchanged: u64,
     /// Line numbers of the first few skipped lines.
-    pub(crate) lines: Vec<u64>,
+    pub(crate) skipped_lines: Vec<u64>,
     pub(crate) skipped: u64,
 }
 
@@ -375,7 +375,7 @@ impl ImportResult {
             ));
         }
         if self.skipped > 0 {
-            let lines: Vec<String> = self.lines.iter().map(ToString::to_string).collect();
+            let lines: Vec<String> = self.skipped_lines.iter().map(ToString::to_string).collect();
             let more = if self.skipped > count(lines.len()) { " …" } else { "" };
             text.push(say!(
                 language,
@@ -421,7 +421,7 @@ mod tests {
         let choices =
             UploadOptions { format: "oathcsv".to_owned(), enable: true, ..UploadOptions::default() };
         let import = Import {
-            choices: &choices,
+            upload_options: &choices,
             realms: &[(String::new(), "–".to_owned()), ("office".to_owned(), "office".to_owned())],
             file: "order.csv",
             problem: None,
@@ -466,7 +466,7 @@ mod tests {
         let done = ImportResult {
             created: 1,
             unchanged: 2,
-            lines: vec![4, 9],
+            skipped_lines: vec![4, 9],
             skipped: 3,
             ..ImportResult::default()
         };

@@ -24,16 +24,18 @@ use crate::local_time::utc_seconds;
 pub(crate) async fn apply(call: &Call, action: &str, serial: &str) -> Result<(), Failure> {
     let selection = Selection::serial(serial);
     match action {
-        "unlock" => call.run_as("admin/reset", Reset { selection }).await.map(drop),
-        "enable" => call.run_as("admin/enable", SetActive { selection, active: true }).await.map(drop),
-        "disable" => call.run_as("admin/disable", SetActive { selection, active: false }).await.map(drop),
+        "unlock" => call.run_as_action("admin/reset", Reset { selection }).await.map(drop),
+        "enable" => call.run_as_action("admin/enable", SetActive { selection, active: true }).await.map(drop),
+        "disable" => {
+            call.run_as_action("admin/disable", SetActive { selection, active: false }).await.map(drop)
+        }
         "unassign" => call
-            .run_as("admin/unassign", Unassign { serial: Some(serial.to_owned()), pin: None })
+            .run_as_action("admin/unassign", Unassign { serial: Some(serial.to_owned()), pin: None })
             .await
             .map(drop),
         "remove" => {
             let request = Remove { serials: vec![serial.to_owned()], user: UserParams::default() };
-            call.run_as("admin/remove", request).await.map(drop)
+            call.run_as_action("admin/remove", request).await.map(drop)
         }
         _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     }
@@ -44,68 +46,75 @@ pub(crate) async fn assign(call: &Call, serial: &str) -> Result<(), Failure> {
     if user.user.trim().is_empty() {
         return Err(Refusal::MissingParameter("user").into());
     }
-    call.run_as("admin/assign", Assign { serials: vec![serial.to_owned()], user, pin: None }).await.map(drop)
+    call.run_as_action("admin/assign", Assign { serials: vec![serial.to_owned()], user, pin: None })
+        .await
+        .map(drop)
 }
 
 pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let pin = call.params.take_secret("pin").unwrap_or_default();
     let request =
         SetProperties { selection: Selection::serial(serial), changes: vec![TokenProperty::Pin(pin)] };
-    call.run_as("admin/set", request).await.map(drop)
+    call.run_as_action("admin/set", request).await.map(drop)
 }
 
 /// Checks a code. An invalid code is returned as an error for the form to display.
 pub(crate) async fn try_code(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let otp = call.params.take_secret("code").unwrap_or_else(|| SecretText::from(""));
     let language = call.page_request.language;
-    let problem = match call.run_as("admin/getSerialByOtp", TestOtp { serial: serial.into(), otp }).await? {
-        OtpTestResult::Valid => return Ok(()),
-        OtpTestResult::Stale => language.say(
-            "This code, or a later one, has already been used.",
-            "Dieser Code ist veraltet: Er oder ein späterer wurde bereits verwendet.",
-        ),
-        OtpTestResult::OutOfSync => language.say(
-            "The code belongs to this token, but the token is out of sync. Use “Resync” to fix it.",
-            "Der Code gehört zu diesem Token, aber es ist nicht synchron. Wählen Sie „Synchronisieren“.",
-        ),
-        OtpTestResult::Wrong => language.say(
-            "This code does not match the token. Check the device and the account in the app.",
-            "Dieser Code passt nicht zum Token. Prüfen Sie das Gerät und das Konto in der App.",
-        ),
-    };
+    let problem =
+        match call.run_as_action("admin/getSerialByOtp", TestOtp { serial: serial.into(), otp }).await? {
+            OtpTestResult::Valid => return Ok(()),
+            OtpTestResult::Stale => language.say(
+                "This code, or a later one, has already been used.",
+                "Dieser Code ist veraltet: Er oder ein späterer wurde bereits verwendet.",
+            ),
+            OtpTestResult::OutOfSync => language.say(
+                "The code belongs to this token, but the token is out of sync. Use “Resync” to fix it.",
+                "Der Code gehört zu diesem Token, aber es ist nicht synchron. Wählen Sie „Synchronisieren“.",
+            ),
+            OtpTestResult::Wrong => language.say(
+                "This code does not match the token. Check the device and the account in the app.",
+                "Dieser Code passt nicht zum Token. Prüfen Sie das Gerät und das Konto in der App.",
+            ),
+        };
     Err(Refusal::Other(problem.to_owned()).into())
 }
 
 pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failure> {
     let mut otp = |name| call.params.take_secret(name).unwrap_or_else(|| SecretText::from(""));
     let (otp1, otp2) = (otp("otp1"), otp("otp2"));
-    call.run_as("admin/resync", Resync { selection: Selection::serial(serial), otp1, otp2, challenges: None })
-        .await
+    call.run_as_action(
+        "admin/resync",
+        Resync { selection: Selection::serial(serial), otp1, otp2, challenges: None },
+    )
+    .await
 }
 
-pub(crate) async fn replace(
+pub(crate) async fn replace_lost_token(
     call: &Call,
     serial: &str,
 ) -> Result<tessera_core::decide::tokens::losttoken::Replacement, Failure> {
     let request = LostToken {
         serial: Some(serial.to_owned()),
-        kind: call.params.owned("type"),
-        email: call.params.owned("email"),
-        mobile: call.params.owned("mobile"),
+        kind: call.params.get_owned("type"),
+        email: call.params.get_owned("email"),
+        mobile: call.params.get_owned("mobile"),
     };
-    call.run_as("admin/losttoken", request).await
+    call.run_as_action("admin/losttoken", request).await
 }
 
 /// Saves the settings that differ from the stored ones.
 pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result<(), Failure> {
     let params = &call.params;
-    let changes = changes(params, stored)?;
+    let changes = changed_properties(params, stored)?;
     if !changes.is_empty() {
-        call.run_as("admin/set", SetProperties { selection: Selection::serial(serial), changes }).await?;
+        call.run_as_action("admin/set", SetProperties { selection: Selection::serial(serial), changes })
+            .await?;
     }
-    let limits = limits(params, stored)?;
+    let limits = parse_limits(params, stored)?;
     if !limits.is_empty() {
-        call.run_as(
+        call.run_as_action(
             "admin/setValidity",
             SetValidity { serials: vec![serial.to_owned()], parameters: limits },
         )
@@ -117,12 +126,13 @@ pub(crate) async fn edit(call: &Call, serial: &str, stored: &Settings) -> Result
     let before: Vec<&str> = stored.realms.split(", ").filter(|realm| !realm.is_empty()).collect();
     if realms != before {
         let realms = Some(realms.join(","));
-        call.run_as("admin/tokenrealm", SetTokenRealms { serial: Some(serial.to_owned()), realms }).await?;
+        call.run_as_action("admin/tokenrealm", SetTokenRealms { serial: Some(serial.to_owned()), realms })
+            .await?;
     }
     Ok(())
 }
 
-fn changes(params: &Params, stored: &Settings) -> Result<Vec<TokenProperty>, Refusal> {
+fn changed_properties(params: &Params, stored: &Settings) -> Result<Vec<TokenProperty>, Refusal> {
     let target = stored.target.as_ref();
     let step = stored.step.clone().unwrap_or_default();
     let details = [
@@ -146,7 +156,7 @@ fn changes(params: &Params, stored: &Settings) -> Result<Vec<TokenProperty>, Ref
 }
 
 /// Returns the changed limits as `admin/setValidity` parameters. An empty field removes the limit.
-fn limits(params: &Params, stored: &Settings) -> Result<BTreeMap<String, String>, Refusal> {
+fn parse_limits(params: &Params, stored: &Settings) -> Result<BTreeMap<String, String>, Refusal> {
     let mut limits = BTreeMap::new();
     let unlimited = || "unlimited".to_owned();
     for (name, before) in
@@ -164,7 +174,7 @@ fn limits(params: &Params, stored: &Settings) -> Result<BTreeMap<String, String>
             let limit = match input {
                 "" => unlimited(),
                 _ => utc_seconds(input)
-                    .ok_or_else(|| params::invalid(field, "expected a date and time"))?
+                    .ok_or_else(|| params::invalid_param(field, "expected a date and time"))?
                     .to_string(),
             };
             limits.insert(name.to_owned(), limit);

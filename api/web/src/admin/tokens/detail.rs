@@ -8,7 +8,7 @@ use super::view::{Owner, TokenPermissions};
 use crate::components::audit_event::{self, Event};
 use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::token::{State, TokenTypeLabel};
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden};
+use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
@@ -116,7 +116,7 @@ impl TokenDetail<'_> {
     }
 
     fn form(&self, class: &str, content: &Markup) -> Markup {
-        let body = html! { (hidden("back", self.return_url)) (content) };
+        let body = html! { (hidden_input("back", self.return_url)) (content) };
         Form { action: &self.url(), csrf: self.csrf }.wrap(class, &body)
     }
 
@@ -149,7 +149,7 @@ impl TokenDetail<'_> {
                     (self.status_note(language))
                     (self.recent_activity(language))
                     (self.properties(language))
-                    (self.buttons(language))
+                    (self.render_buttons(language))
                 } @else {
                     (self.render_dialog(language))
                 }
@@ -159,14 +159,14 @@ impl TokenDetail<'_> {
 
     /// Renders the token's current problem and the action that fixes it.
     fn status_note(&self, language: Language) -> Markup {
-        let TokenPermissions { reset, enable, .. } = self.permissions;
+        let TokenPermissions { may_reset: reset, enable, .. } = self.permissions;
         let state = self.state.text(language);
         let (text, buttons) = match self.state {
             State::Locked => (
                 match &self.locked_until {
                     Some(until) => html! {
                         (say!(language, "{0} failed attempts in a row. Locked until: ", "{0} Fehlversuche in Folge. Gesperrt bis: ", self.fail_count))
-                        (until.long(language))
+                        (until.render_long(language))
                     },
                     None => {
                         html! { (say!(language, "{0} failed attempts in a row.", "{0} Fehlversuche in Folge.", self.fail_count)) }
@@ -251,15 +251,24 @@ impl TokenDetail<'_> {
                     @if let Some((_, target)) = target { (property(language.say("Sent to", "Gesendet an"), target)) }
                     (property(language.say("Valid until", "Gültig bis"), &valid_until.replace('T', " ")))
                     (property(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
-                    dt { (language.say("Created", "Angelegt")) } dd { (self.created.long(language)) }
+                    dt { (language.say("Created", "Angelegt")) } dd { (self.created.render_long(language)) }
                 }
             }
         }
     }
 
-    fn buttons(&self, language: Language) -> Markup {
+    fn render_buttons(&self, language: Language) -> Markup {
         let TokenPermissions {
-            edit, set_pin, try_code, resync, lost, assign, disable, unassign, remove, ..
+            edit,
+            set_pin,
+            try_code,
+            resync,
+            report_lost: lost,
+            assign,
+            disable,
+            unassign,
+            remove,
+            ..
         } = self.permissions;
         let has_owner = self.owner.is_some();
         html! {

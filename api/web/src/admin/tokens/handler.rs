@@ -24,15 +24,15 @@ use crate::components::pager::{Pager, page_number};
 use crate::components::token::token_url;
 use crate::layout::Section;
 
-const ROWS: u64 = 15;
+const ROWS_PER_PAGE: u64 = 15;
 const MAX_LISTED_USERS: usize = 5;
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
-    if let Some(action) = call.params.owned("action") {
+    if let Some(action) = call.params.get_owned("action") {
         return bulk::handler::handle(call, &action).await;
     }
     let ctx = AdminContext::open(&call, Section::Tokens).await?;
-    let search = Search::run(&call, &ctx, (page_number(&call.params), ROWS)).await?;
+    let search = Search::run(&call, &ctx, (page_number(&call.params), ROWS_PER_PAGE)).await?;
     if let Some(address) = search.single_match_url(&call) {
         return Ok(see_other(&address));
     }
@@ -43,7 +43,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     let serial = call.path_param("serial").to_owned();
     let back = call.params.text("back").and_then(local_redirect).unwrap_or_default().to_owned();
-    let Some(action) = call.params.owned("action") else {
+    let Some(action) = call.params.get_owned("action") else {
         return render_page(&call, &serial, &back, None).await;
     };
     match run_action(&mut call, &serial, &action, &back).await {
@@ -70,7 +70,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
         }
         "try" => actions::try_code(call, serial).await?,
         "lost" => {
-            let replaced = actions::replace(call, serial).await?;
+            let replaced = actions::replace_lost_token(call, serial).await?;
             let ctx = AdminContext::open(call, Section::Tokens).await?;
             let password = if replaced.token_type == "pw" { replaced.password.expose() } else { "" };
             let page =
@@ -93,7 +93,7 @@ async fn token(call: &Call, serial: &str) -> Result<TokenRow, Failure> {
         user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
         ..ShowTokens::default()
     };
-    let found = call.run_as("admin/show", show).await?;
+    let found = call.run_as_action("admin/show", show).await?;
     found.rows.into_iter().next().ok_or_else(|| Refusal::UnknownSerial(serial.to_owned()).into())
 }
 
@@ -107,8 +107,8 @@ async fn render_page(
     let filters = [(Column::Serial, serial)];
     let (token, events, found) = tokio::try_join!(
         token(call, serial),
-        recent_events::newest(call, &ctx, &filters, false),
-        Box::pin(Search::run(call, &ctx, (page_number(&call.params), ROWS))),
+        recent_events::newest_events(call, &ctx, &filters, false),
+        Box::pin(Search::run(call, &ctx, (page_number(&call.params), ROWS_PER_PAGE))),
     )?;
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
     let (dialog, problem) = match problem {
@@ -141,12 +141,12 @@ async fn render_page(
 pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>) -> TokenPermissions {
     let has = |action: &str| {
         let right = format!("admin/{action}");
-        realms.map_or_else(|| ctx.may(&right), |realms| ctx.rights.has_in_realms(&right, realms))
+        realms.map_or_else(|| ctx.has_right(&right), |realms| ctx.rights.has_right_in_realms(&right, realms))
     };
     TokenPermissions {
         enroll: ctx.may_enroll(),
-        import: ctx.may("admin/import"),
-        reset: has("reset"),
+        import: ctx.has_right("admin/import"),
+        may_reset: has("reset"),
         enable: has("enable"),
         disable: has("disable"),
         unassign: has("unassign"),
@@ -155,7 +155,7 @@ pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>
         set_pin: has("setOTPPIN"),
         try_code: has("getserial"),
         resync: has("resync"),
-        lost: has("losttoken"),
+        report_lost: has("losttoken"),
         assign: has("assign"),
     }
 }
@@ -166,7 +166,7 @@ impl Search {
         if self.query.is_empty() || call.page_request.is_fragment {
             return None;
         }
-        if let Some(serial) = &self.by_code {
+        if let Some(serial) = &self.otp_match {
             return Some(token_url(serial.as_str()));
         }
         let is_exact_match = |user: &&UserSearchHit| user.entry.login.eq_ignore_ascii_case(&self.query);
@@ -193,12 +193,12 @@ impl Search {
         let content = TokensPage {
             query: &self.query,
             filter: self.filter,
-            counts: counts(self.page.groups),
+            counts: token_counts_by_group(self.page.groups),
             users: &matches,
-            unreachable: &self.users.unavailable,
+            unreachable_resolvers: &self.users.unavailable_resolvers,
             users_pending: self.users_pending,
             rows: &rows,
-            pager: Pager { page: self.page.page, size: ROWS, total: self.page.tokens },
+            pager: Pager { page: self.page.page, size: ROWS_PER_PAGE, total: self.page.tokens },
             open_serial: open,
             records_last_login: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
             needs_resolver: needs_resolver(ctx),
@@ -212,7 +212,7 @@ impl Search {
 
 /// Returns true if there are no user realms yet and the administrator may add a resolver.
 pub(crate) fn needs_resolver(ctx: &AdminContext) -> bool {
-    ctx.realms().next().is_none() && ctx.may("system/write")
+    ctx.realms().next().is_none() && ctx.has_right("system/write")
 }
 
 pub(crate) fn user_match(user: &UserSearchHit) -> UserMatch {
@@ -225,6 +225,6 @@ pub(crate) fn user_match(user: &UserSearchHit) -> UserMatch {
     }
 }
 
-fn counts(groups: GroupCounts) -> [u64; 6] {
+fn token_counts_by_group(groups: GroupCounts) -> [u64; 6] {
     Filter::ALL.map(|filter| filter.group.map_or_else(|| groups.sum(), |group| groups.of(group)))
 }

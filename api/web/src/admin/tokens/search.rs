@@ -28,7 +28,7 @@ pub(super) struct Search {
     pub(super) users_pending: bool,
     pub(super) page: TokenPage,
     /// The token whose current code matches the query.
-    pub(super) by_code: Option<Serial>,
+    pub(super) otp_match: Option<Serial>,
 }
 
 impl Search {
@@ -38,14 +38,16 @@ impl Search {
         (page, size): (u64, u64),
     ) -> Result<Self, Failure> {
         let params = &call.params;
-        // Forms on a token's page may not include the search fields.
+        // Forms on a token's page do not always include the search fields.
         let query = params.text("q").unwrap_or_default().trim().to_owned();
         let filter = Filter::parse(params.text("show"));
         let by_code = find_by_code(call, ctx, &query).await?;
-        let include_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.may("admin/userlist");
+        let include_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.has_right("admin/userlist");
         let user_search = async {
             match include_users {
-                true => call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: None }).await,
+                true => {
+                    call.run_as_action("admin/userlist", FindUsers { text: query.clone(), realm: None }).await
+                }
                 false => Ok(UserSearchResult::default()),
             }
         };
@@ -62,24 +64,24 @@ impl Search {
             sort_by: Some("State".to_owned()),
             page: Some(page.to_string()),
             page_size: Some(size.to_string()),
-            allow_past_end: true,
+            allow_page_past_end: true,
             user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
             ..ShowTokens::default()
         };
-        let page = call.run_as("admin/show", show).await?;
-        Ok(Self { query, filter, users, users_pending, page, by_code })
+        let page = call.run_as_action("admin/show", show).await?;
+        Ok(Self { query, filter, users, users_pending, page, otp_match: by_code })
     }
 }
 
-/// Looks up a token by its current code, if the query looks like one.
+/// Looks up a token by its current OTP, if the query looks like an OTP.
 async fn find_by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Option<Serial>, Failure> {
     let is_code = (6..=10).contains(&query.len()) && query.bytes().all(|byte| byte.is_ascii_digit());
-    if !is_code || !ctx.may("admin/getserial") {
+    if !is_code || !ctx.has_right("admin/getserial") {
         return Ok(None);
     }
     let request =
         SerialByOtp { otp: Some(SecretText::from(query)), token_type: None, realm: None, assigned: None };
-    match call.run_as("admin/getSerialByOtp", request).await {
+    match call.run_as_action("admin/getSerialByOtp", request).await {
         Ok(found) => Ok(found.map(|found| found.serial)),
         // Treat a refusal as no match: the caller may lack permission in some realms, or the code may be ambiguous.
         Err(Failure::Refused { .. }) => Ok(None),

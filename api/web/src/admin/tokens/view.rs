@@ -7,7 +7,7 @@ use tessera_core::decide::tokens::show::TokenGroup;
 
 use crate::components::pager::Pager;
 use crate::components::token::{State, TokenTypeLabel};
-use crate::components::{Icon, Timestamp, button, form, hidden};
+use crate::components::{Icon, Timestamp, button, form, hidden_input};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Filter {
@@ -69,7 +69,7 @@ pub(crate) struct UserMatch {
 pub(crate) struct TokenPermissions {
     pub(crate) enroll: bool,
     pub(crate) import: bool,
-    pub(crate) reset: bool,
+    pub(crate) may_reset: bool,
     pub(crate) enable: bool,
     pub(crate) disable: bool,
     pub(crate) unassign: bool,
@@ -78,7 +78,7 @@ pub(crate) struct TokenPermissions {
     pub(crate) set_pin: bool,
     pub(crate) try_code: bool,
     pub(crate) resync: bool,
-    pub(crate) lost: bool,
+    pub(crate) report_lost: bool,
     pub(crate) assign: bool,
 }
 
@@ -90,7 +90,7 @@ pub(crate) struct TokensPage<'a> {
     pub(crate) counts: [u64; 6],
     pub(crate) users: &'a [UserMatch],
     /// Resolvers that did not respond to the search.
-    pub(crate) unreachable: &'a [String],
+    pub(crate) unreachable_resolvers: &'a [String],
     /// Whether resolver results are still outstanding.
     pub(crate) users_pending: bool,
     pub(crate) rows: &'a [Row],
@@ -185,17 +185,17 @@ impl TokensPage<'_> {
                     }
                 }
             }
-            (unreachable_note(language, self.unreachable))
+            (unreachable_note(language, self.unreachable_resolvers))
         }
     }
 
     fn list(&self, language: Language) -> Markup {
         html! {
             form.list #list method="post" action="/manage/tokens" {
-                (hidden("csrf_token", self.csrf))
-                (hidden("back", &self.url(self.filter)))
-                (hidden("q", self.query))
-                (hidden("show", self.filter.code))
+                (hidden_input("csrf_token", self.csrf))
+                (hidden_input("back", &self.url(self.filter)))
+                (hidden_input("q", self.query))
+                (hidden_input("show", self.filter.code))
                 @if self.rows.is_empty() { (self.empty_state(language)) } @else { (self.table(language)) }
                 footer.under.soft.small {
                     (self.pager.links(language, &format!("{}&page=", self.url(self.filter))))
@@ -279,7 +279,7 @@ impl TokensPage<'_> {
                 td.serial.soft { (row.serial) }
                 td.how { (row.state.render(language)) }
                 @if self.records_last_login {
-                    td.end.soft.when { @if let Some(last) = &row.last_login { (last.short(language)) } @else { "–" } }
+                    td.end.soft.when { @if let Some(last) = &row.last_login { (last.render_short(language)) } @else { "–" } }
                 }
             }
         }
@@ -290,7 +290,7 @@ impl TokensPage<'_> {
         let action_button = |allowed: bool, action: &str, text: &str| {
             html! { @if allowed { button.button form="list" name="action" value=(action) { (text) } } }
         };
-        let TokenPermissions { reset, enable, disable, unassign, remove, .. } = self.permissions;
+        let TokenPermissions { may_reset: reset, enable, disable, unassign, remove, .. } = self.permissions;
         html! {
             aside.pane.selected aria-label=(language.say("Selected tokens", "Ausgewählte Token")) {
                 header.title { h2 { span data-count {} (language.say("Selected", "Ausgewählt")) } }

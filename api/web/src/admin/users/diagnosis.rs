@@ -207,7 +207,7 @@ impl UserPage<'_> {
     }
 
     fn suggested_fix(&self, language: Language) -> Markup {
-        let TokenPermissions { reset, enable, edit, try_code, resync, set_pin, enroll, .. } =
+        let TokenPermissions { may_reset: reset, enable, edit, try_code, resync, set_pin, enroll, .. } =
             self.permissions;
         let first_token = self.tokens.first();
         html! {

@@ -41,11 +41,12 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let query = params.text("q").unwrap_or_default().trim().to_owned();
     // With a single realm there is nothing to choose.
     let sole_realm = || ctx.realms().next().filter(|_| ctx.realms().count() == 1).map(ToString::to_string);
-    let realm = params.owned("realm").or_else(sole_realm);
+    let realm = params.get_owned("realm").or_else(sole_realm);
     let results = match query.is_empty() && realm.is_none() {
         true => UserSearchResult::default(),
         false => {
-            call.run_as("admin/userlist", FindUsers { text: query.clone(), realm: realm.clone() }).await?
+            call.run_as_action("admin/userlist", FindUsers { text: query.clone(), realm: realm.clone() })
+                .await?
         }
     };
     if let ([sole_realm], false, false) =
@@ -66,7 +67,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         realm: realm.as_deref().unwrap_or_default(),
         realms: &realms,
         users: &visible,
-        unreachable: &results.unavailable,
+        unreachable_resolvers: &results.unavailable_resolvers,
         needs_resolver: needs_resolver(&ctx),
         pager: Pager { page, size: ROWS, total },
     };
@@ -78,19 +79,20 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let realm = call.shared.node.configuration().canonical_realm(call.path_param("realm")).to_string();
     let login = call.path_param("login").to_owned();
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
-    if let Some(action) = call.params.owned("action") {
+    if let Some(action) = call.params.get_owned("action") {
         return run_action(&call, &user, &action, &user_url(&realm, &login)).await;
     }
     let ctx = AdminContext::open(&call, Section::Users).await?;
-    let diagnosis = call.run_as("admin/why", Diagnose { user: user.clone(), client: None }).await?;
+    let diagnosis = call.run_as_action("admin/why", Diagnose { user: user.clone(), client: None }).await?;
     let rows = tokens(&call, &user).await?;
     let entry = entry(&call, &ctx, &UserParams { user: diagnosis.login.clone(), ..user.clone() }).await?;
     let login = diagnosis.login.as_str();
     let recent_events =
-        recent_events::newest(&call, &ctx, &[(Column::User, login), (Column::Realm, &realm)], true).await?;
-    let rules: Option<Vec<Rule>> = match ctx.may("system/read") {
+        recent_events::newest_events(&call, &ctx, &[(Column::User, login), (Column::Realm, &realm)], true)
+            .await?;
+    let rules: Option<Vec<Rule>> = match ctx.has_right("system/read") {
         true => Some(
-            call.run_as("system/explainPolicy", GetEffectiveRules { user: user.clone() })
+            call.run_as_action("system/explainPolicy", GetEffectiveRules { user: user.clone() })
                 .await?
                 .into_iter()
                 .map(|found| rule(ctx.language, &found))
@@ -122,7 +124,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         password_problem: diagnosis.password_problem,
         bypass_rules: &diagnosis.rules,
         last_login: last_login(recent_events.as_deref()),
-        tokens: &items(&ctx, &rows, &diagnosis),
+        tokens: &to_user_tokens(&ctx, &rows, &diagnosis),
         rules: rules.as_deref(),
         events: recent_events.as_deref(),
         permissions: token_permissions(&ctx, Some(&realms)),
@@ -139,11 +141,15 @@ fn rule(language: Language, rule: &policy::EffectiveRule) -> Rule {
 async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) -> Result<Reply, Failure> {
     let selection = Selection { user: user.clone(), ..Selection::default() };
     match action {
-        "unlock" => call.run_as("admin/reset", Reset { selection }).await.map(drop)?,
-        "enable" => call.run_as("admin/enable", SetActive { selection, active: true }).await.map(drop)?,
-        "block" => call.run_as("admin/disable", SetActive { selection, active: false }).await.map(drop)?,
+        "unlock" => call.run_as_action("admin/reset", Reset { selection }).await.map(drop)?,
+        "enable" => {
+            call.run_as_action("admin/enable", SetActive { selection, active: true }).await.map(drop)?
+        }
+        "block" => {
+            call.run_as_action("admin/disable", SetActive { selection, active: false }).await.map(drop)?
+        }
         "sign-out" => {
-            call.run_as("admin/endsessions", EndSessions { user: selection.user }).await?;
+            call.run_as_action("admin/endsessions", EndSessions { user: selection.user }).await?;
         }
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     }
@@ -153,7 +159,9 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
 
 async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure> {
     let sort_by = Some("State".to_owned());
-    match call.run_as("admin/show", ShowTokens { user: user.clone(), sort_by, ..ShowTokens::default() }).await
+    match call
+        .run_as_action("admin/show", ShowTokens { user: user.clone(), sort_by, ..ShowTokens::default() })
+        .await
     {
         Ok(page) => Ok(page.rows),
         // The diagnosis already reports an unknown or ambiguous username.
@@ -171,7 +179,7 @@ async fn entry(
     user: &UserParams,
 ) -> Result<Option<std::sync::Arc<UserEntry>>, Failure> {
     let realms: Vec<RealmName> = user.realm().map(RealmName::normalized).into_iter().collect();
-    if !ctx.rights.has_in_realms("admin/userlist", &realms) {
+    if !ctx.rights.has_right_in_realms("admin/userlist", &realms) {
         return Ok(None);
     }
     let term = SearchTerm { field: "username".to_owned(), pattern: user.user.clone() };
@@ -181,7 +189,7 @@ async fn entry(
     Ok(first.next().map(|user| user.entry))
 }
 
-fn items(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<UserToken> {
+fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) -> Vec<UserToken> {
     let item = |token: &TokenRow| {
         let found = diagnosis.tokens.iter().find(|found| found.serial == token.serial);
         let is_forbidden =

@@ -13,7 +13,7 @@ use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::url_encode;
 use crate::components::pager::Pager;
 use crate::components::token::{State, TokenTypeLabel};
-use crate::components::{Form, Icon, button, hidden};
+use crate::components::{Form, Icon, button, hidden_input};
 use crate::layout::Section;
 
 #[derive(Clone, Debug)]
@@ -23,7 +23,7 @@ pub(crate) struct UsersPage<'a> {
     pub(crate) realm: &'a str,
     pub(crate) realms: &'a [String],
     pub(crate) users: &'a [UserMatch],
-    pub(crate) unreachable: &'a [String],
+    pub(crate) unreachable_resolvers: &'a [String],
     pub(crate) needs_resolver: bool,
     pub(crate) pager: Pager,
 }
@@ -57,7 +57,7 @@ impl UsersPage<'_> {
                     } @else {
                         (self.table(language))
                     }
-                    (unreachable_note(language, self.unreachable))
+                    (unreachable_note(language, self.unreachable_resolvers))
                     footer.under.soft.small { (self.pager.links(language, &format!("{}&page=", address(self.realm)))) }
                 }
             }
@@ -147,7 +147,7 @@ impl UserPage<'_> {
 
     fn token_action_button(&self, item: &UserToken, action: &str, text: &str) -> Markup {
         let content = html! {
-            (hidden("back", &self.url()))
+            (hidden_input("back", &self.url()))
             button.button name="action" value=(action) { (text) }
         };
         Form { action: &item.address, csrf: self.csrf }.wrap("", &content)
@@ -183,7 +183,7 @@ impl UserPage<'_> {
                 (self.diagnosis(language))
                 div.halves {
                     (self.tokens(language))
-                    (self.rules(language))
+                    (self.render_rules(language))
                 }
                 @if let Some(recent_events) = self.events {
                     section {
@@ -200,7 +200,7 @@ impl UserPage<'_> {
     }
 
     fn header(&self, language: Language) -> Markup {
-        let TokenPermissions { enroll, disable, lost, set_pin, .. } = self.permissions;
+        let TokenPermissions { enroll, disable, report_lost: lost, set_pin, .. } = self.permissions;
         let show_enroll = self.reason != DiagnosisReason::NoToken;
         let is_known = !matches!(self.reason, DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser);
         html! {
@@ -210,7 +210,8 @@ impl UserPage<'_> {
                     @if set_pin { (self.dialog_link("", only, "pin", language.say("Set PIN…", "PIN setzen…"))) }
                     @if lost { (self.dialog_link("", only, "lost", language.say("Lost phone…", "Handy verloren…"))) }
                 }
-                // Offer this even without active tokens, since the user may still have sessions or enrollment links.
+                // Offer this action even if the user has no active tokens, since the user may still have sessions or
+                // enrollment links.
                 @if disable && is_known {
                     (self.action_button("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
                     (self.action_button("", "block", language.say("Disable all tokens", "Alle Token deaktivieren")))
@@ -244,7 +245,7 @@ impl UserPage<'_> {
                     p.soft { (item.kind.name(language)) ", " (item.serial) }
                 }
                 (item.state.render(language))
-                @if item.state == State::Locked && self.permissions.reset {
+                @if item.state == State::Locked && self.permissions.may_reset {
                     (self.token_action_button(item, "unlock", language.say("Unlock", "Entsperren")))
                 } @else if item.state == State::Disabled && self.permissions.enable {
                     (self.token_action_button(item, "enable", language.say("Enable", "Aktivieren")))
@@ -254,7 +255,7 @@ impl UserPage<'_> {
         }
     }
 
-    fn rules(&self, language: Language) -> Markup {
+    fn render_rules(&self, language: Language) -> Markup {
         let Some(rules) = self.rules else { return html! {} };
         html! {
             section {

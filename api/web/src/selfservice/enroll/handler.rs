@@ -4,7 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::selfservice::account::OwnToken;
-use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassigned};
+use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassignedToken};
 use tessera_core::decide::selfservice::enroll::EnrollmentStep;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::selfservice::{ASSIGN, GET_SERIAL};
@@ -14,7 +14,7 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::view::{self, ENROLLABLE_TYPES, EnrollForm};
 use crate::components::form::url_encode;
-use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require};
+use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use crate::selfservice::layout::FormError;
 use crate::selfservice::verify_token::setup_page;
 
@@ -45,7 +45,7 @@ pub(crate) async fn type_picker(call: Call) -> Result<Reply, Failure> {
 /// `ANY /selfservice/new/{type}`.
 pub(crate) async fn enroll_type(mut call: Call) -> Result<Reply, Failure> {
     let code = call.path_param("type").to_owned();
-    require(ENROLLABLE_TYPES.contains(&code.as_str()))?;
+    require_allowed(ENROLLABLE_TYPES.contains(&code.as_str()))?;
     match (form_action(&call).as_str(), code.as_str()) {
         ("begin", "stock") => claim_token(call).await,
         ("begin", _) => begin(&mut call, &code).await,
@@ -55,7 +55,7 @@ pub(crate) async fn enroll_type(mut call: Call) -> Result<Reply, Failure> {
 
 async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply, Failure> {
     let portal = PortalContext::open(call).await?;
-    require(error.is_some() || portal.enrollable_types().contains(&code))?;
+    require_allowed(error.is_some() || portal.enrollable_types().contains(&code))?;
     portal.require_recent_mfa()?;
     let (stored, may_edit) =
         TokenType::find(code).and_then(|known| portal.account.address(known)).unwrap_or(("", true));
@@ -72,7 +72,7 @@ async fn form(call: &Call, code: &str, error: Option<FormError>) -> Result<Reply
 }
 
 pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure> {
-    let (submitted, replaces) = (call.params.owned("typed"), call.params.owned("replaces"));
+    let (submitted, replaces) = (call.params.get_owned("typed"), call.params.get_owned("replaces"));
     let provided = call.params.take_secret("otpkey").filter(|_| !view::needs_no_input(code));
     let options = Box::new(Init {
         token_type: Some(code.to_owned()),
@@ -100,13 +100,14 @@ pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure>
 
 /// Claims an unassigned token by its serial or current code.
 async fn claim_token(mut call: Call) -> Result<Reply, Failure> {
-    let (submitted, pin) = (call.params.owned("typed").unwrap_or_default(), call.params.take_secret("pin"));
+    let (submitted, pin) =
+        (call.params.get_owned("typed").unwrap_or_default(), call.params.take_secret("pin"));
     let mut serial = None;
     if PortalContext::open(&call).await?.account.is_permitted(&GET_SERIAL) {
         serial = call
             .run_in_session(
                 "getSerialByOtp",
-                FindUnassigned { otp: Some(SecretText::from(submitted.as_str())), token_type: None },
+                FindUnassignedToken { otp: Some(SecretText::from(submitted.as_str())), token_type: None },
             )
             .await?;
     }

@@ -151,7 +151,7 @@ impl EnrollForm<'_> {
                         true => viewer.say("Serial number (on the back) or current code", "Seriennummer auf der Rückseite oder ein Code"),
                         false => viewer.say("Serial number (on the back)", "Seriennummer auf der Rückseite"),
                     }))
-                    @if let Some(rule) = &self.pin { (pin::input(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
+                    @if let Some(rule) = &self.pin { (pin::pin_input_field(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
                 }
                 "tan" => p { (viewer.say(
                     "Each code signs you in once if you don’t have your phone. Any previous recovery codes will \
@@ -175,7 +175,7 @@ impl EnrollForm<'_> {
 
 /// The page that shows the enrollment QR code. This is the only time that the code is shown.
 #[derive(Clone, Copy)]
-// Not `Debug`: it holds a seed.
+// Does not implement `Debug`, because it contains a token seed.
 pub(crate) struct ScanPage<'a> {
     /// The QR code as a `data:` URL.
     pub(crate) image: &'a str,
@@ -183,7 +183,7 @@ pub(crate) struct ScanPage<'a> {
     pub(crate) url: &'a str,
     /// The key for manual entry; empty for apps that use pairing.
     pub(crate) key: &'a str,
-    pub(crate) replaces: bool,
+    pub(crate) is_replacement: bool,
     pub(crate) factor_form: &'a FactorForm,
 }
 
@@ -219,10 +219,10 @@ impl ScanPage<'_> {
             }
             p.soft.small.after {
                 (viewer.say("Your phone is activated once you complete this step.", "Ihr Handy wird aktiviert, sobald Sie diesen Schritt abschließen."))
-                @if self.replaces { " " (viewer.say("After that, you cannot sign in with your old phone.", "Mit dem alten Handy können Sie sich danach nicht mehr anmelden.")) }
+                @if self.is_replacement { " " (viewer.say("After that, you cannot sign in with your old phone.", "Mit dem alten Handy können Sie sich danach nicht mehr anmelden.")) }
             }
         };
-        let title = if self.replaces {
+        let title = if self.is_replacement {
             viewer.say("Set up your new phone", "Richten Sie Ihr neues Handy ein")
         } else {
             viewer.say("Set up your phone", "Richten Sie Ihr Handy ein")

@@ -12,7 +12,7 @@ use crate::admin::audit::recent_events;
 use crate::components::audit_event::Event;
 use crate::selfservice::context::PortalContext;
 
-const ROWS: u64 = 40;
+const MAX_HISTORY_ROWS: u64 = 40;
 
 /// Actions listed in addition to logins: portal sign-ins and changes to sign-in methods.
 const EXTRA_ACTIONS: [&str; 18] = [
@@ -42,9 +42,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Column::Action,
         LOGIN_ACTIONS.into_iter().chain(EXTRA_ACTIONS).map(Pattern::glob).collect(),
     );
-    let (rows, _) =
-        user_history::own_rows(&call, Query { filter, descending: true, take: ROWS, ..Query::default() })
-            .await?;
+    let (rows, _) = user_history::rows_of_session_user(
+        &call,
+        Query { filter, descending: true, take: MAX_HISTORY_ROWS, ..Query::default() },
+    )
+    .await?;
     let event = |row| {
         let event = recent_events::event(&call, row);
         match portal.token(&event.serial) {

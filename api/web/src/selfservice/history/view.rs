@@ -12,7 +12,7 @@ pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
         ol.card.block.history {
             @for event in events {
                 li {
-                    (event.timestamp.long(language))
+                    (event.timestamp.render_long(language))
                     div {
                         (event.kind.style().badge(&event.kind.text(language)))
                         p.soft.small { (event.serial) @if !event.serial.is_empty() && !event.client.is_empty() { " · " } (event.client) }

@@ -30,7 +30,7 @@ impl Home<'_> {
         let (title, lead) = self.headline(viewer);
         let links = self.help_links(viewer);
         let body = html! {
-            (self.low_codes_warning(viewer))
+            (self.few_codes_left_warning(viewer))
             @if self.methods.is_empty() { (enroll::view::type_list(viewer, self.enrollable_types)) } @else {
                 section.block {
                     div.head {
@@ -78,7 +78,7 @@ impl Home<'_> {
         }
     }
 
-    fn low_codes_warning(&self, viewer: Viewer<'_>) -> Markup {
+    fn few_codes_left_warning(&self, viewer: Viewer<'_>) -> Markup {
         let is_running_low = self
             .methods
             .iter()

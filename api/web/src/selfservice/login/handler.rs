@@ -27,15 +27,20 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let otp = params.take_secret("otp").unwrap_or_default();
     let (credentials, error) = match params.take_secret("password") {
         Some(password) => {
-            let login = params.owned("username").unwrap_or_default();
+            let login = params.get_owned("username").unwrap_or_default();
             (
-                Credentials::Password(SignInFields { login, realm: params.owned("realm"), password, otp }),
+                Credentials::Password(SignInFields {
+                    login,
+                    realm: params.get_owned("realm"),
+                    password,
+                    otp,
+                }),
                 FormError::Credentials,
             )
         }
         None => (
             Credentials::Passkey(CheckPasskey {
-                transaction_id: params.owned("transaction"),
+                transaction_id: params.get_owned("transaction"),
                 answer: otp,
                 ..CheckPasskey::default()
             }),
@@ -43,7 +48,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         ),
     };
     let request = SignIn { kind: SessionKind::Portal, credentials };
-    let (issued, stage) = match call.explained_sign_in("login", request).await? {
+    let (issued, stage) = match call.sign_in_with_failure_reason("login", request).await? {
         Ok(session) => session,
         Err(failure) => {
             let error = match failure {
@@ -95,7 +100,7 @@ async fn form(call: &Call, error: Option<&FormError>) -> Result<Reply, Failure> 
 
 /// `POST /selfservice/logout`.
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
-    call.run_as("userservice/logout", SignOut(call.user_session().ok_or(Refusal::NoSession)?)).await?;
+    call.run_as_action("userservice/logout", SignOut(call.user_session().ok_or(Refusal::NoSession)?)).await?;
     Ok(call.with_portal_cookie(see_other("/selfservice/login?did=leave"), None))
 }
 

@@ -4,7 +4,7 @@ use maud::html;
 use tessera_api_http::say;
 
 use crate::components::form::dropdown;
-use crate::components::{Icon, field, hidden};
+use crate::components::{Icon, field, hidden_input};
 use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer, error_note};
 use crate::selfservice::second_factor::view::{FactorForm, passkey_errors};
 use crate::selfservice::token::view::TokenCard;
@@ -28,7 +28,7 @@ impl PasswordStep<'_> {
         let body = html! {
             div.card.form-card {
                 form.question method="post" action="/selfservice/login" {
-                    (error_note(viewer, self.error)) (hidden("next", self.next))
+                    (error_note(viewer, self.error)) (hidden_input("next", self.next))
                     (field("username", viewer.say("Username", "Benutzername"), "", None, &html! {
                         input.input #username type="text" name="username" value=(self.login) autocomplete="username webauthn"
                             autocapitalize="none" spellcheck="false" required autofocus[self.login.is_empty()];
@@ -46,7 +46,7 @@ impl PasswordStep<'_> {
                 @if let Some((request, transaction)) = self.passkey {
                     p.or { span { (viewer.say("or", "oder")) } }
                     form.question method="post" action="/selfservice/login" data-sign=(request) data-anybody {
-                        (hidden("next", self.next)) (hidden("transaction", transaction)) (hidden("otp", "")) (passkey_errors(viewer))
+                        (hidden_input("next", self.next)) (hidden_input("transaction", transaction)) (hidden_input("otp", "")) (passkey_errors(viewer))
                         button.button.wide { (Icon::Fingerprint) (viewer.say("Use my passkey", "Passkey verwenden")) }
                     }
                 }
@@ -67,9 +67,9 @@ pub(crate) struct MfaStep<'a> {
     pub(crate) is_step_up: bool,
     pub(crate) address: &'a str,
     /// The user's preferred sign-in method. Only set if that method requires a challenge.
-    pub(crate) preferred: Option<TokenCard>,
+    pub(crate) preferred_token: Option<TokenCard>,
     pub(crate) factor_form: Option<FactorForm>,
-    pub(crate) others: Vec<TokenCard>,
+    pub(crate) other_tokens: Vec<TokenCard>,
     pub(crate) may_resync: bool,
     pub(crate) error: Option<FormError>,
 }
@@ -95,14 +95,14 @@ impl MfaStep<'_> {
                 self.address,
                 "ask",
                 "",
-                &html! { (hidden("serial", &method.serial)) button.(class) { (method.button_label(viewer)) } },
+                &html! { (hidden_input("serial", &method.serial)) button.(class) { (method.button_label(viewer)) } },
             )
         };
         let body = html! {
             div.card.form-card {
                 (error_note(viewer, self.error.as_ref()))
-                @if let Some(method) = &self.preferred { (method_button(method, "button main wide")) }
-                @match (&self.preferred, &self.factor_form) {
+                @if let Some(method) = &self.preferred_token { (method_button(method, "button main wide")) }
+                @match (&self.preferred_token, &self.factor_form) {
                     (Some(_), Some(prompt)) => { p.or { span { (viewer.say("or", "oder")) } } (prompt.render(viewer, "")) }
                     (None, Some(prompt)) => (prompt.render(viewer, "main")),
                     (Some(_), None) => {}
@@ -110,10 +110,10 @@ impl MfaStep<'_> {
                 }
             }
             ul.else {
-                @for method in &self.others { li { (method_button(method, "plain link")) } }
+                @for method in &self.other_tokens { li { (method_button(method, "plain link")) } }
                 @if self.may_resync { li { a href="/selfservice/refused" { (viewer.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
                 li { a href="/selfservice/help" {
-                    @if self.preferred.is_none() && self.factor_form.is_none() { (viewer.say("Contact the helpdesk", "Helpdesk kontaktieren")) }
+                    @if self.preferred_token.is_none() && self.factor_form.is_none() { (viewer.say("Contact the helpdesk", "Helpdesk kontaktieren")) }
                     @else { (viewer.say("I can’t use any of these", "Ich habe nichts davon bei mir")) }
                 } }
             }
@@ -146,15 +146,15 @@ pub(crate) fn help(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     )
 }
 
-/// Renders an enrollment link's page. Redeeming it takes a click, because mail scanners open links automatically.
-pub(crate) fn link(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
+/// Renders the landing page of an enrollment link. The user must click to redeem the link, because mail scanners open
+/// links automatically.
+pub(crate) fn enrollment_link_page(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
     let lead = say!(
         viewer.language,
         "This link is for the account {login} and works only once. Have your phone or security key ready.",
         "Dieser Link gilt einmalig für das Konto {login}. Halten Sie Ihr Handy oder Ihren Sicherheitsschlüssel bereit."
     );
-    let content =
-        html! { (hidden("key", key)) button.button.main.wide { (viewer.say("Get started", "Beginnen")) } };
+    let content = html! { (hidden_input("key", key)) button.button.main.wide { (viewer.say("Get started", "Beginnen")) } };
     let title = viewer.say("Set up your sign-in method", "Richten Sie Ihre Anmeldung ein");
     PortalPage::new(
         Layout::Narrow,
@@ -165,7 +165,7 @@ pub(crate) fn link(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
 }
 
 /// Renders the page for a used, expired or invalid link.
-pub(crate) fn invalid_link(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
+pub(crate) fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     let lead = viewer.say(
         "The link has expired or has already been used. Ask your helpdesk for a new one, and let them know if you \
          did not use it yourself.",
@@ -180,7 +180,7 @@ pub(crate) fn invalid_link(viewer: Viewer<'_>, contact: Option<&str>) -> PortalP
     )
 }
 
-pub(crate) fn ready(viewer: Viewer<'_>) -> PortalPage {
+pub(crate) fn ready_page(viewer: Viewer<'_>) -> PortalPage {
     let lead = viewer
         .say("You can close this page and sign in.", "Sie können diese Seite schließen und sich anmelden.");
     PortalPage::new(Layout::Narrow, viewer.say("You are all set", "Alles ist eingerichtet"), lead, html! {})

@@ -40,7 +40,7 @@ pub(crate) async fn step(
 ) -> Result<Step, Failure> {
     let name = if purpose == VerifyPurpose::SignIn { "login" } else { "verify" };
     let otp = call.params.take_secret("otp").filter(|otp| !otp.expose().is_empty());
-    let (pin, transaction) = (call.params.take_secret("pin"), call.params.owned("transaction"));
+    let (pin, transaction) = (call.params.take_secret("pin"), call.params.get_owned("transaction"));
     let is_passkey = token.is_some_and(|token| token.effective_type == TokenType::Fido2);
     let poll = || {
         call.run_in_session(
@@ -56,9 +56,10 @@ pub(crate) async fn step(
             Some(VerifyStep::Answer(otp)),
             if is_passkey { FormError::Passkey } else { FormError::WrongCode },
         ),
-        ("answer", None) if transaction.is_some() => {
-            (poll().await?.can_collect.then_some(VerifyStep::Collect), FormError::Pending)
-        }
+        ("answer", None) if transaction.is_some() => (
+            poll().await?.phone_has_responded.then_some(VerifyStep::CollectPhoneResponse),
+            FormError::Pending,
+        ),
         _ => return Ok(Step::Prompt(None, None)),
     };
     if let Some(step) = step {

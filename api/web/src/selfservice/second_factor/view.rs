@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use crate::components::form::url_encode;
-use crate::components::{authenticator, field, hidden, token};
+use crate::components::{authenticator, field, hidden_input, token};
 use crate::selfservice::layout::{FormError, Viewer, error_note};
 use crate::selfservice::pin;
 
@@ -14,7 +14,7 @@ pub(crate) enum FactorInput {
     Code(u32),
     /// Free text, such as a password or a YubiKey OTP.
     Text,
-    /// The user approves on their phone, which sends the response directly to the server.
+    /// The user approves the login on their phone, which sends the response directly to the server.
     Phone {
         prompt: String,
         /// The QR code as a `data:` URL.
@@ -67,10 +67,10 @@ impl FactorForm {
         html! {
             form.question #confirm method="post" action=(self.address) data-part=[updates_in_place.then_some("confirm")]
                 data-wait=[wait] data-sign=[get_options] data-passkey=[create_options] data-at-once[is_first_step] {
-                (hidden("csrf_token", viewer.csrf)) (hidden("do", action))
-                (hidden("serial", &self.serial)) (hidden("transaction", &self.transaction))
+                (hidden_input("csrf_token", viewer.csrf)) (hidden_input("do", action))
+                (hidden_input("serial", &self.serial)) (hidden_input("transaction", &self.transaction))
                 (error_note(viewer, self.error.as_ref()))
-                @if let Some(rule) = &self.pin { (pin::input(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
+                @if let Some(rule) = &self.pin { (pin::pin_input_field(rule, viewer, viewer.say("Choose a PIN", "Wählen Sie eine PIN"), false)) }
                 (self.fields(viewer, button))
             }
         }
@@ -102,9 +102,9 @@ impl FactorForm {
                     (wide_button(viewer.say("I have confirmed it", "Ich habe bestätigt")))
                 }
                 FactorInput::Pairing(_) => (wide_button(viewer.say("I have scanned it", "Ich habe gescannt"))),
-                FactorInput::Passkey(_) => { (hidden("otp", "")) (passkey_errors(viewer)) (wide_button(viewer.say("Use my passkey", "Passkey verwenden"))) }
+                FactorInput::Passkey(_) => { (hidden_input("otp", "")) (passkey_errors(viewer)) (wide_button(viewer.say("Use my passkey", "Passkey verwenden"))) }
                 FactorInput::NewPasskey(_) => {
-                    (hidden("attestationResponse", "")) (passkey_errors(viewer))
+                    (hidden_input("attestationResponse", "")) (passkey_errors(viewer))
                     (wide_button(viewer.say("Create passkey", "Passkey anlegen")))
                 }
                 FactorInput::Challenge => (wide_button(viewer.say("Send request", "Anfrage senden"))),

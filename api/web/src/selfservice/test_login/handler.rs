@@ -40,7 +40,8 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     }
     let (verdict, outcome) = match issued {
         _ if !call.page_request.is_post => (None, ReplyOutcome::Ok),
-        // The phone has responded. Count this as rejected, or reloading the page would offset failed guesses.
+        // The phone has responded. Treat the request as rejected for rate limiting. Otherwise each page reload would
+        // count as a success and cancel out failed guesses.
         Some(issued) if !issued.open => {
             (Some(Verdict { accepted: issued.valid, ..Verdict::default() }), ReplyOutcome::Rejected)
         }
@@ -69,8 +70,8 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let page = TestLoginPage {
         address: &address,
         user: call.params.text("user").unwrap_or_default(),
-        has_three_fields: address == "/auth/index3",
-        takes_data: PATHS.iter().skip(3).any(|path| *path == address),
+        has_separate_pin_field: address == "/auth/index3",
+        accepts_challenge_data: PATHS.iter().skip(3).any(|path| *path == address),
         accepted: verdict.as_ref().filter(|_| challenge.is_none()).map(|verdict| verdict.accepted),
         challenge: challenge.map(|challenge| {
             (
@@ -98,11 +99,11 @@ async fn check(call: &mut Call) -> Result<Verdict, Failure> {
     let request = Check {
         user: call.user(),
         pass: Some(SecretText::new(parts.iter().map(SecretText::expose).collect())),
-        transaction_id: call.params.owned("transactionid"),
-        options: call.params.owned("data").map(|text| ("data".to_owned(), text)).into_iter().collect(),
+        transaction_id: call.params.get_owned("transactionid"),
+        options: call.params.get_owned("data").map(|text| ("data".to_owned(), text)).into_iter().collect(),
         ..Check::default()
     };
-    match call.run_as("validate/check", request).await {
+    match call.run_as_action("validate/check", request).await {
         Err(Failure::Refused { .. }) => Ok(Verdict::default()),
         result => result,
     }

@@ -3,7 +3,7 @@
 use maud::html;
 
 use crate::components::form::text;
-use crate::components::{Note, Tone, field, hidden};
+use crate::components::{Note, Tone, field, hidden_input};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -11,8 +11,8 @@ pub(crate) struct TestLoginPage<'a> {
     pub(crate) address: &'a str,
     pub(crate) user: &'a str,
     /// Whether the PIN and the code have separate fields.
-    pub(crate) has_three_fields: bool,
-    pub(crate) takes_data: bool,
+    pub(crate) has_separate_pin_field: bool,
+    pub(crate) accepts_challenge_data: bool,
     pub(crate) accepted: Option<bool>,
     /// The transaction ID and message of the open challenge.
     pub(crate) challenge: Option<(&'a str, &'a str)>,
@@ -47,15 +47,15 @@ impl TestLoginPage<'_> {
             form.card.form-card method="post" action=(self.address) data-wait=[self.poll_url] {
                 @if let Some((tone, title)) = verdict { div role="status" { (Note { tone, title, text: "", buttons: None }.inline()) } }
                 @if let Some((transaction, message)) = self.challenge {
-                    (hidden("user", self.user)) (hidden("transactionid", transaction)) (hidden("ticket", self.ticket))
+                    (hidden_input("user", self.user)) (hidden_input("transactionid", transaction)) (hidden_input("ticket", self.ticket))
                     @if let Some(image) = self.image { img.qr.large src=(image) alt=(viewer.say("QR code", "QR-Code")); }
                     @if !message.is_empty() { p { (message) } }
                     (secret("pass", viewer.say("Response", "Antwort")))
                 } @else {
                     (field("user", viewer.say("Username", "Benutzername"), "", None, &text("user", "text", self.user)))
-                    (secret("pass", if self.has_three_fields || self.takes_data { "PIN" } else { viewer.say("PIN and code", "PIN und Code") }))
-                    @if self.has_three_fields { (secret("otp", "Code")) }
-                    @if self.takes_data { (field("data", viewer.say("Challenge data", "Text für das Gerät"), "", None, &text("data", "text", ""))) }
+                    (secret("pass", if self.has_separate_pin_field || self.accepts_challenge_data { "PIN" } else { viewer.say("PIN and code", "PIN und Code") }))
+                    @if self.has_separate_pin_field { (secret("otp", "Code")) }
+                    @if self.accepts_challenge_data { (field("data", viewer.say("Challenge data", "Text für das Gerät"), "", None, &text("data", "text", ""))) }
                 }
                 button.button.main.wide { (viewer.say("Check", "Prüfen")) }
             }

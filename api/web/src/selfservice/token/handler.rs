@@ -114,13 +114,13 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
         allowed_actions: &actions,
         may_enable: account.is_permitted(&ENABLE),
         is_last: token.is_usable() && account.tokens.iter().filter(|other| other.is_usable()).count() == 1,
-        may_add: !portal.enrollable_types().is_empty(),
+        may_add_token: !portal.enrollable_types().is_empty(),
         error: problem.as_ref(),
     };
     let content = match call.params.text("ask").filter(|action_name| actions.contains(action_name)) {
         Some(action_name @ ("delete" | "unassign" | "disable")) => {
             portal.require_recent_mfa()?;
-            page.confirmation(portal.viewer(), action_name)
+            page.confirmation_page(portal.viewer(), action_name)
         }
         _ => page.render(portal.viewer()),
     };

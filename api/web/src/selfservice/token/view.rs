@@ -70,7 +70,7 @@ impl TokenCard {
                         @if let Some(left) = self.codes_left { span { (say!(language, "{left} left", "noch {left}")) } " " }
                         @else if !self.target.is_empty() { span { (self.target) } " " }
                         @else if self.description.is_empty() { span { (self.serial) } " " }
-                        @if let Some(used) = &self.last_used { span { (viewer.say("last used ", "zuletzt benutzt ")) (used.short(language)) } }
+                        @if let Some(used) = &self.last_used { span { (viewer.say("last used ", "zuletzt benutzt ")) (used.render_short(language)) } }
                     }
                     @if self.state != State::Ready { p { (self.state.render(language)) } }
                 }
@@ -110,7 +110,7 @@ pub(crate) struct TokenPage<'a> {
     pub(crate) may_enable: bool,
     /// Whether this is the user's only usable token.
     pub(crate) is_last: bool,
-    pub(crate) may_add: bool,
+    pub(crate) may_add_token: bool,
     pub(crate) error: Option<&'a FormError>,
 }
 
@@ -151,7 +151,7 @@ impl TokenPage<'_> {
     }
 
     /// Renders the confirmation for `disable`, `unassign` or `delete`.
-    pub(crate) fn confirmation(&self, viewer: Viewer<'_>, action_name: &str) -> PortalPage {
+    pub(crate) fn confirmation_page(&self, viewer: Viewer<'_>, action_name: &str) -> PortalPage {
         let (language, name) = (viewer.language, self.card.name(viewer.language));
         let (title, verb) = match action_name {
             "disable" => (
@@ -175,7 +175,7 @@ impl TokenPage<'_> {
         };
         let body = html! {
             div.block.buttons {
-                @if self.is_last && self.may_add { a.button.main href="/selfservice/new" { (viewer.say("Add another first", "Erst eine weitere hinzufügen")) } }
+                @if self.is_last && self.may_add_token { a.button.main href="/selfservice/new" { (viewer.say("Add another first", "Erst eine weitere hinzufügen")) } }
                 a.button href=(self.card.url()) { (viewer.say("Cancel", "Abbrechen")) }
                 (viewer.button(&self.card.url(), action_name, "stop", verb))
             }

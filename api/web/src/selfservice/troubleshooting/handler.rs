@@ -11,7 +11,7 @@ use tessera_core::record::{SessionStage, TokenType};
 
 use super::view;
 use crate::components::Icon;
-use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require};
+use crate::selfservice::context::{PortalContext, form_action, form_error, redirect_home, require_allowed};
 use crate::selfservice::layout::FormError;
 use crate::selfservice::second_factor;
 use crate::selfservice::token::view::TokenCard;
@@ -27,7 +27,7 @@ impl PortalContext {
             && self.account.tokens.iter().any(|token| token.is_finished() && can_drift(token))
     }
 
-    /// Returns the app tokens that can be replaced on a new phone.
+    /// Returns the authenticator app tokens that the user can replace when switching to a new phone.
     pub(crate) fn replaceable_app_tokens(&self, call: &Call) -> Vec<TokenCard> {
         let mut methods = self.token_cards(call, &|token| {
             self.account.may_replace(token) && (can_drift(token) || responds_out_of_band(token.token_type))
@@ -38,31 +38,34 @@ impl PortalContext {
 }
 
 /// `GET /selfservice/lost`.
-pub(crate) async fn lost(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn handle_lost_token(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    require(portal.account.is_permitted(&DISABLE))?;
+    require_allowed(portal.account.is_permitted(&DISABLE))?;
     let mut methods = portal.token_cards(&call, &|token| token.row.active);
     methods.sort_by_key(|method| method.kind().icon != Icon::Phone);
     Ok(portal.page(&call, &view::lost_phone_page(portal.viewer(), &methods)))
 }
 
-/// `GET /selfservice/moved`.
+/// `GET /selfservice/moved`: the help page for users who have a new phone.
 pub(crate) async fn new_phone(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
     let phones = portal.replaceable_app_tokens(&call);
-    require(!phones.is_empty())?;
+    require_allowed(!phones.is_empty())?;
     Ok(portal.page(&call, &view::new_phone_page(portal.viewer(), &phones)))
 }
 
 /// `ANY /selfservice/refused`.
 pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(&call, SessionStage::Password).await?;
-    require(portal.may_resync())?;
+    require_allowed(portal.may_resync())?;
     let is_submitted = form_action(&call) == "resync";
     if is_submitted {
         let [first, second] = ["otp", "second"].map(|name| call.params.take_secret(name).unwrap_or_default());
         if call
-            .run_in_session("resync", ChangeToken { serial: None, change: Change::ResyncAny(first, second) })
+            .run_in_session(
+                "resync",
+                ChangeToken { serial: None, change: Change::ResyncAnyToken(first, second) },
+            )
             .await?
         {
             return Ok(if portal.account.stage == SessionStage::Complete {
@@ -89,7 +92,7 @@ pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
 /// `ANY /selfservice/pin`.
 pub(crate) async fn pin(mut call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    require(portal.account.pin_rule.is_some())?;
+    require_allowed(portal.account.pin_rule.is_some())?;
     portal.require_recent_mfa()?;
     let [pin, confirmation] = ["pin", "again"].map(|name| call.params.take_secret(name).unwrap_or_default());
     let problem = match form_action(&call).as_str() {
@@ -99,7 +102,7 @@ pub(crate) async fn pin(mut call: Call) -> Result<Reply, Failure> {
                 .run_in_session("setpin", ChangeToken { serial: None, change: Change::AllPins(pin) })
                 .await
             {
-                Ok(is_set) => return require(is_set).map(|()| redirect_home("pin")),
+                Ok(is_set) => return require_allowed(is_set).map(|()| redirect_home("pin")),
                 Err(failure) => Some(form_error(failure)?),
             }
         }

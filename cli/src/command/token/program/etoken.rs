@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, InitRequest, Secret, UserRef};
 
-use super::{hex, next_device, random, run, to_alphabet};
+use super::{hex, prompt_for_next_device, random, run, to_alphabet};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
@@ -48,7 +48,7 @@ impl ProgramETokens {
         if self.label.contains(['\n', '\r']) {
             return Err(UsageError("--label must not contain line breaks".to_owned()).into());
         }
-        while next_device("eToken")? {
+        while prompt_for_next_device("eToken")? {
             let seed = hex(&*random::<20>()?);
             let (user_pin, officer_pin) = (digits::<8>()?, digits::<12>()?);
             let input =

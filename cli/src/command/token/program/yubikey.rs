@@ -6,7 +6,7 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, InitRequest, Secret, TokenSelector, UserRef};
 
-use super::{hex, next_device, random, run, to_alphabet};
+use super::{hex, prompt_for_next_device, random, run, to_alphabet};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
@@ -18,7 +18,7 @@ pub(in crate::command::token) const EXAMPLES: &str = "Examples:
 The selected slot is overwritten. If programming fails, the token stays disabled and you can program the \
 key again.";
 
-/// The modhex alphabet, which YubiKey devices use to be independent of the keyboard layout.
+/// The modhex alphabet, which YubiKey devices use so that their output does not depend on the keyboard layout.
 const MODHEX: &str = "cbdefghijklnrtuv";
 const BASE32: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 /// Maximum length of the public ID, in modhex characters.
@@ -43,10 +43,10 @@ pub(crate) struct ProgramYubikeys {
     /// Slot to program: 1 (short touch) or 2 (long touch)
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=2))]
     slot: u8,
-    /// oath: OTP length, 6 or 8
+    /// OTP length in OATH mode: 6 or 8
     #[arg(long, value_name = "NUMBER", default_value_t = 6, value_parser = clap::value_parser!(u8).range(6..=8))]
     digits: u8,
-    /// oath: generate time-based OTPs through a companion app that challenges the key
+    /// In OATH mode, generate time-based OTPs through a companion app that sends challenges to the YubiKey
     #[arg(long)]
     challenge_response: bool,
     /// aes: public ID that prefixes every OTP, in modhex [default: the key's serial number]
@@ -87,10 +87,10 @@ impl ProgramYubikeys {
         if !self.print.is_empty() {
             return Ok(());
         }
-        while next_device("YubiKey")? {
+        while prompt_for_next_device("YubiKey")? {
             match self.program_one(client).await {
                 Ok(serial) => output::result(format, &serial, &json!({ "serial": serial }))?,
-                // Continue with the next key.
+                // Report the error and continue with the next YubiKey.
                 Err(problem) => output::error(&format!("{problem:#}")),
             }
         }
@@ -171,8 +171,8 @@ impl ProgramYubikeys {
         Ok(Plan { token, printed_args: printed, arguments, input: Some(ykman_input(&secret)) })
     }
 
-    /// Plans a Yubico OTP slot. `ykman` generates the AES key, which is the only way to keep it off the
-    /// command line.
+    /// Builds the plan for programming a Yubico OTP slot. `ykman` generates the AES key, which is the only way to keep
+    /// it off the command line.
     fn plan_aes(&self, key: u32) -> anyhow::Result<Plan> {
         let slot = self.slot.to_string();
         let (seed, private) = (hex(&*random::<16>()?), hex(&*random::<6>()?));
@@ -236,7 +236,7 @@ fn is_valid_prefix(text: &str) -> bool {
     text.len().is_multiple_of(2) && text.len() <= PREFIX_MAX && text.chars().all(|c| MODHEX.contains(c))
 }
 
-/// Encodes base32 (RFC 4648 section 6), for lengths that need no padding.
+/// Encodes `bytes` as Base32 (RFC 4648 section 6). Supports only input lengths that need no padding.
 fn base32(bytes: &[u8]) -> String {
     let bits = |offset: usize| {
         let pair = [offset / 8, offset / 8 + 1].map(|at| bytes.get(at).copied().unwrap_or_default());

@@ -1,4 +1,4 @@
-//! Host names with several addresses, one of which is a real OpenLDAP server.
+//! Tests for host names that resolve to several addresses, one of which is a real OpenLDAP server.
 
 use std::cell::Cell;
 
@@ -25,7 +25,7 @@ fn connector(changes: &[(&str, &str)]) -> Connector {
 
 /// Binds as the service account and returns the endpoint that was used.
 async fn bind(connector: &Connector, addresses: &[SocketAddr], time: Duration) -> Result<Endpoint, String> {
-    bind_tracking_address(connector, addresses, time, &Cell::default()).await
+    bind_and_track_address(connector, addresses, time, &Cell::default()).await
 }
 
 /// Like [`bind`], but pauses the clock during attempts on the real server.
@@ -37,12 +37,12 @@ async fn bind_with_clock(
     time: Duration,
 ) -> Result<Endpoint, String> {
     let current = Cell::default();
-    let should_tick = || current.get() != Some(local(slapd.port));
-    clock.run_while(should_tick, bind_tracking_address(connector, addresses, time, &current)).await
+    let should_tick = || current.get() != Some(loopback_address(slapd.port));
+    clock.run_while(should_tick, bind_and_track_address(connector, addresses, time, &current)).await
 }
 
 /// Like [`bind`], but stores the most recently tried address in `current` until an attempt finishes.
-async fn bind_tracking_address(
+async fn bind_and_track_address(
     connector: &Connector,
     addresses: &[SocketAddr],
     time: Duration,
@@ -62,14 +62,14 @@ async fn bind_tracking_address(
     Ok(endpoint)
 }
 
-fn local(port: u16) -> SocketAddr {
+fn loopback_address(port: u16) -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], port))
 }
 
 /// Returns an address that drops connection attempts like a powered-off host, because its backlog is full.
 async fn blackhole_address() -> SocketAddr {
     let socket = TcpSocket::new_v4().unwrap();
-    socket.bind(local(0)).unwrap();
+    socket.bind(loopback_address(0)).unwrap();
     let address = socket.local_addr().unwrap();
     let listener = socket.listen(0).unwrap();
     while let Ok(Ok(stream)) = timeout(Duration::from_millis(250), TcpStream::connect(address)).await {
@@ -82,7 +82,7 @@ async fn blackhole_address() -> SocketAddr {
 
 /// Returns an address that accepts connections but never responds.
 async fn unresponsive_address() -> SocketAddr {
-    let listener = TcpListener::bind(local(0)).await.unwrap();
+    let listener = TcpListener::bind(loopback_address(0)).await.unwrap();
     let address = listener.local_addr().unwrap();
     std::mem::forget(listener.into_std().unwrap());
     address
@@ -106,10 +106,11 @@ fn parses_server_uris() {
 #[ignore = "servers: needs slapd"]
 async fn every_address_is_tried() {
     let slapd = Slapd::start(0, 1, false);
-    let good = local(slapd.port);
+    let good = loopback_address(slapd.port);
     let blackholes = join_all((0..10).map(|_| blackhole_address())).await;
     let long_list = [&*blackholes, &[good]].concat();
-    let (dead, unresponsive, refused) = (blackholes[0], unresponsive_address().await, local(free_ports(1)));
+    let (dead, unresponsive, refused) =
+        (blackholes[0], unresponsive_address().await, loopback_address(free_ports(1)));
     let clock = Clock::stop();
     for (addresses, time) in [
         (&*long_list, CONNECT_TIMEOUT),
@@ -140,9 +141,9 @@ async fn refused_address_does_not_shorten_timeout_of_slow_address() {
     let proxy = FaultyProxy::with_faults(slapd.port, faults).await;
     let slow = proxy.address;
     let equally_slow = FaultyProxy::with_faults(slapd.port, faults).await.address;
-    for addresses in [[local(free_ports(1)), slow], [slow, equally_slow]] {
+    for addresses in [[loopback_address(free_ports(1)), slow], [slow, equally_slow]] {
         let bound = clock
-            .skip_while(|| proxy.is_delaying(), bind(&connector(&[]), &addresses, CONNECT_TIMEOUT))
+            .skip_time_while(|| proxy.is_delaying(), bind(&connector(&[]), &addresses, CONNECT_TIMEOUT))
             .await;
         assert_eq!(bound.unwrap().address, slow.to_string());
     }
@@ -154,7 +155,8 @@ async fn reports_the_most_informative_error() {
     let slapd = Slapd::start(0, 1, true);
     let connector = || connector(&[("EnforceTLS", "True"), ("CACERTIFICATE", &slapd.certificate)]);
     // The certificate is for a different host name.
-    let (wrong, refused, dead) = (local(slapd.port), local(free_ports(1)), blackhole_address().await);
+    let (wrong, refused, dead) =
+        (loopback_address(slapd.port), loopback_address(free_ports(1)), blackhole_address().await);
     let clock = Clock::stop();
     for (addresses, expected) in [
         (&[refused, wrong][..], "certificate was rejected"),
@@ -177,7 +179,7 @@ async fn address_is_tried_last_after_search_timeout() {
     let slapd = Slapd::start(0, 1, false);
     let addresses = [
         FaultyProxy::with_faults(slapd.port, ResponseFaults { count: 1, ..NO_FAULTS }).await.address,
-        local(slapd.port),
+        loopback_address(slapd.port),
     ];
     let (connector, uri) = (connector(&[]), "ldap://corp.example");
     for (address, has_others) in [(addresses[0], true), (addresses[1], false)] {

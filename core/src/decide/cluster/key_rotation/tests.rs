@@ -41,7 +41,7 @@ fn check(state: &mut TestState, pass: &str) -> bool {
     state.run(&login(pass)).unwrap().accepted
 }
 
-/// Syncs the keyring, as a node does when the key check changes.
+/// Syncs the keyring, as a node does when the replicated key-check secret changes.
 fn refresh(state: &mut TestState) {
     let mut keyring = std::mem::replace(&mut state.keyring, Keyring::new(KeyId(99), &[0; 32]));
     sync_keyring(state, &mut keyring).unwrap();
@@ -67,7 +67,7 @@ fn old_key_is_not_needed_after_rotation() {
     let jwt_key = signing_key(&state, &state.keyring).unwrap().unwrap();
     let before = ClusterKeyUsage::of(&state);
     assert_eq!(before.required_keys().collect::<Vec<_>>(), [KeyId(1)]);
-    assert_eq!(before.pins, BTreeMap::from([(KeyId(1), 1)]));
+    assert_eq!(before.pin_counts_by_key, BTreeMap::from([(KeyId(1), 1)]));
 
     assert_eq!(state.run(&SwitchKey { to: KeyId(2) }), Ok(KeyId(1)));
     refresh(&mut state);
@@ -76,7 +76,8 @@ fn old_key_is_not_needed_after_rotation() {
     assert!(check(&mut state, &format!("1234{}", OTPS[1])), "must work before re-encryption");
 
     let done = reseal_all(&mut state);
-    // The seed, the administrator's password, and the session and audit log signing keys.
+    // Four secrets are re-encrypted: the seed, the administrator's password, the session signing key and the audit log
+    // signing key.
     assert_eq!(done, ResealCounts { done: 4, unreadable: 0 });
     let after = ClusterKeyUsage::of(&state);
     assert_eq!(after.required_keys().collect::<Vec<_>>(), [KeyId(2)]);
@@ -113,7 +114,7 @@ fn second_rotation_keeps_both_old_pin_keys() {
     assert!(check(&mut state, &format!("1234{}", OTPS[0])));
 }
 
-/// Nothing is encrypted with the old key after the switch commits, which is what makes it safe to remove.
+/// Nothing is encrypted with the old key after the key switch commits, so the old key can safely be removed.
 #[test]
 fn secret_write_conflicts_with_key_switch() {
     let mut state = cluster();
@@ -121,7 +122,7 @@ fn secret_write_conflicts_with_key_switch() {
     state.run(&SwitchKey { to: KeyId(2) }).unwrap();
     let conflict = state.apply(stale_txn);
     assert!(
-        matches!(&conflict, Outcome::Conflict(Dependency::Record(key), _) if *key == key_check()),
+        matches!(&conflict, Outcome::Conflict(Dependency::Record(key), _) if *key == key_check_record_key()),
         "{conflict:?}"
     );
 }
@@ -189,7 +190,8 @@ fn batches_run_in_order_and_skip_corrupt_secrets() {
         batches += 1;
         after = Some(last);
     }
-    // Two tokens, the administrator and the two signing keys. The corrupt token is skipped.
+    // Five records are re-encrypted: two tokens, the administrator and the two signing keys. The corrupt token is
+    // skipped.
     assert_eq!((resealed, batches), (ResealCounts { done: 5, unreadable: 1 }, 6));
     assert_eq!(ClusterKeyUsage::of(&state).sealed.get(&KeyId(1)), Some(&1));
 }

@@ -108,7 +108,7 @@ impl RealmEvidence {
         }
     }
 
-    /// Records that `to` inherited the realms of `from`, which may have been deleted since.
+    /// Records that token `to` inherited the realms of token `from`. Token `from` may have been deleted since.
     fn copy(&mut self, from: &Serial, to: Serial) {
         match self.origins.get(from).cloned() {
             Some(origin) => self.origins.insert(to, origin),
@@ -198,7 +198,8 @@ impl Request for FixTokenRealms {
 /// Hint for tokens that stay in several realms.
 const SET_REALMS_HINT: &str = "set its realms with `tessera token set-realms`";
 
-/// Returns true if the realm's policies accept users who have no token there, with or without their password.
+/// Returns true if the realm's policies let users log in without a token in that realm, whether or not a password is
+/// required.
 fn accepts_tokenless_users(policies: &PolicySet, realm: &RealmName) -> bool {
     [&PASSTHRU, &PASS_ON_NO_TOKEN].iter().any(|action| policies.mentions_realm(action, realm.as_str()))
 }

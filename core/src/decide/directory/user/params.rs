@@ -17,13 +17,13 @@ pub struct UserParams {
 pub struct ParsedUser<'a> {
     /// The name as submitted, including any domain part.
     pub full_name: &'a str,
-    /// The name without its domain part if that part names the realm, or else the full name.
+    /// The login name. Its domain part is removed if it names the realm; otherwise the name is kept in full.
     pub login: &'a str,
     /// The realm from the parameter or the domain part, with aliases resolved. `None` means the default realm.
     pub realm: Option<RealmName>,
     /// The resolver name from `resConf`.
     pub resolver: Option<&'a str>,
-    /// Whether the realm was selected by its own name in the domain part, as in LinOTP's `login@realm`.
+    /// Whether the domain part of the login is the realm's actual name (not an alias), as in LinOTP's `login@realm`.
     pub is_realm_qualified: bool,
 }
 
@@ -50,7 +50,7 @@ impl UserParams {
     /// Splits the parameters. Returns `None` if there is no user.
     ///
     /// The domain part is split off only if it names a realm and `splitAtSign` is on. It never overrides the realm
-    /// parameter. Surrounding whitespace, which autocompleting keyboards add, is trimmed.
+    /// parameter. Surrounding whitespace, which keyboard autocompletion often adds, is trimmed.
     #[must_use]
     pub fn parse(&self, configuration: &Configuration) -> Option<ParsedUser<'_>> {
         if self.user.is_empty() {
@@ -78,7 +78,8 @@ impl UserParams {
         Some(parsed)
     }
 
-    /// Returns the realm named by the parameter or the domain part, with aliases resolved. It may not exist.
+    /// Returns the realm named by the parameter or the domain part, with aliases resolved. The returned realm does not
+    /// necessarily exist.
     pub(crate) fn named_realm(&self, configuration: &Configuration) -> Option<RealmName> {
         match self.realm() {
             Some(name) => Some(configuration.canonical_realm(name)),
@@ -86,7 +87,8 @@ impl UserParams {
         }
     }
 
-    /// Returns the login name and the domain part, if that part would select the realm but no realm has this name.
+    /// Splits the input into login name and domain if the domain would normally select the realm, but no realm with
+    /// that name exists.
     pub(crate) fn split_unknown_domain(&self, configuration: &Configuration) -> Option<(&str, &str)> {
         let (login, domain) = split_login(self.user.trim());
         let domain = domain.filter(|domain| !domain.is_empty() && self.realm().is_none())?;
@@ -98,8 +100,8 @@ impl UserParams {
 impl<'a> ParsedUser<'a> {
     /// Returns the name to look up first, and the name to fall back on.
     ///
-    /// The full name normally comes first, because the left part of a user principal name or e-mail address can be
-    /// another user's login name.
+    /// The full name normally comes first, because the part before the `@` in a user principal name or e-mail address
+    /// can be another user's login name.
     #[must_use]
     pub fn lookup_order(&self) -> (&'a str, Option<&'a str>) {
         if self.login == self.full_name {

@@ -1,6 +1,6 @@
 use super::*;
 use crate::context::Request;
-use crate::decide::fixtures::{add_token, owner_of, with_admins};
+use crate::decide::fixtures::{add_token, owner_of, state_with_admins};
 use crate::facts::{Answer, Question};
 use crate::test_state::TestState;
 
@@ -11,7 +11,7 @@ impl Request for Probe {
     type Reply = (UserResolution, Vec<Serial>, Vec<RealmName>);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let resolution = identify(cx, &self.0)?;
+        let resolution = identify_user(cx, &self.0)?;
         let UserResolution::Known(user) = &resolution else {
             return Ok((resolution, Vec::new(), Vec::new()));
         };
@@ -58,7 +58,8 @@ fn login_names_resolve_to_user_and_realm() {
         // 1. No user parameter.
         ("true", "", "", "", "-"),
         ("true", "", "corp", "", "-"),
-        // 2. With a realm parameter (case-insensitive), only that realm is split off.
+        // 2. If a realm parameter is given, a realm is split off the login name only if it matches that parameter,
+        //    ignoring case.
         ("true", "alice", "corp", "", "alice@corp#u1"),
         ("true", "alice", " CORP ", "", "alice@corp#u1"),
         ("true", " alice ", "corp", "", "alice@corp#u1"),
@@ -71,7 +72,7 @@ fn login_names_resolve_to_user_and_realm() {
         ("false", "alice@corp", "corp", "", "?alice@corp@corp"),
         ("true", "alice", "nowhere", "", "?alice@nowhere"),
         ("true", "alice", "*", "", "?alice@*"),
-        // 3. Splitting at the last @, else at the first backslash.
+        // 3. The login is split at the last `@` or, if there is none, at the first backslash.
         ("true", "carol@lab", "", "", "carol@lab#u3"),
         ("true", "carol@LAB", "", "", "carol@lab#u3"),
         ("TRUE", "a@b@lab", "", "", "a@b@lab#ab"),
@@ -81,7 +82,7 @@ fn login_names_resolve_to_user_and_realm() {
         ("true", "alice@nowhere", "", "", "?alice@nowhere@corp"),
         ("true", "carol", "", "", "?carol@corp"),
         ("true", "Alice", "", "", "?Alice@corp"),
-        // Phones add spaces around the login name.
+        // Phone keyboards may insert spaces around the login name.
         ("true", "carol @lab", "", "", "carol@lab#u3"),
         ("true", "carol@lab ", "", "", "carol@lab#u3"),
         ("true", "lab\\carol ", "", "", "carol@lab#u3"),
@@ -152,7 +153,7 @@ fn different_ids_in_two_resolvers_are_ambiguous() {
     check(&mut state, params("alice", "both", ""), "!alice@both");
     check(&mut state, params("alice", "both", "guests"), "alice@both#u9");
     assert_eq!(
-        UserResolution::Ambiguous(RequestUser { login: "alice".into(), realm: None }).known(),
+        UserResolution::Ambiguous(RequestUser { login: "alice".into(), realm: None }).into_known_user(),
         Err(Refusal::AmbiguousUser("alice".into()))
     );
 }
@@ -184,11 +185,11 @@ fn duplicate_login_in_one_resolver_is_ambiguous_in_the_whole_realm() {
 fn resolvers_are_queried_concurrently() {
     let mut state = TestState::with_users();
     state.add_realm("all", &["staff", "guests", "others"]);
-    state.unavailable.extend(["guests", "others"].map(TestState::spec));
+    state.unavailable_resolvers.extend(["guests", "others"].map(TestState::spec));
     check(&mut state, params("alice", "all", ""), "alice@all#u1");
     assert_eq!((state.questions.len(), state.max_concurrent_questions), (3, 3));
     // Both normalization forms are looked up in every resolver; otherwise two users could be confused.
-    state.unavailable.clear();
+    state.unavailable_resolvers.clear();
     state.questions.clear();
     state.add_user("guests", "m\u{fc}ller", "u7");
     check(&mut state, params("m\u{fc}ller", "all", ""), "m\u{fc}ller@all#u7");
@@ -216,7 +217,7 @@ fn same_id_in_two_resolvers_is_one_user_and_the_last_resolver_wins() {
 fn unavailable_resolver_is_skipped_and_audited() {
     let mut state = TestState::with_users();
     state.add_realm("both", &["guests", "staff"]);
-    state.unavailable.insert(TestState::spec("guests"));
+    state.unavailable_resolvers.insert(TestState::spec("guests"));
     check(&mut state, params("alice", "both", ""), "alice@both#u1");
     let detail = "Failed to connect to:useridresolver.PasswdIdResolver.IdResolver.guests, ";
     assert_eq!(&*state.last_audit().action_detail, detail);
@@ -253,7 +254,7 @@ fn audit_row_records_the_requested_user() {
 
 #[test]
 fn local_administrators_need_no_resolver_query() {
-    let mut state = with_admins();
+    let mut state = state_with_admins();
     check(&mut state, params("root", "linotp_admins", ""), "root@linotp_admins#root");
     check(&mut state, params("nobody", "linotp_admins", ""), "?nobody@linotp_admins");
     assert!(state.questions.is_empty());

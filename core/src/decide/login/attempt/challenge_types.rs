@@ -16,8 +16,8 @@ pub(super) struct ChallengeTypes {
 }
 
 impl ChallengeTypes {
-    /// Reads the types from the policies of the user's realm, or of the tokens' realms if there is no user.
-    /// Self-service logins challenge every type.
+    /// Reads the token types that issue challenges from the policies of the user's realm, or of the tokens' realms if
+    /// there is no user. In self-service logins, every token type issues a challenge.
     pub(super) fn for_login(
         cx: &mut Context<'_>,
         login: &LoginInput<'_>,

@@ -37,7 +37,7 @@ pub(crate) fn update_target(
             rules.advance(usage, proof.clone());
             if *login_succeeded {
                 if !keep_fail_counter {
-                    lockout::clear(usage);
+                    lockout::clear_lockout(usage);
                 }
                 if let Some(changed) = rules.on_success(&target.token) {
                     cx.view.put_token(&target.serial, changed);
@@ -46,7 +46,8 @@ pub(crate) fn update_target(
         }
         (TargetUpdate::Failed, _) => {
             if !keep_fail_counter {
-                // The user logging in is the owner of the forward token.
+                // Pass no user, because the user who is logging in owns the forward token and not necessarily the
+                // target token.
                 lockout::record_failure(cx, None, (&target.serial, &target.token), &mut usage)?;
             }
             let usage = Arc::make_mut(&mut usage);

@@ -1,5 +1,5 @@
-//! Counts wrong OTPs in requests that also trigger a challenge or poll for a push. Neither is a failure by itself, but a
-//! right OTP would have been accepted, so a wrong one must count.
+//! Counts wrong OTPs in requests that also trigger a challenge or poll for a push. Such a request is not a failure in
+//! itself. However, a correct OTP in it would have been accepted, so a wrong OTP must count as a failed attempt.
 
 use super::forward_target::{TargetUpdate, update_target};
 use super::push::is_unconfirmed_push;
@@ -18,7 +18,7 @@ const ACKNOWLEDGEMENT_CHARS_MAX: usize = 3;
 
 impl TokenChecker<'_> {
     pub(super) fn ignores_pin(&self) -> bool {
-        self.pins.mode() == OtpPinMode::IgnorePin
+        self.pin_check.mode() == OtpPinMode::IgnorePin
     }
 
     /// Adjusts the results so that one token's challenge or push does not hide a wrong answer for another token.
@@ -42,8 +42,8 @@ impl TokenChecker<'_> {
         }
     }
 
-    /// Returns the tokens for which a request that triggers a challenge is also a wrong OTP.
-    pub(super) fn guessed_tokens<'c>(
+    /// Returns the tokens for which this challenge-triggering request also counts as a wrong OTP guess.
+    pub(super) fn tokens_targeted_by_guess<'c>(
         &mut self,
         cx: &mut Context<'_>,
         candidates: &'c [CheckedToken],
@@ -56,7 +56,8 @@ impl TokenChecker<'_> {
         Ok(candidates.iter().filter(|candidate| self.is_guess(candidate)).collect())
     }
 
-    /// Counts a failure against each guessed token, even if the challenge was refused.
+    /// Counts a failure against each token for which the request contained a wrong guess, even if the challenge was
+    /// refused.
     pub(super) fn count_guesses(
         &self,
         cx: &mut Context<'_>,
@@ -64,11 +65,11 @@ impl TokenChecker<'_> {
         challenge: Result<Verdict, Stop>,
     ) -> Result<Verdict, Stop> {
         let verdict = match challenge {
-            // Passing the refusal on would roll back the fail counters.
+            // Propagating the `Refusal` as an error would roll back the updates to the fail counters.
             Err(Stop::Refuse(refusal)) if !guessed.is_empty() => {
                 cx.discard_changes();
                 cx.note(&refusal.to_string());
-                cx.note_failure(FailureReason::WrongOtp);
+                cx.record_failure_reason(FailureReason::WrongOtp);
                 Verdict::default()
             }
             result => result?,
@@ -85,7 +86,8 @@ impl TokenChecker<'_> {
         Ok(verdict)
     }
 
-    /// Returns true if input of this form could have logged the user in with this token.
+    /// Returns true if the submitted input counts as a guess against this token, because input in the same format could
+    /// have authenticated the user.
     fn is_guess(&self, candidate: &CheckedToken) -> bool {
         if matches!(candidate.result, CheckResult::Challenged(Some(_)) | CheckResult::Unavailable) {
             return false;
@@ -96,7 +98,8 @@ impl TokenChecker<'_> {
             return matches!(candidate.result, CheckResult::WrongAnswer);
         }
         let token = candidate.target.as_ref().map_or(&candidate.token, |target| &target.token);
-        let split = rules.split(token, self.pins.mode(), self.prepend_pin, self.login.submitted.expose());
+        let split =
+            rules.split(token, self.pin_check.mode(), self.prepend_pin, self.login.submitted.expose());
         if split.pin_only {
             return !split.pin.is_empty();
         }

@@ -27,7 +27,7 @@ pub(crate) struct LoginInput<'a> {
     pub(crate) transaction: Option<&'a str>,
     /// Parameters specific to the token type.
     pub(crate) options: &'a BTreeMap<String, String>,
-    /// The challenge being answered, if it is not stored.
+    /// The challenge being answered, if it is stateless (not stored on the server).
     pub(crate) stateless_challenge: Option<AnsweredChallenge<'a>>,
     pub(crate) responder: Responder,
     /// Whether the user's password has already been verified. If so, the caller selects the tokens, from any realm.

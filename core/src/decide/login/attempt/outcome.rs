@@ -41,7 +41,7 @@ impl TokenChecker<'_> {
         if valid + challenged == 0
             && let Some(replayed) = self.find_replayed(cx, &candidates)?
         {
-            cx.note_failure(FailureReason::WrongOtp);
+            cx.record_failure_reason(FailureReason::WrongOtp);
             cx.note("the last accepted OTP was sent again, which does not count as a failure");
             let token = Some(UsedToken::record(cx, &replayed.serial, replayed.token.token_type));
             return Ok(Verdict { token, ..Verdict::default() });
@@ -49,7 +49,7 @@ impl TokenChecker<'_> {
         let mut verdict = match (valid, challenged, candidates.is_empty()) {
             (1, ..) => self.succeed(cx, &mut candidates),
             (0, 0, true) => {
-                cx.note_failure(self.skip_reason.unwrap_or(FailureReason::NoMatchingToken));
+                cx.record_failure_reason(self.skip_reason.unwrap_or(FailureReason::NoMatchingToken));
                 Verdict::default()
             }
             (0, 0, false) => self.fail(cx, &mut candidates, failure_scope)?,
@@ -72,13 +72,13 @@ impl TokenChecker<'_> {
         if verdict.accepted
             && let Some(used) = candidates.iter().find(|one| matches!(one.result, CheckResult::Valid { .. }))
         {
-            if cx.view.configuration().policies.has_active(Scope::Enrollment) {
+            if cx.view.configuration().policies.has_active_policy(Scope::Enrollment) {
                 rollout_tokens::purge(cx, self.login.auth.user, &used.token)?;
             }
             // Clients vary in how they capitalize "true".
             let wants_offline = self.login.options.get("use_offline");
             if wants_offline.is_some_and(|text| text.eq_ignore_ascii_case("true")) {
-                verdict.offline = offline::data_for_token(cx, self.login.auth.user, &used.serial)?;
+                verdict.offline = offline::offline_data_for_token(cx, self.login.auth.user, &used.serial)?;
             }
             let rules = used.token.token_type.rules();
             verdict.warning = rules.warning(&used.usage);
@@ -91,7 +91,7 @@ impl TokenChecker<'_> {
     }
 
     fn challenge(&mut self, cx: &mut Context<'_>, candidates: &[CheckedToken]) -> Result<Verdict, Stop> {
-        let guessed = self.guessed_tokens(cx, candidates)?;
+        let guessed = self.tokens_targeted_by_guess(cx, candidates)?;
         let challenge = self.create_challenge(cx, candidates);
         self.count_guesses(cx, &guessed, challenge)
     }
@@ -103,7 +103,7 @@ impl TokenChecker<'_> {
             .filter_map(|candidate| {
                 let CheckResult::Challenged(issued) = &candidate.result else { return None };
                 let (serial, token) = (candidate.serial.clone(), candidate.token.clone());
-                Some(TokenToChallenge { serial, token, prepared: issued.clone() })
+                Some(TokenToChallenge { serial, token, prepared_challenge: issued.clone() })
             })
             .collect();
         let challenge = challenge::create(cx, &tokens, self.login.auth, self.login.options)?;
@@ -117,16 +117,18 @@ impl TokenChecker<'_> {
         let mut verdict = Verdict { accepted: true, ..Verdict::default() };
         for candidate in candidates {
             if lockout::has_failures(&candidate.usage) {
-                lockout::clear(Arc::make_mut(&mut candidate.usage));
+                lockout::clear_lockout(Arc::make_mut(&mut candidate.usage));
             }
             if candidate.advance_counter().is_none() {
                 continue;
             }
             candidate.limits.count_success(Arc::make_mut(&mut candidate.usage));
-            if let CheckResult::Valid { lengths, answered, .. } = &mut candidate.result {
+            if let CheckResult::Valid { pin_and_otp_lengths: lengths, answered_challenge: answered, .. } =
+                &mut candidate.result
+            {
                 verdict.auth_info = lengths.take();
                 if let Some(answered) = answered {
-                    self.close(cx, answered, &candidate.token);
+                    self.close_challenge(cx, answered, &candidate.token);
                     Quota::for_token(&candidate.serial, &candidate.token).record_answer(cx);
                 }
             }
@@ -149,9 +151,10 @@ impl TokenChecker<'_> {
         verdict
     }
 
-    /// Closes an answered challenge. Without a transaction ID, the challenge is marked valid only if it is certain to
-    /// belong to this login. Otherwise another client that is polling it could treat its own login as successful.
-    fn close(&self, cx: &mut Context<'_>, answered: &StoredChallenge, token: &TokenV1) {
+    /// Closes an answered challenge. Without a transaction ID, the challenge is marked valid only if it definitely
+    /// belongs to this login. Otherwise another client that is polling the challenge could treat its own login as
+    /// successful.
+    fn close_challenge(&self, cx: &mut Context<'_>, answered: &StoredChallenge, token: &TokenV1) {
         let is_own = self.login.transaction.is_some() || {
             let all = challenge::unexpired_for_token(cx, &answered.record.serial, token, None);
             origin::is_opened_by(cx, &answered.id, self.login.auth)
@@ -177,7 +180,7 @@ impl TokenChecker<'_> {
         if !candidates.iter().any(has_failed) {
             if candidates.iter().any(|candidate| is_unconfirmed_push(&candidate.result)) {
                 let token = audit_tokens(cx, candidates, |candidate| is_unconfirmed_push(&candidate.result));
-                cx.note_failure(FailureReason::PushNotConfirmed);
+                cx.record_failure_reason(FailureReason::PushNotConfirmed);
                 return Ok(Verdict {
                     challenge: Self::pending_challenge(candidates),
                     token,
@@ -187,20 +190,20 @@ impl TokenChecker<'_> {
             let token = audit_tokens(cx, candidates, |candidate| {
                 matches!(candidate.result, CheckResult::Unavailable)
             });
-            cx.note_failure(if self.pins.resolver_unavailable() {
+            cx.record_failure_reason(if self.pin_check.resolver_unavailable() {
                 FailureReason::ResolverUnavailable
             } else {
                 FailureReason::OtpServerUnavailable
             });
             return Ok(Verdict { token, ..Verdict::default() });
         }
-        let reason = match (pin_matched, self.pins.mode()) {
+        let reason = match (pin_matched, self.pin_check.mode()) {
             (true, _) => FailureReason::WrongOtp,
             (false, OtpPinMode::Password) => password_failure(cx, self.login.auth.user),
             (false, _) => FailureReason::WrongPin,
         };
         let token = audit_tokens(cx, candidates, has_failed);
-        cx.note_failure(reason);
+        cx.record_failure_reason(reason);
         for candidate in candidates {
             if !has_failed(candidate) {
                 continue;
@@ -276,9 +279,10 @@ impl TokenChecker<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum FailureScope {
     All,
-    PinMatching,
-    /// Only tokens whose challenge was answered incorrectly. Used while the intended token's server has not responded.
-    /// Wrong answers must still count, or an outage would allow unlimited guesses.
+    TokensWithMatchingPin,
+    /// Count a failure only against tokens whose challenge was answered incorrectly. Used when the upstream server for
+    /// the token that the user meant to use has not responded. Wrong answers must still count, or an outage would allow
+    /// unlimited guesses.
     WrongAnswers,
 }
 
@@ -286,7 +290,7 @@ impl FailureScope {
     fn of(candidates: &[CheckedToken]) -> Self {
         let any = |is: fn(&CheckResult) -> bool| candidates.iter().any(|candidate| is(&candidate.result));
         if any(|result| matches!(result, CheckResult::WrongOtp)) {
-            Self::PinMatching
+            Self::TokensWithMatchingPin
         } else if any(|result| matches!(result, CheckResult::Unavailable) || is_unconfirmed_push(result)) {
             Self::WrongAnswers
         } else {
@@ -297,7 +301,7 @@ impl FailureScope {
     const fn includes(self, candidate: &CheckedToken) -> bool {
         match self {
             Self::All => true,
-            Self::PinMatching => matches!(candidate.result, CheckResult::WrongOtp),
+            Self::TokensWithMatchingPin => matches!(candidate.result, CheckResult::WrongOtp),
             Self::WrongAnswers => matches!(candidate.result, CheckResult::WrongAnswer),
         }
     }
@@ -326,12 +330,12 @@ fn disable(cx: &mut Context<'_>, candidate: &mut CheckedToken) {
 /// Handles an OTP that matches several tokens: consumes it on all of them and rejects the login.
 fn reject_multiple_matches(cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
     audit_tokens(cx, candidates, |candidate| matches!(candidate.result, CheckResult::Valid { .. }));
-    cx.note_failure(FailureReason::SeveralTokensMatch);
+    cx.record_failure_reason(FailureReason::SeveralTokensMatch);
     for candidate in candidates {
         if candidate.advance_counter().is_some() {
             candidate.limits.count_attempt(Arc::make_mut(&mut candidate.usage));
         }
-        if let CheckResult::Valid { answered: Some(answered), .. } = &candidate.result {
+        if let CheckResult::Valid { answered_challenge: Some(answered), .. } = &candidate.result {
             challenge::consume(cx, answered, false);
         }
     }
@@ -366,7 +370,7 @@ fn audit_tokens(
     None
 }
 
-/// Appends a non-failure outcome to the audit row's `action_detail`; see [`Context::note_failure`].
+/// Appends a non-failure outcome to the audit row's `action_detail`; see [`Context::record_failure_reason`].
 pub(crate) fn append_audit_detail(cx: &mut Context<'_>, text: &str) {
     let before = &cx.audit.action_detail;
     cx.audit.action_detail = if before.is_empty() { text.into() } else { format!("{before}{text}").into() };

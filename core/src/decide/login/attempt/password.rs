@@ -1,7 +1,7 @@
 //! Orders the checks of a login whose PIN is the resolver password, because only one password can be tried.
 //!
-//! At first, a password is checked only next to a valid OTP. If no token matches, the tokens that would respond to the
-//! password alone get a second turn.
+//! In the first pass, a password is checked only if it is accompanied by a valid OTP. If no token matches, a second
+//! pass checks the tokens that would respond to the password alone.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -16,7 +16,7 @@ use crate::user::Serial;
 
 impl TokenChecker<'_> {
     pub(super) fn uses_password(&self) -> bool {
-        self.pins.mode() == OtpPinMode::Password
+        self.pin_check.mode() == OtpPinMode::Password
     }
 
     pub(super) fn check_with_password(
@@ -24,7 +24,8 @@ impl TokenChecker<'_> {
         cx: &mut Context<'_>,
         serials: &[Serial],
     ) -> Result<(), Stop> {
-        // Longest OTP first: a shorter one may match the end of it, which would add the other digits to the password.
+        // Try the tokens with the longest OTPs first. A shorter OTP could match the last digits of a longer one, and
+        // the leading digits would then be treated as part of the password.
         let mut ordered: Vec<&Serial> = serials.iter().collect();
         ordered.sort_by_cached_key(|serial| Reverse(cx.view.token(serial).map(|token| token.digits)));
         self.awaiting_password = Some(BTreeSet::new());
@@ -67,12 +68,17 @@ impl TokenChecker<'_> {
         }
         let formats: Vec<OtpFormat> =
             serials.iter().filter_map(|serial| expected_format(cx, serial)).collect();
-        let is_answer = challenge::is_probably_answer(cx, user, self.login.transaction, text);
-        password::verify_whole_input(cx, user, AmbiguousInput { text, formats: &formats, is_answer })
+        let is_answer = challenge::is_probably_challenge_response(cx, user, self.login.transaction, text);
+        password::verify_whole_input(
+            cx,
+            user,
+            AmbiguousInput { text, formats: &formats, is_challenge_response: is_answer },
+        )
     }
 }
 
-/// Returns the format of the token's OTPs if the user may have one at hand, even if the token is locked.
+/// Returns the format of the token's OTPs if the user might be entering an OTP from this token, even if the token is
+/// locked.
 fn expected_format(cx: &mut Context<'_>, serial: &Serial) -> Option<OtpFormat> {
     let token = cx.view.token(serial)?;
     let token = forward::find(cx, &token).ok().flatten().map_or(token, |target| target.token);

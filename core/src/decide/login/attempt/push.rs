@@ -33,7 +33,11 @@ impl TokenChecker<'_> {
                 PhoneStatus::Accepted(data) => return Ok(CheckResult::Confirmed(found, data)),
                 PhoneStatus::Code => {
                     let proof = Proof::NO_COUNTER;
-                    return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found) });
+                    return Ok(CheckResult::Valid {
+                        proof,
+                        pin_and_otp_lengths: None,
+                        answered_challenge: Some(found),
+                    });
                 }
                 PhoneStatus::WrongCode => return Ok(CheckResult::WrongAnswer),
                 PhoneStatus::Pending => result = CheckResult::Undecided(Some(found)),
@@ -92,12 +96,14 @@ impl TokenChecker<'_> {
         }
         cx.audit.success = reason != DeclineReason::WrongButton;
         match reason {
-            DeclineReason::Plain => append_audit_detail(cx, "declined on the phone"),
-            DeclineReason::Alarm => append_audit_detail(cx, "declined on the phone: it was not me"),
-            DeclineReason::WrongButton => cx.note_failure(FailureReason::PushWrongButton),
+            DeclineReason::Unspecified => append_audit_detail(cx, "declined on the phone"),
+            DeclineReason::NotInitiatedByUser => {
+                append_audit_detail(cx, "declined on the phone: it was not me")
+            }
+            DeclineReason::WrongButton => cx.record_failure_reason(FailureReason::PushWrongButton),
         }
         let target = owner.as_ref().map_or_else(PolicyTarget::default, PolicyTarget::user);
-        if reason == DeclineReason::Alarm && is_on(cx, &PUSH_ALARM, target)? {
+        if reason == DeclineReason::NotInitiatedByUser && is_on(cx, &PUSH_ALARM, target)? {
             change_token(cx, &candidate.serial, |token| token.active = false);
             cx.note(&format!("token {} is disabled pending review", candidate.serial));
         }

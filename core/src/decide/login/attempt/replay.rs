@@ -31,8 +31,9 @@ impl TokenChecker<'_> {
         Ok(None)
     }
 
-    /// Returns true if the OTP is a replay. The PIN must be correct, or an old OTP would allow unlimited PIN guesses.
-    /// Resolver passwords are not checked after a wrong OTP, so the result reveals nothing about them.
+    /// Returns true if the OTP is a replay. An attempt counts as a replay only if the PIN is correct; otherwise an
+    /// attacker could use an old OTP to make unlimited PIN guesses. Resolver passwords are not checked after a wrong
+    /// OTP, so the result reveals nothing about them.
     fn is_replay(
         &mut self,
         cx: &mut Context<'_>,
@@ -45,7 +46,7 @@ impl TokenChecker<'_> {
         }
         let split = self.split(subject);
         Ok(self.is_last_accepted_otp(cx, subject, split.otp)?
-            && (self.pins.mode() == OtpPinMode::Password || self.accepts_pin(cx, subject, &split)?))
+            && (self.pin_check.mode() == OtpPinMode::Password || self.accepts_pin(cx, subject, &split)?))
     }
 
     fn is_last_accepted_otp(
@@ -60,6 +61,6 @@ impl TokenChecker<'_> {
         };
         let otp = subject.rules().normalize_otp(otp);
         let attempt = Attempt::standalone(token, otp.expose(), &cx.facts, &self.configuration.settings);
-        Ok(subject.rules().was_accepted_last(&attempt)?)
+        Ok(subject.rules().is_last_accepted_otp(&attempt)?)
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{CandidateToken, CheckResult, Context, Interruption, TokenChecker};
 use crate::decide::challenge::StoredChallenge;
-use crate::decide::pin::Split;
+use crate::decide::pin::PinOtpSplit;
 use crate::token::{AnsweredChallenge, ResponseMode, Verification};
 
 impl TokenChecker<'_> {
@@ -13,9 +13,13 @@ impl TokenChecker<'_> {
         subject: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
         let result = self.authenticate(cx, subject)?;
-        if let CheckResult::Valid { proof, lengths, .. } = result {
+        if let CheckResult::Valid { proof, pin_and_otp_lengths: lengths, .. } = result {
             let answered = self.open_challenges(cx, subject).into_iter().next();
-            return Ok(CheckResult::Valid { proof, lengths, answered });
+            return Ok(CheckResult::Valid {
+                proof,
+                pin_and_otp_lengths: lengths,
+                answered_challenge: answered,
+            });
         }
         if self.login.transaction.is_none() {
             return Ok(result);
@@ -33,7 +37,9 @@ impl TokenChecker<'_> {
         if let Some(challenge) = self.login.stateless_challenge {
             let verified = self.verify(cx, subject, self.login.submitted.expose(), Some(challenge))?;
             return Ok(match verified {
-                Verification::Accepted(proof) => CheckResult::Valid { proof, lengths: None, answered: None },
+                Verification::Accepted(proof) => {
+                    CheckResult::Valid { proof, pin_and_otp_lengths: None, answered_challenge: None }
+                }
                 Verification::Refused(_)
                 | Verification::Challenged(_)
                 | Verification::Declined { .. }
@@ -43,7 +49,9 @@ impl TokenChecker<'_> {
         let challenges = self.open_challenges(cx, subject);
         let split = self.split(subject);
         let has_pin = match subject.rules().profile().response_mode {
-            ResponseMode::WhileOpen => self.accepts_response_pin(cx, subject, &split, &challenges)?,
+            ResponseMode::WhileChallengeOpen => {
+                self.accepts_response_pin(cx, subject, &split, &challenges)?
+            }
             ResponseMode::OptionalPin if !split.pin.is_empty() => {
                 if !self.accepts_response_pin(cx, subject, &split, &challenges)? {
                     return Ok(CheckResult::WrongAnswer);
@@ -63,10 +71,14 @@ impl TokenChecker<'_> {
         let by_transaction = self.login.transaction.is_some();
         for found in challenges {
             let (data, issued_at) = (&*found.record.data, found.record.created_at);
-            let answered = AnsweredChallenge { data, by_transaction, issued_at };
+            let answered = AnsweredChallenge { data, found_by_transaction_id: by_transaction, issued_at };
             match self.verify(cx, subject, otp, Some(answered))? {
                 Verification::Accepted(proof) => {
-                    return Ok(CheckResult::Valid { proof, lengths: None, answered: Some(found.clone()) });
+                    return Ok(CheckResult::Valid {
+                        proof,
+                        pin_and_otp_lengths: None,
+                        answered_challenge: Some(found.clone()),
+                    });
                 }
                 Verification::Challenged(challenge) => return Ok(CheckResult::Challenged(Some(challenge))),
                 Verification::Declined { reason } => {
@@ -78,9 +90,10 @@ impl TokenChecker<'_> {
         if let Some(data) =
             subject.rules().client_challenge(subject.otp_token(), self.login.options).filter(|_| has_pin)
         {
-            let answered = AnsweredChallenge { data: &data, by_transaction: false, issued_at: cx.facts.now };
+            let answered =
+                AnsweredChallenge { data: &data, found_by_transaction_id: false, issued_at: cx.facts.now };
             if let Verification::Accepted(proof) = self.verify(cx, subject, otp, Some(answered))? {
-                return Ok(CheckResult::Valid { proof, lengths: None, answered: None });
+                return Ok(CheckResult::Valid { proof, pin_and_otp_lengths: None, answered_challenge: None });
             }
         }
         Ok(CheckResult::WrongAnswer)
@@ -92,17 +105,18 @@ impl TokenChecker<'_> {
         &mut self,
         cx: &mut Context<'_>,
         subject: &mut CandidateToken<'_>,
-        split: &Split<'_>,
+        split: &PinOtpSplit<'_>,
         challenges: &[StoredChallenge],
     ) -> Result<bool, Interruption> {
-        if self.uses_password() && !self.answers_any(cx, subject, split.otp, challenges)? {
+        if self.uses_password() && !self.answers_any_challenge(cx, subject, split.otp, challenges)? {
             return Ok(false);
         }
         self.accepts_pin(cx, subject, split)
     }
 
-    /// Returns true if `otp` is the right response to one of the challenges, or to one that the client supplied.
-    fn answers_any(
+    /// Returns true if `otp` is the right response to one of the challenges, or to a challenge that the client
+    /// supplied.
+    fn answers_any_challenge(
         &self,
         cx: &mut Context<'_>,
         subject: &mut CandidateToken<'_>,
@@ -112,12 +126,15 @@ impl TokenChecker<'_> {
         let (by_transaction, now) = (self.login.transaction.is_some(), cx.facts.now);
         let stored = challenges.iter().map(|found| AnsweredChallenge {
             data: &found.record.data,
-            by_transaction,
+            found_by_transaction_id: by_transaction,
             issued_at: found.record.created_at,
         });
         let supplied = subject.rules().client_challenge(subject.otp_token(), self.login.options);
-        let supplied =
-            supplied.as_deref().map(|data| AnsweredChallenge { data, by_transaction: false, issued_at: now });
+        let supplied = supplied.as_deref().map(|data| AnsweredChallenge {
+            data,
+            found_by_transaction_id: false,
+            issued_at: now,
+        });
         for answered in stored.chain(supplied) {
             if matches!(self.verify(cx, subject, otp, Some(answered))?, Verification::Accepted(_)) {
                 return Ok(true);

@@ -14,8 +14,8 @@ use crate::user::Serial;
 pub(super) enum CheckResult {
     Valid {
         proof: Proof,
-        lengths: Option<Vec<(String, u32)>>,
-        answered: Option<StoredChallenge>,
+        pin_and_otp_lengths: Option<Vec<(String, u32)>>,
+        answered_challenge: Option<StoredChallenge>,
     },
     /// A challenge is needed. Holds the upstream server's challenge, if it issued one.
     Challenged(Option<NewChallenge>),
@@ -74,8 +74,8 @@ impl CandidateToken<'_> {
         self.otp_token().token_type.rules()
     }
 
-    pub(super) fn is_challenged_by_pin(&self) -> bool {
-        self.target.is_some() || self.rules().profile().is_challenged_by_pin
+    pub(super) fn pin_triggers_challenge(&self) -> bool {
+        self.target.is_some() || self.rules().profile().pin_triggers_challenge
     }
 
     /// Returns true if the PIN is checked locally, as it always is for a forward token.
@@ -88,7 +88,7 @@ impl CandidateToken<'_> {
 pub(super) enum Interruption {
     /// Aborts the whole request.
     Stop(Stop),
-    /// This token is skipped.
+    /// An error specific to this token. The token is skipped.
     Token(TokenError),
     /// This token is skipped because its upstream server did not respond.
     Unavailable(TokenError),

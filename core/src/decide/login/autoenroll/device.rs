@@ -12,7 +12,7 @@ use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::decide::login::attempt::accept_with_detail;
 use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::login::without_pin;
-use crate::decide::messages::notifications::link_email;
+use crate::decide::messages::notifications::compose_link_email;
 use crate::decide::messages::outbox::{DeliveryMode, PreparedMessage, enqueue};
 use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
@@ -37,7 +37,7 @@ const REGISTER_PROMPT: &str = "Create a passkey for this account";
 const LINK_SENT_PROMPT: &str =
     "We have sent you an e-mail with a link. Set up your second factor there, then log in again";
 
-/// Creates a pending token for a user whose password has been verified, and challenges it.
+/// Creates a pending token for a user whose password has been verified, and issues a challenge for that token.
 pub(super) fn begin(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -70,9 +70,14 @@ pub(super) fn begin(
         let missing = || {
             Refusal::Other("failed to send the link: missing email provider or user email address".to_owned())
         };
-        let email = link_email(cx, user, (&serial, &challenged.transaction_id), &link, LINK_LIFETIME_HOURS)?
-            .ok_or_else(missing)?;
-        enqueue(cx, PreparedMessage { enrolled: Some(serial.clone()), ..email }, DeliveryMode::BeforeReply)?;
+        let email =
+            compose_link_email(cx, user, (&serial, &challenged.transaction_id), &link, LINK_LIFETIME_HOURS)?
+                .ok_or_else(missing)?;
+        enqueue(
+            cx,
+            PreparedMessage { enrolled_serial: Some(serial.clone()), ..email },
+            DeliveryMode::BeforeReply,
+        )?;
     }
     Ok(verdict)
 }
@@ -100,7 +105,12 @@ fn issue_challenge(
 ) -> Result<Verdict, Stop> {
     let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
     let prepared = Some(NewChallenge { message: message.to_owned(), data: "{}".to_owned(), attributes });
-    super::challenge_new_token(cx, auth, &TokenToChallenge { serial, token, prepared }, &BTreeMap::new())
+    super::challenge_new_token(
+        cx,
+        auth,
+        &TokenToChallenge { serial, token, prepared_challenge: prepared },
+        &BTreeMap::new(),
+    )
 }
 
 /// Checks the response if the transaction belongs to a pending token. The first valid response completes the login.
@@ -120,7 +130,7 @@ pub(crate) fn check_enrollment_response(
         origin::eligible_challenges(cx, (auth, Responder::Client), (&serial, &token), Some(transaction));
     let Some(issued) = issued.iter().find(|issued| issued.record.open) else { return Ok(None) };
     if &*issued.record.message == LINK_SENT_PROMPT {
-        cx.note_failure(FailureReason::TokenNotSetUp);
+        cx.record_failure_reason(FailureReason::TokenNotSetUp);
         return Ok(Some(Verdict::default()));
     }
     if token.token_type != TokenType::Fido2 {

@@ -13,7 +13,7 @@ use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
 use crate::decide::login::offline::is_allowed;
 use crate::decide::login::verdict::UsedToken;
 use crate::decide::login::without_pin::is_usable_by;
-use crate::decide::pin::Split;
+use crate::decide::pin::PinOtpSplit;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
 use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
@@ -33,7 +33,8 @@ const REFILL_HASH_KEY: &str = "offline_refill";
 pub struct OfflineCredentials {
     /// Authorizes the next refill.
     pub refill_token: SecretText,
-    /// Pairs of counter and expected input. The caller hashes them, because that is too slow to do in a decision.
+    /// Pairs of a counter value and the input expected for it. The caller hashes the inputs, because hashing is too
+    /// slow to run inside a decision.
     pub codes: Vec<(u64, SecretText)>,
     /// The public part of a passkey, as in [`crate::decide::login::offline::OfflineData`].
     pub key: Option<Value>,
@@ -56,7 +57,7 @@ pub(super) fn initial_credentials(
             ..passkey_credentials(token)
         }));
     }
-    // A login served from `auth_cache` has already received its codes.
+    // A login served from `auth_cache` has already received its offline codes.
     if token.token_type != TokenType::Hmac
         || consumed_code_position(cx, (serial, token), submitted, 1)?.is_none()
     {
@@ -89,7 +90,7 @@ impl Request for Refill {
         let Some(token) =
             cx.view.token(serial).filter(|token| self.matches_refill_token(token, &cx.view.usage(serial)))
         else {
-            cx.note_failure(FailureReason::RefillTokenUnknown);
+            cx.record_failure_reason(FailureReason::RefillTokenUnknown);
             return Ok(None);
         };
         UsedToken::record(cx, serial, token.token_type);
@@ -100,11 +101,11 @@ impl Request for Refill {
             None => return Ok(None),
         };
         (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
-        if !account_status::allows(cx, &owner)? {
+        if !account_status::account_status_allows(cx, &owner)? {
             return Ok(None);
         }
         if !is_usable_by(cx, &owner, serial) || !is_allowed(cx, PolicyTarget::user(&owner), &token)? {
-            cx.note_failure(FailureReason::OfflineNotAllowed);
+            cx.record_failure_reason(FailureReason::OfflineNotAllowed);
             return Ok(None);
         }
         cx.audit.success = true;
@@ -128,7 +129,8 @@ impl Refill {
     }
 }
 
-/// Returns a passkey's refill token. It only confirms that the passkey is valid, so all clients can share it.
+/// Returns a passkey's refill token. All clients can share the same refill token, because it is used only to confirm
+/// that the passkey is valid.
 fn passkey_credentials(token: &TokenV1) -> OfflineCredentials {
     let hash = refill_hash(token, 0, token.credential_id().unwrap_or_default());
     OfflineCredentials { refill_token: SecretText::new(hash), ..OfflineCredentials::default() }
@@ -145,7 +147,7 @@ fn refill_hash(token: &TokenV1, counter: u64, refill_token: &str) -> String {
     HEXLOWER.encode(&Sha256::new().chain_update(context).chain_update(refill_token).finalize())
 }
 
-fn split<'t>(cx: &mut Context<'_>, token: &TokenV1, submitted: &'t str) -> Split<'t> {
+fn split_pin_and_otp<'t>(cx: &mut Context<'_>, token: &TokenV1, submitted: &'t str) -> PinOtpSplit<'t> {
     token.token_type.rules().split(
         token,
         OtpPinMode::IgnorePin,
@@ -161,10 +163,10 @@ fn consumed_code_position(
     submitted: &str,
     window: u32,
 ) -> Result<Option<u32>, Stop> {
-    let otp = strip_whitespace(split(cx, token, submitted).otp);
+    let otp = strip_whitespace(split_pin_and_otp(cx, token, submitted).otp);
     let from = cx.view.usage(serial).next_counter.saturating_sub(window.into());
     Ok((1..)
-        .zip(codes(cx, (serial, token), from, window)?)
+        .zip(generate_offline_codes(cx, (serial, token), from, window)?)
         .find(|(_, (_, code))| *code == otp)
         .map(|(at, _)| at))
 }
@@ -176,8 +178,8 @@ fn issue_codes(
     count: u32,
 ) -> Result<OfflineCredentials, Stop> {
     let mut usage = UsageV1::clone(&cx.view.usage(serial));
-    let Split { pin, pin_first, .. } = split(cx, token, submitted);
-    let mut codes = codes(cx, (serial, token), usage.next_counter, count)?;
+    let PinOtpSplit { pin, pin_first, .. } = split_pin_and_otp(cx, token, submitted);
+    let mut codes = generate_offline_codes(cx, (serial, token), usage.next_counter, count)?;
     for (_, code) in &mut codes {
         *code = SecretText::new(if pin_first { [pin, code.expose()] } else { [code.expose(), pin] }.concat());
     }
@@ -192,7 +194,7 @@ fn issue_codes(
     Ok(OfflineCredentials { refill_token, codes, key: None })
 }
 
-fn codes(
+fn generate_offline_codes(
     cx: &mut Context<'_>,
     (serial, token): (&Serial, &TokenV1),
     from: u64,

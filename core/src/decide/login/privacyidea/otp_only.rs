@@ -17,7 +17,8 @@ use crate::policy::catalogue::admin::TRIGGER_CHALLENGE;
 use crate::record::TokenType;
 use crate::user::Serial;
 
-/// Types that generate OTPs without a challenge. A type such as `spass` has nothing to check but its PIN.
+/// The token types that generate OTPs without a challenge. Types such as `spass` are excluded, because they have only a
+/// PIN and no OTP to check.
 const SUPPORTED_TYPES: [TokenType; 6] = [
     TokenType::Hmac,
     TokenType::Totp,
@@ -42,7 +43,7 @@ pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, Log
     }
     let login_user = LoginUser::find(cx, &params)?;
     require_user(cx, &TRIGGER_CHALLENGE, &params, &login_user.resolution)?;
-    let user = login_user.known().ok_or(Refusal::UnknownUser(params.user))?;
+    let user = login_user.as_known_user().ok_or(Refusal::UnknownUser(params.user))?;
     login_user.record_login(cx);
     cx.note("otponly");
     if !may_log_in(cx, &login_user)? {
@@ -52,7 +53,7 @@ pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, Log
         && check.tokens(cx, Some(user))?.contains(&serial)
         && is_usable_by(cx, user, &serial);
     if !is_eligible {
-        cx.note_failure(FailureReason::NoMatchingToken);
+        cx.record_failure_reason(FailureReason::NoMatchingToken);
         return Ok((Verdict::default(), login_user));
     }
     let auth = AuthContext::new(cx, &check.source, Some(user));

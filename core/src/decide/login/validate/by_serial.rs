@@ -18,9 +18,10 @@ pub(super) fn find_by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial>
         let serial = Serial::from(pattern);
         return if cx.view.token(&serial).is_some() { vec![serial] } else { Vec::new() };
     }
-    let mut serials = scan(cx, pattern);
+    let mut serials = find_matching_serials(cx, pattern);
     let mut owners: Vec<Option<Owner>> = Vec::new();
-    // The scan records no preconditions, so read the matches again through the view.
+    // The scan does not record transaction preconditions, so read each matching token again through the view, which
+    // does.
     serials.retain(|serial| match cx.view.token(serial) {
         Some(token) => {
             if !owners.contains(&token.owner) {
@@ -46,12 +47,12 @@ pub(super) fn find_by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial>
 }
 
 /// Returns the serials that match a pattern. Stops as soon as the matches have more than one owner.
-fn scan(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
+fn find_matching_serials(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial> {
     let prefix = pattern.split('*').next().unwrap_or_default();
     let mut serials = Vec::new();
     let mut owner: Option<Option<OwnerHead<'_>>> = None;
     let mut visited = 0_usize;
-    cx.view.unrecorded().tokens(prefix, &mut |serial, _, token, _| {
+    cx.view.untracked_state().tokens(prefix, &mut |serial, _, token, _| {
         if !serial.starts_with(prefix) {
             return Break(());
         }

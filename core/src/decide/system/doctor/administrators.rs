@@ -13,7 +13,7 @@ use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::{Directory, Identity, PolicySet, Subject};
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::{ADMIN_REALM, is_local_admins, name_of};
+use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::user::{Owner, PolicyName, RealmName, ResolverSpec, UserEntry};
 
 /// The reason an administrator can sign in with only a password.
@@ -40,7 +40,7 @@ pub(super) fn check_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>, 
     let mut findings = Vec::new();
     for resolver in &realm.resolvers {
         let Some(users) = search_users(cx, resolver, &[])? else {
-            findings.push(Finding::AdminsUnchecked(name_of(resolver).into()));
+            findings.push(Finding::AdminListingFailed(name_of(resolver).into()));
             continue;
         };
         let mut gaps: BTreeMap<MfaGap, Vec<&str>> = BTreeMap::new();
@@ -51,7 +51,7 @@ pub(super) fn check_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>, 
             }
         }
         for (gap, logins) in gaps {
-            let administrators = match is_local_admins(resolver) {
+            let administrators = match is_local_admin_resolver(resolver) {
                 true => Administrators::Local(logins.into_iter().map(Into::into).collect()),
                 false => {
                     Administrators::InResolver { resolver: name_of(resolver).into(), count: logins.len() }
@@ -80,10 +80,10 @@ fn policy_gap(policies: &PolicySet, resolver: &ResolverSpec, user: &UserEntry) -
         resolver: Some(name_of(resolver)),
         entry: Some(user),
     };
-    // Without a client and a time, these are the policies that apply from any address at any time.
+    // Leave the client and time unset, to select only the policies that apply from any address at any time.
     let subject = Subject { user: Some(identity), realm: Some(ADMIN_REALM), ..Subject::default() };
-    let lookup = Lookup { selection: Precedence::Lazy, ..Lookup::strict(MFA_LOGIN.scope, MFA_LOGIN.name) };
-    // An unparsable policy blocks the sign-in entirely, so it is not an MFA gap.
+    let lookup = Lookup { precedence: Precedence::Lazy, ..Lookup::strict(MFA_LOGIN.scope, MFA_LOGIN.name) };
+    // An unparsable policy blocks the sign-in entirely, so it does not allow signing in without MFA.
     let matches = policies.select(&lookup, &subject, &mut OwnResolverOnly).ok()?;
     let specificity = |found: &Match<'_>| (found.user, found.realm);
     let (on, exemptions): (Vec<Match<'_>>, Vec<Match<'_>>) =

@@ -17,7 +17,7 @@ const SECONDS_PER_DAY: u64 = 86_400;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CertificateExpiry {
     pub ca: Option<UnixMillis>,
-    /// The node's certificate for mutual TLS.
+    /// When the node's certificate for mutual TLS expires.
     pub node: Option<UnixMillis>,
     pub https: Option<UnixMillis>,
 }
@@ -46,7 +46,7 @@ pub struct ClusterFacts {
 /// Checks transport, certificates, backups and redundancy.
 #[must_use]
 pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
-    let mut findings: Vec<Finding> = plain_http(&cluster.nodes).into_iter().collect();
+    let mut findings: Vec<Finding> = plain_http_finding(&cluster.nodes).into_iter().collect();
     findings.extend(expiring_certificates(cluster));
     if cluster
         .last_backup
@@ -58,7 +58,7 @@ pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
     if cluster.spare_voters == 0 {
         findings.push(Finding::NoSpareVoter {
             voters: cluster.nodes.iter().filter(|node| node.is_voter).count(),
-            unreachable: unreachable.iter().filter(|node| node.is_voter).map(|node| node.id).collect(),
+            unreachable_nodes: unreachable.iter().filter(|node| node.is_voter).map(|node| node.id).collect(),
         });
         unreachable.retain(|node| !node.is_voter);
     }
@@ -69,7 +69,7 @@ pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
 }
 
 /// Reports nodes whose public URL uses plain HTTP. The listener is not checked, because a proxy may terminate TLS.
-fn plain_http(nodes: &[NodeFacts]) -> Option<Finding> {
+fn plain_http_finding(nodes: &[NodeFacts]) -> Option<Finding> {
     let plain: Vec<(u64, &str)> =
         nodes.iter().filter_map(|node| Some((node.id, node.url.strip_prefix("http://")?))).collect();
     (!plain.is_empty()).then(|| Finding::PlainHttp {

@@ -30,7 +30,7 @@ pub enum Finding {
         /// Whether the policy contains only these actions, and can therefore simply be deleted.
         has_no_other_actions: bool,
         /// Set if the policy also applies to users whose token is in another realm.
-        shared: Option<SharedResolver>,
+        shared_resolver: Option<SharedResolver>,
     },
     /// These administrators are not covered by an MFA policy that applies to all addresses and times.
     AdminMfaMissing {
@@ -45,8 +45,8 @@ pub enum Finding {
     },
     AdminWithoutToken(Administrators),
     /// A resolver in the admin realm failed to list its users.
-    AdminsUnchecked(ResolverName),
-    /// A setting that is enabled by default in new clusters is disabled.
+    AdminListingFailed(ResolverName),
+    /// A setting is disabled in this cluster, although new clusters enable it by default.
     SafeDefaultOff {
         setting: SafeDefault,
         /// Whether a policy uses the feature that the setting protects.
@@ -55,13 +55,13 @@ pub enum Finding {
     /// A RADIUS client may send requests without a Message-Authenticator over UDP.
     UnsignedRadius(RadiusClientName),
     /// Tokens are waiting to be paired with LinOTP's app and have no pairing deadline.
-    UnlimitedPairing(Tokens),
+    UnlimitedPairing(AffectedTokens),
     /// Users have static password tokens that never expire.
-    StaticTokens(Tokens),
+    StaticTokens(AffectedTokens),
     /// Clients reach these nodes over plain HTTP.
     PlainHttp {
         nodes: Vec<u64>,
-        /// Whether all of them have a loopback address in their URL.
+        /// Whether all affected nodes have a loopback address in their URL.
         is_loopback: bool,
     },
     CertificateExpiry {
@@ -76,7 +76,7 @@ pub enum Finding {
     /// The cluster would lose quorum if one more voter failed.
     NoSpareVoter {
         voters: usize,
-        unreachable: Vec<u64>,
+        unreachable_nodes: Vec<u64>,
     },
     /// These nodes are unreachable, so their certificates were not checked.
     NodesUnreachable(Vec<u64>),
@@ -120,7 +120,7 @@ pub enum PolicyRisk {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SharedResolver {
     pub policy_realm: RealmName,
-    pub other: RealmName,
+    pub other_realm: RealmName,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -134,7 +134,7 @@ pub enum Administrators {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tokens {
+pub struct AffectedTokens {
     pub count: usize,
     /// The first few serials. Empty if the caller may not list tokens.
     pub serials: Vec<Serial>,
@@ -143,11 +143,11 @@ pub struct Tokens {
 /// A setting that is enabled in new clusters but not in upgraded ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SafeDefault {
-    /// [`security::USERSERVICE_FACTOR`].
+    /// The [`security::USERSERVICE_FACTOR`] setting.
     UserserviceFactor,
-    /// [`security::PASSKEY_ORIGINS`].
+    /// The [`security::PASSKEY_ORIGINS`] setting.
     PasskeyOrigins,
-    /// [`security::ADMIN_TOKEN_PIN`].
+    /// The [`security::ADMIN_TOKEN_PIN`] setting.
     AdminTokenPin,
 }
 
@@ -192,7 +192,7 @@ impl Finding {
             Self::AdminMfaMissing { .. } => "admin_mfa_missing",
             Self::AdminMfaOverridden { .. } => "admin_mfa_overridden",
             Self::AdminWithoutToken(_) => "admin_without_token",
-            Self::AdminsUnchecked(_) => "admins_unchecked",
+            Self::AdminListingFailed(_) => "admins_unchecked",
             Self::SafeDefaultOff { setting, .. } => match setting {
                 SafeDefault::UserserviceFactor => "userservice_factor_off",
                 SafeDefault::PasskeyOrigins => "passkey_origins_off",
@@ -224,11 +224,11 @@ impl Finding {
             | Self::AdminWithoutToken(_)
             | Self::UnsignedRadius(_)
             | Self::UnlimitedPairing(_) => true,
-            Self::Policy { risk, shared, .. } => risk.is_serious() || shared.is_some(),
+            Self::Policy { risk, shared_resolver: shared, .. } => risk.is_serious() || shared.is_some(),
             Self::SafeDefaultOff { is_relevant: relevant, .. } => *relevant,
             Self::PlainHttp { is_loopback, .. } => !*is_loopback,
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
-            Self::AdminsUnchecked(_)
+            Self::AdminListingFailed(_)
             | Self::StaticTokens(_)
             | Self::IgnoredProviderSettings { .. }
             | Self::NoRecentBackup(_)
@@ -240,8 +240,8 @@ impl Finding {
 }
 
 impl PolicyRisk {
-    /// Password-only enrollment of a first token is just a warning, because the exposure ends once the user has a
-    /// token. Allowing logins without a token is serious, because that exposure is permanent.
+    /// Allowing users to enroll their first token with only a password is just a warning, because the exposure ends
+    /// once the user has a token. Allowing logins without a token is serious, because that exposure is permanent.
     const fn is_serious(&self) -> bool {
         match self {
             Self::PassOnNoToken | Self::AutoassignmentWithoutPassword | Self::StaticEnrollment => true,

@@ -1,4 +1,5 @@
-//! Checks the active policies. Risks are reported even for a single user, since one account without MFA is enough.
+//! Checks the active policies. A risk is reported even if it affects only one user, because an attacker needs only one
+//! account without MFA.
 
 use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
 use crate::configuration::Configuration;
@@ -22,11 +23,11 @@ type RiskyActions<'a> = (PolicyRisk, Vec<&'a str>);
 
 /// Returns the value that a policy sets explicitly for an action.
 pub(super) fn value<T: ActionValue>(policy: &Policy, action: &Action<T>) -> Option<T> {
-    let items = policy.items().ok().filter(|_| policy.scope == Some(action.scope))?;
+    let items = policy.parsed_actions().ok().filter(|_| policy.scope == Some(action.scope))?;
     T::read(items.get(action.name)?)
 }
 
-fn is_on(policy: &Policy, action: &Action<bool>) -> bool {
+fn is_action_enabled(policy: &Policy, action: &Action<bool>) -> bool {
     value(policy, action) == Some(true)
 }
 
@@ -63,9 +64,9 @@ pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let policies = &configuration.policies;
     let mfa_policies: Vec<&Policy> =
-        active(policies).filter(|policy| is_on(policy, &selfservice::MFA_LOGIN)).collect();
+        active(policies).filter(|policy| is_action_enabled(policy, &selfservice::MFA_LOGIN)).collect();
     for policy in active(policies) {
-        let Ok(items) = policy.items() else { continue };
+        let Ok(items) = policy.parsed_actions() else { continue };
         let mut risks = login_risks(policy, items);
         if policy.scope == Some(Scope::Selfservice) {
             let has_mfa_login = mfa_policies.iter().any(|mfa_login| covers(mfa_login, policy));
@@ -75,7 +76,8 @@ pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
             name: policy.name.clone(),
             has_no_other_actions: items.iter().count() == actions.len(),
             actions: actions.into_iter().map(Box::from).collect(),
-            shared: ignores_other_realms(&risk).then(|| shared_resolver(configuration, policy)).flatten(),
+            shared_resolver:
+                ignores_other_realms(&risk).then(|| shared_resolver(configuration, policy)).flatten(),
             risk,
         }));
     }
@@ -97,7 +99,7 @@ fn login_risks(policy: &Policy, items: &ActionMap) -> Vec<RiskyActions<'static>>
         (&authentication::PASS_ON_NO_TOKEN, PolicyRisk::PassOnNoToken),
         (&enrollment::AUTOASSIGNMENT_WITHOUT_PASSWORD, PolicyRisk::AutoassignmentWithoutPassword),
     ] {
-        if is_on(policy, action) {
+        if is_action_enabled(policy, action) {
             risks.push((risk, vec![action.name]));
         }
     }
@@ -118,7 +120,7 @@ fn selfservice_risks<'a>(
     has_mfa_login: bool,
 ) -> Vec<RiskyActions<'a>> {
     let mut risks = Vec::new();
-    if is_on(policy, &selfservice::MFA_PASS_ON_NO_TOKEN) {
+    if is_action_enabled(policy, &selfservice::MFA_PASS_ON_NO_TOKEN) {
         risks.push((PolicyRisk::SelfservicePassOnNoToken, vec![selfservice::MFA_PASS_ON_NO_TOKEN.name]));
     }
     let granted = || items.iter().map(|(name, _)| name).filter(|name| policy.grants(name));
@@ -176,7 +178,7 @@ fn shared_resolver(configuration: &Configuration, policy: &Policy) -> Option<Sha
         let (other, _) = realms.iter().find(|(other_name, other)| {
             *other_name != name && other.resolvers.iter().any(|resolver| realm.resolvers.contains(resolver))
         })?;
-        Some(SharedResolver { policy_realm: name.clone(), other: other.clone() })
+        Some(SharedResolver { policy_realm: name.clone(), other_realm: other.clone() })
     })
 }
 
@@ -187,7 +189,7 @@ pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Config
         value(policy, &authentication::OTPPIN).is_some()
             && policy.realm().specificity(ADMIN_REALM) == Some(Specificity::Wildcard)
     });
-    let has_selfservice = policies.has_active(Scope::Selfservice);
+    let has_selfservice = policies.has_active_policy(Scope::Selfservice);
     [
         (SafeDefault::UserserviceFactor, settings.userservice_needs_factor(), has_selfservice),
         (SafeDefault::PasskeyOrigins, settings.restricts_passkey_origins(), has_passkeys),

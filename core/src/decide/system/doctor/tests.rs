@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::decide::fixtures::{add_policy, add_token, with_admins};
+use crate::decide::fixtures::{add_policy, add_token, state_with_admins};
 use crate::record::{
     InfoValue, Key, PolicyV1, RadiusClientV1, RadiusCredential, RealmV1, Record, ResolverKind, TokenType,
     TokenV1,
@@ -17,8 +17,8 @@ const SECURE_DEFAULTS: [&str; 3] =
     [security::USERSERVICE_FACTOR, security::PASSKEY_ORIGINS, security::ADMIN_TOKEN_PIN];
 
 /// Returns a state with the secure defaults, the policy `admin_mfa`, and `root` owning the token `ROOT`.
-fn hardened() -> TestState {
-    let mut state = with_admins();
+fn hardened_state() -> TestState {
+    let mut state = state_with_admins();
     for key in SECURE_DEFAULTS {
         state.set(key, "True");
     }
@@ -83,7 +83,7 @@ fn reports_active_password_only_policies() {
         ("selfservice", "hmac_otplen=8", "nondefault_otp_parameters"),
         ("selfservice", "totp_hashlib=1, totp_otplen=6, totp_timestep=30", ""),
     ] {
-        let mut state = hardened();
+        let mut state = hardened_state();
         store(&mut state, "p", policy(scope, action));
         assert_eq!(finding_codes(&mut state), expected, "{scope}: {action}");
         store(&mut state, "p", PolicyV1 { active: "False".into(), ..policy(scope, action) });
@@ -92,9 +92,9 @@ fn reports_active_password_only_policies() {
 }
 
 #[test]
-fn suggests_deleting_only_single_purpose_policies() {
+fn suggests_deletion_only_for_single_purpose_policies() {
     for (action, expected) in [("passthru", true), ("passthru, otppin=1", false)] {
-        let mut state = hardened();
+        let mut state = hardened_state();
         store(&mut state, "p", policy("authentication", action));
         let findings = state.run(&CheckConfiguration).unwrap();
         assert!(
@@ -108,17 +108,17 @@ fn passthru_for_named_users_is_a_warning() {
     for (user, expected) in
         [("printer, scanner", "passthru"), ("staff:", "passthru!"), ("*, -alice", "passthru!")]
     {
-        let mut state = hardened();
+        let mut state = hardened_state();
         store(&mut state, "p", PolicyV1 { user: user.into(), ..policy("authentication", "passthru") });
         assert_eq!(finding_codes(&mut state), expected, "{user}");
     }
 }
 
 #[test]
-fn autoenrollment_is_serious_with_a_shared_resolver() {
+fn autoenrollment_with_a_shared_resolver_is_a_serious_finding() {
     for (realm, expected) in [("wifi", "autoenrollment!"), ("lab", "autoenrollment"), ("*", "autoenrollment")]
     {
-        let mut state = hardened();
+        let mut state = hardened_state();
         state.add_realm("wifi", &["staff"]);
         add_policy(&mut state, "p", "enrollment", "autoenrollment=totp", realm);
         assert_eq!(finding_codes(&mut state), expected, "{realm}");
@@ -132,7 +132,7 @@ fn mfa_login_protects_enrollment_only_where_it_applies() {
         ("10.0.0.0/8", "10.0.0.0/8", ""),
         ("10.0.0.0/8", "*", "selfservice_without_mfa"),
     ] {
-        let mut state = hardened();
+        let mut state = hardened_state();
         store(
             &mut state,
             "a",
@@ -148,13 +148,13 @@ fn mfa_login_protects_enrollment_only_where_it_applies() {
 }
 
 #[test]
-fn settings_that_accept_any_password_are_serious() {
+fn settings_that_accept_any_password_are_serious_findings() {
     for (key, value, expected) in [
         ("PassOnUserNotFound", "True", "pass_on_user_not_found!"),
         ("PassOnUserNoToken", "True", "pass_on_user_no_token!"),
         ("PassOnUserNoToken", "False", ""),
     ] {
-        let mut state = hardened();
+        let mut state = hardened_state();
         state.set(key, value);
         assert_eq!(finding_codes(&mut state), expected, "{key}={value}");
     }
@@ -171,7 +171,7 @@ fn disabled_secure_default_is_serious_if_a_policy_relies_on_it() {
         (pin, ["authentication", "otppin=1", "*"], "admin_token_pin_off!"),
         (pin, ["authentication", "otppin=1", "corp"], "admin_token_pin_off"),
     ] {
-        let mut state = hardened();
+        let mut state = hardened_state();
         add_policy(&mut state, "p", scope, action, realm);
         assert_eq!(finding_codes(&mut state), "", "{action}");
         state.delete(Key::Setting(key.into()));
@@ -192,7 +192,7 @@ fn admin_mfa_policy_must_be_unconditional() {
         (PolicyV1 { active: "False".into(), ..required() }, "admin_mfa_missing!"),
         (policy("selfservice", "mfa_login"), "admin_mfa_missing!"),
     ] {
-        let mut state = hardened();
+        let mut state = hardened_state();
         store(&mut state, "admin_mfa", changed.clone());
         assert_eq!(finding_codes(&mut state), expected, "{changed:?}");
     }
@@ -200,7 +200,7 @@ fn admin_mfa_policy_must_be_unconditional() {
 
 #[test]
 fn the_suggested_policy_does_not_replace_an_existing_one() {
-    let mut state = hardened();
+    let mut state = hardened_state();
     store(&mut state, "admin_mfa", policy("authentication", "otppin=1"));
     let administrators = Administrators::Local(vec!["root".into()]);
     let expected = Finding::AdminMfaMissing { administrators, new_policy: "admin_mfa_2".into() };
@@ -218,7 +218,7 @@ fn override_must_be_at_least_as_specific() {
             "admin_mfa_overridden!",
         ),
     ] {
-        let mut state = hardened();
+        let mut state = hardened_state();
         store(&mut state, "exception", exception.clone());
         assert_eq!(finding_codes(&mut state), expected, "{exception:?}");
     }
@@ -233,7 +233,7 @@ fn disabled_static_and_unpaired_tokens_are_not_second_factors() {
         |token| token.token_type = TokenType::Push,
     ];
     for change in changes {
-        let mut state = hardened();
+        let mut state = hardened_state();
         state.change_token("ROOT", change);
         let expected = Finding::AdminWithoutToken(Administrators::Local(vec!["root".into()]));
         assert_eq!(state.run(&CheckConfiguration).unwrap(), [expected]);
@@ -242,7 +242,7 @@ fn disabled_static_and_unpaired_tokens_are_not_second_factors() {
 
 #[test]
 fn administrators_from_a_resolver_are_counted() {
-    let mut state = hardened();
+    let mut state = hardened_state();
     let resolvers = vec![spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), TestState::spec("staff")];
     state.put(Key::Realm(ADMIN_REALM.into()), Record::Realm(Arc::new(RealmV1 { resolvers })));
     add_token(&mut state, "ALICE", Some(("staff", "u1")), &[ADMIN_REALM]);
@@ -250,13 +250,13 @@ fn administrators_from_a_resolver_are_counted() {
     assert_eq!(state.run(&CheckConfiguration).unwrap(), [Finding::AdminWithoutToken(bob)]);
     add_token(&mut state, "BOB", Some(("staff", "u2")), &[ADMIN_REALM]);
     assert_eq!(finding_codes(&mut state), "");
-    state.unavailable.insert(TestState::spec("staff"));
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
     assert_eq!(finding_codes(&mut state), "admins_unchecked");
 }
 
 #[test]
 fn unsigned_radius_is_reported_only_for_udp_clients() {
-    let mut state = hardened();
+    let mut state = hardened_state();
     let secret =
         RadiusCredential::Secret(state.keyring.seal(Purpose::RadiusClient, "vpn", b"s", [1; 12]).unwrap());
     for (credential, allows_unsigned, expected) in [
@@ -284,7 +284,7 @@ fn reports_non_expiring_pairings_and_static_passwords() {
         (TokenType::Pw, vec![], "static_tokens"),
         (TokenType::Pw, vec![("validity_period_end", "01/12/26 10:00")], ""),
     ] {
-        let mut state = hardened();
+        let mut state = hardened_state();
         add_token(&mut state, "T", Some(("staff", "u1")), &["corp"]);
         state.change_token("T", |token| {
             token.token_type = token_type;
@@ -297,7 +297,7 @@ fn reports_non_expiring_pairings_and_static_passwords() {
 
 #[test]
 fn serials_are_capped_and_require_list_permission() {
-    let mut state = hardened();
+    let mut state = hardened_state();
     for serial in (0..25).map(|number| format!("T{number}")) {
         add_token(&mut state, &serial, Some(("staff", "u1")), &["corp"]);
         state.change_token(&serial, |token| token.token_type = TokenType::Spass);

@@ -1,8 +1,8 @@
-//! Checks for static password tokens and pairings that never expire.
+//! Checks for static password tokens, and for pairings that never expire.
 
 use std::ops::ControlFlow;
 
-use super::finding::{Finding, Tokens};
+use super::finding::{AffectedTokens, Finding};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::record::{Key, PAIRING_STATE_KEY, Record, TokenInfo, TokenType, TokenV1};
 use crate::state::StateRead;
@@ -25,7 +25,8 @@ pub(super) fn is_second_factor(token: &TokenV1) -> bool {
         && token.token_type.rules().pending_state(&token.info).is_none()
 }
 
-/// Returns true if a `qr` or `push` token from an earlier version awaits pairing with LinOTP's app with no deadline.
+/// Returns true if a `qr` or `push` token created by an earlier version is waiting to be paired with LinOTP's app and
+/// has no pairing deadline.
 fn pairing_never_expires(info: &TokenInfo) -> bool {
     matches!(token_info::text(info, PAIRING_STATE_KEY), Some("pairing_url_sent" | "unpaired"))
         && !push::uses_privacyidea_app(info)
@@ -36,8 +37,8 @@ fn pairing_never_expires(info: &TokenInfo) -> bool {
 /// secret that protects a legacy pairing.
 #[must_use]
 pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding> {
-    let (mut pairings, mut passwords) = (Tokens::default(), Tokens::default());
-    let add = |tokens: &mut Tokens, serial: &str| {
+    let (mut pairings, mut passwords) = (AffectedTokens::default(), AffectedTokens::default());
+    let add = |tokens: &mut AffectedTokens, serial: &str| {
         tokens.count += 1;
         if include_serials && tokens.serials.len() < SERIALS_MAX {
             tokens.serials.push(serial.into());

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::write_access::writers;
-use super::{SetPolicy, Writer};
+use super::{PolicyWriter, SetPolicy};
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
@@ -18,7 +18,7 @@ pub struct UpdatePolicy {
     pub name: String,
     /// The policy as the caller read it, in [`export`] format. Empty if it did not exist.
     pub expected: String,
-    /// The new policy, or `None` to delete it.
+    /// The new policy, or `None` to delete the existing policy.
     pub replacement: Option<SetPolicy>,
 }
 
@@ -36,10 +36,10 @@ fn eq_ignoring_line_endings(left: &str, right: &str) -> bool {
 
 impl Request for UpdatePolicy {
     type Reply = PolicyUpdateOutcome;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyUpdateOutcome, Stop> {
-        let mut writer = Writer::new(cx);
+        let mut writer = PolicyWriter::new(cx);
         let name = PolicyName::from(self.name.as_str());
         let current = writer.get(&name).cloned();
         if !eq_ignoring_line_endings(
@@ -68,7 +68,7 @@ impl Request for UpdatePolicy {
 }
 
 /// Checks that an actual administrator keeps write access. [`super::SetPolicy`] only checks that some policy grants it.
-fn check_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
+fn check_lockout(cx: &mut Context<'_>, writer: &PolicyWriter) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let before = writers(cx)?;
     cx.view.override_configuration(Arc::new(configuration.with_policy_changes(&writer.changed)));
@@ -88,13 +88,13 @@ fn check_lockout(cx: &mut Context<'_>, writer: &Writer) -> Result<(), Stop> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, add_policy_for, as_root, draft, exists};
+    use crate::decide::fixtures::{add_policy, add_policy_for, as_root, draft_policy, exists};
     use crate::record::Key;
     use crate::state::StateRead as _;
     use crate::test_state::TestState;
 
     fn policy(scope: &str, action: &str, user: &str) -> SetPolicy {
-        draft(scope, action, user, "*")
+        draft_policy(scope, action, user, "*")
     }
 
     fn update(

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserParams, identify};
+use crate::decide::directory::user::{UserParams, identify_user};
 use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decision::Stop;
 use crate::policy::Scope;
@@ -34,10 +34,10 @@ impl Request for GetEffectiveRules {
     type Reply = Vec<EffectiveRule>;
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<EffectiveRule>, Stop> {
-        let Some(user) = identify(cx, &self.user)?.known()? else { return Ok(Vec::new()) };
+        let Some(user) = identify_user(cx, &self.user)?.into_known_user()? else { return Ok(Vec::new()) };
         let configuration = cx.view.configuration();
         let subject = subject(cx, PolicyTarget::user(&user))?;
         let mut rules = Vec::new();
@@ -45,13 +45,13 @@ impl Request for GetEffectiveRules {
             let all = Lookup {
                 scope,
                 action: None,
-                set_only: false,
-                selection: Precedence::Lazy,
-                all_conditions: false,
+                skip_false_actions: false,
+                precedence: Precedence::Lazy,
+                check_all_conditions: false,
             };
             let mut action_names: BTreeSet<Box<str>> = BTreeSet::new();
             for found in configuration.policies.select(&all, &subject, cx)? {
-                if let Ok(items) = found.policy.items() {
+                if let Ok(items) = found.policy.parsed_actions() {
                     action_names.extend(items.iter().map(|(key, _)| key.into()));
                 }
             }
@@ -59,7 +59,7 @@ impl Request for GetEffectiveRules {
                 let most_specific =
                     configuration.policies.select(&Lookup::strict(scope, &action), &subject, cx)?;
                 let Some(found) = most_specific.first() else { continue };
-                let value = match found.policy.items().ok().and_then(|items| items.get(&action)) {
+                let value = match found.policy.parsed_actions().ok().and_then(|items| items.get(&action)) {
                     Some(RawValue::Text(text)) => text.to_string(),
                     Some(RawValue::On) => "true".to_owned(),
                     Some(RawValue::Off) | None => continue,

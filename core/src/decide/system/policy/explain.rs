@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::query::{SubjectUser, identity};
 use super::rename_legacy_actions;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserParams, UserResolution, identify, non_empty};
+use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::policy_lookup::{local_time, parse_simulated_client};
 use crate::decide::rights::require;
 use crate::decision::{Refusal, Stop};
@@ -59,7 +59,7 @@ pub(super) fn explain_action(
     subject: &Subject<'_>,
 ) -> Result<Vec<PolicyExplanation>, Stop> {
     let lookup =
-        Lookup { action: Some(action), selection: Precedence::Strict, ..Lookup::strict(scope, action) };
+        Lookup { action: Some(action), precedence: Precedence::Strict, ..Lookup::strict(scope, action) };
     let configuration = cx.view.configuration();
     let explained = configuration.policies.explain(&lookup, subject, cx)?;
     Ok(explained
@@ -72,7 +72,7 @@ impl Request for ExplainPolicy {
     /// All active and inactive policies in the scope that set the action, ordered by name.
     type Reply = Vec<PolicyExplanation>;
     const NEEDS_READ_BARRIER: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<PolicyExplanation>, Stop> {
         let name = non_empty(self.scope.as_deref()).ok_or(Refusal::MissingParameter("scope"))?;
@@ -89,7 +89,7 @@ impl Request for ExplainPolicy {
         let user = to_nfc(self.user.as_deref().unwrap_or_default().trim()).into_owned();
         let params = UserParams { user, realm: realm.clone(), res_conf: None };
         let is_user_scope = !scope.applies_to_administrators();
-        let known = if is_user_scope { identify(cx, &params)? } else { UserResolution::NoUser };
+        let known = if is_user_scope { identify_user(cx, &params)? } else { UserResolution::NoUser };
         let known = SubjectUser::of(cx, &known, &params.user);
         let subject = Subject {
             user: identity(&params.user, realm.as_deref(), known),
@@ -150,7 +150,8 @@ mod tests {
         assert!(explain(&mut state, "[b]\naction = otppin=1\n").is_err());
     }
 
-    /// Custom conditions would let a read-only administrator probe user attributes.
+    /// Without this rule, a read-only administrator could probe user attributes by writing custom conditions in a draft
+    /// policy.
     #[test]
     fn drafts_require_write_permission() {
         let mut state = state();

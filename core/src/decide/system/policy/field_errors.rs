@@ -78,7 +78,7 @@ fn validate_actions(policy: &Policy, strict: bool, report: &mut impl FnMut(Polic
         report(PolicyField::Scope, format!("unknown scope '{}'", policy.fields.scope));
         return;
     };
-    let Ok(items) = policy.items() else { return };
+    let Ok(items) = policy.parsed_actions() else { return };
     if items.is_empty() {
         report(PolicyField::Actions, "specify at least one action".to_owned());
     }

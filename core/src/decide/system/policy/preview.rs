@@ -11,7 +11,7 @@ use super::write_access::{PolicyWriters, writers};
 use super::{SetPolicy, seal};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserParams, UserResolution, identify};
+use crate::decide::directory::user::{UserParams, UserResolution, identify_user};
 use crate::decide::policy_lookup::local_time;
 use crate::decision::Stop;
 use crate::policy::action_syntax::{RawValue, parse_items};
@@ -30,7 +30,7 @@ use crate::user::PolicyName;
 pub struct PreviewPolicy {
     /// The draft. It replaces any stored policy with the same name.
     pub policy: SetPolicy,
-    /// Whether the name must be unused.
+    /// Whether this is a new policy, in which case its name must not be in use yet.
     pub is_new: bool,
     /// The user or administrator to preview the policy for. If empty, only the policy itself is checked.
     pub user: String,
@@ -48,7 +48,8 @@ pub struct PolicyPreview {
     pub effects: Vec<ActionEffect>,
     /// `None` for administrator scopes.
     pub impact: Option<PolicyImpact>,
-    /// The administrators who could edit policies afterwards, if this policy affects that.
+    /// The administrators who could still edit policies after this policy is saved. `None` if the policy does not
+    /// affect who may edit policies.
     pub writers: Option<PolicyWriters>,
 }
 
@@ -67,8 +68,8 @@ pub struct ActionEffect {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PolicyImpact {
     /// Number of token owners in the policy's realms, capped if the policy lists individual logins.
-    pub owners: usize,
-    /// Whether the policy applies to all of those owners, at any time and from any address.
+    pub owner_count: usize,
+    /// Whether the policy applies to all token owners counted in `owners`, at any time and from any address.
     pub applies_to_all: bool,
     /// Whether the policy also affects users without a token, who are not counted.
     pub affects_tokenless_users: bool,
@@ -79,7 +80,7 @@ impl Request for PreviewPolicy {
     /// Previews run while a form is being edited, so only user lookups are audited.
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyPreview, Stop> {
         let name = PolicyName::from(self.policy.name.as_deref().unwrap_or_default());
@@ -118,7 +119,7 @@ impl Request for PreviewPolicy {
         if affects_writers {
             preview.writers = Some(writers(cx)?);
         }
-        preview.user = preview_user.identified;
+        preview.user = preview_user.resolution;
         Ok(preview)
     }
 }
@@ -138,7 +139,7 @@ fn actions(policy: &Policy) -> Vec<Box<str>> {
 }
 
 struct PreviewUser {
-    identified: UserResolution,
+    resolution: UserResolution,
     /// The login as entered, without the realm suffix.
     login: String,
     realm: Option<String>,
@@ -152,7 +153,8 @@ impl PreviewUser {
         let is_admin_scope = policy.scope.is_some_and(Scope::applies_to_administrators);
         let realm = is_admin_scope.then(|| ADMIN_REALM.to_owned());
         let params = UserParams { user: submitted.to_owned(), realm, res_conf: None };
-        let identified = if submitted.is_empty() { UserResolution::NoUser } else { identify(cx, &params)? };
+        let identified =
+            if submitted.is_empty() { UserResolution::NoUser } else { identify_user(cx, &params)? };
         let (login, realm) = match &identified {
             UserResolution::NoUser => (String::new(), None),
             UserResolution::Known(user) => (user.login.clone(), Some(user.realm.to_string())),
@@ -165,11 +167,11 @@ impl PreviewUser {
             let row = AuditRowV1 { success: true, ..cx.audit.clone() };
             cx.rows = vec![row];
         }
-        Ok(Self { identified, login, realm, client: request.client })
+        Ok(Self { resolution: identified, login, realm, client: request.client })
     }
 
     fn identity(&self) -> Option<Identity<'_>> {
-        match &self.identified {
+        match &self.resolution {
             UserResolution::NoUser => None,
             UserResolution::Known(user) => Some(user.identity()),
             UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => {
@@ -194,14 +196,14 @@ impl PreviewUser {
         }
     }
 
-    /// Returns the user's value for each action, or an empty list if no user was given.
+    /// Returns the value of each policy action as it applies to the user, or an empty list if no user was given.
     fn values(
         &self,
         cx: &mut Context<'_>,
         policy: &Policy,
         actions: &[Box<str>],
     ) -> Result<Vec<Option<RawValue>>, Stop> {
-        let Some(scope) = policy.scope.filter(|_| self.identified != UserResolution::NoUser) else {
+        let Some(scope) = policy.scope.filter(|_| self.resolution != UserResolution::NoUser) else {
             return Ok(Vec::new());
         };
         let subject = self.subject(cx, policy, scope);
@@ -231,8 +233,11 @@ fn value(
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
     let is_permission_scope = scope.applies_to_administrators() || scope == Scope::Selfservice;
-    let is_restricted =
-        if scope == Scope::Cluster { policies.limits_administrators() } else { policies.has_active(scope) };
+    let is_restricted = if scope == Scope::Cluster {
+        policies.limits_administrators()
+    } else {
+        policies.has_active_policy(scope)
+    };
     if scope.applies_to_administrators() && !is_restricted {
         return Ok(Some(RawValue::On));
     }
@@ -243,14 +248,14 @@ fn value(
     {
         return Ok(Some(RawValue::On));
     }
-    let lookup = Lookup { set_only: is_permission_scope, ..Lookup::strict(scope, action) };
+    let lookup = Lookup { skip_false_actions: is_permission_scope, ..Lookup::strict(scope, action) };
     let found = match policies.select(&lookup, subject, cx) {
         Ok(found) => found,
         Err(Stop::Refuse(_)) => return Ok(None),
         Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
     };
     Ok(found.iter().find_map(|found| {
-        let explicit_value = found.policy.items().ok()?.get(action).cloned();
+        let explicit_value = found.policy.parsed_actions().ok()?.get(action).cloned();
         explicit_value.or_else(|| is_permission_scope.then_some(RawValue::On))
     }))
 }
@@ -268,7 +273,7 @@ fn estimate_impact(cx: &mut Context<'_>, policy: &Policy) -> PolicyImpact {
     let resolvers: BTreeSet<&str> =
         realms.iter().flat_map(|(_, realm)| &realm.resolvers).map(|spec| spec.as_str()).collect();
     let mut owners = BTreeSet::new();
-    cx.view.unrecorded().tokens("", &mut |_, _, token, _| {
+    cx.view.untracked_state().tokens("", &mut |_, _, token, _| {
         if let Some(owner) = token.owner {
             // A token without a realm is valid in all of its owner's realms.
             let in_realms = if token.realms.is_empty() {
@@ -286,8 +291,8 @@ fn estimate_impact(cx: &mut Context<'_>, policy: &Policy) -> PolicyImpact {
     let is_wildcard = |text: &str| text.split(['*', ' ', ';']).all(str::is_empty);
     let is_unconditional = is_wildcard(&policy.fields.client) && is_wildcard(&policy.fields.time);
     PolicyImpact {
-        owners: match coverage {
-            // The same login may exist in every resolver.
+        owner_count: match coverage {
+            // The same username may exist in every resolver.
             UserCoverage::Logins(logins) => owners.len().min(logins.saturating_mul(resolvers.len())),
             UserCoverage::AllUsers | UserCoverage::Unknown => owners.len(),
         },
@@ -303,14 +308,14 @@ fn affects_tokenless_users(policy: &Policy) -> bool {
         login::FORWARD_SERVER.name,
         login::FORWARD_ON_NO_TOKEN.name,
     ];
-    let has = |name: &str| policy.items().is_ok_and(|items| items.get(name).is_some());
+    let has = |name: &str| policy.parsed_actions().is_ok_and(|items| items.get(name).is_some());
     policy.scope != Some(Scope::Authentication) || actions.into_iter().any(has)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::fixtures::{add_policy, add_policy_for, add_token, as_root, draft, exists};
+    use crate::decide::fixtures::{add_policy, add_policy_for, add_token, as_root, draft_policy, exists};
     use crate::decision::Refusal;
     use crate::policy::query::Applicability;
     use crate::record::Key;
@@ -340,8 +345,11 @@ mod tests {
         let mut state = state();
         add_policy(&mut state, "old", "authentication", "otppin=0", "*");
         let rows = state.audit.len();
-        let preview =
-            run_preview(&mut state, draft("authentication", "otppin=1, autosms", "*", "corp"), "alice");
+        let preview = run_preview(
+            &mut state,
+            draft_policy("authentication", "otppin=1, autosms", "*", "corp"),
+            "alice",
+        );
         let text = |text: &str| Some(RawValue::Text(text.into()));
         let values: Vec<_> = preview
             .effects
@@ -359,9 +367,10 @@ mod tests {
         assert!(!exists(&state, &Key::Policy(PolicyName::from("p"))), "nothing is written");
         assert_eq!(state.audit.len(), rows + 1, "the user lookup is audited");
         let elsewhere =
-            run_preview(&mut state, draft("authentication", "otppin=1", "*", "corp"), "carol@lab");
+            run_preview(&mut state, draft_policy("authentication", "otppin=1", "*", "corp"), "carol@lab");
         assert_eq!((&elsewhere.effects[0].before, &elsewhere.effects[0].after), (&text("0"), &text("0")));
-        let unknown = run_preview(&mut state, draft("authentication", "otppin=1", "*", "corp"), "nobody");
+        let unknown =
+            run_preview(&mut state, draft_policy("authentication", "otppin=1", "*", "corp"), "nobody");
         assert!(matches!(unknown.user, UserResolution::Unknown(_)));
     }
 
@@ -369,7 +378,7 @@ mod tests {
     fn preview_without_a_user_is_not_audited() {
         let mut state = state();
         let rows = state.audit.len();
-        let preview = run_preview(&mut state, draft("authentication", "otppin=1", "*", "corp"), "");
+        let preview = run_preview(&mut state, draft_policy("authentication", "otppin=1", "*", "corp"), "");
         assert!(preview.effects.is_empty() && preview.problems.is_empty());
         assert_eq!(state.audit.len(), rows);
     }
@@ -388,21 +397,22 @@ mod tests {
         ] {
             // Store the policy first, because an unknown realm is an error only in a new policy.
             add_policy(&mut state, "p", scope, action, realm);
-            let impact = run_preview(&mut state, draft(scope, action, user, realm), "").impact.unwrap();
-            let found = (impact.owners, impact.applies_to_all, impact.affects_tokenless_users);
+            let impact =
+                run_preview(&mut state, draft_policy(scope, action, user, realm), "").impact.unwrap();
+            let found = (impact.owner_count, impact.applies_to_all, impact.affects_tokenless_users);
             assert_eq!(found, expected, "{action} {user} {realm}");
         }
-        assert!(run_preview(&mut state, draft("admin", "show", "*", "corp"), "").impact.is_none());
+        assert!(run_preview(&mut state, draft_policy("admin", "show", "*", "corp"), "").impact.is_none());
     }
 
     #[test]
     fn previews_administrator_permissions() {
         let mut state = state();
-        let preview = run_preview(&mut state, draft("admin", "enable", "eve", "corp"), "root");
+        let preview = run_preview(&mut state, draft_policy("admin", "enable", "eve", "corp"), "root");
         assert_eq!((&preview.effects[0].before, &preview.effects[0].after), (&Some(RawValue::On), &None));
-        let preview = run_preview(&mut state, draft("system", "read, write", "root", "*"), "root");
+        let preview = run_preview(&mut state, draft_policy("system", "read, write", "root", "*"), "root");
         assert!(preview.effects.iter().all(|effect| effect.after == Some(RawValue::On)));
-        assert_eq!(preview.writers.unwrap().local, ["root".into()]);
+        assert_eq!(preview.writers.unwrap().local_admins, ["root".into()]);
     }
 
     #[test]

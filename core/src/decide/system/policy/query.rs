@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, non_empty};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, non_empty};
 use crate::decide::policy_lookup::{local_time, parse_simulated_client};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -29,7 +29,7 @@ pub struct GetPolicy {
     /// Keeps the policies whose user field contains this exact name or `*`.
     pub user: Option<String>,
     /// `display_inactive`: includes inactive policies.
-    pub inactive: bool,
+    pub include_inactive: bool,
 }
 
 /// `system/policies_flexi`: lists the policies for a table, including inactive ones.
@@ -88,12 +88,12 @@ impl GetPolicy {
             .map(|action| action.split_once('=').map_or(action, |(name, _)| name).trim());
         let realm = non_empty(self.realm.as_deref()).map(|realm| realm.trim().to_lowercase());
         let has_action = |policy: &Policy, action: &str| {
-            policy.items().is_ok_and(|items| items.get(action).is_some() || items.has_wildcard())
+            policy.parsed_actions().is_ok_and(|items| items.get(action).is_some() || items.has_wildcard())
         };
         let mut ranked: Vec<(Arc<Policy>, Option<Specificity>)> = Vec::new();
         for policy in configuration.policies.iter() {
             let rank = realm.as_deref().map(|realm| policy.realm().specificity(realm));
-            let passes = (self.inactive || policy.fields.active)
+            let passes = (self.include_inactive || policy.fields.active)
                 && names.as_ref().is_none_or(|names| names.contains(&policy.name.as_str()))
                 && non_empty(self.scope.as_deref()).is_none_or(|scope| *policy.fields.scope == *scope)
                 && action.is_none_or(|action| has_action(policy, action))
@@ -119,7 +119,7 @@ impl Request for GetPolicy {
     /// Ordered by name.
     type Reply = Vec<Arc<Policy>>;
     const NEEDS_READ_BARRIER: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Arc<Policy>>, Stop> {
         cx.audit.success = true;
@@ -165,10 +165,10 @@ impl Request for ListPolicies {
     /// All rows, sorted. The caller paginates.
     type Reply = Vec<Arc<Policy>>;
     const NEEDS_READ_BARRIER: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Arc<Policy>>, Stop> {
-        let mut rows = GetPolicy { inactive: true, ..self.filter.clone() }.find(cx);
+        let mut rows = GetPolicy { include_inactive: true, ..self.filter.clone() }.find(cx);
         rows.sort_by(|a, b| self.sort_by.compare(a, b));
         if self.descending {
             rows.reverse();
@@ -181,7 +181,7 @@ impl Request for ListPolicies {
 impl Request for CheckPolicy {
     type Reply = PolicyCheckResult;
     const NEEDS_READ_BARRIER: bool = true;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyCheckResult, Stop> {
         let required = |text: &Option<String>, name| text.clone().ok_or(Refusal::MissingParameter(name));
@@ -194,7 +194,7 @@ impl Request for CheckPolicy {
         let configuration = cx.view.configuration();
         cx.audit.success = true;
         let is_permission_scope = matches!(scope, Scope::Admin | Scope::System);
-        if is_permission_scope && !configuration.policies.has_active(scope) {
+        if is_permission_scope && !configuration.policies.has_active_policy(scope) {
             return Ok(PolicyCheckResult::Unrestricted(scope));
         }
         let realm = Some(realm.as_str()).filter(|realm| !realm.is_empty());
@@ -202,13 +202,13 @@ impl Request for CheckPolicy {
         let lookup = Lookup {
             scope,
             action: non_empty(Some(action_name)),
-            set_only: false,
-            selection: Precedence::Strict,
-            all_conditions: is_permission_scope,
+            skip_false_actions: false,
+            precedence: Precedence::Strict,
+            check_all_conditions: is_permission_scope,
         };
         let user = to_nfc(user.trim()).into_owned();
         let params = UserParams { user, realm: realm.map(str::to_owned), res_conf: None };
-        let known = if is_permission_scope { UserResolution::NoUser } else { identify(cx, &params)? };
+        let known = if is_permission_scope { UserResolution::NoUser } else { identify_user(cx, &params)? };
         let subject_user = identity(&params.user, realm, SubjectUser::of(cx, &known, &params.user));
         let wall_time = (!is_permission_scope).then(|| local_time(cx));
         let subject =
@@ -263,7 +263,7 @@ pub(super) fn identity<'a>(
 
 impl Request for GetPolicyDef {
     type Reply = Vec<(Scope, Vec<&'static Definition>)>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let scopes: Vec<Scope> = match non_empty(self.scope.as_deref()) {

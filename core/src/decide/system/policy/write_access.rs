@@ -6,7 +6,7 @@ use crate::facts::Administrator;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::{Identity, Scope, Subject};
 use crate::record::{IndexKey, Key};
-use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admins, name_of};
+use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of};
 use crate::user::{AdminLogin, RealmName};
 
 /// The administrators who can edit policies, ignoring time and client conditions.
@@ -14,56 +14,61 @@ use crate::user::{AdminLogin, RealmName};
 pub struct PolicyWriters {
     /// True if no policy restricts access.
     pub unrestricted: bool,
-    pub local: Vec<AdminLogin>,
+    pub local_admins: Vec<AdminLogin>,
     /// User patterns that may match administrators from other resolvers, which are not queried here.
-    pub external: Vec<Box<str>>,
-    pub caller: bool,
+    pub external_patterns: Vec<Box<str>>,
+    pub includes_caller: bool,
 }
 
 impl PolicyWriters {
     /// Returns true if no administrator has write access.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
-        !self.unrestricted && !self.caller && self.local.is_empty() && self.external.is_empty()
+        !self.unrestricted
+            && !self.includes_caller
+            && self.local_admins.is_empty()
+            && self.external_patterns.is_empty()
     }
 
     /// Returns the logins and user patterns.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
-        let local = self.local.iter().map(ToString::to_string);
-        local.chain(self.external.iter().map(ToString::to_string)).collect()
+        let local = self.local_admins.iter().map(ToString::to_string);
+        local.chain(self.external_patterns.iter().map(ToString::to_string)).collect()
     }
 }
 
 /// Returns the administrators who can edit policies under the context's configuration.
 pub(super) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     let configuration = cx.view.configuration();
-    if !configuration.policies.has_active(Scope::System) {
-        return Ok(PolicyWriters { unrestricted: true, caller: true, ..PolicyWriters::default() });
+    if !configuration.policies.has_active_policy(Scope::System) {
+        return Ok(PolicyWriters { unrestricted: true, includes_caller: true, ..PolicyWriters::default() });
     }
     let mut writers = PolicyWriters::default();
     let mut logins = Vec::new();
     for key in cx.view.index(&IndexKey::Admins) {
         let Key::Admin(login) = key else { continue };
         if may_write(cx, login.as_str(), None, LOCAL_ADMIN_RESOLVER)? {
-            writers.local.push(login.clone());
+            writers.local_admins.push(login.clone());
         }
         logins.push(login);
     }
     if let Some(Administrator { login, lowercase_login: folded, resolver, .. }) =
         &cx.facts.caller.administrator
     {
-        writers.caller = may_write(cx, login, folded.as_deref(), name_of(resolver))?;
+        writers.includes_caller = may_write(cx, login, folded.as_deref(), name_of(resolver))?;
     }
     let realm = configuration.realms.get(&RealmName::from(ADMIN_REALM));
-    let has_others = realm.is_some_and(|realm| realm.resolvers.iter().any(|spec| !is_local_admins(spec)));
+    let has_others =
+        realm.is_some_and(|realm| realm.resolvers.iter().any(|spec| !is_local_admin_resolver(spec)));
     if has_others {
         let is_local = |name: &str| logins.iter().any(|login| login.as_str() == name.trim());
         let write_policies = configuration.policies.iter().filter(|policy| {
             policy.fields.active && policy.scope == Some(Scope::System) && policy.grants(WRITE.name)
         });
         let columns = write_policies.map(|policy| &policy.fields.user);
-        writers.external = columns.filter(|users| !users.split(',').all(is_local)).cloned().collect();
+        writers.external_patterns =
+            columns.filter(|users| !users.split(',').all(is_local)).cloned().collect();
     }
     Ok(writers)
 }
@@ -89,14 +94,14 @@ fn may_write(cx: &mut Context<'_>, login: &str, folded: Option<&str>, resolver: 
 mod tests {
     use super::*;
     use crate::context::Request;
-    use crate::decide::fixtures::{add_policy_for, as_root, with_admins};
+    use crate::decide::fixtures::{add_policy_for, as_root, state_with_admins};
     use crate::record::{RealmV1, Record, ResolverKind};
     use crate::resolver_name::spec;
     use crate::test_state::TestState;
 
-    struct GetWriters;
+    struct GetPolicyWriters;
 
-    impl Request for GetWriters {
+    impl Request for GetPolicyWriters {
         type Reply = PolicyWriters;
 
         fn decide(&self, cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
@@ -107,7 +112,7 @@ mod tests {
     #[test]
     fn lists_administrators_with_write_access() {
         let mut state = as_root();
-        assert!(state.run(&GetWriters).unwrap().unrestricted);
+        assert!(state.run(&GetPolicyWriters).unwrap().unrestricted);
         for (users, local, caller) in [
             ("root", vec!["root"], true),
             ("*", vec!["root"], true),
@@ -116,21 +121,25 @@ mod tests {
             ("ro*@linotp_admins", vec!["root"], true),
         ] {
             add_policy_for(&mut state, "s", "system", "read, write", users);
-            let writers = state.run(&GetWriters).unwrap();
-            let names: Vec<&str> = writers.local.iter().map(AdminLogin::as_str).collect();
-            assert_eq!((names, writers.caller, writers.is_empty()), (local, caller, !caller), "{users}");
+            let writers = state.run(&GetPolicyWriters).unwrap();
+            let names: Vec<&str> = writers.local_admins.iter().map(AdminLogin::as_str).collect();
+            assert_eq!(
+                (names, writers.includes_caller, writers.is_empty()),
+                (local, caller, !caller),
+                "{users}"
+            );
         }
     }
 
     /// Only the resolver knows whether such an administrator exists.
     #[test]
     fn unknown_names_may_match_external_administrators() {
-        let mut state = with_admins();
+        let mut state = state_with_admins();
         let resolvers = vec![spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER), TestState::spec("staff")];
         state.put(Key::Realm(RealmName::from(ADMIN_REALM)), Record::Realm(RealmV1 { resolvers }.into()));
         add_policy_for(&mut state, "s", "system", "write", "ghost");
         add_policy_for(&mut state, "t", "system", "write", "root");
-        let writers = state.run(&GetWriters).unwrap();
+        let writers = state.run(&GetPolicyWriters).unwrap();
         assert_eq!(
             (writers.names(), writers.is_empty()),
             (vec!["root".to_owned(), "ghost".to_owned()], false)

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use super::{ProviderParams, SetProvider};
 use crate::context::{Context, Request};
-use crate::decide::rights::require_system;
+use crate::decide::rights::require_system_right;
 use crate::decision::{Refusal, Stop};
 use crate::facts::{ProviderTest, Question};
 use crate::message::ProviderRef;
-use crate::message::template::{CallText, Content, MailText, MessageBody, SmsText};
+use crate::message::template::{Content, MailText, MessageBody, SmsText, VoiceCallText};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::Channel;
-use crate::sealed_fields::provider_context;
+use crate::sealed_fields::provider_encryption_context;
 use crate::secret::SecretText;
 
 const TEST_OTP: &str = "123456";
@@ -26,7 +26,7 @@ pub struct TestProvider {
 
 #[derive(Clone, Debug, Default)]
 pub struct TestProviderDraft {
-    /// Masked passwords are restored just as when saving.
+    /// The provider to test. Masked passwords are replaced with the stored ones, as they are when a provider is saved.
     pub provider: SetProvider,
     /// The recipient of the test message. If `None`, nothing is sent.
     pub to: Option<String>,
@@ -34,14 +34,14 @@ pub struct TestProviderDraft {
 
 impl Request for TestProvider {
     type Reply = ProviderTest;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const SLOW: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderTest, Stop> {
         let (channel, name) = (self.params.channel()?, self.params.name()?);
         if recipient(self.to.as_deref()).is_some() {
-            // Sending a test message costs money and reaches a real recipient.
-            require_system(cx, SystemRight::Write)?;
+            // Require write access, because sending a test message costs money and reaches a real recipient.
+            require_system_right(cx, SystemRight::Write)?;
         }
         let configuration = cx.view.configuration();
         let Some(definition) = configuration.providers.get(&(channel, name.clone())).cloned() else {
@@ -53,8 +53,8 @@ impl Request for TestProvider {
 
 impl Request for TestProviderDraft {
     type Reply = ProviderTest;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
-    const SLOW: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderTest, Stop> {
         let params = &self.provider.params;
@@ -74,7 +74,7 @@ fn test(
     provider: ProviderRef,
     to: Option<&str>,
 ) -> Result<ProviderTest, Stop> {
-    cx.note(&provider_context(channel, &provider.name));
+    cx.note(&provider_encryption_context(channel, &provider.name));
     let content = recipient(to).map(|to| Box::new(test_message(channel, to)));
     let question = Question::TestProvider { channel, provider, content };
     let test = match cx.ask(question)?.provider_tested()? {
@@ -93,7 +93,7 @@ fn test_message(channel: Channel, to: &str) -> Content {
         Channel::Push => MessageBody::Push,
         Channel::Sms => MessageBody::Sms(SmsText::new(TEST_TEXT)),
         Channel::Email => MessageBody::Mail(MailText { body: Some(TEST_TEXT.into()), ..MailText::default() }),
-        Channel::Voice => MessageBody::Call(CallText { message: "{otp}".into(), language: None }),
+        Channel::Voice => MessageBody::Call(VoiceCallText { message: "{otp}".into(), language: None }),
     };
     Content {
         to: to.to_owned(),
@@ -135,7 +135,7 @@ mod tests {
             panic!("no provider was tested");
         };
         assert_eq!(content.to, "555");
-        let seal_context = provider_context(Channel::Sms, &provider.name);
+        let seal_context = provider_encryption_context(Channel::Sms, &provider.name);
         let opened =
             state.keyring.open(Purpose::Provider, &seal_context, &provider.definition.config).unwrap();
         String::from_utf8(opened.to_vec()).unwrap()

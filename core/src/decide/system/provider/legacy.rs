@@ -1,4 +1,4 @@
-//! The `imported_default` provider, which dates from when LinOTP had only one SMS and one email provider.
+//! The `imported_default` provider, which dates from the time when LinOTP had only one SMS and one email provider.
 //!
 //! Older scripts set its class through `SMSProvider` or `EmailProvider`, and its configuration through
 //! `SMSProviderConfig` or `EmailProviderConfig`.
@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::validation::check_format_level;
 use super::{DelProvider, ProviderChangeOutcome, ProviderParams, SetProvider, check_class};
 use crate::context::{Context, Request};
-use crate::decide::stored::settings::{remove_setting, set_plain};
+use crate::decide::stored::settings::{remove_setting, set_plaintext_setting};
 use crate::decide::system::settings::ciphertext;
 use crate::decision::{Refusal, Stop};
 use crate::record::{Channel, Key, ProviderV1, Record, SettingValue};
@@ -18,7 +18,7 @@ use crate::secret::SecretText;
 use crate::settings::stored_key;
 use crate::user::{ProviderName, SettingKey};
 
-const NAME: &str = "imported_default";
+const IMPORTED_PROVIDER_NAME: &str = "imported_default";
 
 /// The channels that support the legacy single-provider settings.
 const CHANNELS: [Channel; 2] = [Channel::Sms, Channel::Email];
@@ -29,12 +29,12 @@ const TIMEOUT: &str = "10";
 
 /// Returns true if the provider is defined by the legacy configuration keys.
 pub(crate) fn is_legacy_provider(channel: Channel, name: &ProviderName) -> bool {
-    CHANNELS.contains(&channel) && name.as_str() == NAME
+    CHANNELS.contains(&channel) && name.as_str() == IMPORTED_PROVIDER_NAME
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LegacyProviderKey {
-    /// The class. New installations have this key even though they have no provider.
+    /// The configuration key for the provider class. New installations have this key even though they have no provider.
     Class(Channel),
     Config(Channel),
 }
@@ -56,7 +56,7 @@ impl LegacyProviderKey {
         }
     }
 
-    /// Deletes the entry. Deleting the configuration deletes the provider.
+    /// Deletes the legacy setting. If the setting holds the provider's configuration, the provider itself is deleted.
     pub(crate) fn delete(self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let channel = match self {
             Self::Class(channel) => {
@@ -76,25 +76,29 @@ impl LegacyProviderKey {
 }
 
 fn provider_params(channel: Channel) -> ProviderParams {
-    ProviderParams { channel: Some(channel.name().to_owned()), name: Some(NAME.to_owned()), managed: None }
+    ProviderParams {
+        channel: Some(channel.name().to_owned()),
+        name: Some(IMPORTED_PROVIDER_NAME.to_owned()),
+        managed: None,
+    }
 }
 
 fn set_class(cx: &mut Context<'_>, channel: Channel, class: &str) -> Result<(), Stop> {
     check_format_level(cx, check_class(channel, class)?, &Value::Null)?;
     // Fails if the provider is managed.
     provider_params(channel).stored(cx)?;
-    let key = Key::Provider(channel, NAME.into());
+    let key = Key::Provider(channel, IMPORTED_PROVIDER_NAME.into());
     if let Some(Record::Provider(provider)) = cx.view.get(&key) {
         let provider = ProviderV1 { class: class.into(), ..ProviderV1::clone(&provider) };
         cx.view.put(key, Record::Provider(Arc::new(provider)));
     }
-    set_plain(cx, channel.config_key(), class);
+    set_plaintext_setting(cx, channel.config_key(), class);
     Ok(())
 }
 
 fn set_config(cx: &mut Context<'_>, channel: Channel, config: &str) -> Result<(), Stop> {
     let stored = provider_params(channel).stored(cx)?;
-    // Forms resubmit the displayed ciphertext, so treat it as unchanged.
+    // Forms resubmit the ciphertext that was displayed, so treat that value as an unchanged configuration.
     if config.is_empty() || stored.as_ref().is_some_and(|stored| ciphertext(&stored.config) == config) {
         return Ok(());
     }
@@ -108,7 +112,7 @@ fn set_config(cx: &mut Context<'_>, channel: Channel, config: &str) -> Result<()
     request.decide(cx)
 }
 
-/// Returns the class, including any change made earlier in this request.
+/// Returns the provider class, including any change made earlier in this request.
 fn class(cx: &mut Context<'_>, channel: Channel) -> Option<String> {
     let Some(Record::Setting(setting)) = cx.view.get(&Key::Setting(SettingKey::from(channel.config_key())))
     else {
@@ -148,8 +152,8 @@ mod tests {
     }
 
     fn get(state: &mut TestState, key: &str) -> Option<String> {
-        match state.run(&GetConfig { key: Some(key.to_owned()), other_parameters: false }).unwrap() {
-            ConfigView::One(_, value) => value,
+        match state.run(&GetConfig { key: Some(key.to_owned()), has_other_parameters: false }).unwrap() {
+            ConfigView::SingleEntry(_, value) => value,
             ConfigView::All(_) => panic!("expected one entry, got all"),
         }
     }

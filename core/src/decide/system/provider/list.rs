@@ -1,6 +1,6 @@
 //! Lists all providers for the admin UI.
 
-use super::{ProviderView, view};
+use super::{ProviderView, provider_view};
 use crate::context::{Context, Request};
 use crate::decide::messages::compose::providers_in_policy;
 use crate::decision::Stop;
@@ -30,14 +30,14 @@ pub struct ProviderUsage {
 
 impl Request for ListProviders {
     type Reply = Vec<ListedProvider>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let configuration = cx.view.configuration();
         let mut listed = Vec::with_capacity(configuration.providers.len());
         for ((channel, name), provider) in &configuration.providers {
             let is_default = configuration.providers_of(*channel).default_provider() == Some(name);
-            let view = ProviderView { is_default, ..view(cx, *channel, name, provider)? };
+            let view = ProviderView { is_default, ..provider_view(cx, *channel, name, provider)? };
             let (mut used_by, mut first) = (Vec::new(), usize::MAX);
             for policy in configuration.policies.iter().filter(|policy| policy.fields.active) {
                 let chain = providers_in_policy(policy, *channel);

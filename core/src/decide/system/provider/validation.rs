@@ -26,8 +26,8 @@ pub(super) fn check_format_level(
     Ok(())
 }
 
-/// Rejects settings that would be ignored. Those that are unchanged from `stored` pass, so that the provider stays
-/// editable.
+/// Rejects settings that would be ignored. Settings that are unchanged from `stored` are still accepted, so that an
+/// existing provider can still be edited.
 pub(super) fn check_settings(class: ProviderClass, config: &Value, stored: &Value) -> Result<(), Refusal> {
     let already_ignored = ignored_settings(class, stored);
     let is_unchanged = |setting: &IgnoredSetting| {
@@ -59,12 +59,12 @@ mod tests {
     use crate::decide::system::doctor::{CheckConfiguration, Finding};
     use crate::decide::system::provider::{ProviderParams, SetProvider};
     use crate::record::{Channel, Key, ProviderV1, Record};
-    use crate::sealed_fields::provider_context;
+    use crate::sealed_fields::provider_encryption_context;
     use crate::secret::{Purpose, SecretText};
     use crate::test_state::TestState;
 
     const MAIL: &str = "SMTPEmailProvider";
-    const HTTP: &str = "HttpSMSProvider";
+    const HTTP_PROVIDER_CLASS: &str = "HttpSMSProvider";
 
     fn save(state: &mut TestState, class: &str, config: &Value) -> Result<(), String> {
         let channel = Channel::ALL.into_iter().find(|channel| ProviderClass::find(*channel, class).is_some());
@@ -92,10 +92,14 @@ mod tests {
             (MAIL, json!({"USE_SSL": true, "KEYFILE": "/a.pem"}), "without a client certificate"),
             (MAIL, json!({"OAUTH_CLIENT_SECRET": "hunter2"}), "without OAUTH_URL"),
             (MAIL, json!({"OAUTH_URL": "https://a.example", "SMTP_PASSWORD": "hunter2"}), "with OAuth"),
-            (HTTP, json!({"HTTP_METHOD": "GET"}), "did you mean HTTP_Method?"),
-            (HTTP, json!({"HEADERS": "X-Key: hunter2"}), "must be a JSON object"),
-            (HTTP, json!({"RETURN_SUCCESS": 100}), "must be a string"),
-            (HTTP, json!({"URL": "http://a.example", "SERVER_CERTIFICATE": "/a.pem"}), "without TLS"),
+            (HTTP_PROVIDER_CLASS, json!({"HTTP_METHOD": "GET"}), "did you mean HTTP_Method?"),
+            (HTTP_PROVIDER_CLASS, json!({"HEADERS": "X-Key: hunter2"}), "must be a JSON object"),
+            (HTTP_PROVIDER_CLASS, json!({"RETURN_SUCCESS": 100}), "must be a string"),
+            (
+                HTTP_PROVIDER_CLASS,
+                json!({"URL": "http://a.example", "SERVER_CERTIFICATE": "/a.pem"}),
+                "without TLS",
+            ),
             ("RestSMSProvider", json!({"RETURN_SUCCESS": "OK"}), "valid settings are URL, "),
             ("SMPPSMSProvider", json!({"use_ssl": true}), "'use_ssl' is not a setting"),
             ("TwilioSMSProvider", json!({"URL": "https://a.example"}), "did you mean API_URL?"),
@@ -103,7 +107,7 @@ mod tests {
             ("DefaultPushProvider", json!({"HEADERS": {"a": "b"}}), "'HEADERS' is not a setting"),
         ] {
             let mut state = TestState::new();
-            state.set_level(GUARDS_LEVEL);
+            state.set_format_level(GUARDS_LEVEL);
             let error = save(&mut state, class, &config).unwrap_err();
             assert!(error.contains(expected) && !error.contains("hunter2"), "{config}: {error}");
         }
@@ -114,8 +118,11 @@ mod tests {
         for (class, config) in [
             (MAIL, json!({"START_TLS": "True", "CERTFILE": "/a", "KEYFILE": "/b", "TIMEOUT": 5})),
             (MAIL, json!({"SMTP_PORT": "25", "SMTP_USER": "", "CERTFILE": null})),
-            (HTTP, json!({"RETURN_SUCCESS": "ID", "RETURN_FAIL": "ERR", "timeout": "3,5"})),
-            (HTTP, json!({"PREFERRED_HTTPLIB": "urllib", "PROXY": {"http": "http://a.example"}})),
+            (HTTP_PROVIDER_CLASS, json!({"RETURN_SUCCESS": "ID", "RETURN_FAIL": "ERR", "timeout": "3,5"})),
+            (
+                HTTP_PROVIDER_CLASS,
+                json!({"PREFERRED_HTTPLIB": "urllib", "PROXY": {"http": "http://a.example"}}),
+            ),
             ("RestSMSProvider", json!({"TIMEOUT": [3, 30], "SERVER_CERTIFICATE": false})),
             ("SmtpSMSProvider", json!({"use_ssl": true, "certfile": "/a", "raise_exception": true})),
             ("SMPPSMSProvider", json!({"source_addr_ton": "5", "TIMEOUT": 5})),
@@ -128,9 +135,9 @@ mod tests {
     }
 
     #[test]
-    fn stored_ignored_settings_are_reported_but_do_not_block_edits() {
+    fn ignored_settings_already_stored_are_reported_but_do_not_block_edits() {
         let mut state = TestState::new();
-        let context = provider_context(Channel::Email, &"main".into());
+        let context = provider_encryption_context(Channel::Email, &"main".into());
         let config = state.keyring.seal(Purpose::Provider, &context, br#"{"TLS":1}"#, [1; 12]).unwrap();
         let stored = ProviderV1 { class: MAIL.into(), timeout: "5".into(), config, managed: None };
         state.put(Key::Provider(Channel::Email, "main".into()), Record::Provider(Arc::new(stored)));
@@ -156,9 +163,9 @@ mod tests {
             [("TwilioSMSProvider", json!({})), ("VonageSMSProvider", json!({})), (MAIL, oauth)]
         {
             let mut state = TestState::new();
-            state.set_level(GUARDS_LEVEL - 1);
+            state.set_format_level(GUARDS_LEVEL - 1);
             assert!(save(&mut state, class, &config).unwrap_err().contains("all nodes"), "{class}");
-            state.set_level(GUARDS_LEVEL);
+            state.set_format_level(GUARDS_LEVEL);
             assert_eq!(save(&mut state, class, &config), Ok(()));
         }
     }

@@ -46,7 +46,7 @@ fn form_value<'a>(settings: &'a Settings, key: &str) -> &'a str {
 impl Request for ListSettings {
     /// Ordered by key.
     type Reply = Vec<StoredSetting>;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
     const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<StoredSetting>, Stop> {
@@ -72,7 +72,7 @@ impl Request for ListSettings {
 
 impl Request for ChangeSettings {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let configuration = cx.view.configuration();
@@ -201,7 +201,7 @@ mod tests {
         run(&mut state, &[change("pass", "", Some("second"))]).unwrap();
         assert!(!state.last_audit().info.contains("second"));
         let settings = Configuration::load(&state).settings;
-        assert_eq!(settings.decrypted("pass", &state.keyring).unwrap().unwrap().expose(), "second");
+        assert_eq!(settings.decrypted_value("pass", &state.keyring).unwrap().unwrap().expose(), "second");
         assert_eq!(&*settings.entry("pass").unwrap().description, "of the printer");
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::context::Context;
 use crate::decide::policy_lookup::value;
 use crate::decide::tokens::enrollment_policies::{
-    EnrollmentScope, check_owner_counts, count_active_tokens, realm_full_error,
+    EnrollmentScope, check_owner_token_limits, count_active_tokens, realm_full_error,
 };
 use crate::decision::Stop;
 use crate::policy::Scope;
@@ -17,8 +17,8 @@ use crate::user::{Owner, RealmName, Serial};
 pub struct AddedTokens {
     /// Number of active tokens added per realm.
     active: BTreeMap<RealmName, usize>,
-    /// Tokens added per owner. Tracked only if a policy could limit them.
-    owned: BTreeMap<Owner, BTreeMap<Serial, TokenType>>,
+    /// Tokens added per owner. Tracked only if a policy might limit the number of tokens per user.
+    tokens_by_owner: BTreeMap<Owner, BTreeMap<Serial, TokenType>>,
 }
 
 impl AddedTokens {
@@ -26,8 +26,8 @@ impl AddedTokens {
         for (realm, count) in other.active {
             *self.active.entry(realm).or_default() += count;
         }
-        for (owner, tokens) in other.owned {
-            self.owned.entry(owner).or_default().extend(tokens);
+        for (owner, tokens) in other.tokens_by_owner {
+            self.tokens_by_owner.entry(owner).or_default().extend(tokens);
         }
     }
 
@@ -62,10 +62,10 @@ impl OwnerTokens {
 
 /// Tracks limits for one batch. Each realm's and owner's existing tokens are counted only once.
 pub(super) struct Limits<'a> {
-    before: &'a AddedTokens,
+    added_by_earlier_batches: &'a AddedTokens,
     added: AddedTokens,
-    existing: BTreeMap<RealmName, usize>,
-    owned: BTreeMap<Owner, OwnerTokens>,
+    existing_counts: BTreeMap<RealmName, usize>,
+    tokens_by_owner: BTreeMap<Owner, OwnerTokens>,
     /// Whether any enrollment policy is active.
     has_policies: bool,
 }
@@ -73,9 +73,15 @@ pub(super) struct Limits<'a> {
 impl<'a> Limits<'a> {
     /// Creates a tracker. `before` holds tokens from earlier batches that count toward the limits but are not stored.
     pub(super) fn new(cx: &mut Context<'_>, before: &'a AddedTokens) -> Self {
-        let has_policies = cx.view.configuration().policies.has_active(Scope::Enrollment);
+        let has_policies = cx.view.configuration().policies.has_active_policy(Scope::Enrollment);
         let (existing, owned) = (BTreeMap::new(), BTreeMap::new());
-        Self { before, added: AddedTokens::default(), existing, owned, has_policies }
+        Self {
+            added_by_earlier_batches: before,
+            added: AddedTokens::default(),
+            existing_counts: existing,
+            tokens_by_owner: owned,
+            has_policies,
+        }
     }
 
     /// Counts a token. Fails if that exceeds a realm or owner limit.
@@ -88,9 +94,9 @@ impl<'a> Limits<'a> {
         }
         if let Some(owner) = incoming.owner {
             self.check_owner(cx, incoming, owner)?;
-            let tokens = self.added.owned.entry(owner.clone()).or_default();
+            let tokens = self.added.tokens_by_owner.entry(owner.clone()).or_default();
             tokens.insert(incoming.serial.clone(), incoming.token_type);
-            let owned = self.owned.entry(owner.clone()).or_default();
+            let owned = self.tokens_by_owner.entry(owner.clone()).or_default();
             owned.add(incoming.serial.clone(), incoming.token_type);
         }
         if let Some(realm) = incoming.active_realm {
@@ -106,12 +112,12 @@ impl<'a> Limits<'a> {
         realm: &RealmName,
     ) -> Result<(), Stop> {
         let Some(max) = value(cx, &TOKENCOUNT, policy_scope.subject(realm))? else { return Ok(()) };
-        let existing = match self.existing.get(realm) {
+        let existing = match self.existing_counts.get(realm) {
             Some(existing) => *existing,
             None => {
-                let existing =
-                    count_active_tokens(cx, realm, &BTreeSet::new()) + self.before.active_count(realm);
-                self.existing.insert(realm.clone(), existing);
+                let existing = count_active_tokens(cx, realm, &BTreeSet::new())
+                    + self.added_by_earlier_batches.active_count(realm);
+                self.existing_counts.insert(realm.clone(), existing);
                 existing
             }
         };
@@ -126,7 +132,7 @@ impl<'a> Limits<'a> {
         incoming: &IncomingToken<'_>,
         owner: &Owner,
     ) -> Result<(), Stop> {
-        if !self.owned.contains_key(owner) {
+        if !self.tokens_by_owner.contains_key(owner) {
             let mut owned = OwnerTokens::default();
             for key in cx.view.index(&IndexKey::TokensOfOwner(owner.clone())) {
                 let Key::Token(serial) = key else { continue };
@@ -134,15 +140,17 @@ impl<'a> Limits<'a> {
                     owned.add(serial, token.token_type);
                 }
             }
-            for (serial, token_type) in self.before.owned.get(owner).into_iter().flatten() {
+            for (serial, token_type) in
+                self.added_by_earlier_batches.tokens_by_owner.get(owner).into_iter().flatten()
+            {
                 owned.add(serial.clone(), *token_type);
             }
-            self.owned.insert(owner.clone(), owned);
+            self.tokens_by_owner.insert(owner.clone(), owned);
         }
-        let Some(owned) = self.owned.get(owner) else { return Ok(()) };
+        let Some(owned) = self.tokens_by_owner.get(owner) else { return Ok(()) };
         let extra = usize::from(!owned.serials.contains(incoming.serial));
         let type_count = owned.type_counts.get(&incoming.token_type).copied().unwrap_or_default();
-        check_owner_counts(
+        check_owner_token_limits(
             cx,
             incoming.policy_scope,
             owned.serials.len() + extra,
@@ -150,7 +158,7 @@ impl<'a> Limits<'a> {
         )
     }
 
-    pub(super) fn into_added(self) -> AddedTokens {
+    pub(super) fn into_added_tokens(self) -> AddedTokens {
         self.added
     }
 }

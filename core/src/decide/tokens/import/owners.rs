@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user};
 use crate::decide::rights::{GrantedRealms, user_access_denied};
 use crate::decision::{Refusal, Stop};
 use crate::import::Row;
@@ -13,7 +13,7 @@ use crate::user::RealmName;
 /// The caller's permissions. Both are required, as if each token were imported and then assigned.
 pub(super) struct Rights<'a> {
     pub(super) import: &'a GrantedRealms,
-    pub(super) assign: &'a GrantedRealms,
+    pub(super) assign_realms: &'a GrantedRealms,
 }
 
 /// Lookup results, keyed by the login in the file.
@@ -66,9 +66,9 @@ fn owner_login(row: &Row) -> Option<&str> {
 
 fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result<KnownUser, Stop> {
     cx.resolver_unavailable = false;
-    let identified = identify(cx, params)?;
+    let identified = identify_user(cx, params)?;
     // Check permissions first, so that errors do not reveal which users exist in other realms.
-    for (granted, action) in [(rights.import, &admin::IMPORT), (rights.assign, &admin::ASSIGN)] {
+    for (granted, action) in [(rights.import, &admin::IMPORT), (rights.assign_realms, &admin::ASSIGN)] {
         if !granted.covers_user(cx, params, &identified) {
             return Err(user_access_denied(action, params));
         }

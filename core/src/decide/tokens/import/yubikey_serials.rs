@@ -1,7 +1,8 @@
 //! Chooses the serial of an imported token.
 //!
 //! A Yubikey serial contains only the first four bytes of the public ID, so keys programmed in sequence would collide.
-//! Existing tokens and the first such key keep the short serial. The remaining keys get a serial with the full ID.
+//! Existing tokens and the first of the colliding keys keep the short serial. The remaining keys get a serial with the
+//! full ID.
 
 use super::has_seed;
 use crate::algo::yubikey::decode_modhex;

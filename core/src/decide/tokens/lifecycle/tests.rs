@@ -1,13 +1,15 @@
 use super::*;
-use crate::decide::fixtures::{add_challenge, exists, four_tokens, owner_of, selection, token_exists};
-use crate::decide::rights::token_selection::NoMatch;
+use crate::decide::fixtures::{
+    add_challenge, exists, owner_of, selection, state_with_four_tokens, token_exists,
+};
+use crate::decide::rights::token_selection::UnmatchedSelector;
 use crate::record::Key;
 use crate::test_state::TestState;
 use crate::user::{RealmName, TransactionId};
 
 /// H1 and H2 belong to alice, H3 belongs to bob and X1 is unassigned. All have three failures.
 fn state() -> TestState {
-    let mut state = four_tokens();
+    let mut state = state_with_four_tokens();
     for serial in ["H1", "H2", "H3", "X1"] {
         state.change_usage(serial, |usage| {
             usage.fail_count = 3;
@@ -27,11 +29,11 @@ fn count(tokens: u32) -> Result<ChangeCount, Refusal> {
 }
 
 fn no_match_for_serial(serial: &str) -> Result<ChangeCount, Refusal> {
-    Ok(ChangeCount { tokens: 0, missing: Some(NoMatch::Serial(serial.into())) })
+    Ok(ChangeCount { tokens: 0, missing: Some(UnmatchedSelector::Serial(serial.into())) })
 }
 
 fn no_match_for_user(user: &str) -> Result<ChangeCount, Refusal> {
-    Ok(ChangeCount { tokens: 0, missing: Some(NoMatch::User(user.into())) })
+    Ok(ChangeCount { tokens: 0, missing: Some(UnmatchedSelector::User(user.into())) })
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Ends user sessions and cancels the links and enrollments that they started.
+//! Ends user sessions, and cancels the enrollment links and enrollments that were created in those sessions.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,8 +18,8 @@ const PRECONDITIONS_MAX: usize = 4000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LinkScope {
-    /// Only links created in a user session, since an attacker may have made them. Helpdesk links are kept, because the
-    /// user may need one to replace the lost token.
+    /// Only the enrollment links created in a user session, because an attacker may have created them. Links created by
+    /// the help desk are kept, because the user may need one to replace the lost token.
     UserCreated,
     /// All links, including those created by the helpdesk.
     All,
@@ -35,7 +35,11 @@ pub struct SignOutSummary {
 }
 
 /// Ends all of these users' sessions, except the caller's own.
-pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: LinkScope) -> SignOutSummary {
+pub(super) fn end_sessions_of_users(
+    cx: &mut Context<'_>,
+    users: &BTreeSet<Owner>,
+    links: LinkScope,
+) -> SignOutSummary {
     let mut ended = SignOutSummary { administrator: sign_out(cx, users), ..SignOutSummary::default() };
     let own_session = cx.session.clone();
     let own_token = own_session
@@ -74,18 +78,18 @@ pub(super) fn end(cx: &mut Context<'_>, users: &BTreeSet<Owner>, links: LinkScop
 }
 
 fn sessions_of(cx: &mut Context<'_>, owner: &Owner, track_reads: bool) -> Vec<(Key, Arc<SessionV1>)> {
-    let has_sessions = || cx.view.unrecorded().index_len(&IndexKey::SessionsOfOwner(owner.clone())) > 0;
+    let has_sessions = || cx.view.untracked_state().index_len(&IndexKey::SessionsOfOwner(owner.clone())) > 0;
     if track_reads || has_sessions() { list_by_owner(cx, owner) } else { Vec::new() }
 }
 
-/// Removes the pending tokens that the user started. An attacker may know their seeds, and enabling all of the user's
-/// tokens would activate them.
+/// Removes the pending tokens whose enrollment the user started. An attacker may know their seeds, and enabling all of
+/// the user's tokens would activate them.
 ///
-/// The token list need not be a precondition. Starting an enrollment also changes the session record, so a concurrent
-/// enrollment already causes a conflict.
+/// The user's token list does not need to be a precondition of the transaction. Starting an enrollment also changes the
+/// session record, so a concurrent enrollment already causes a conflict.
 fn discard_user_initiated_enrollments(cx: &mut Context<'_>, owner: &Owner, except: Option<&Serial>) {
     let is_own = |token: &TokenV1| is_pending(token) && !EnrollmentOrigin::Administrator.is_origin_of(token);
-    let (_, keys) = cx.view.unrecorded().index(&IndexKey::TokensOfOwner(owner.clone()));
+    let (_, keys) = cx.view.untracked_state().index(&IndexKey::TokensOfOwner(owner.clone()));
     for key in keys {
         if let Some((serial, stored)) = stored_token(cx, key)
             && is_own(&stored)
@@ -97,7 +101,8 @@ fn discard_user_initiated_enrollments(cx: &mut Context<'_>, owner: &Owner, excep
     }
 }
 
-/// Revokes the links to a pending token and detaches it from the sessions that are setting it up.
+/// Revokes the enrollment links for a pending token, and detaches the token from the sessions in which it is being set
+/// up.
 pub(super) fn revoke_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     let Some(owner) = &token.owner else { return };
     for (key, session) in list_by_owner(cx, owner) {

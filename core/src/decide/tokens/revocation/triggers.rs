@@ -25,7 +25,7 @@ const CREDENTIAL_KEYS: [&str; 11] = [
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RevocationKind {
-    /// The device is no longer trusted: the token is removed, disabled or unpaired, or has a new secret.
+    /// The device is no longer trusted: the token was removed, disabled, unpaired or given a new secret.
     Device,
     /// The owner lost access to the token, either entirely or in one realm.
     Ownership,
@@ -43,7 +43,7 @@ pub(super) fn revocation_kind(
     }
     let Some(after) = after else { return Some(RevocationKind::Device) };
     let is_replaced = |key: &str| before.info.get(key).is_some_and(|old| after.info.get(key) != Some(old));
-    // Ignore unfinished tokens, because enrollment steps also change secrets.
+    // Ignore tokens that are still being enrolled, because enrollment steps also change secrets.
     let has_new_secret = is_enrolled(before)
         && (!is_enrolled(after)
             || CREDENTIAL_KEYS.into_iter().any(is_replaced)

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 pub use super::sessions::SignOutSummary;
-use super::sessions::{LinkScope, end};
+use super::sessions::{LinkScope, end_sessions_of_users};
 use super::{clear_cached_logins, user_aliases};
 use crate::context::{Context, GUARDS_LEVEL, Request, format_level};
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify, queue_key};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, queue_key};
 use crate::decide::rights::require_user;
 use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
 use crate::decision::{Refusal, Stop};
@@ -25,7 +25,7 @@ pub struct EndSessions {
 
 impl Request for EndSessions {
     type Reply = SignOutSummary;
-    /// Cached logins are found by a scan.
+    /// Cached logins are found by scanning the state, which must therefore be up to date.
     const NEEDS_READ_BARRIER: bool = true;
 
     fn queue_key(&self) -> Option<String> {
@@ -33,7 +33,7 @@ impl Request for EndSessions {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SignOutSummary, Stop> {
-        let identified = identify(cx, &self.user)?;
+        let identified = identify_user(cx, &self.user)?;
         require_user(cx, &admin::DISABLE, &self.user, &identified)?;
         let user = match identified {
             UserResolution::Known(user) => user,
@@ -45,7 +45,7 @@ impl Request for EndSessions {
             let text = "administrator sessions can only be revoked once all nodes run this version";
             return Err(Refusal::Other(text.to_owned()).into());
         }
-        let ended = end_all(cx, &user, LinkScope::UserCreated)?;
+        let ended = end_all_user_sessions(cx, &user, LinkScope::UserCreated)?;
         cx.audit.success = true;
         Ok(ended)
     }
@@ -53,17 +53,21 @@ impl Request for EndSessions {
 
 /// Ends the sessions, links and pending enrollments of a user whose tokens were all disabled or removed.
 pub(crate) fn block(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
-    let SignOutSummary { sessions, links, administrator } = end_all(cx, user, LinkScope::All)?;
+    let SignOutSummary { sessions, links, administrator } = end_all_user_sessions(cx, user, LinkScope::All)?;
     cx.audit.success |= sessions > 0 || links > 0 || administrator;
     discard(cx, user, &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login])
 }
 
-fn end_all(cx: &mut Context<'_>, user: &KnownUser, links: LinkScope) -> Result<SignOutSummary, Stop> {
+fn end_all_user_sessions(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    links: LinkScope,
+) -> Result<SignOutSummary, Stop> {
     let owners: BTreeSet<Owner> = user.owners().cloned().collect();
     let owners = user_aliases::add_aliases(cx, owners)?;
     let keys = owners.iter().flat_map(|owner| cx.view.index(&IndexKey::TokensOfOwner(owner.clone())));
     let serials =
         keys.filter_map(|key| if let Key::Token(serial) = key { Some(serial) } else { None }).collect();
     clear_cached_logins(cx, &serials);
-    Ok(end(cx, &owners, links))
+    Ok(end_sessions_of_users(cx, &owners, links))
 }

@@ -46,17 +46,18 @@ pub(super) fn add_aliases(
     Ok(owners)
 }
 
-/// Returns true if the owner may have a session. If `is_recorded` is set, the read becomes a precondition.
+/// Returns true if the owner may have a session. If `track_reads` is set, the read becomes a precondition.
 fn may_have_session(cx: &mut Context<'_>, owner: &Owner, track_reads: bool) -> bool {
     let index = IndexKey::SessionsOfOwner(owner.clone());
-    let has_sessions = cx.view.unrecorded().index_len(&index) > 0;
+    let has_sessions = cx.view.untracked_state().index_len(&index) > 0;
     if track_reads {
         cx.view.depend_on(index);
     }
     has_sessions || may_be_administrator(cx, owner)
 }
 
-/// Returns true if the resolvers confirm that the owners are different users. Returns false if one is unavailable.
+/// Returns true if the resolvers confirm that the owners are different users. Returns false if a resolver is
+/// unavailable.
 fn are_different_users(cx: &mut Context<'_>, owner: &Owner, other: &Owner) -> Result<bool, Stop> {
     let other = match user_by_id(cx, other)? {
         UserLookup::Entry(entry) => entry,

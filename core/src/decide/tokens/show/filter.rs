@@ -6,7 +6,7 @@ use super::Candidate;
 use super::owner_names::{OwnerIds, OwnerNames};
 use crate::configuration::Configuration;
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserParams, identify, tokens_of};
+use crate::decide::directory::user::{KnownUser, UserParams, identify_user, tokens_of};
 use crate::decision::{Refusal, Stop};
 use crate::record::{OwnerHead, RawStr, TokenHead, TokenType};
 use crate::user::{RealmName, ResolverSpec, Serial};
@@ -57,17 +57,17 @@ impl RealmFilter {
         self.0.is_none()
     }
 
-    /// Returns true if any part is a realm name or pattern, as opposed to "no realm".
+    /// Returns true if any term of the filter is a realm name or pattern, as opposed to "no realm".
     pub(super) fn has_realm_terms(&self) -> bool {
         self.0.iter().flatten().any(|part| !matches!(part, RealmTerm::None))
     }
 
-    /// Returns true if any part matches `realm`.
+    /// Returns true if any part of the realm filter matches `realm`.
     pub(super) fn matches_realm(&self, realm: &RealmName) -> bool {
         self.0.iter().flatten().any(|part| part.matches(realm.as_str().into()))
     }
 
-    pub(super) fn passes(&self, token: &TokenHead<'_>) -> bool {
+    pub(super) fn matches_token(&self, token: &TokenHead<'_>) -> bool {
         let Some(parts) = &self.0 else { return true };
         parts.iter().any(|part| match part {
             RealmTerm::None => token.realms.is_empty(),
@@ -132,7 +132,7 @@ impl TextFilter {
         }
     }
 
-    pub(super) fn passes(&self, serial: &str, token: &TokenHead<'_>) -> bool {
+    pub(super) fn matches_token(&self, serial: &str, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Any => true,
             Self::Active(active) => token.active == *active,
@@ -168,7 +168,7 @@ impl SubstringSearch {
     }
 }
 
-/// Returns true if `text` contains `part`, ignoring case. `part` must be lower case.
+/// Returns true if `text` contains `needle`, ignoring case. `needle` must be lower case.
 fn contains_ignore_case(text: RawStr<'_>, needle: &str) -> bool {
     if !text.as_bytes().is_ascii() {
         return text.as_str().to_lowercase().contains(needle);
@@ -250,7 +250,10 @@ impl OwnerFilter {
 /// Returns a user's tokens in one realm, or in all realms if `realm=*`. The list is empty for an unknown user.
 fn user_tokens(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>, Stop> {
     if params.realm() != Some("*") {
-        return Ok(identify(cx, params)?.known()?.map(|user| tokens_of(cx, &user)).unwrap_or_default());
+        return Ok(identify_user(cx, params)?
+            .into_known_user()?
+            .map(|user| tokens_of(cx, &user))
+            .unwrap_or_default());
     }
     let configuration = cx.view.configuration();
     let mut users: Vec<KnownUser> = Vec::new();
@@ -272,7 +275,7 @@ fn user_tokens(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>,
 
 /// Looks up a user, treating an ambiguous login as not found. Used when listing across all realms.
 fn unique_user(cx: &mut Context<'_>, params: &UserParams) -> Result<Option<KnownUser>, Stop> {
-    match identify(cx, params).and_then(|identified| Ok(identified.known()?)) {
+    match identify_user(cx, params).and_then(|identified| Ok(identified.into_known_user()?)) {
         Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => Ok(None),
         found => found,
     }

@@ -25,7 +25,7 @@ impl Page {
             size: self.size,
             pages: self.pages,
             tokens: self.tokens,
-            groups: groups.0,
+            counts_by_state: groups.0,
         }
     }
 
@@ -45,7 +45,7 @@ fn parse_positive(text: &str) -> Option<u64> {
 
 impl ShowTokens {
     /// Returns the page size, or `None` if the request is not paginated.
-    fn size(&self, cx: &mut Context<'_>) -> Option<u64> {
+    fn effective_page_size(&self, cx: &mut Context<'_>) -> Option<u64> {
         self.page.as_ref()?;
         Some(match self.page_size.as_deref().filter(|text| !text.is_empty()) {
             Some(size) => parse_positive(size).unwrap_or(PAGE_SIZE_FALLBACK),
@@ -55,18 +55,20 @@ impl ShowTokens {
 
     /// Returns true if the page can have more than [`ROWS_MAX`] rows.
     pub(super) fn may_be_large(&self, cx: &mut Context<'_>) -> bool {
-        self.size(cx).and_then(|size| usize::try_from(size).ok()).is_none_or(|size| size > ROWS_MAX)
+        self.effective_page_size(cx)
+            .and_then(|size| usize::try_from(size).ok())
+            .is_none_or(|size| size > ROWS_MAX)
     }
 
-    /// Computes the pagination for `found` matches. Without `page`, they all form a single page.
+    /// Computes the pagination for `found` matches. Without `page`, all matches are returned on a single page.
     pub(super) fn page(&self, cx: &mut Context<'_>, found: usize) -> Result<Page, Refusal> {
         let tokens = u64::try_from(found).unwrap_or(u64::MAX);
-        let (Some(number), Some(size)) = (self.page.as_deref(), self.size(cx)) else {
+        let (Some(number), Some(size)) = (self.page.as_deref(), self.effective_page_size(cx)) else {
             return Ok(Page { number: 1, size: tokens, pages: 1, tokens });
         };
         let number = parse_positive(number).unwrap_or(1);
         let pages = tokens.div_ceil(size);
-        if number > pages.max(1) && !self.allow_past_end {
+        if number > pages.max(1) && !self.allow_page_past_end {
             let problem = format!("page {number} is out of range; the last page is {pages}");
             return Err(Refusal::invalid("page", problem));
         }

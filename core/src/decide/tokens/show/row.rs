@@ -39,7 +39,7 @@ pub struct TokenRow {
     pub digits: u32,
     /// `LinOtp.MaxFail`.
     pub fail_count_max: u32,
-    /// `LinOtp.FailCount`.
+    /// The fail counter (`LinOtp.FailCount`).
     pub fail_count: u32,
     /// `LinOtp.LockedUntil`: when a temporary lock expires.
     pub locked_until: Option<UnixMillis>,
@@ -109,14 +109,17 @@ impl InfoView {
         if self.0.is_empty() {
             return String::new();
         }
-        let members: Vec<String> =
-            self.0.iter().map(|(key, value)| format!("{}: {}", quoted(key), json(value))).collect();
+        let members: Vec<String> = self
+            .0
+            .iter()
+            .map(|(key, value)| format!("{}: {}", quoted(key), info_value_to_json(value)))
+            .collect();
         format!("{{\n{}\n}}", members.join(",\n"))
     }
 
     /// Returns the JSON object, with the validity period in ISO 8601 without a time zone (`tokeninfo_format=json`).
     #[must_use]
-    pub fn object(&self) -> serde_json::Map<String, serde_json::Value> {
+    pub fn to_json_object(&self) -> serde_json::Map<String, serde_json::Value> {
         self.0.iter().map(|(key, value)| (key.to_string(), to_json_value(key, value))).collect()
     }
 }
@@ -136,7 +139,7 @@ fn iso_date(text: &str) -> Option<String> {
     Some(parse_validity(text)?.format("%FT%T"))
 }
 
-fn json(value: &InfoValue) -> String {
+fn info_value_to_json(value: &InfoValue) -> String {
     match value {
         InfoValue::Text(text) => quoted(text),
         InfoValue::Integer(number) => number.to_string(),
@@ -151,7 +154,7 @@ pub(super) struct PageToken {
 }
 
 impl PageToken {
-    /// Returns `None` if the slot does not hold a token.
+    /// Returns `None` if the record in `slot` does not hold a token.
     pub(super) fn new(serial: &Serial, slot: Slot) -> Option<Self> {
         let Record::Token(token) = slot.record else { return None };
         Some(Self { serial: serial.clone(), created: slot.created, token })
@@ -166,7 +169,7 @@ pub(super) fn rows(
     page: Option<&Arc<SerialPage>>,
     known: &OwnerNames,
 ) -> Result<Vec<TokenRow>, Stop> {
-    let state = cx.view.unrecorded();
+    let state = cx.view.untracked_state();
     let listed = |serial| PageToken::new(serial, state.record(&Key::Token(Serial::clone(serial)))?);
     let listed: Vec<PageToken> = serials.iter().filter_map(listed).collect();
     let mut owners = OwnerIds::default();
@@ -192,7 +195,7 @@ pub(super) fn row(
     user_fields: &[String],
 ) -> TokenRow {
     let PageToken { serial, created, token } = page_token;
-    let usage = cx.view.unrecorded().usage(serial);
+    let usage = cx.view.untracked_state().usage(serial);
     let configuration = cx.view.configuration();
     let source = token.owner.as_ref().and_then(|owner| configuration.sources.get(&owner.resolver));
     TokenRow {

@@ -31,7 +31,7 @@ pub(super) enum SortBy {
     Created,
     LastMatch,
     LastSuccess,
-    /// Tokens that need attention first, then the most recently used.
+    /// Sorts tokens that need attention first, followed by the most recently used tokens.
     State,
 }
 
@@ -170,7 +170,7 @@ mod tests {
 
     #[test]
     fn sort_range_matches_a_full_sort() {
-        // A permutation of 0..101: 101 is prime.
+        // This yields a permutation of `0..101`, because 101 is prime.
         let shuffled: Vec<u32> = (0..101).map(|number| number * 37 % 101).collect();
         for (start, end) in [(0, 10), (10, 20), (95, 101), (0, 101), (100, 101), (40, 41)] {
             let mut all = shuffled.clone();

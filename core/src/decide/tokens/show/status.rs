@@ -8,7 +8,7 @@ use crate::validity_date::parse_validity;
 /// Tokens count as expiring during their last two weeks, which leaves time to get a replacement.
 const EXPIRY_WARNING_SECONDS: u64 = 14 * 86_400;
 
-/// The summary state of a token. If several apply, the first one wins.
+/// The summary state of a token. If several states apply, the first matching variant is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TokenGroup {
     /// Locked after too many failures.
@@ -59,7 +59,7 @@ impl TokenGroup {
     }
 }
 
-/// Returns true if accepting an OTP advances a counter, which makes unused tokens detectable.
+/// Returns true if accepting an OTP advances a counter, so that the counter shows whether the token has ever been used.
 const fn has_counter(token_type: TokenType) -> bool {
     matches!(
         token_type,

@@ -19,7 +19,8 @@ pub const ROWS_MAX: usize = 1000;
 /// Rows per batch, few enough that their owners can be looked up by ID.
 const BATCH_ROWS: usize = 500;
 
-/// Like `ShowTokens`, for callers that can stream a large page. Large pages wait for a permit.
+/// Like `ShowTokens`, for callers that can stream a large page. A request for a large page must first acquire a
+/// concurrency permit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamTokens(pub ShowTokens);
 
@@ -79,7 +80,7 @@ fn look_up_owner_names(
     page: &Arc<SerialPage>,
     fields: &[String],
 ) -> Result<OwnerNames, Stop> {
-    let state = cx.view.unrecorded();
+    let state = cx.view.untracked_state();
     let mut owners = OwnerIds::default();
     for serial in &page.serials {
         state.tokens(serial.as_str(), &mut |found, _, token, _| {
@@ -97,7 +98,8 @@ fn look_up_owner_names(
     OwnerNames::look_up(cx, &owners, fields, Some(page))
 }
 
-/// Builds the next batch of rows, which is empty at the end. Must run on the state version that produced the page.
+/// Builds the next batch of rows; an empty batch marks the end of the list. Must run on the same version of the state
+/// that produced the page.
 #[derive(Clone, Debug)]
 pub struct NextRows {
     pub page: Arc<LargePage>,
@@ -125,7 +127,8 @@ mod tests {
     use crate::facts::Question;
     use crate::test_state::TestState;
 
-    /// Creates a state with a few owners in `guests`, and too many in `staff` to look them up by ID.
+    /// Creates a state with a few token owners in `guests`, and with more owners in `staff` than can be looked up by
+    /// ID.
     fn state() -> TestState {
         let mut state = TestState::with_users();
         for number in 0..ID_LOOKUPS_MAX + 200 {

@@ -1,5 +1,5 @@
 use super::*;
-use crate::decide::fixtures::{add_policy, add_token, root};
+use crate::decide::fixtures::{add_policy, add_token, root_admin};
 use crate::record::{AutoResync, InfoValue};
 use crate::test_state::TestState;
 use crate::user::UserId;
@@ -250,7 +250,7 @@ fn rows_include_the_owner() {
 #[test]
 fn forbidden_realm_is_ignored_or_rejected() {
     let mut state = state();
-    state.caller.administrator = Some(root());
+    state.caller.administrator = Some(root_admin());
     add_policy(&mut state, "p", "admin", "enable", "lab");
     let mut list_tokens = |view_realm: &str, strict: bool| {
         let view_realm = Some(view_realm.to_owned());
@@ -286,7 +286,7 @@ fn filters_by_owner_id_and_resolver() {
 }
 
 #[test]
-fn owners_are_looked_up_only_for_the_page() {
+fn owners_are_looked_up_only_for_the_requested_page() {
     let mut state = state();
     let request = ShowTokens {
         sort_by: Some("TokenSerialnumber".into()),
@@ -343,7 +343,7 @@ fn token_info_combines_settings_and_usage() {
                         \"scope\": {\"path\": [\"validate\"]},\n\"timeShift\": -30,\n\
                         \"validity_period_end\": \"31/12/26 23:59\"\n}";
     assert_eq!(row.info.text(), expected);
-    let object = row.info.object();
+    let object = row.info.to_json_object();
     assert_eq!(object["validity_period_end"], "2026-12-31T23:59:00");
     assert_eq!(object["scope"]["path"][0], "validate");
     assert_eq!(object["count_auth"], 2);

@@ -116,7 +116,8 @@ impl ResolverField {
         }
     }
 
-    /// Encrypts a new secret. Returns `None` if a secret is stored and `value` is empty or equal to it.
+    /// Encrypts a new secret. Returns `None` if a secret is already stored and `value` is either empty or equal to the
+    /// stored secret.
     fn seal_if_changed(
         &self,
         cx: &mut Context<'_>,

@@ -7,7 +7,7 @@ use crate::facts::{Question, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{IndexKey, ResolverKind};
 use crate::resolver_failure::ResolverFailure;
-use crate::resolver_name::is_local_admins;
+use crate::resolver_name::is_local_admin_resolver;
 use crate::user::ResolverName;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,8 +24,8 @@ pub struct TestResolverReply {
 
 impl Request for TestResolver {
     type Reply = TestResolverReply;
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Read);
-    const SLOW: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<TestResolverReply, Stop> {
         let name = required(self.name.as_deref(), "name")?;
@@ -36,10 +36,10 @@ impl Request for TestResolver {
         };
         let spec = crate::resolver_name::spec(definition.kind, name);
         let kind = definition.kind;
-        if is_local_admins(&spec) {
+        if is_local_admin_resolver(&spec) {
             let admins = cx.view.index(&IndexKey::Admins).len();
             cx.audit.success = true;
-            let rows = ResolverTest::Rows(admins.try_into().unwrap_or(u64::MAX));
+            let rows = ResolverTest::RowCount(admins.try_into().unwrap_or(u64::MAX));
             return Ok(TestResolverReply { kind, outcome: Ok(rows) });
         }
         let Some(resolver) = configuration.sources.get(&spec).cloned() else {

@@ -15,7 +15,7 @@ use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
 /// The resolver name for drafts. It is too short to be a valid name, so drafts never affect stored resolvers.
-const NAME: &str = "new";
+const DRAFT_RESOLVER_NAME: &str = "new";
 const SAMPLE_SIZE: usize = 5;
 const SERVER_PARAMETERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
 
@@ -29,23 +29,23 @@ pub struct TestResolverDraft(pub SetResolver);
 pub struct UserSample {
     pub first: Vec<Arc<UserEntry>>,
     pub users: u64,
-    /// A warning about the users, or empty if there is none.
+    /// A warning about the user records that the resolver returned, or empty if there is none.
     pub problem: String,
 }
 
 impl Request for TestResolverDraft {
     type Reply = Result<UserSample, ResolverFailure>;
     /// Requires write access, because a draft can make the nodes connect to any host.
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
-    const SLOW: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         cx.audit.info = "not stored".into();
         let kind = self.0.parse_kind()?;
-        let name = ResolverName::from(NAME);
-        let previous = self.0.previous(cx, &name, kind)?;
+        let name = ResolverName::from(DRAFT_RESOLVER_NAME);
+        let previous = self.0.previous_definition(cx, &name, kind)?;
         let definition = self.0.definition(cx, &name, kind, None, previous.as_ref())?;
-        let resolver = ResolverRef::new(spec(kind, NAME), definition);
+        let resolver = ResolverRef::new(spec(kind, DRAFT_RESOLVER_NAME), definition);
         let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
         let result = match result {
             Ok(result) => result,
@@ -55,16 +55,20 @@ impl Request for TestResolverDraft {
                 return Ok(Err(problem));
             }
         };
-        let sample = sample(cx, resolver, result)?;
+        let sample = sample_users(cx, resolver, result)?;
         cx.note(&format!("{} users", sample.users));
         cx.audit.success = true;
         Ok(Ok(sample))
     }
 }
 
-fn sample(cx: &mut Context<'_>, resolver: ResolverRef, result: ResolverTest) -> Result<UserSample, Stop> {
+fn sample_users(
+    cx: &mut Context<'_>,
+    resolver: ResolverRef,
+    result: ResolverTest,
+) -> Result<UserSample, Stop> {
     let (user_count, problem) = match result {
-        ResolverTest::Rows(rows) => (rows, String::new()),
+        ResolverTest::RowCount(rows) => (rows, String::new()),
         ResolverTest::RowsWithWarning { rows, problem } => (rows, problem),
         ResolverTest::Users { uids, problem, .. } => (to_u64(uids.len()), problem),
     };
@@ -79,10 +83,10 @@ fn sample(cx: &mut Context<'_>, resolver: ResolverRef, result: ResolverTest) -> 
     })
 }
 
-/// Probes the stored resolvers that share a server with a failed draft.
+/// Probes the saved resolvers that use the same server as a draft resolver whose test failed.
 ///
-/// Nodes back off from a server after a failure, but the draft may be at fault rather than the server. A successful
-/// probe ends the backoff, so that the test does not disrupt logins.
+/// Nodes back off from a server after a failure, but the cause may be the draft's settings rather than the server. A
+/// successful probe ends the backoff, so that the test does not disrupt logins.
 fn probe_shared_servers(cx: &mut Context<'_>, draft: &ResolverRef) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let draft_servers = servers(&draft.definition);
@@ -109,7 +113,7 @@ mod tests {
 
     use super::*;
     use crate::decide::users::resolver::GetResolvers;
-    use crate::decide::users::resolver::tests::ldap;
+    use crate::decide::users::resolver::tests::ldap_resolver_request;
     use crate::decision::Refusal;
     use crate::test_state::TestState;
 
@@ -122,14 +126,14 @@ mod tests {
     }
 
     fn ldap_draft(name: &str, previous: &str, uri: &str, password: &str) -> SetResolver {
-        ldap(name, previous, &[("LDAPURI", Some(uri)), ("BINDPW", Some(password))])
+        ldap_resolver_request(name, previous, &[("LDAPURI", Some(uri)), ("BINDPW", Some(password))])
     }
 
     #[test]
     fn previews_users_without_storing_the_resolver() {
         let mut state = TestState::with_users();
         for number in 0..7 {
-            state.add_user(NAME, &format!("user{number}"), &format!("n{number}"));
+            state.add_user(DRAFT_RESOLVER_NAME, &format!("user{number}"), &format!("n{number}"));
         }
         let before = state.run(&GetResolvers).unwrap();
         let sample = state.run(&TestResolverDraft(passwd_draft("/f"))).unwrap().unwrap();
@@ -142,7 +146,7 @@ mod tests {
     #[test]
     fn unavailable_resolver_is_reported_as_a_test_failure() {
         let mut state = TestState::with_users();
-        state.unavailable.insert(TestState::spec(NAME));
+        state.unavailable_resolvers.insert(TestState::spec(DRAFT_RESOLVER_NAME));
         let problem = state.run(&TestResolverDraft(passwd_draft("/f"))).unwrap().unwrap_err();
         assert!(problem.message.contains("does not answer"), "{problem}");
         assert!(!state.last_audit().success);
@@ -161,13 +165,14 @@ mod tests {
         assert_eq!(state.run(&elsewhere), Err(Refusal::MissingParameter("BINDPW")));
     }
 
-    /// Without the probe, a wrong certificate in a draft would make the node back off from the production server.
+    /// Without the probe, a wrong certificate in an unsaved resolver definition would make the node back off from the
+    /// production server.
     #[test]
-    fn failed_draft_probes_resolvers_on_the_same_server() {
+    fn failed_draft_test_probes_resolvers_on_the_same_server() {
         let mut state = TestState::with_users();
         state.run(&ldap_draft("corp", "", "ldap://a, ldap://b", "geheim")).unwrap();
         state.run(&ldap_draft("other", "", "ldap://c", "geheim")).unwrap();
-        state.unavailable.insert(spec(crate::record::ResolverKind::Ldap, NAME));
+        state.unavailable_resolvers.insert(spec(crate::record::ResolverKind::Ldap, DRAFT_RESOLVER_NAME));
         let mut probed = |uri: &str| {
             state.questions.clear();
             assert!(state.run(&TestResolverDraft(ldap_draft("", "", uri, "x"))).unwrap().is_err());
@@ -177,7 +182,7 @@ mod tests {
             };
             state.questions.iter().filter_map(name).collect::<Vec<_>>()
         };
-        assert_eq!(probed("ldap://b"), [NAME, "corp"]);
-        assert_eq!(probed("ldap://d"), [NAME]);
+        assert_eq!(probed("ldap://b"), [DRAFT_RESOLVER_NAME, "corp"]);
+        assert_eq!(probed("ldap://d"), [DRAFT_RESOLVER_NAME]);
     }
 }

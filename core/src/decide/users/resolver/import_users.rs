@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::is_valid_name;
 use super::parameters::secret_identity;
 use crate::context::{Context, Request};
-use crate::decide::rights::{require, require_system};
+use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::import::normalize::is_formatted_number;
@@ -33,7 +33,7 @@ impl Request for ImportUsers {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<UserDiff, Stop> {
         require(cx, &access::IMPORT_USERS)?;
-        require_system(cx, SystemRight::Write)?;
+        require_system_right(cx, SystemRight::Write)?;
         cx.audit.info = self.resolver.as_str().into();
         let configuration = cx.view.configuration();
         let stored = match configuration.resolvers.get(&self.resolver) {

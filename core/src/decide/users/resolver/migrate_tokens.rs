@@ -6,14 +6,14 @@ use std::ops::ControlFlow;
 use super::ResolverView;
 use crate::context::{Context, Request};
 use crate::decide::directory::{resolver_ref, search_resolver};
-use crate::decide::rights::{require, require_system};
+use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, ResolverRef};
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::IndexKey;
-use crate::resolver_name::{is_local_admins, name_of};
+use crate::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{ResolverName, ResolverSpec, Serial, UserId};
 
 /// Maximum number of tokens rewritten per transaction. Each takes about 330 bytes of the 4 MB transaction limit.
@@ -44,7 +44,7 @@ pub(super) fn move_tokens(
         cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
     }
     let (mut moving, mut total) = (Vec::<(Serial, UserId)>::new(), 0);
-    cx.view.unrecorded().tokens("", &mut |serial, _, token, _| {
+    cx.view.untracked_state().tokens("", &mut |serial, _, token, _| {
         if let Some(owner) = token.owner.filter(|owner| owner.resolver == *from.as_str()) {
             total += 1;
             let id = UserId::from(owner.user_id.as_str());
@@ -119,11 +119,11 @@ pub struct MigrationSummary {
 impl Request for MigrateResolver {
     type Reply = MigrationSummary;
     const NEEDS_READ_BARRIER: bool = true;
-    const SLOW: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<MigrationSummary, Stop> {
         require(cx, &access::MIGRATE_RESOLVER)?;
-        require_system(cx, SystemRight::Write)?;
+        require_system_right(cx, SystemRight::Write)?;
         let (from, from_view) = find_resolver(cx, self.from.as_deref(), "from")?;
         let (to, to_view) = find_resolver(cx, self.to.as_deref(), "to")?;
         if from.spec == to.spec {
@@ -154,7 +154,7 @@ fn find_resolver(
     let view = definition.map(|definition| ResolverView::new(&key, definition));
     let found = view.and_then(|view| Some((resolver_ref(cx, &view.spec)?, view)));
     match found {
-        Some((resolver, _)) if is_local_admins(&resolver.spec) => {
+        Some((resolver, _)) if is_local_admin_resolver(&resolver.spec) => {
             Err(Refusal::Other("local administrators cannot be migrated".to_owned()).into())
         }
         Some(found) => Ok(found),

@@ -22,7 +22,7 @@ pub(super) fn field_type(kind: ResolverKind, parameter: &str) -> Option<FieldTyp
 }
 
 /// Returns the parameters that determine where a secret is sent. Changing one requires resubmitting the secret, so that
-/// it cannot be redirected to an attacker's server.
+/// the stored secret cannot be redirected to an attacker's server.
 ///
 /// Unlike in LinOTP, this includes `Connect` and `conParams` (can change the server) and `Where` (can read any table).
 pub(super) const fn destination_parameters(kind: ResolverKind) -> &'static [&'static str] {
@@ -69,7 +69,7 @@ pub(super) fn plain_text<'a>(definition: &'a ResolverV1, parameter: &str) -> &'a
     }
 }
 
-/// Returns the identity that a resolver secret's encryption is bound to.
+/// Returns the identifier to which an encrypted resolver secret is cryptographically bound.
 pub(super) fn secret_identity(name: &ResolverName, parameter: &str) -> String {
     format!("{name}/{parameter}")
 }
@@ -78,7 +78,7 @@ pub(super) fn secret_identity(name: &ResolverName, parameter: &str) -> String {
 pub(super) struct ParameterReader<'a> {
     pub(super) name: &'a ResolverName,
     pub(super) kind: ResolverKind,
-    pub(super) sent: &'a BTreeMap<String, String>,
+    pub(super) submitted_params: &'a BTreeMap<String, String>,
     pub(super) previous: Option<PreviousResolver<'a>>,
     pub(super) keyring: &'a Keyring,
 }
@@ -88,7 +88,7 @@ impl ParameterReader<'_> {
     pub(super) fn read(&self, random: &mut Random) -> Result<BTreeMap<Box<str>, Parameter>, Stop> {
         let mut parameters = BTreeMap::new();
         for &Field { key: name, value_type, presence, .. } in fields(self.kind) {
-            let sent = self.sent.get(name).map(|text| text.trim());
+            let sent = self.submitted_params.get(name).map(|text| text.trim());
             let value = match (value_type, presence) {
                 (Secret, Optional(_)) => match self.optional_secret(name, random)? {
                     Some(secret) => Parameter::Secret(secret),
@@ -108,9 +108,10 @@ impl ParameterReader<'_> {
         Ok(parameters)
     }
 
-    /// Returns the submitted secret, or the stored one if none was submitted and its destination is unchanged.
+    /// Returns the submitted secret, or the stored one if none was submitted and the server that the secret is sent to
+    /// has not changed.
     fn secret(&self, parameter: &'static str, random: &mut Random) -> Result<Sealed, Stop> {
-        let sent = self.sent.get(parameter).map(String::as_str);
+        let sent = self.submitted_params.get(parameter).map(String::as_str);
         let stored = self.stored_secret(parameter)?;
         let secret = match (sent, &stored) {
             (Some(text), _) if !text.is_empty() => SecretText::from(text),
@@ -119,7 +120,10 @@ impl ParameterReader<'_> {
             (_, Some((_, secret))) if !self.destination_changed() => secret.clone(),
             // The resolver is switching to anonymous access, which needs no secret.
             (Some(_), Some(_))
-                if self.sent.get(account_parameter(self.kind)).is_none_or(|name| name.trim().is_empty()) =>
+                if self
+                    .submitted_params
+                    .get(account_parameter(self.kind))
+                    .is_none_or(|name| name.trim().is_empty()) =>
             {
                 SecretText::from("")
             }
@@ -128,11 +132,11 @@ impl ParameterReader<'_> {
         self.seal_if_changed(parameter, &secret, stored.as_ref(), random)
     }
 
-    /// Reads an optional secret. If omitted, the stored one is kept unless its destination changed. An empty value
-    /// removes it.
+    /// Reads an optional secret parameter. If the parameter is omitted, the stored secret is kept, unless the server
+    /// that it is sent to has changed. An empty value removes the secret.
     fn optional_secret(&self, parameter: &str, random: &mut Random) -> Result<Option<Sealed>, Stop> {
         let stored = self.stored_secret(parameter)?;
-        let secret = match (self.sent.get(parameter), &stored) {
+        let secret = match (self.submitted_params.get(parameter), &stored) {
             (Some(text), _) if text.is_empty() => return Ok(None),
             (Some(text), _) => SecretText::from(text.as_str()),
             (None, Some((_, secret))) if !self.destination_changed() => secret.clone(),
@@ -152,7 +156,8 @@ impl ParameterReader<'_> {
             && previous.name == self.name
             && constant_time_eq(stored.expose().as_bytes(), secret.expose().as_bytes())
         {
-            // Keep the stored ciphertext. A new one would differ and make the definition appear modified.
+            // Keep the stored ciphertext. Encrypting the value again would produce a different ciphertext and make the
+            // definition appear modified.
             return Ok((*sealed).clone());
         }
         let identity = secret_identity(self.name, parameter);
@@ -170,7 +175,7 @@ impl ParameterReader<'_> {
     }
 
     fn destination_changed(&self) -> bool {
-        let sent = |name: &str| self.sent.get(name).map_or("", |text| text.trim());
+        let sent = |name: &str| self.submitted_params.get(name).map_or("", |text| text.trim());
         self.previous.is_none_or(|old| {
             destination_parameters(self.kind)
                 .iter()
@@ -248,8 +253,13 @@ mod tests {
             (Box::<str>::from(key), Parameter::Secret(sealed.unwrap()))
         };
         let definition = &ResolverV1 { kind, parameters: ["a", "b"].map(seal).into(), readonly: true };
-        let reader =
-            ParameterReader { name, kind, sent: &BTreeMap::new(), previous: None, keyring: &state.keyring };
+        let reader = ParameterReader {
+            name,
+            kind,
+            submitted_params: &BTreeMap::new(),
+            previous: None,
+            keyring: &state.keyring,
+        };
         let new =
             reseal_for_rename(&reader, PreviousResolver { name, definition }, &mut Random::new(&[1; 32]))
                 .unwrap();

@@ -17,13 +17,14 @@ use crate::resolver_name::{KINDS, LOCAL_ADMIN_RESOLVER, name_of};
 use crate::settings::parse_bool;
 use crate::user::{ResolverName, ResolverSpec};
 
-/// `system/setResolver`: creates, updates or renames a definition.
+/// `system/setResolver`: creates, updates or renames a resolver definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetResolver {
     pub name: Option<String>,
     /// The `type` parameter.
     pub kind: Option<String>,
-    /// Absent or empty to create a resolver, equal to `name` to update it, or its old name to rename it.
+    /// Absent or empty when creating a resolver, equal to `name` when updating it, and the resolver's old name when
+    /// renaming it.
     pub previous_name: Option<String>,
     /// Marks the resolver as managed. An empty value is ignored.
     pub readonly: Option<String>,
@@ -33,22 +34,23 @@ pub struct SetResolver {
 
 impl Request for SetResolver {
     type Reply = ();
-    const RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     /// Needs up-to-date state, because renaming a resolver scans and rewrites tokens.
     const NEEDS_READ_BARRIER: bool = true;
     /// Changing the user ID attribute requires listing all users.
-    const SLOW: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let name = ResolverName::from(required(self.name.as_deref(), "name")?);
         cx.audit.info = name.as_str().into();
         let readonly = self.readonly()?;
         let kind = self.kind(&name)?;
-        let previous = self.previous(cx, &name, kind)?;
+        let previous = self.previous_definition(cx, &name, kind)?;
         let definition = self.definition(cx, &name, kind, readonly, previous.as_ref())?;
         cx.audit.success = true;
         if previous.as_ref().is_some_and(|(old, stored)| *old == name && *stored == definition) {
-            // Scripts often resend unchanged settings. Skip the write to keep caches and connections.
+            // Scripts often resend unchanged settings. Skip the write in that case, because it would reset the
+            // resolver's caches and connections.
             return Ok(());
         }
         let spec = crate::resolver_name::spec(kind, name.as_str());
@@ -96,7 +98,7 @@ impl SetResolver {
     }
 
     /// Returns the definition to replace, with its name, or `None` when creating.
-    pub(super) fn previous(
+    pub(super) fn previous_definition(
         &self,
         cx: &mut Context<'_>,
         name: &ResolverName,
@@ -132,8 +134,13 @@ impl SetResolver {
         previous: Option<&(ResolverName, Arc<ResolverV1>)>,
     ) -> Result<Arc<ResolverV1>, Stop> {
         let previous = previous.map(|(name, definition)| PreviousResolver { name, definition });
-        let reader =
-            ParameterReader { name, kind, sent: &self.parameters, previous, keyring: cx.facts.keyring };
+        let reader = ParameterReader {
+            name,
+            kind,
+            submitted_params: &self.parameters,
+            previous,
+            keyring: cx.facts.keyring,
+        };
         if let Some(previous) = previous.filter(|previous| previous.definition.readonly) {
             if readonly == Some(false) || !self.is_unchanged(previous.definition) {
                 return Err(Refusal::Other("a managed resolver can only be renamed".to_owned()).into());
@@ -166,12 +173,13 @@ pub(crate) fn check_loadable(cx: &Context<'_>, resolver: ResolverRef) -> Result<
     if matches!(answer, Answer::Loaded) {
         return Ok(());
     }
-    let failure = answer.resolver_failure().ok_or(Defect::Answer("whether a resolver can be used"))?;
+    let failure =
+        answer.resolver_failure().ok_or(Defect::UnexpectedAnswer("whether a resolver can be used"))?;
     let message = format!("unable to instantiate the resolver {name}: {failure}");
     Err(Refusal::ResolverFailed(ResolverFailure::new(failure.cause, message)).into())
 }
 
-/// Renames the resolver in all realms, keeping its position.
+/// Renames the resolver in all realms, keeping its position in each realm's resolver list.
 fn rewrite_realms(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) {
     let configuration = cx.view.configuration();
     for (name, realm) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(old)) {

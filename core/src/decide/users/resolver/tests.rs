@@ -1,7 +1,7 @@
 //! Tests for creating, updating, renaming and deleting resolvers.
 
 use super::*;
-use crate::decide::fixtures::{add_admins, add_token, owner_of, with_admins};
+use crate::decide::fixtures::{add_admins, add_token, owner_of, state_with_admins};
 use crate::decide::system::settings::{DelConfig, SetConfig};
 use crate::decide::users::realm::{GetRealms, SetRealm};
 use crate::facts::{Answer, LongList, Question, ResolverRef, ResolverTest};
@@ -65,7 +65,7 @@ fn creates_updates_and_reads_passwd_resolver() {
 
 #[test]
 fn invalid_definitions_are_not_stored() {
-    let mut state = with_admins();
+    let mut state = state_with_admins();
     let base = || set("pwres", "", "/etc/otp-users");
     let with_type = |kind: &str| SetResolver { kind: Some(kind.to_owned()), ..base() };
     let table = [
@@ -91,7 +91,7 @@ fn invalid_definitions_are_not_stored() {
         let text = rejection_message(&mut state, &request);
         assert!(text.contains(part), "{text} should contain {part}");
     }
-    state.unavailable.insert(TestState::spec("pwres"));
+    state.unavailable_resolvers.insert(TestState::spec("pwres"));
     assert!(rejection_message(&mut state, &base()).contains("unable to instantiate"));
 }
 
@@ -193,7 +193,7 @@ fn import_can_remove_all_users() {
     assert_eq!(differences.deleted, BTreeMap::from([("1".to_owned(), "hans".to_owned())]));
 }
 
-/// Tokens are tied to the user ID, so importing a mangled ID would make the user lose them.
+/// Tokens are tied to the user ID, so importing a mangled ID would separate the user from their tokens.
 #[test]
 fn import_rejects_ids_mangled_by_spreadsheet() {
     let import = |id: &str| {
@@ -252,7 +252,7 @@ fn rename_updates_realms_and_token_owners() {
 
 #[test]
 fn resolver_in_use_cannot_be_deleted() {
-    let mut state = with_admins();
+    let mut state = state_with_admins();
     let delete = |name: &str| DelResolver { resolver: Some(name.to_owned()) };
     state.run(&set("pwres", "", "/f")).unwrap();
     assert_eq!(state.run(&delete("pwres")), Ok(true));
@@ -291,7 +291,7 @@ fn parses_all_spec_formats() {
 type Changes<'a> = &'a [(&'a str, Option<&'a str>)];
 
 /// Returns an LDAP resolver as LinOTP's web interface sends it.
-pub(super) fn ldap(name: &str, previous: &str, changes: Changes<'_>) -> SetResolver {
+pub(super) fn ldap_resolver_request(name: &str, previous: &str, changes: Changes<'_>) -> SetResolver {
     let mut parameters: BTreeMap<String, String> = [
         ("LDAPURI", "ldap://a.example, ldaps://b.example"),
         ("LDAPBASE", "dc=example"),
@@ -330,7 +330,7 @@ fn secret(state: &TestState, name: &str, parameter: &str) -> String {
 #[test]
 fn stores_ldap_parameters_and_seals_password() {
     let mut state = TestState::with_users();
-    assert_eq!(state.run(&ldap("corp", "", &[("EnforceTLS", Some("0"))])), Ok(()));
+    assert_eq!(state.run(&ldap_resolver_request("corp", "", &[("EnforceTLS", Some("0"))])), Ok(()));
     let view = get_view(&mut state, "corp").unwrap();
     assert_eq!(view.spec.as_str(), "useridresolver.LDAPIdResolver.IdResolver.corp");
     let value_of = |name: &str| view.data.get(name).map(String::as_str);
@@ -367,26 +367,29 @@ fn password_is_kept_only_for_the_same_destination() {
     ];
     for (name, changes, expected) in table {
         let mut state = TestState::with_users();
-        state.run(&ldap("corp", "", &[])).unwrap();
-        let result = state.run(&ldap(name, "corp", changes));
+        state.run(&ldap_resolver_request("corp", "", &[])).unwrap();
+        let result = state.run(&ldap_resolver_request(name, "corp", changes));
         assert_eq!(result, expected.clone().map(|_| ()), "{name} {changes:?}");
         if let Ok(password) = expected {
             assert_eq!(secret(&state, name, "BINDPW"), password, "{name} {changes:?}");
         }
     }
     let mut state = TestState::with_users();
-    assert_eq!(state.run(&ldap("corp", "", &[none])), Err(Refusal::MissingParameter("BINDPW")));
+    assert_eq!(
+        state.run(&ldap_resolver_request("corp", "", &[none])),
+        Err(Refusal::MissingParameter("BINDPW"))
+    );
 }
 
 /// Scripts often resend the same settings. Doing so must not reset caches and connections.
 #[test]
 fn unchanged_definition_is_not_rewritten() {
     let mut state = TestState::with_users();
-    state.run(&ldap("corp", "", &[])).unwrap();
+    state.run(&ldap_resolver_request("corp", "", &[])).unwrap();
     let before = state.index_revision(&IndexKey::Configuration);
-    state.run(&ldap("corp", "corp", &[])).unwrap();
+    state.run(&ldap_resolver_request("corp", "corp", &[])).unwrap();
     assert_eq!(state.index_revision(&IndexKey::Configuration), before);
-    state.run(&ldap("corp", "corp", &[("SIZELIMIT", Some("1"))])).unwrap();
+    state.run(&ldap_resolver_request("corp", "corp", &[("SIZELIMIT", Some("1"))])).unwrap();
     assert_ne!(state.index_revision(&IndexKey::Configuration), before);
 }
 
@@ -394,7 +397,7 @@ fn unchanged_definition_is_not_rewritten() {
 #[test]
 fn changing_the_id_attribute_remaps_token_owners() {
     let mut state = TestState::with_users();
-    state.run(&ldap("corp", "", &[])).unwrap();
+    state.run(&ldap_resolver_request("corp", "", &[])).unwrap();
     let spec = spec(ResolverKind::Ldap, "corp");
     let owner = |id: &str| Owner { resolver: spec.clone(), user_id: id.into() };
     for (serial, id) in [("T1", "old-alice"), ("T2", "old-gone"), ("T3", "old-alice")] {
@@ -407,7 +410,7 @@ fn changing_the_id_attribute_remaps_token_owners() {
         };
         Answer::Users(logins.iter().map(user).map(Arc::new).collect())
     };
-    // Canned answers are keyed by question, which includes the resolver definition.
+    // Mock answers are keyed by `Question`, which includes the resolver definition.
     let old = Configuration::load(&state).sources.get(&spec).cloned().unwrap();
     let search = |resolver: ResolverRef| Question::SearchUsers { resolver, terms: Vec::new() };
     state.answers.push((search(old.clone()), users("old", &["alice", "gone"])));
@@ -416,7 +419,7 @@ fn changing_the_id_attribute_remaps_token_owners() {
     let new = ResolverRef { definition: Arc::new(changed), ..old };
     state.answers.push((search(new), users("new", &["alice"])));
     state.permits.clear();
-    state.run(&ldap("corp", "corp", &[("UIDTYPE", Some("DN"))])).unwrap();
+    state.run(&ldap_resolver_request("corp", "corp", &[("UIDTYPE", Some("DN"))])).unwrap();
     assert_eq!(state.permits, [LongList::Tokens, LongList::Users]);
     let current_owner = |serial: &str| state.token(serial).owner.clone();
     assert_eq!(current_owner("T1"), Some(owner("new-alice")));
@@ -444,7 +447,7 @@ fn migration_moves_tokens_of_users_in_both_resolvers() {
         assert!(matches!(state.run(&migrate(from, to)), Err(Refusal::Other(_))), "{from} {to}");
     }
     // An unavailable resolver must not be mistaken for an empty one.
-    state.unavailable.insert(TestState::spec("guests"));
+    state.unavailable_resolvers.insert(TestState::spec("guests"));
     assert!(matches!(state.run(&migrate("guests", "staff")), Err(Refusal::Other(_))));
 }
 
@@ -453,8 +456,8 @@ fn connection_test_returns_the_resolver_result() {
     let mut state = TestState::with_users();
     let test = |name: &str| TestResolver { name: Some(name.to_owned()) };
     let tested = state.run(&test("staff")).unwrap();
-    assert_eq!(tested.outcome, Ok(ResolverTest::Rows(2)));
-    state.unavailable.insert(TestState::spec("staff"));
+    assert_eq!(tested.outcome, Ok(ResolverTest::RowCount(2)));
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
     let problem = state.run(&test("staff")).unwrap().outcome.unwrap_err();
     assert!(problem.message.contains("does not answer"), "{problem}");
     assert_eq!(problem.cause.code(), "connection_refused");
@@ -511,7 +514,7 @@ fn changing_the_destination_clears_the_password() {
         (&[("SIZELIMIT", "10")], Some("geheim")),
     ] {
         let mut state = TestState::with_users();
-        state.run(&ldap("corp", "", &[])).unwrap();
+        state.run(&ldap_resolver_request("corp", "", &[])).unwrap();
         configure(&mut state, fields).unwrap();
         let Some(view) = get_view(&mut state, "corp") else { panic!("no resolver") };
         assert_eq!(view.data.contains_key("BINDPW"), password.is_some(), "{fields:?}");
@@ -520,7 +523,7 @@ fn changing_the_destination_clears_the_password() {
         }
     }
     let mut state = TestState::with_users();
-    state.run(&ldap("corp", "", &[])).unwrap();
+    state.run(&ldap_resolver_request("corp", "", &[])).unwrap();
     state.run(&DelConfig { key: Some("ldapresolver.LDAPURI.corp".to_owned()) }).unwrap();
     configure(&mut state, &[("LDAPURI", "ldap://evil.example")]).unwrap();
     assert!(!get_view(&mut state, "corp").unwrap().data.contains_key("BINDPW"));
@@ -529,7 +532,7 @@ fn changing_the_destination_clears_the_password() {
 #[test]
 fn rejects_invalid_fields() {
     let mut state = TestState::with_users();
-    state.run(&ldap("corp", "", &[])).unwrap();
+    state.run(&ldap_resolver_request("corp", "", &[])).unwrap();
     let resolvers = "useridresolver.LDAPIdResolver.IdResolver.corp";
     state.run(&SetRealm { realm: Some("dir".into()), resolvers: Some(resolvers.into()) }).unwrap();
     for (key, problem) in [
@@ -575,11 +578,12 @@ fn password_is_kept_only_for_the_same_tls_settings() {
         ("CACERTIFICATE", Some("a\nb"), "a\r\nb\r\n", true),
     ] {
         let mut state = TestState::with_users();
-        state.run(&ldap("corp", "", &[(key, stored)])).unwrap();
+        state.run(&ldap_resolver_request("corp", "", &[(key, stored)])).unwrap();
         if stored.is_none() {
             state.run(&DelConfig { key: Some(format!("ldapresolver.{key}.corp")) }).unwrap();
         }
-        let result = state.run(&ldap("corp", "corp", &[("BINDPW", None), (key, Some(sent))]));
+        let result =
+            state.run(&ldap_resolver_request("corp", "corp", &[("BINDPW", None), (key, Some(sent))]));
         assert_eq!(result.err(), (!is_kept).then_some(Refusal::MissingParameter("BINDPW")), "{key}={sent}");
         assert_eq!(secret(&state, "corp", "BINDPW"), "geheim");
         let resolvers = Some("useridresolver.LDAPIdResolver.IdResolver.corp".into());

@@ -15,7 +15,7 @@ struct FieldSpec {
     min: u64,
     max: u64,
     /// Describes the valid range in error messages.
-    rule: &'static str,
+    range_description: &'static str,
 }
 
 const WEEKDAY_POSITION: usize = 4;
@@ -24,12 +24,22 @@ const YEAR_POSITION: usize = 5;
 const SUNDAY: u64 = 7;
 
 const FIELD_SPECS: [FieldSpec; 6] = [
-    FieldSpec { name: "minute", min: 0, max: 59, rule: "must be 0 to 59" },
-    FieldSpec { name: "hour", min: 0, max: 23, rule: "must be 0 to 23 (22-6 spans midnight)" },
-    FieldSpec { name: "day of the month", min: 1, max: 31, rule: "must be 1 to 31" },
-    FieldSpec { name: "month", min: 1, max: 12, rule: "must be 1 to 12" },
-    FieldSpec { name: "day of the week", min: 0, max: 6, rule: "must be 0 (Sunday) to 6, or 7 for Sunday" },
-    FieldSpec { name: "year", min: 1970, max: YEAR_MAX, rule: "must have four digits, such as 2026" },
+    FieldSpec { name: "minute", min: 0, max: 59, range_description: "must be 0 to 59" },
+    FieldSpec { name: "hour", min: 0, max: 23, range_description: "must be 0 to 23 (22-6 spans midnight)" },
+    FieldSpec { name: "day of the month", min: 1, max: 31, range_description: "must be 1 to 31" },
+    FieldSpec { name: "month", min: 1, max: 12, range_description: "must be 1 to 12" },
+    FieldSpec {
+        name: "day of the week",
+        min: 0,
+        max: 6,
+        range_description: "must be 0 (Sunday) to 6, or 7 for Sunday",
+    },
+    FieldSpec {
+        name: "year",
+        min: 1970,
+        max: YEAR_MAX,
+        range_description: "must have four digits, such as 2026",
+    },
 ];
 
 /// Within any span of this many years, every date falls on every day of the week.
@@ -74,7 +84,7 @@ fn expand_window(entry: &str) -> Result<Option<String>, InvalidTime> {
     let is_changed = stored.iter().zip(&texts).any(|(stored, text)| stored != text);
     let stored = format!("{sign}{}", stored.join(" "));
     if !is_satisfiable(&stored)? {
-        return Err(InvalidTime::Never(entry.into()));
+        return Err(InvalidTime::NeverMatches(entry.into()));
     }
     Ok(is_changed.then_some(stored))
 }
@@ -104,7 +114,7 @@ fn value(text: &str) -> Result<u64, InvalidTime> {
 
 impl FieldSpec {
     fn out_of_range(&self, value: &impl ToString) -> InvalidTime {
-        InvalidTime::Value { unit: self.name, value: value.to_string().into(), rule: self.rule }
+        InvalidTime::Value { unit: self.name, value: value.to_string().into(), rule: self.range_description }
     }
 
     /// Checks a value's range and maps weekday 7 to 0.
@@ -133,7 +143,7 @@ fn range(position: usize, unit: &FieldSpec, text: &str, from: u64, to: u64) -> R
         return Ok(if (first, last) == (from, to) { text.to_owned() } else { format_range(first, last) });
     }
     if position == YEAR_POSITION {
-        return Err(InvalidTime::Years(text.into()));
+        return Err(InvalidTime::ReversedYearRange(text.into()));
     }
     Ok(format!("{},{}", format_range(first, max), format_range(min, last)))
 }

@@ -8,8 +8,8 @@ fn check(text: &str, user: &Identity<'_>, expected: Option<Specificity>) {
     assert_eq!(class, expected, "{text} on {}", user.login);
 }
 
-const EXACT: Option<Specificity> = Some(Specificity::Exact);
-const PATTERN: Option<Specificity> = Some(Specificity::Pattern);
+const EXACT_SPECIFICITY: Option<Specificity> = Some(Specificity::Exact);
+const PATTERN_SPECIFICITY: Option<Specificity> = Some(Specificity::Pattern);
 const WILDCARD: Option<Specificity> = Some(Specificity::Wildcard);
 
 #[test]
@@ -17,38 +17,38 @@ fn users_match_by_login_pattern_realm_resolver_or_attribute() {
     let hans = identity("hans", "r1", "res1");
     for (text, expected) in [
         ("*", WILDCARD),
-        ("hans", EXACT),
-        ("*, hans", EXACT),
-        ("hans, *", EXACT),
+        ("hans", EXACT_SPECIFICITY),
+        ("*, hans", EXACT_SPECIFICITY),
+        ("hans, *", EXACT_SPECIFICITY),
         ("Hans", None),
-        ("han*", PATTERN),
-        ("h.*", PATTERN),
-        ("h.ns", PATTERN),
-        ("hans$", PATTERN),
-        ("*, han*", PATTERN),
-        ("hans@r1", EXACT),
-        ("hans@R1", PATTERN),
-        ("*@r1", PATTERN),
-        ("*@r.*", PATTERN),
-        ("*@.*", PATTERN),
-        ("*@*", PATTERN),
+        ("han*", PATTERN_SPECIFICITY),
+        ("h.*", PATTERN_SPECIFICITY),
+        ("h.ns", PATTERN_SPECIFICITY),
+        ("hans$", PATTERN_SPECIFICITY),
+        ("*, han*", PATTERN_SPECIFICITY),
+        ("hans@r1", EXACT_SPECIFICITY),
+        ("hans@R1", PATTERN_SPECIFICITY),
+        ("*@r1", PATTERN_SPECIFICITY),
+        ("*@r.*", PATTERN_SPECIFICITY),
+        ("*@.*", PATTERN_SPECIFICITY),
+        ("*@*", PATTERN_SPECIFICITY),
         ("*@r2", None),
         ("-hans", None),
         ("*, -hans", None),
         ("-hans, *", None),
         ("hans, !*@r1", None),
         ("!*@r2, *", WILDCARD),
-        ("hans.res1:", EXACT),
-        ("res1:", PATTERN),
-        ("*.res1:", PATTERN),
+        ("hans.res1:", EXACT_SPECIFICITY),
+        ("res1:", PATTERN_SPECIFICITY),
+        ("*.res1:", PATTERN_SPECIFICITY),
         ("res2:", None),
         ("nores:", None),
-        ("#mobile", PATTERN),
-        ("#email", PATTERN),
+        ("#mobile", PATTERN_SPECIFICITY),
+        ("#email", PATTERN_SPECIFICITY),
         ("#fax", None),
-        ("#department == sales", PATTERN),
-        (r"*@r1#mobile ~= ^\+49", PATTERN),
-        ("*@r1#fax != 5", PATTERN),
+        ("#department == sales", PATTERN_SPECIFICITY),
+        (r"*@r1#mobile ~= ^\+49", PATTERN_SPECIFICITY),
+        ("*@r1#fax != 5", PATTERN_SPECIFICITY),
         ("*@r1#mobile == 5", None),
         ("*, !#mobile ~= 170", None),
         ("", None),
@@ -57,11 +57,11 @@ fn users_match_by_login_pattern_realm_resolver_or_attribute() {
         check(text, &hans, expected);
     }
     let without_resolver = Identity { resolver: None, ..hans };
-    check("hans.res1:", &without_resolver, PATTERN);
+    check("hans.res1:", &without_resolver, PATTERN_SPECIFICITY);
 }
 
 #[test]
-fn coverage_is_derived_from_syntax() {
+fn condition_coverage_is_derived_from_its_syntax() {
     for (text, expected) in [
         ("*", UserCoverage::AllUsers),
         ("hans, *", UserCoverage::AllUsers),
@@ -84,26 +84,26 @@ fn edge_cases() {
     let hans = identity("hans", "r1", "res1");
     for (text, expected) in [
         ("- hans, *", WILDCARD),
-        ("res1:#mobile", PATTERN),
-        ("hans.res1:#mobile ~= 170", PATTERN),
+        ("res1:#mobile", PATTERN_SPECIFICITY),
+        ("hans.res1:#mobile ~= 170", PATTERN_SPECIFICITY),
         ("eva.res1:#mobile", None),
         ("res2:#mobile", None),
         ("eva#mobile", None),
         ("eva#fax != 5", None),
         ("#email ~= .*", None),
-        ("#mobile == +49 170 1234", PATTERN),
+        ("#mobile == +49 170 1234", PATTERN_SPECIFICITY),
         ("#department != sales", None),
         ("Res1:", None),
-        ("hans@*", PATTERN),
+        ("hans@*", PATTERN_SPECIFICITY),
         ("HANS@r1", None),
     ] {
         check(text, &hans, expected);
     }
     let mail = identity("a@b.c", "r1", "res1");
-    check("a@b.c@r1", &mail, EXACT);
+    check("a@b.c@r1", &mail, EXACT_SPECIFICITY);
     check("*", &mail, WILDCARD);
     let plus_user = identity("a+b", "r1", "res1");
-    check("a+b", &plus_user, EXACT);
+    check("a+b", &plus_user, EXACT_SPECIFICITY);
     let anonymous = Identity::default();
     check("*", &anonymous, WILDCARD);
     check("*@.*", &anonymous, None);
@@ -116,13 +116,13 @@ fn logins_may_be_email_addresses() {
     let entry = UserEntry::new("1".into(), "a@b.c".to_owned(), std::collections::BTreeMap::new());
     let mail = Identity { entry: Some(&entry), ..identity("a@b.c", "r1", "res1") };
     for (text, expected) in [
-        ("a@b.c", EXACT),
+        ("a@b.c", EXACT_SPECIFICITY),
         ("*, !a@b.c", None),
         ("*, -a@b.c", None),
         ("*, !a@b.c@r1", None),
-        ("a@b.c.res1:", EXACT),
+        ("a@b.c.res1:", EXACT_SPECIFICITY),
         ("*, !a@b.c.res1:", None),
-        ("a@b.c#fax != 5", PATTERN),
+        ("a@b.c#fax != 5", PATTERN_SPECIFICITY),
         ("A@b.c", None),
         ("*, !A@b.c", WILDCARD),
         ("a@b", None),
@@ -137,7 +137,7 @@ fn logins_may_be_email_addresses() {
     }
     let folded = Identity { login: "A@B.c", lowercase_login: Some("a@b.c"), ..mail };
     check("*, !a@B.C", &folded, None);
-    check("a@B.C", &folded, EXACT);
+    check("a@B.C", &folded, EXACT_SPECIFICITY);
     // The `login@realm` interpretation still applies.
     check("*, !a@b.c", &identity("a", "b.c", "res1"), None);
     check("*, !a@b.c", &identity("a", "r1", "res1"), WILDCARD);
@@ -150,12 +150,12 @@ fn case_sensitivity_follows_resolver() {
     let exact = Identity { entry: Some(&entry), ..identity("HANS", "r1", "res1") };
     let folded = Identity { lowercase_login: Some("hans"), ..exact };
     for (text, with_case, without) in [
-        ("HANS", EXACT, EXACT),
-        ("hans", None, EXACT),
-        ("Hans@r1", None, EXACT),
-        ("hans.res1:", None, EXACT),
-        ("h*", None, PATTERN),
-        ("h.ns", None, PATTERN),
+        ("HANS", EXACT_SPECIFICITY, EXACT_SPECIFICITY),
+        ("hans", None, EXACT_SPECIFICITY),
+        ("Hans@r1", None, EXACT_SPECIFICITY),
+        ("hans.res1:", None, EXACT_SPECIFICITY),
+        ("h*", None, PATTERN_SPECIFICITY),
+        ("h.ns", None, PATTERN_SPECIFICITY),
         ("*, !hans", WILDCARD, None),
         ("*, !h.*@r1", WILDCARD, None),
         ("eva", None, None),
@@ -175,9 +175,9 @@ fn matching_normalizes_unicode() {
         let mut entry = UserEntry::new("1".into(), one.to_owned(), std::collections::BTreeMap::new());
         entry.multi_valued.insert("surname".to_owned(), vec![stored.to_owned()]);
         let user = Identity { entry: Some(&entry), ..identity(one, "r1", "res1") };
-        check(written, &user, EXACT);
-        check(&format!("#surname == {written}"), &user, PATTERN);
-        check(&format!("#surname ~= ^{written}$"), &user, PATTERN);
+        check(written, &user, EXACT_SPECIFICITY);
+        check(&format!("#surname == {written}"), &user, PATTERN_SPECIFICITY);
+        check(&format!("#surname ~= ^{written}$"), &user, PATTERN_SPECIFICITY);
         check(&format!("#surname != {written}"), &user, None);
     }
 }
@@ -188,8 +188,8 @@ fn multi_valued_attribute_matches_any_value() {
     let mut entry = UserEntry::new("1".into(), "hans".to_owned(), std::collections::BTreeMap::new());
     let groups = ["CN=Staff,OU=Groups,DC=example", "CN=VPN\\, old,OU=Groups,DC=example"];
     entry.multi_valued.insert("memberOf".to_owned(), groups.map(str::to_owned).into());
-    let exactly = |text| (text, PATTERN, PATTERN);
-    let folded = |text| (text, None, PATTERN);
+    let exactly = |text| (text, PATTERN_SPECIFICITY, PATTERN_SPECIFICITY);
+    let folded = |text| (text, None, PATTERN_SPECIFICITY);
     for (text, case_sensitive, case_insensitive) in [
         exactly("#memberOf"),
         exactly("#memberOf == CN=Staff,OU=Groups,DC=example"),
@@ -200,7 +200,7 @@ fn multi_valued_attribute_matches_any_value() {
         folded("#memberOf == cn=staff, ou=groups, dc=example"),
         folded("#memberOf == cn=vpn\\2c old,ou=groups,dc=example"),
         folded("#memberOf ~= cn=vpn"),
-        ("#memberOf != cn=staff,ou=groups,dc=example", PATTERN, None),
+        ("#memberOf != cn=staff,ou=groups,dc=example", PATTERN_SPECIFICITY, None),
         ("*, !#memberOf == CN=Staff,OU=Groups,DC=example", None, None),
         ("*, !#memberOf == cn=staff,ou=groups,dc=example", WILDCARD, None),
         ("#memberOf == CN=Staff", None, None),

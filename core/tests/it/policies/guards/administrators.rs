@@ -1,14 +1,14 @@
 //! Administrators are checked against their own tokens, and end-user policies do not apply.
 
 use super::*;
-use crate::policies::site::{O, answer, pin_and_otp, request};
+use crate::policies::site::{HOTP_CODES, answer, pin_and_otp, request};
 
 /// Creates a site where hans is an administrator and has token `H1` in `realm`.
-fn with_token_in(realm: &str) -> Site {
+fn site_with_token_in_realm(realm: &str) -> Site {
     let mut site = site();
     site.state.add_realm(ADMIN_REALM, &["res1"]);
     site.state.change_token("H1", |token| token.realms = vec![realm.into()]);
-    site.policy(p("mfa_login").named("admins").realm(ADMIN_REALM));
+    site.policy(policy_with_action("mfa_login").named("admins").realm(ADMIN_REALM));
     site
 }
 
@@ -18,7 +18,7 @@ fn requires_second_factor(step: &SecondFactorResult) -> bool {
 
 #[test]
 fn user_with_the_same_name_does_not_waive_mfa() {
-    let mut site = with_token_in(ADMIN_REALM);
+    let mut site = site_with_token_in_realm(ADMIN_REALM);
     site.state.add_user("res2", "hans", "another-hans");
     site.state.add_realm(ADMIN_REALM, &["res1", "res2"]);
     assert!(
@@ -31,16 +31,16 @@ fn user_with_the_same_name_does_not_waive_mfa() {
 
 #[test]
 fn outage_between_steps_does_not_waive_mfa() {
-    let mut site = with_token_in(ADMIN_REALM);
-    site.state.unavailable.insert(TestState::spec("res1"));
+    let mut site = site_with_token_in_realm(ADMIN_REALM);
+    site.state.unavailable_resolvers.insert(TestState::spec("res1"));
     assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::Rejected);
 }
 
 #[test]
 fn outage_of_another_resolver_does_not_lock_out_administrators() {
-    let mut site = with_token_in(ADMIN_REALM);
+    let mut site = site_with_token_in_realm(ADMIN_REALM);
     site.state.add_realm(ADMIN_REALM, &["res1", "res2"]);
-    site.state.unavailable.insert(TestState::spec("res2"));
+    site.state.unavailable_resolvers.insert(TestState::spec("res2"));
     assert_eq!(site.admin_sign_in("res1", &pin_and_otp(0)), SecondFactorResult::Accepted);
     site.state.delete(Key::Token("H1".into()));
     assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::NotNeeded);
@@ -49,13 +49,16 @@ fn outage_of_another_resolver_does_not_lock_out_administrators() {
 #[test]
 fn policies_for_users_do_not_apply() {
     for realm in [ADMIN_REALM, "r1"] {
-        let mut site = with_token_in(realm);
-        site.policy(p("passthru, passOnNoToken").realm("r12, linotp_admins"))
-            .policy(p("otppin=ignore_pin, auth_cache=1h").named("pins"));
+        let mut site = site_with_token_in_realm(realm);
+        site.policy(policy_with_action("passthru, passOnNoToken").realm("r12, linotp_admins"))
+            .policy(policy_with_action("otppin=ignore_pin, auth_cache=1h").named("pins"));
         site.policy(
-            p("setrealm=r12, tokentype=totp, authorize").named("moved").scope("authorization").user("*"),
+            policy_with_action("setrealm=r12, tokentype=totp, authorize")
+                .named("moved")
+                .scope("authorization")
+                .user("*"),
         );
-        for wrong in [PASSWORD, O[0]] {
+        for wrong in [PASSWORD, HOTP_CODES[0]] {
             assert_eq!(site.admin_sign_in("res1", wrong), SecondFactorResult::Rejected, "{realm}");
         }
         assert_eq!(
@@ -68,32 +71,43 @@ fn policies_for_users_do_not_apply() {
 
 #[test]
 fn policies_naming_the_admin_realm_apply() {
-    let mut site = with_token_in(ADMIN_REALM);
-    site.policy(p("otppin=only_otp").realm(ADMIN_REALM));
-    assert_eq!(site.admin_sign_in("res1", O[0]), SecondFactorResult::Accepted);
-    site.policy(p("authorize").named("only").scope("authorization").realm(ADMIN_REALM).client("10.0.0.0/8"));
-    assert_eq!(site.admin_sign_in("res1", O[1]), SecondFactorResult::Rejected);
-    site.policy(p("tokentype=fido2").named("only").scope("authorization").realm(ADMIN_REALM));
-    assert_eq!(site.admin_sign_in("res1", O[1]), SecondFactorResult::Rejected);
+    let mut site = site_with_token_in_realm(ADMIN_REALM);
+    site.policy(policy_with_action("otppin=only_otp").realm(ADMIN_REALM));
+    assert_eq!(site.admin_sign_in("res1", HOTP_CODES[0]), SecondFactorResult::Accepted);
+    site.policy(
+        policy_with_action("authorize")
+            .named("only")
+            .scope("authorization")
+            .realm(ADMIN_REALM)
+            .client("10.0.0.0/8"),
+    );
+    assert_eq!(site.admin_sign_in("res1", HOTP_CODES[1]), SecondFactorResult::Rejected);
+    site.policy(
+        policy_with_action("tokentype=fido2").named("only").scope("authorization").realm(ADMIN_REALM),
+    );
+    assert_eq!(site.admin_sign_in("res1", HOTP_CODES[1]), SecondFactorResult::Rejected);
 }
 
 #[test]
 fn upgraded_cluster_keeps_its_pin_behavior() {
-    let mut site = with_token_in(ADMIN_REALM);
-    site.policy(p("otppin=password")).state.set(security::ADMIN_TOKEN_PIN, "False");
-    assert_eq!(site.admin_sign_in("res1", &format!("{PASSWORD}{}", O[0])), SecondFactorResult::Accepted);
+    let mut site = site_with_token_in_realm(ADMIN_REALM);
+    site.policy(policy_with_action("otppin=password")).state.set(security::ADMIN_TOKEN_PIN, "False");
+    assert_eq!(
+        site.admin_sign_in("res1", &format!("{PASSWORD}{}", HOTP_CODES[0])),
+        SecondFactorResult::Accepted
+    );
 }
 
 #[test]
 fn admin_realm_gets_no_autoenrollment_or_bypass() {
     for has_token in [true, false] {
-        let mut site = with_token_in("r1");
+        let mut site = site_with_token_in_realm("r1");
         if !has_token {
             site.state.delete(Key::Token("H1".into()));
         }
         site.state.set("PassOnUserNoToken", "True");
         site.state.set("PassOnUserNotFound", "True");
-        site.policy(p("autoenrollment=totp").scope("enrollment").realm("*, linotp_admins"));
+        site.policy(policy_with_action("autoenrollment=totp").scope("enrollment").realm("*, linotp_admins"));
         site.assert_no_challenge(&request("hans@linotp_admins", PASSWORD))
             .assert_no_challenge(&request("nobody@linotp_admins", ""));
     }
@@ -101,8 +115,8 @@ fn admin_realm_gets_no_autoenrollment_or_bypass() {
 
 #[test]
 fn token_autoenrolled_in_another_realm_is_not_accepted() {
-    let mut site = with_token_in("r1");
-    site.policy(p("autoenrollment=totp").scope("enrollment").realm("r12")).wait(1);
+    let mut site = site_with_token_in_realm("r1");
+    site.policy(policy_with_action("autoenrollment=totp").scope("enrollment").realm("r12")).wait(1);
     let started = site.verdict("hans@r12", PASSWORD);
     let seed = started.challenges()[0].enrollment_url().unwrap();
     let code = site.code(seed);

@@ -4,7 +4,7 @@ use tessera_core::decide::login::privacyidea::PollTransaction;
 use tessera_core::decide::login::validate::CheckSerial;
 
 use super::*;
-use crate::policies::site::{O, answer, pin_and_otp, request};
+use crate::policies::site::{HOTP_CODES, answer, pin_and_otp, request};
 use crate::tokens::{answer_is_accepted, status_request};
 
 impl Site {
@@ -114,13 +114,13 @@ fn self_service_challenge_cannot_be_used_for_a_login() {
     assert!(site.prompt(challenge.tokens()).unwrap().1.starts_with("Selfservice Login Request"));
     assert!(site.approve_push(challenge.tokens()));
     let push_id = challenge.transaction_id().as_str();
-    for (id, pass) in [(otp_id.as_str(), O[0]), (push_id, "")] {
+    for (id, pass) in [(otp_id.as_str(), HOTP_CODES[0]), (push_id, "")] {
         for entry in LOGIN_ENTRY_POINTS {
             assert!(!site.log_in_at(entry, answer("hans", pass, id)).accepted, "{entry:?}");
         }
         assert!(!answer_is_accepted(&mut site.state, id, pass) && !site.is_valid(id));
     }
-    assert!(site.step(&mut session, VerifyStep::Collect, None, None).accepted);
+    assert!(site.step(&mut session, VerifyStep::CollectPhoneResponse, None, None).accepted);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn request_during_cooldown_gets_its_own_id() {
     for channel in ["sms", "email"] {
         let mut site = site();
         site.add_phone("r1");
-        site.init(&device(channel, "S1", "r1")).unwrap();
+        site.init(&device_init_request(channel, "S1", "r1")).unwrap();
         site.allow(RECOMMENDED_POLICY);
         let own = site.verdict("hans", PIN);
         let (mut session, _) = site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap();
@@ -141,7 +141,7 @@ fn request_during_cooldown_gets_its_own_id() {
         assert!(site.approve_push(own.challenges()));
         let own = transaction(&own);
         for id in [&portal_id, &login_id, &own] {
-            for step in [VerifyStep::Collect, VerifyStep::Answer("x".into())] {
+            for step in [VerifyStep::CollectPhoneResponse, VerifyStep::Answer("x".into())] {
                 assert!(!site.step(&mut session, step, None, Some(id)).accepted);
             }
         }
@@ -155,7 +155,7 @@ fn shared_code_completes_only_one_login() {
     for sent_by in ["sms", "email"] {
         for answered in 0..2 {
             let mut site = site();
-            site.init(&device(sent_by, "S1", "r1")).unwrap();
+            site.init(&device_init_request(sent_by, "S1", "r1")).unwrap();
             let ids = [(); 2].map(|()| transaction(&site.verdict("hans", PIN)));
             let code = site.received_code();
             assert!(answer_is_accepted(&mut site.state, &ids[answered], &code));
@@ -173,7 +173,7 @@ fn code_without_a_transaction_does_not_complete_a_polling_login() {
     for sent_by in ["sms", "email"] {
         for requested_by_owner in [true, false] {
             let mut site = site();
-            site.init(&device(sent_by, "S1", "r1")).unwrap();
+            site.init(&device_init_request(sent_by, "S1", "r1")).unwrap();
             if requested_by_owner {
                 site.log_in_at(EntryPoint::Radius, request("hans", PIN));
             }
@@ -191,14 +191,19 @@ fn same_name_in_another_realm_cannot_authenticate_the_default_realm_user() {
         let mut site = site();
         site.state.add_user("res2", "hans", "another-hans");
         site.enroll("N1", "his-pin", "hans", "r2");
-        site.policy(p("challenge_response=*"));
+        site.policy(policy_with_action("challenge_response=*"));
         let id = transaction(&site.log_in_at(entry, request("hans@r2", "his-pin")));
         assert!(
-            !site.log_in_at(entry, with_calling_station(answer("hans", O[0], &id), "elsewhere")).accepted
+            !site
+                .log_in_at(entry, with_calling_station(answer("hans", HOTP_CODES[0], &id), "elsewhere"))
+                .accepted
         );
-        assert!(!site.from("198.51.100.7").log_in_at(entry, answer("hans", O[0], &id)).accepted, "{entry:?}");
         assert!(
-            site.from("127.0.0.1").log_in_at(entry, answer("hans", O[0], &id)).accepted,
+            !site.from("198.51.100.7").log_in_at(entry, answer("hans", HOTP_CODES[0], &id)).accepted,
+            "{entry:?}"
+        );
+        assert!(
+            site.from("127.0.0.1").log_in_at(entry, answer("hans", HOTP_CODES[0], &id)).accepted,
             "the original client is accepted"
         );
     }
@@ -208,10 +213,11 @@ fn same_name_in_another_realm_cannot_authenticate_the_default_realm_user() {
 fn challenge_cannot_be_answered_in_another_realm() {
     let mut site = site();
     site.state.change_token("H1", |token| token.realms.clear());
-    site.policy(p("challenge_response=*")).policy(p("otppin=password").named("lax").realm("r12"));
+    site.policy(policy_with_action("challenge_response=*"))
+        .policy(policy_with_action("otppin=password").named("lax").realm("r12"));
     let id = transaction(&site.verdict("hans@r12", PASSWORD));
-    site.assert_no_challenge(&answer("hans@r1", O[0], &id));
-    assert!(site.state.run(&answer("hans@r12", O[0], &id)).unwrap().accepted);
+    site.assert_no_challenge(&answer("hans@r1", HOTP_CODES[0], &id));
+    assert!(site.state.run(&answer("hans@r12", HOTP_CODES[0], &id)).unwrap().accepted);
 }
 
 #[test]
@@ -234,7 +240,11 @@ fn request_path_does_not_affect_the_result() {
     for label in ["userservice/verify", "userservice/login", "admin/login", ""] {
         let mut site = site();
         site.state.caller.action = label.to_owned();
-        site.check("hans", O[0], false).check("hans", &format!("{PASSWORD}{}", O[0]), false);
+        site.check("hans", HOTP_CODES[0], false).check(
+            "hans",
+            &format!("{PASSWORD}{}", HOTP_CODES[0]),
+            false,
+        );
         site.check("hans", &pin_and_otp(0), true);
     }
 }
@@ -242,10 +252,10 @@ fn request_path_does_not_affect_the_result() {
 #[test]
 fn a_challenge_from_before_the_upgrade_can_be_answered_after_it() {
     let mut site = site();
-    site.state.set_level(4);
+    site.state.set_format_level(4);
     site.add_phone("r1");
     let verdict = site.verdict("hans", PIN);
-    site.state.set_level(5);
+    site.state.set_format_level(5);
     assert!(site.approve_push(verdict.challenges()));
     let collect = answer("hans", "", &transaction(&verdict));
     assert_eq!([(); 2].map(|()| site.state.run(&collect).unwrap().accepted), [true, false]);
@@ -253,11 +263,11 @@ fn a_challenge_from_before_the_upgrade_can_be_answered_after_it() {
 
 /// `TestState` asserts that no record key from format level 5 is used at a lower level.
 #[test]
-fn challenges_work_with_members_of_the_previous_format_level() {
+fn challenges_work_with_nodes_at_the_previous_format_level() {
     let mut site = site();
-    site.state.set_level(4);
+    site.state.set_format_level(4);
     site.add_phone("r1");
-    site.init(&device("sms", "S1", "r1")).unwrap();
+    site.init(&device_init_request("sms", "S1", "r1")).unwrap();
     let id = transaction(&site.verdict("hans", PIN));
     let code = site.received_code();
     for check in [request("hans", PIN), answer("hans", &code, &id)] {

@@ -1,4 +1,4 @@
-//! Logins must not use up the wrong passwords that a directory allows before it locks an account.
+//! Logins must not exhaust the number of failed password attempts that a directory allows before it locks an account.
 
 use tessera_core::configuration::Configuration;
 use tessera_core::context::GUARDS_LEVEL;
@@ -8,12 +8,13 @@ use tessera_core::facts::{Answer, Facts, Question};
 use tessera_core::record::{RealmV1, ResolverKind, ResolverV1};
 
 use super::*;
-use crate::policies::site::{O, answer, e, request};
+use crate::policies::site::{HOTP_CODES, answer, enrollment_policy, request};
 
-/// The first OTP of H1's seed with eight digits (RFC 4226 appendix D).
+/// The first eight-digit OTP for the seed of token `H1` (RFC 4226 appendix D).
 const LONG_OTP: &str = "84755224";
 
-/// Creates a site where hans is in an LDAP directory, uses its password as the PIN, and has tokens of these kinds.
+/// Creates a site where `hans` is an LDAP user whose directory password serves as the PIN, and who has tokens of the
+/// given types.
 fn directory(password: &str, tokens: &[&str]) -> Site {
     let mut site = site();
     site.state.delete(Key::Token("H1".into()));
@@ -30,10 +31,10 @@ fn directory(password: &str, tokens: &[&str]) -> Site {
                 drop(site.init(&Init { otplen: Some(8), ..init_request("H8", PIN, "hans", "r1") }).unwrap());
             }
             "push" => site.add_phone("r1"),
-            _ => drop(site.init(&device(kind, kind, "r1")).unwrap()),
+            _ => drop(site.init(&device_init_request(kind, kind, "r1")).unwrap()),
         }
     }
-    site.policy(p("otppin=password, challenge_response=*"));
+    site.policy(policy_with_action("otppin=password, challenge_response=*"));
     site
 }
 
@@ -85,7 +86,7 @@ fn mistyped_otps_cause_no_failed_binds() {
 }
 
 #[test]
-fn typos_that_look_like_a_new_password_never_add_up() {
+fn typos_that_look_like_a_new_password_never_cause_a_lockout() {
     let typos = ["7755224", "x755224", " 755224", "7", "75", "755", "75522x", "000000"];
     for (password, action) in [
         (PASSWORD, "otppin=password"),
@@ -95,7 +96,7 @@ fn typos_that_look_like_a_new_password_never_add_up() {
         for (first, second) in typos.into_iter().flat_map(|first| typos.map(|second| (first, second))) {
             let mut site = directory(password, &["hotp"]);
             site.attempts_until_challenged(password).unwrap();
-            site.policy(p(action)).state.questions.clear();
+            site.policy(policy_with_action(action)).state.questions.clear();
             let mut bad_passwords = 0;
             for typo in [first, second, first, first, second, second] {
                 site.assert_no_challenge(&request("hans", &[password, typo].concat()));
@@ -104,7 +105,7 @@ fn typos_that_look_like_a_new_password_never_add_up() {
                 }
                 assert!(bad_passwords <= 1, "{password} {action}: {first:?}, {second:?}");
             }
-            site.check("hans", &[password, O[0]].concat(), true);
+            site.check("hans", &[password, HOTP_CODES[0]].concat(), true);
         }
     }
 }
@@ -128,7 +129,7 @@ fn transaction_ids_do_not_hide_password_guesses_from_the_directory() {
     for (tokens, guess) in [(&["email"][..], "wrong"), (&[], "wrong"), (&[], "abc123")] {
         let mut site = directory(PASSWORD, tokens);
         site.enroll("E1", PIN, "eva", "r1");
-        site.policy(p("passthru").named("passthru")).verdict("hans", PASSWORD);
+        site.policy(policy_with_action("passthru").named("passthru")).verdict("hans", PASSWORD);
         let id = transaction(&site.verdict("eva", "pw-eva"));
         site.state.questions.clear();
         assert_eq!(
@@ -140,7 +141,7 @@ fn transaction_ids_do_not_hide_password_guesses_from_the_directory() {
 }
 
 #[test]
-fn first_login_may_have_a_digit_too_few_or_too_many() {
+fn first_login_may_have_one_missing_or_extra_digit() {
     for password in [PASSWORD, "Summer2026"] {
         for otp in ["75522", "7552244"] {
             let mut site = directory(password, &["hotp", "email"]);
@@ -154,14 +155,14 @@ fn first_login_may_have_a_digit_too_few_or_too_many() {
 }
 
 #[test]
-fn wrong_password_costs_at_most_one_bind_and_hides_whether_the_otp_is_right() {
+fn wrong_password_causes_at_most_one_bind_and_does_not_reveal_otp_validity() {
     for tokens in TOKEN_SETS {
         let mut site = directory(PASSWORD, tokens);
         site.verdict("hans", PASSWORD);
-        site.policy(p("detail_on_fail").named("details").scope("authorization"));
+        site.policy(policy_with_action("detail_on_fail").named("details").scope("authorization"));
         let expected = site.verdict("hans", "wrong");
         assert_eq!(site.failed_binds(), 1);
-        for otp in [O[0], O[0], LONG_OTP, "000000", "000000", "000000", "00000"] {
+        for otp in [HOTP_CODES[0], HOTP_CODES[0], LONG_OTP, "000000", "000000", "000000", "00000"] {
             let before = site.failures("H1");
             assert_eq!(site.verdict("hans", &format!("wrong{otp}")), expected);
             assert!(site.failed_binds() <= 1, "{tokens:?} {otp}");
@@ -181,7 +182,7 @@ fn passwords_that_end_in_digits_trigger_challenges() {
         assert_eq!(site.attempts_until_challenged(password), Some(1), "{password} is known by now");
 
         let mut site = directory(password, &["hotp"]);
-        site.check("hans", &[password, O[0]].concat(), true);
+        site.check("hans", &[password, HOTP_CODES[0]].concat(), true);
         assert_eq!((site.attempts_until_challenged(password), site.failed_binds()), (Some(1), 0));
 
         let mut site = directory(password, &["email", "push"]);
@@ -190,7 +191,7 @@ fn passwords_that_end_in_digits_trigger_challenges() {
 }
 
 #[test]
-fn hints_never_replace_the_directory() {
+fn password_hints_never_replace_the_directory_check() {
     for (new, attempts) in [("Winter", 1), ("Summer1", 1), ("Summer2026", 2), ("Summer202612", 2)] {
         let mut site = directory("Summer", &["hotp"]);
         site.enroll("E1", PIN, "eva", "r1");
@@ -216,9 +217,9 @@ fn ambiguous_input_is_tried_again_after_a_quarter_of_an_hour() {
 #[test]
 fn whole_input_is_tried_at_once_without_ldap_or_during_an_upgrade() {
     let mut file = site();
-    file.set_password("Summer202612").policy(p("otppin=password, challenge_response=*"));
+    file.set_password("Summer202612").policy(policy_with_action("otppin=password, challenge_response=*"));
     let mut upgrading = directory("Summer202612", &["hotp"]);
-    upgrading.state.set_level(GUARDS_LEVEL - 1);
+    upgrading.state.set_format_level(GUARDS_LEVEL - 1);
     for mut site in [file, upgrading] {
         assert_eq!(site.attempts_until_challenged("Summer202612"), Some(1));
     }
@@ -244,11 +245,12 @@ fn answers_to_challenges_never_reach_the_directory() {
 
 #[test]
 fn successful_logins_and_reconnects_cause_no_failed_binds() {
-    for otp in [O[0], LONG_OTP] {
+    for otp in [HOTP_CODES[0], LONG_OTP] {
         let mut site = directory(PASSWORD, &["email", "hotp", "hotp8", "spass"]);
         let input = [PASSWORD, otp].concat();
         site.check("hans", &input, true);
-        // The tokens share a seed, so the end of the long OTP would still be valid for H1.
+        // The tokens share a seed, so the last digits of the eight-digit OTP would otherwise be a valid OTP for token
+        // `H1`.
         site.state.change_usage("H1", |usage| usage.next_counter = 1);
         site.check("hans", &input, false);
         assert_eq!(site.failed_binds(), 0, "{otp}");
@@ -256,21 +258,25 @@ fn successful_logins_and_reconnects_cause_no_failed_binds() {
 }
 
 #[test]
-fn habitual_space_or_comma_costs_one_bind_in_all() {
+fn a_habitually_added_space_or_comma_costs_only_one_bind_in_total() {
     for separator in [" ", ","] {
         let mut site = directory(PASSWORD, &["hotp"]);
-        for otp in &O[..6] {
+        for otp in &HOTP_CODES[..6] {
             site.check("hans", &[PASSWORD, otp].join(separator), false);
         }
         assert_eq!(site.failed_binds(), 1, "{separator:?}");
-        site.set_password(&format!("new{separator}")).check("hans", &["new", O[0]].join(separator), true);
+        site.set_password(&format!("new{separator}")).check(
+            "hans",
+            &["new", HOTP_CODES[0]].join(separator),
+            true,
+        );
     }
 }
 
 #[test]
 fn cached_logins_and_retransmissions_add_no_binds() {
     let mut site = directory(PASSWORD, &["hotp", "email"]);
-    site.policy(p("auth_cache=1h").named("cache")).check("hans", "pw-hans755224", true);
+    site.policy(policy_with_action("auth_cache=1h").named("cache")).check("hans", "pw-hans755224", true);
     assert_eq!(site.set_password("changed").check("hans", "pw-hans755224", false).failed_binds(), 1);
     for _ in 0..3 {
         let packet = Check { idempotency_key: Some("1".to_owned()), ..request("hans", "wrong000000") };
@@ -280,7 +286,7 @@ fn cached_logins_and_retransmissions_add_no_binds() {
 }
 
 #[test]
-fn deciding_again_after_a_conflict_tries_no_other_password() {
+fn retry_after_a_conflict_does_not_try_another_password() {
     let mut site = directory(PASSWORD, &["hotp"]);
     let login = request("hans", "wrong000000");
     site.assert_no_challenge(&login);
@@ -302,10 +308,10 @@ fn deciding_again_after_a_conflict_tries_no_other_password() {
 
 #[test]
 fn autoassignment_with_a_fallback_causes_no_failed_binds() {
-    for fallback in [p("passthru"), e("autoenrollment=email")] {
+    for fallback in [policy_with_action("passthru"), enrollment_policy("autoenrollment=email")] {
         let mut site = directory(PASSWORD, &[]);
         site.enroll("U1", "", "", "r1");
-        site.policy(e("autoassignment")).policy(fallback.named("fallback"));
+        site.policy(enrollment_policy("autoassignment")).policy(fallback.named("fallback"));
         assert_eq!(site.check("hans", "pw-hans000000", false).failed_binds(), 0);
         assert_eq!(site.check("hans", "wrong755224", false).failed_binds(), 1);
         let verdict = site.verdict("hans", PASSWORD);
@@ -317,7 +323,8 @@ fn autoassignment_with_a_fallback_causes_no_failed_binds() {
 fn self_service_checks_the_password_once() {
     for tokens in [&["hotp", "email"][..], &[]] {
         let mut site = directory(PASSWORD, tokens);
-        site.policy(p("mfa_login").named("portal").scope("selfservice")).policy(e("autoenrollment=email"));
+        site.policy(policy_with_action("mfa_login").named("portal").scope("selfservice"))
+            .policy(enrollment_policy("autoenrollment=email"));
         for single_step in [true, false] {
             for otp in ["000000", "wrong755224x", "12"] {
                 assert!(site.start_sign_in(SessionKind::Userservice, "hans", otp, single_step).is_none());
@@ -330,7 +337,7 @@ fn self_service_checks_the_password_once() {
 #[test]
 fn separately_entered_passwords_are_never_ambiguous() {
     let mut site = directory("Summer202617", &["hotp", "email"]);
-    site.policy(p("otp_separator=','").named("comma"));
+    site.policy(policy_with_action("otp_separator=','").named("comma"));
     for otp in ["000000", "55224", "7755224", "x"] {
         site.check("hans", &static_challenge("Summer202617", otp), false);
     }

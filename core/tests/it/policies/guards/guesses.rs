@@ -1,16 +1,16 @@
 //! A wrong OTP counts even if the same request triggers a challenge or polls for a push.
 
 use super::*;
-use crate::policies::site::{O, answer, request};
+use crate::policies::site::{HOTP_CODES, answer, request};
 
 fn site_with(kind: &str, action: &str) -> Site {
     let mut site = site();
     if kind == "push" {
         site.add_phone("r1");
     } else {
-        site.init(&device(kind, kind, "r1")).unwrap();
+        site.init(&device_init_request(kind, kind, "r1")).unwrap();
     }
-    site.policy(p(action));
+    site.policy(policy_with_action(action));
     site
 }
 
@@ -24,7 +24,7 @@ fn wrong_otps_lock_the_token_if_the_pin_is_ignored() {
                     assert!(!site.log_in_at(entry, request("hans", "x000 000")).accepted);
                     assert_eq!(site.failures("H1"), count, "{kind} {action}");
                 }
-                assert!(!site.log_in_at(entry, request("hans", O[0])).accepted);
+                assert!(!site.log_in_at(entry, request("hans", HOTP_CODES[0])).accepted);
             }
         }
     }
@@ -36,7 +36,7 @@ fn guesses_count_against_sms_and_static_tokens_and_the_challenge_still_works() {
         let mut site = site_with(kind, "otppin=ignore_pin, challenge_response=*");
         let id = transaction(&site.verdict("hans", "Summer202612"));
         assert_eq!((site.failures("H1"), site.failures(kind)), (1, 1));
-        let otp = if kind == "sms" { site.received_code() } else { O[0].to_owned() };
+        let otp = if kind == "sms" { site.received_code() } else { HOTP_CODES[0].to_owned() };
         assert!(site.state.run(&answer("hans", &otp, &id)).unwrap().accepted);
         assert_eq!((site.failures("H1"), site.failures(kind)), (0, 0));
     }
@@ -52,8 +52,8 @@ fn guess_counts_if_the_challenge_cannot_be_sent() {
 #[test]
 fn reconnects_and_input_without_an_otp_are_not_guesses() {
     let mut site = site_with("email", "otppin=ignore_pin");
-    site.check("hans", O[0], true);
-    for input in [O[0], "", "12345", "Summer2026"] {
+    site.check("hans", HOTP_CODES[0], true);
+    for input in [HOTP_CODES[0], "", "12345", "Summer2026"] {
         site.challenge(&request("hans", input));
         assert_eq!((site.failures("H1"), site.failures("email")), (0, 0), "{input}");
     }
@@ -70,10 +70,10 @@ fn email_challenge_can_be_answered_if_the_pin_is_ignored() {
 }
 
 #[test]
-fn polling_for_a_push_does_not_hide_guesses() {
+fn guesses_are_still_counted_while_polling_for_a_push() {
     for (action, pin) in [("otppin=password", PASSWORD), ("otppin=token_pin", PIN)] {
         let mut site = site_with("push", action);
-        site.init(&device("sms", "sms", "r1")).unwrap();
+        site.init(&device_init_request("sms", "sms", "r1")).unwrap();
         let id = transaction(&site.verdict("hans", pin));
         let guess = format!("{pin}000000");
         for (input, id, count) in [

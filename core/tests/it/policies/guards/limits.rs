@@ -7,7 +7,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::IndexKey;
 
 use super::*;
-use crate::policies::site::{O, answer, pin_and_otp, request, with_option};
+use crate::policies::site::{HOTP_CODES, answer, pin_and_otp, request, with_option};
 
 impl Site {
     /// Sends thirty logins across the entry points and returns how many were challenged.
@@ -18,7 +18,7 @@ impl Site {
 }
 
 #[test]
-fn push_quota_of_ten_resets_over_time_or_by_helpdesk() {
+fn push_quota_of_ten_recovers_over_time_or_on_helpdesk_reset() {
     let mut site = site();
     site.add_phone("r1");
     site.allow(RECOMMENDED_POLICY);
@@ -33,10 +33,10 @@ fn push_quota_of_ten_resets_over_time_or_by_helpdesk() {
 }
 
 #[test]
-fn confirmed_prompts_and_answered_messages_do_not_count() {
+fn confirmed_prompts_and_answered_messages_do_not_count_toward_the_quota() {
     let mut site = site();
     site.add_phone("r1");
-    site.init(&device("sms", "S1", "r1")).unwrap();
+    site.init(&device_init_request("sms", "S1", "r1")).unwrap();
     for _ in 0..25 {
         let verdict = site.verdict("hans", PIN);
         assert_eq!(verdict.challenges().len(), 2);
@@ -70,7 +70,7 @@ fn new_tokens_do_not_reset_the_limit_on_messages() {
 fn message_quota_spans_channels_and_excludes_failed_deliveries() {
     let mut site = site();
     for (channel, blocking) in [("sms", "SMSBlockingTimeout"), ("email", "EmailBlockingTimeout")] {
-        site.init(&device(channel, channel, "r1")).unwrap();
+        site.init(&device_init_request(channel, channel, "r1")).unwrap();
         site.state.set(blocking, "0");
     }
     site.state.failing_providers.insert("A");
@@ -98,11 +98,11 @@ fn notifications_are_rate_limited() {
 #[test]
 fn challenge_flood_evicts_only_its_own_challenges() {
     let mut site = site();
-    site.policy(p("challenge_response=*"));
+    site.policy(policy_with_action("challenge_response=*"));
     let own = transaction(&site.from("198.51.100.7").verdict("hans", PIN));
     assert_eq!(site.from("203.0.113.66").flood(), 30);
     assert_eq!(site.state.index_len(&IndexKey::ChallengesOfToken("H1".into())), 10);
-    assert!(site.state.run(&answer("hans", O[0], &own)).unwrap().accepted);
+    assert!(site.state.run(&answer("hans", HOTP_CODES[0], &own)).unwrap().accepted);
 }
 
 #[test]
@@ -111,7 +111,7 @@ fn challenge_text_length_is_limited() {
         let mut site = site();
         match token {
             "push" => site.add_phone("r1"),
-            _ => drop(site.init(&device(token, "S1", "r1"))),
+            _ => drop(site.init(&device_init_request(token, "S1", "r1"))),
         }
         for name in ["data", "message"] {
             let refusal = site

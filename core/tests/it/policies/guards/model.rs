@@ -1,4 +1,5 @@
-//! A randomized model test in which hans and a thief send requests to all entry points under random configurations.
+//! A randomized model test in which the user `hans` and an attacker (the thief) send requests to all entry points under
+//! random configurations.
 //!
 //! The thief has the password and PIN, and may also own an account named hans in the realm `partners`. The model tracks
 //! only which policies name which realm, and what hans has confirmed. It checks that:
@@ -33,7 +34,7 @@ fn password_alone_never_grants_access() {
         let mut world = World::generate(seed);
         let (mut owner, mut thief) = (owner::Owner::default(), thief::Thief::default());
         for _ in 0..STEPS {
-            match world.below(20) {
+            match world.random_below(20) {
                 0 => world.change_outage(),
                 1..9 => owner.act(&mut world),
                 _ => thief.act(&mut world),

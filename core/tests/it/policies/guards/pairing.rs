@@ -8,20 +8,22 @@ use tessera_core::decide::tokens::unpair::Unpair;
 
 use super::*;
 use crate::phone::{PushPhone, QrPhone};
-use crate::policies::site::{O, answer};
-use crate::tokens::{pairing_url_of, some};
+use crate::policies::site::{HOTP_CODES, answer};
+use crate::tokens::{pairing_url_of, some_string};
 
 const PHONE: QrPhone = QrPhone([1; 32]);
 
-fn with_urls() -> Site {
+fn site_with_urls() -> Site {
     let mut site = site();
     let names = ["qrtoken_pairing", "qrtoken_challenge", "pushtoken_pairing", "pushtoken_challenge"];
-    site.policy(p(&names.map(|name| format!("{name}_callback_url=https://otp.example.com/")).join(", ")));
+    site.policy(policy_with_action(
+        &names.map(|name| format!("{name}_callback_url=https://otp.example.com/")).join(", "),
+    ));
     site
 }
 
 /// Returns `url` with the key and partition taken from `other`.
-fn with_key_of(url: &str, other: &str) -> String {
+fn url_with_key_from(url: &str, other: &str) -> String {
     let read =
         |url: &str| BASE64URL_NOPAD.decode(url.strip_prefix("lseqr://pair/").unwrap().as_bytes()).unwrap();
     format!("lseqr://pair/{}", BASE64URL_NOPAD.encode(&[&read(other)[..42], &read(url)[42..]].concat()))
@@ -40,7 +42,7 @@ impl Site {
 
     /// Gives hans the working token `Q1`, and returns its pairing URL.
     fn add_qr_phone(&mut self) -> String {
-        let url = self.pairing_url(&device("qr", "Q1", "r1"));
+        let url = self.pairing_url(&device_init_request("qr", "Q1", "r1"));
         assert!(self.try_pair("qr", &url));
         let verdict = self.verdict("hans", PIN);
         let code = PHONE.read(&verdict.challenges()[0].message, 8).2;
@@ -52,11 +54,13 @@ impl Site {
 #[test]
 fn pairing_fails_with_another_tokens_url() {
     for token_type in ["qr", "push"] {
-        let mut site = with_urls();
-        let own = site.pairing_url(&device(token_type, "T1", "r1"));
-        let other =
-            site.pairing_url(&Init { user: UserParams::login("eva"), ..device(token_type, "T2", "") });
-        assert!(!site.try_pair(token_type, &with_key_of(&own, &other)), "{token_type}");
+        let mut site = site_with_urls();
+        let own = site.pairing_url(&device_init_request(token_type, "T1", "r1"));
+        let other = site.pairing_url(&Init {
+            user: UserParams::login("eva"),
+            ..device_init_request(token_type, "T2", "")
+        });
+        assert!(!site.try_pair(token_type, &url_with_key_from(&own, &other)), "{token_type}");
         assert!(site.try_pair(token_type, &own));
     }
 }
@@ -64,12 +68,13 @@ fn pairing_fails_with_another_tokens_url() {
 #[test]
 fn pairing_url_expires_after_an_hour_or_when_replaced() {
     for token_type in ["qr", "push"] {
-        let mut site = with_urls();
-        let [replaced, late] = [(); 2].map(|()| site.pairing_url(&device(token_type, "T1", "r1")));
+        let mut site = site_with_urls();
+        let [replaced, late] =
+            [(); 2].map(|()| site.pairing_url(&device_init_request(token_type, "T1", "r1")));
         assert!(!site.try_pair(token_type, &replaced));
         site.wait(3601);
         assert!(!site.try_pair(token_type, &late));
-        let fresh = site.pairing_url(&device(token_type, "T1", "r1"));
+        let fresh = site.pairing_url(&device_init_request(token_type, "T1", "r1"));
         site.wait(3600);
         assert!(site.try_pair(token_type, &fresh));
     }
@@ -77,9 +82,9 @@ fn pairing_url_expires_after_an_hour_or_when_replaced() {
 
 #[test]
 fn unpaired_token_with_a_shared_key_requires_reenrollment() {
-    let mut site = with_urls();
+    let mut site = site_with_urls();
     site.state.set("policy_action_validation", "False");
-    site.policy(p("partition=0").named("shared").scope("enrollment"));
+    site.policy(policy_with_action("partition=0").named("shared").scope("enrollment"));
     let url = site.add_qr_phone();
     site.state.run(&Unpair { selection: Selection::serial("Q1") }).unwrap();
     assert!(!site.try_pair("qr", &url));
@@ -88,7 +93,7 @@ fn unpaired_token_with_a_shared_key_requires_reenrollment() {
 
 #[test]
 fn an_unpaired_token_is_still_a_second_factor() {
-    let mut site = with_urls();
+    let mut site = site_with_urls();
     site.state.delete(Key::Token("H1".into()));
     site.add_qr_phone();
     site.allow(RECOMMENDED_POLICY);
@@ -98,9 +103,9 @@ fn an_unpaired_token_is_still_a_second_factor() {
 
 #[test]
 fn phone_token_serials_are_unguessable() {
-    let mut site = with_urls();
+    let mut site = site_with_urls();
     for token_type in ["qr", "push"] {
-        let serial = site.init(&Init { serial: None, ..device(token_type, "", "r1") }).unwrap();
+        let serial = site.init(&Init { serial: None, ..device_init_request(token_type, "", "r1") }).unwrap();
         assert_eq!(serial.len(), "LSQR0001".len() + 20, "{serial}");
     }
 }
@@ -108,15 +113,19 @@ fn phone_token_serials_are_unguessable() {
 #[test]
 fn unpaired_tokens_are_listed_only_after_the_second_factor() {
     for action in ["mfa_login, verify", "verify"] {
-        let mut site = with_urls();
-        site.pairing_url(&device("qr", "Q1", "r1"));
+        let mut site = site_with_urls();
+        site.pairing_url(&device_init_request("qr", "Q1", "r1"));
         site.allow(action);
         let (mut session, stage) = site.start_sign_in(SessionKind::Userservice, "hans", "", false).unwrap();
         assert_eq!(site.run_action(&session, ListTokens).unwrap().len(), 1, "{action}");
         if stage == SessionStage::Password {
-            site.step(&mut session, VerifyStep::Answer(O[0].into()), None, None);
+            site.step(&mut session, VerifyStep::Answer(HOTP_CODES[0].into()), None, None);
         } else {
-            let test = VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Answer(O[0].into()), some("H1"));
+            let test = VerifyFactor::new(
+                VerifyPurpose::Test,
+                VerifyStep::Answer(HOTP_CODES[0].into()),
+                some_string("H1"),
+            );
             site.run_action(&session, test).unwrap();
         }
         assert_eq!(site.run_action(&session, ListTokens).unwrap().len(), 2, "{action}");

@@ -1,9 +1,9 @@
 //! OpenVPN's static challenge and the `otp_separator` policy.
 
 use super::*;
-use crate::policies::site::{O, answer, request};
+use crate::policies::site::{HOTP_CODES, answer, request};
 
-const COMMA: &str = "otp_separator=','";
+const COMMA_SEPARATOR_ACTION: &str = "otp_separator=','";
 
 #[test]
 fn static_challenge_works_once_at_every_entry_point() {
@@ -26,7 +26,7 @@ fn static_challenge_works_once_at_every_entry_point() {
 #[test]
 fn wrong_and_malformed_static_challenges_are_counted() {
     let mut site = site();
-    for (pin, otp) in [(PIN, ""), (PIN, "000000"), ("", O[0]), ("9999", O[0])] {
+    for (pin, otp) in [(PIN, ""), (PIN, "000000"), ("", HOTP_CODES[0]), ("9999", HOTP_CODES[0])] {
         site.check("hans", &static_challenge(pin, otp), false);
     }
     for malformed in ["SCRV1:", "SCRV1::", "SCRV1:MTIzNA==", "SCRV1:!:!", "SCRV1:MTIzNA==:NzU1MjI0:"] {
@@ -39,13 +39,17 @@ fn wrong_and_malformed_static_challenges_are_counted() {
 fn static_challenge_may_be_in_windows_1252() {
     let mut site = site();
     site.enroll("H1", "€", "hans", "");
-    site.check("hans", "SCRV1:gA==:NzU1MjI0", true).check("hans", &static_challenge("€", O[1]), true);
+    site.check("hans", "SCRV1:gA==:NzU1MjI0", true).check(
+        "hans",
+        &static_challenge("€", HOTP_CODES[1]),
+        true,
+    );
 }
 
 #[test]
 fn passthru_ignores_the_answer_only_for_users_without_a_token() {
     let mut site = site();
-    site.policy(p("passthru"));
+    site.policy(policy_with_action("passthru"));
     for answer in ["", "0", "push"] {
         site.check("eva", &static_challenge("pw-eva", answer), true);
         site.check("eva", &static_challenge("wrong", answer), false);
@@ -58,10 +62,18 @@ fn separator_needs_a_valid_policy() {
     let mut site = site();
     site.check("hans", "1234,755224", false);
     for invalid in ["otp_separator", "otp_separator=,", "otp_separator=7", "otp_separator=++"] {
-        assert!(site.set(p(invalid)).is_err(), "{invalid}");
+        assert!(site.set(policy_with_action(invalid)).is_err(), "{invalid}");
     }
-    site.policy(p("otp_separator=/")).check("hans", "1234,755224", false).check("hans", "1234/755224", true);
-    site.policy(p("!otp_separator").named("off").user("hans")).check("hans", "1234/287082", false);
+    site.policy(policy_with_action("otp_separator=/")).check("hans", "1234,755224", false).check(
+        "hans",
+        "1234/755224",
+        true,
+    );
+    site.policy(policy_with_action("!otp_separator").named("off").user("hans")).check(
+        "hans",
+        "1234/287082",
+        false,
+    );
 }
 
 #[test]
@@ -77,10 +89,13 @@ fn passwords_may_contain_the_separator() {
     for (password, is_unambiguous) in cases {
         let mut site = site();
         site.state.directory[0].password = password.to_owned();
-        site.policy(p(&format!("otppin=password, challenge_response=*, {COMMA}")));
-        site.check("hans", &format!("{password},{}", O[0]), true);
+        site.policy(policy_with_action(&format!(
+            "otppin=password, challenge_response=*, {COMMA_SEPARATOR_ACTION}"
+        )));
+        site.check("hans", &format!("{password},{}", HOTP_CODES[0]), true);
         if is_unambiguous {
-            site.check("hans", &[password, O[1]].concat(), true).challenge(&request("hans", password));
+            site.check("hans", &[password, HOTP_CODES[1]].concat(), true)
+                .challenge(&request("hans", password));
         }
     }
 }
@@ -88,9 +103,9 @@ fn passwords_may_contain_the_separator() {
 #[test]
 fn method_selects_the_token_that_sends_a_code() {
     let mut site = site();
-    site.policy(p(COMMA));
+    site.policy(policy_with_action(COMMA_SEPARATOR_ACTION));
     for kind in ["sms", "email"] {
-        site.init(&device(kind, kind, "r1")).unwrap();
+        site.init(&device_init_request(kind, kind, "r1")).unwrap();
     }
     for kind in ["sms", "email"] {
         assert_eq!(site.assert_no_challenge(&request("hans", &format!("9999,{kind}"))).failures(kind), 1);
@@ -108,14 +123,16 @@ fn push_waits_for_a_tap_but_never_drops_number_matching() {
         for input in ["1234,push".to_owned(), static_challenge(PIN, "push"), static_challenge(PIN, "")] {
             let mut site = site();
             site.add_phone("r1");
-            let verdict = site.policy(p(COMMA)).log_in_at(entry, request("hans", &input));
+            let verdict = site
+                .policy(policy_with_action(COMMA_SEPARATOR_ACTION))
+                .log_in_at(entry, request("hans", &input));
             assert_eq!((verdict.accepted, verdict.wait), (false, Some(30)), "{input}");
             let collect = answer("hans", "", &transaction(&verdict));
             assert!(!site.log_in_at(entry, collect.clone()).accepted);
             assert!(site.approve_push(verdict.challenges()));
             assert!(site.log_in_at(entry, collect).accepted);
 
-            site.policy(p("push_confirmation=presence").named("letters").user("hans"));
+            site.policy(policy_with_action("push_confirmation=presence").named("letters").user("hans"));
             let verdict = site.log_in_at(entry, request("hans", &input));
             assert_eq!((verdict.challenges().len(), verdict.wait), (1, None));
             assert!(!site.approve_push(verdict.challenges()), "a tap must not be enough");
@@ -124,9 +141,9 @@ fn push_waits_for_a_tap_but_never_drops_number_matching() {
 }
 
 #[test]
-fn dummy_password_of_sshd_costs_no_tries() {
+fn sshd_dummy_password_does_not_count_as_a_failed_attempt() {
     let mut site = site();
-    site.policy(p("otppin=password, challenge_response=*"));
+    site.policy(policy_with_action("otppin=password, challenge_response=*"));
     let dummy = "\x08\n\r\x7fINCORRECT".repeat(2);
     for entry in LOGIN_ENTRY_POINTS {
         for length in [1, 10, 13, 20] {

@@ -7,9 +7,9 @@ use tessera_core::decision::Refusal;
 use tessera_core::facts::Question;
 
 use super::*;
-use crate::policies::site::{O, answer, request};
+use crate::policies::site::{HOTP_CODES, answer, request};
 
-/// Actions that accept a password alone or issue a token, with their scopes.
+/// Policy actions that allow a login with only a password or that issue a token, each paired with its scope.
 const WAIVERS: [(&str, &str); 4] = [
     ("passthru", "authentication"),
     ("passOnNoToken", "authentication"),
@@ -19,28 +19,28 @@ const WAIVERS: [(&str, &str); 4] = [
 
 impl Site {
     /// Returns true if the check is accepted, or yields a seed or a challenge for a new token.
-    fn is_waived(&mut self, check: Check) -> bool {
+    fn is_otp_waived(&mut self, check: Check) -> bool {
         let verdict = self.log_in_at(EntryPoint::Validate, check);
         verdict.accepted || verdict.challenge.is_some()
     }
 
-    /// Adds hans, with the same id, to a second resolver.
-    pub(super) fn mirror_hans(&mut self) {
+    /// Adds the user `hans` to a second resolver, with the same user ID.
+    pub(super) fn add_hans_to_second_resolver(&mut self) {
         self.add_user("mirror", "hans", &[("mobile", "+49 170 111")]);
     }
 }
 
 #[test]
-fn another_realm_waives_the_token_only_if_the_policy_names_it() {
+fn login_via_another_realm_skips_the_token_only_if_the_policy_names_that_realm() {
     for (action, scope) in WAIVERS {
         for resolver in ["res1", "mirror"] {
             for (realm, is_waived) in [("*", false), ("wifi", true)] {
                 let mut site = site();
-                site.mirror_hans();
+                site.add_hans_to_second_resolver();
                 site.state.add_realm("wifi", &[resolver]);
-                site.policy(p(action).scope(scope).realm(realm));
+                site.policy(policy_with_action(action).scope(scope).realm(realm));
                 assert_eq!(
-                    site.is_waived(request("hans@wifi", PASSWORD)),
+                    site.is_otp_waived(request("hans@wifi", PASSWORD)),
                     is_waived,
                     "{action} {resolver} {realm}"
                 );
@@ -50,25 +50,28 @@ fn another_realm_waives_the_token_only_if_the_policy_names_it() {
 }
 
 #[test]
-fn another_realm_neither_autoassigns_nor_forwards() {
+fn login_in_another_realm_is_neither_autoassigned_nor_forwarded() {
     let mut site = site();
     site.state.add_realm("wifi", &["res1"]);
     site.enroll("STOCK", "", "", "wifi");
     site.state.change_token("STOCK", |token| token.realms = vec!["wifi".into()]);
-    site.policy(p("autoassignment").scope("enrollment"));
-    site.policy(p("forward_server=https://old.example.org/validate/check, forward_on_no_token").named("old"));
-    site.check("hans@wifi", &format!("{PASSWORD}{}", O[0]), false);
+    site.policy(policy_with_action("autoassignment").scope("enrollment"));
+    site.policy(
+        policy_with_action("forward_server=https://old.example.org/validate/check, forward_on_no_token")
+            .named("old"),
+    );
+    site.check("hans@wifi", &format!("{PASSWORD}{}", HOTP_CODES[0]), false);
     assert!(!site.state.questions.iter().any(|question| matches!(question, Question::ForwardLogin { .. })));
-    site.check("eva@wifi", &format!("pw-eva{}", O[0]), true);
+    site.check("eva@wifi", &format!("pw-eva{}", HOTP_CODES[0]), true);
 }
 
 #[test]
 fn outage_blocks_only_affected_users() {
     let mut site = site();
-    site.mirror_hans();
+    site.add_hans_to_second_resolver();
     site.add_user("mirror", "otto", &[]);
     site.state.add_realm("wifi", &["mirror"]);
-    site.policy(p("passthru")).state.unavailable.insert(TestState::spec("res1"));
+    site.policy(policy_with_action("passthru")).state.unavailable_resolvers.insert(TestState::spec("res1"));
     site.check("hans@wifi", PASSWORD, false).check("otto@wifi", "pw-otto", true);
 }
 
@@ -76,7 +79,7 @@ fn outage_blocks_only_affected_users() {
 fn same_short_id_with_another_login_is_a_different_user() {
     let mut site = site();
     site.state.add_user("res2", "otto", "id-hans");
-    site.policy(p("passthru")).check("otto@r2", "otto-password", true);
+    site.policy(policy_with_action("passthru")).check("otto@r2", "otto-password", true);
 }
 
 #[test]
@@ -84,7 +87,7 @@ fn same_guid_with_another_login_is_the_same_user() {
     let (mut site, guid) = (site(), "0f8fad5b-d9cb-469f-a165-70867728950e");
     site.state.add_user("res1", "anna", guid);
     site.state.add_user("res2", "a.schmidt", guid);
-    site.policy(p("passthru")).check("a.schmidt@r2", "a.schmidt-password", true);
+    site.policy(policy_with_action("passthru")).check("a.schmidt@r2", "a.schmidt-password", true);
     site.enroll("A1", PIN, "anna", "r1");
     site.check("a.schmidt@r2", "a.schmidt-password", false);
 }
@@ -97,12 +100,12 @@ fn resolver_parameter_cannot_hide_a_token() {
             site.state.add_user("res2", "hans", id);
             site.state.directory.last_mut().unwrap().password = PASSWORD.to_owned();
             site.state.add_realm("r1", &["res2", "res1"]);
-            site.policy(p(action).scope(scope).realm("r1"));
+            site.policy(policy_with_action(action).scope(scope).realm("r1"));
             let mut check = request("hans", PASSWORD);
             check.user.res_conf = Some("res2".to_owned());
-            assert!(!site.is_waived(check.clone()), "{action} {id}");
-            site.state.unavailable.insert(TestState::spec("res1"));
-            assert!(!site.is_waived(check), "{action} {id}, in an outage");
+            assert!(!site.is_otp_waived(check.clone()), "{action} {id}");
+            site.state.unavailable_resolvers.insert(TestState::spec("res1"));
+            assert!(!site.is_otp_waived(check), "{action} {id}, in an outage");
         }
     }
 }
@@ -113,14 +116,14 @@ fn resolver_parameter_cannot_hide_a_user() {
     site.state.set("PassOnUserNotFound", "True");
     let mut check = request("hans@r12", "anything");
     check.user.res_conf = Some("res2".to_owned());
-    assert!(!site.is_waived(check));
+    assert!(!site.is_otp_waived(check));
     site.check("nobody", "anything", true);
 }
 
 #[test]
 fn autoenrollment_cannot_finish_once_a_token_exists_in_another_realm() {
     let mut site = site();
-    site.policy(p("autoenrollment=totp").scope("enrollment"));
+    site.policy(policy_with_action("autoenrollment=totp").scope("enrollment"));
     let started = site.verdict("eva@r12", "pw-eva");
     site.enroll("E1", PIN, "eva", "r1");
     let code = site.code(started.challenges()[0].enrollment_url().unwrap());
@@ -133,11 +136,11 @@ fn portal_login_in_another_realm_still_requires_the_token() {
         [("*", SessionKind::Portal), ("r12", SessionKind::Portal), ("*", SessionKind::Userservice)]
     {
         let mut site = site();
-        site.policy(p(RECOMMENDED_POLICY).scope("selfservice").realm(realm));
+        site.policy(policy_with_action(RECOMMENDED_POLICY).scope("selfservice").realm(realm));
         let (mut session, stage) = site.start_sign_in(kind, "hans@r12", "", false).unwrap();
         assert_eq!(stage, SessionStage::Password);
         assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::NoSession));
-        assert!(site.step(&mut session, VerifyStep::Answer(O[0].into()), None, None).accepted);
+        assert!(site.step(&mut session, VerifyStep::Answer(HOTP_CODES[0].into()), None, None).accepted);
         assert!(site.run_action(&session, ShowAccount).unwrap().tokens.is_empty(), "H1 is not managed here");
         site.begin(&session, "totp", None).unwrap();
     }
@@ -147,7 +150,7 @@ fn portal_login_in_another_realm_still_requires_the_token() {
 fn token_from_another_realm_needs_mfa_pass_on_no_token() {
     let mut site = site();
     site.allow("mfa_login, enrollTOTP");
-    assert!(site.start_sign_in(SessionKind::Portal, "hans@r12", O[0], false).is_none());
+    assert!(site.start_sign_in(SessionKind::Portal, "hans@r12", HOTP_CODES[0], false).is_none());
 }
 
 #[test]
@@ -156,7 +159,7 @@ fn changes_in_another_realm_need_the_token_even_without_mfa_login() {
     site.allow("enrollTOTP");
     let (mut session, _) = site.start_sign_in(SessionKind::Portal, "hans@r12", "", false).unwrap();
     assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::StaleFactor));
-    assert!(site.step(&mut session, VerifyStep::Answer(O[0].into()), Some("H1"), None).accepted);
+    assert!(site.step(&mut session, VerifyStep::Answer(HOTP_CODES[0].into()), Some("H1"), None).accepted);
     site.begin(&session, "totp", None).unwrap();
 }
 
@@ -166,7 +169,7 @@ fn login_fallbacks_do_not_apply_to_self_service() {
         let mut site = site();
         site.state.delete(Key::Token("H1".into()));
         site.state.set("PassOnUserNoToken", if action == "otppin=0" { "True" } else { "False" });
-        site.policy(p(action)).allow("mfa_login, enrollTOTP");
+        site.policy(policy_with_action(action)).allow("mfa_login, enrollTOTP");
         site.check("hans", PASSWORD, true);
         for (kind, otp, single_step) in [
             (SessionKind::Userservice, "", true),
@@ -182,7 +185,7 @@ fn login_fallbacks_do_not_apply_to_self_service() {
 }
 
 #[test]
-fn userservice_needs_a_second_factor_for_changes_unless_that_is_turned_off() {
+fn userservice_changes_need_a_second_factor_unless_waived() {
     for (setting, action, is_guarded) in
         [("True", "", true), ("True", ", fresh_factor=0", false), ("False", "", false)]
     {

@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn privacyidea_pairing_can_be_repeated_with_the_same_key_only() {
     let mut state = privacyidea_state();
-    login_policy(&mut state, "mode", "push_confirmation=plain");
+    set_login_policy(&mut state, "mode", "push_confirmation=plain");
     let request = phone_enrollment(&pairing_url(&mut state, "push"));
     let wrong_credential = EnrollPhone { credential: "00".into(), ..request.clone() };
     assert!(state.run(&wrong_credential).is_err());

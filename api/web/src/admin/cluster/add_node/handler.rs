@@ -39,7 +39,7 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
         return host_form(&call, &ctx, Some(problem));
     }
     let invitation = match call
-        .run_as(
+        .run_as_action(
             "cluster/token",
             InviteNode { replaces: call.params.number("replaces")?, lifetime_seconds: None },
         )
@@ -53,11 +53,12 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
     let members = call.shared.node.store().status().members;
     // Peers report their own addresses, which end up in a shell command, so validate them too.
     let peers = members.into_values().map(|member| member.raft_addr).filter(|peer| is_valid_host(peer));
-    let advertised_port = config.cluster.advertise.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+    let advertised_port =
+        config.cluster.advertised_address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
     let new = NewNode {
         node: invitation.node,
         token: invitation.token.expose(),
-        until: ctx.timestamp(&call, invitation.expires_at),
+        expires_at: ctx.timestamp(&call, invitation.expires_at),
         host: &host,
         cluster: &config.cluster.id,
         peers: &peers.collect::<Vec<_>>(),
@@ -86,13 +87,14 @@ fn join_status(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node
     match (joining, cluster_view.record.nodes.get(&node)) {
         (Some(joining), _) => JoinStatus::Joining(joining),
         (None, Some(NodeEntry::Member(_))) => {
-            JoinStatus::Joined(cluster_view.members.tolerates.unwrap_or_default())
+            JoinStatus::Joined(cluster_view.members.failure_tolerance.unwrap_or_default())
         }
         (None, _) => JoinStatus::Aborted,
     }
 }
 
-/// Returns true if `text` is a hostname or IP address with an optional port, and so safe in a shell command.
+/// Returns true if `text` is a hostname or IP address with an optional port. Such a value is safe to use in a shell
+/// command.
 fn is_valid_host(text: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']');
     (1..=MAX_HOST_LEN).contains(&text.len()) && !text.starts_with('-') && text.chars().all(is_allowed)
@@ -133,7 +135,7 @@ mod tests {
         let new = NewNode {
             node: 4,
             token: "4-abc",
-            until,
+            expires_at: until,
             host: "otp4.example.com",
             cluster: "7c9e6679-7425-40de-944b-e07fc1f90ae7",
             peers: &peers,
@@ -144,11 +146,11 @@ mod tests {
         let read = |new: &NewNode<'_>| NodeConfig::parse(&new.configuration(), Path::new("/"), []).unwrap();
         let config = read(&new);
         assert_eq!((config.node.id, config.cluster.join.as_slice()), (4, peers.as_slice()));
-        assert_eq!(config.cluster.advertise, "otp4.example.com:7580");
+        assert_eq!(config.cluster.advertised_address, "otp4.example.com:7580");
         assert_eq!(config.http.url, "https://otp4.example.com:8080");
         let plain = read(&NewNode { host: "2001:db8::4", is_https: false, has_secure_cookies: false, ..new });
         assert_eq!(
-            (plain.cluster.advertise.as_str(), plain.session.cookie_secure),
+            (plain.cluster.advertised_address.as_str(), plain.session.cookie_secure),
             ("[2001:db8::4]:7580", false)
         );
         assert!(plain.http.tls.is_none());

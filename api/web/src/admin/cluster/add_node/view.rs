@@ -6,7 +6,7 @@ use tessera_api_http::say;
 
 use crate::admin::cluster::nodes::view::{JoiningNode, Stage};
 use crate::admin::cluster::page::PAGE;
-use crate::components::{Form, Note, Timestamp, Tone, button, field, hidden};
+use crate::components::{Form, Note, Timestamp, Tone, button, field, hidden_input};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HostForm<'a> {
@@ -35,7 +35,7 @@ impl HostForm<'_> {
                 aria-describedby="host-help";
         };
         let form = html! {
-            @if let Some(old) = self.replaces { (hidden("replaces", &old.to_string())) }
+            @if let Some(old) = self.replaces { (hidden_input("replaces", &old.to_string())) }
             (field("host", label, help, self.problem, &input))
             div.buttons {
                 button.button.main { (language.say("Show commands", "Befehle anzeigen")) }
@@ -71,7 +71,7 @@ pub(crate) struct NewNode<'a> {
     pub(crate) node: u64,
     /// The join token, shown only once.
     pub(crate) token: &'a str,
-    pub(crate) until: Timestamp,
+    pub(crate) expires_at: Timestamp,
     pub(crate) host: &'a str,
     pub(crate) cluster: &'a str,
     /// Cluster addresses of the current members.
@@ -138,7 +138,7 @@ impl NewNode<'_> {
 
     pub(crate) fn render(&self, language: Language, csrf: &str) -> Markup {
         let joining =
-            JoiningNode { node: self.node, stage: Stage::Invited(self.until.clone()), may_change: true };
+            JoiningNode { node: self.node, stage: Stage::Invited(self.expires_at.clone()), may_change: true };
         let files = match self.is_https {
             true => language.say(
                 "Use the same cluster.key and ca.pem as on the other nodes. https.pem and https-key.pem are the new \
@@ -213,7 +213,7 @@ impl Progress {
         }
     }
 
-    /// Renders the fragment that a script polls until the join ends.
+    /// Renders the HTML fragment that the page's script polls until the join attempt ends.
     fn fragment(&self, language: Language, csrf: &str) -> Markup {
         let node = self.node;
         let back = || html! { (button("main", PAGE, None, language.say("Back to cluster", "Zum Cluster"))) };

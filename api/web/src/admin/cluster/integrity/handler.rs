@@ -15,7 +15,7 @@ use crate::admin::context::AdminContext;
 const BATCH_SIZE: usize = 20_000;
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(4);
 
-pub(crate) async fn collect(
+pub(crate) async fn load_integrity_panel(
     call: &Call,
     ctx: &AdminContext,
     cluster_view: &ClusterView,
@@ -23,11 +23,11 @@ pub(crate) async fn collect(
     let state = call.shared.node.store().view();
     Ok(IntegrityPanel {
         consistency: consistency(call, cluster_view),
-        backup: call.shared.node.last_backup().await.map(|at| ctx.timestamp(call, at)),
+        last_backup: call.shared.node.last_backup().await.map(|at| ctx.timestamp(call, at)),
         key: current_key(&*state).map(|(key, _)| key.0),
         audit_log: match call.params.number("check")? {
             Some(from) => verify_audit_log(call, from).await?,
-            None => AuditIntegrity::Complete(call.shared.node.store().history().status().contiguous),
+            None => AuditIntegrity::Complete(call.shared.node.store().history().status().contiguous_up_to),
         },
     })
 }
@@ -38,7 +38,7 @@ fn consistency(call: &Call, cluster_view: &ClusterView) -> StateComparison {
         StateComparison::Diverged
     } else if members().count() < 2 {
         StateComparison::SingleNode
-    } else if cluster_view.local.checkpoint.is_none() {
+    } else if cluster_view.local_status.checkpoint.is_none() {
         StateComparison::Unknown
     } else {
         StateComparison::Consistent(call.shared.node.config().cluster.checkpoint_interval)

@@ -24,7 +24,7 @@ pub(crate) enum StateComparison {
 pub(crate) enum AuditIntegrity {
     /// The log has no gaps up to this entry number.
     Complete(u64),
-    /// All entries up to `row` were just verified.
+    /// All entries up to `row` have just been verified.
     Checked { row: u64, is_newest: bool },
     /// The entry with this number is missing or was modified.
     Broken(u64),
@@ -34,7 +34,7 @@ pub(crate) enum AuditIntegrity {
 pub(crate) struct IntegrityPanel {
     pub(crate) consistency: StateComparison,
     /// Time of the last backup recorded in the audit log.
-    pub(crate) backup: Option<Timestamp>,
+    pub(crate) last_backup: Option<Timestamp>,
     pub(crate) key: Option<u32>,
     pub(crate) audit_log: AuditIntegrity,
 }
@@ -48,15 +48,15 @@ impl IntegrityPanel {
                     dt { (language.say("Data consistent", "Daten konsistent")) }
                     dd {
                         (self.consistency.render(language))
-                        @if permissions.compare && self.consistency != StateComparison::SingleNode {
+                        @if permissions.compare_state && self.consistency != StateComparison::SingleNode {
                             (Form { action: "/manage/cluster/compare", csrf }
                                 .wrap("act", &html! { button.plain { (language.say("Compare now", "Jetzt vergleichen")) } }))
                         }
                     }
                     dt { (language.say("Last backup", "Letzte Sicherung")) }
                     dd {
-                        @match &self.backup {
-                            Some(when) => (when.long(language)),
+                        @match &self.last_backup {
+                            Some(when) => (when.render_long(language)),
                             None => (StatusStyle::Warn.badge(&language.say("none recorded", "keine bekannt"))),
                         }
                     }

@@ -58,15 +58,15 @@ fn rows(status: &KeyStatus) -> Vec<Row> {
         || status.nodes.iter().flat_map(|(node, keys)| keys.iter().flatten().map(move |key| (*node, key)));
     let usage = &status.usage;
     let mut keys: BTreeSet<KeyId> = held().map(|(_, (key, _))| *key).collect();
-    keys.extend(usage.sealed.keys().chain(usage.pins.keys()).chain(&status.current));
+    keys.extend(usage.sealed.keys().chain(usage.pin_counts_by_key.keys()).chain(&status.current));
     let row = |key: KeyId| Row {
         key: key.0,
         check: held()
             .find(|(_, (held, _))| *held == key)
             .map(|(_, (_, check))| check.clone())
             .unwrap_or_default(),
-        secrets: usage.sealed.get(&key).copied().unwrap_or_default(),
-        pins: usage.pins.get(&key).copied().unwrap_or_default(),
+        secret_count: usage.sealed.get(&key).copied().unwrap_or_default(),
+        pin_count: usage.pin_counts_by_key.get(&key).copied().unwrap_or_default(),
         node_ids: held().filter(|(_, (held, _))| *held == key).map(|(node, _)| node).collect(),
     };
     keys.into_iter().map(row).collect()
@@ -92,7 +92,7 @@ fn next_step(status: &KeyStatus) -> RotationStep {
         let unreachable: Vec<u64> = nodes.filter(|(_, keys)| keys.is_none()).map(|(node, _)| *node).collect();
         return match missing.is_empty() && unreachable.is_empty() {
             true => RotationStep::Switch(newest.0),
-            false => RotationStep::Copy { key: newest.0, missing, unreachable },
+            false => RotationStep::Copy { key: newest.0, nodes_missing_key: missing, unreachable },
         };
     }
     let required: BTreeSet<KeyId> = status.usage.required_keys().collect();
@@ -126,7 +126,7 @@ mod tests {
         let (old, both): (&[_], &[_]) = (&[(1, "a")], &[(1, "a"), (2, "b")]);
         let copy = |missing: &[u64], unreachable: &[u64]| RotationStep::Copy {
             key: 2,
-            missing: missing.to_vec(),
+            nodes_missing_key: missing.to_vec(),
             unreachable: unreachable.to_vec(),
         };
         assert_eq!(step(1, &[(1, 5)], &[Some(old), Some(old)]), RotationStep::Add);

@@ -6,7 +6,7 @@ use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
 
 use crate::admin::cluster::page::PAGE;
-use crate::components::{Form, Note, Tone, hidden};
+use crate::components::{Form, Note, Tone, hidden_input};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RotationStep {
@@ -16,7 +16,7 @@ pub(crate) enum RotationStep {
     Copy {
         key: u32,
         /// Nodes that lack the key or have a different key with the same ID.
-        missing: Vec<u64>,
+        nodes_missing_key: Vec<u64>,
         unreachable: Vec<u64>,
     },
     /// Activate the newest key, which all nodes have.
@@ -32,8 +32,8 @@ pub(crate) struct Row {
     pub(crate) key: u32,
     /// Check value that distinguishes different keys with the same ID.
     pub(crate) check: String,
-    pub(crate) secrets: u64,
-    pub(crate) pins: u64,
+    pub(crate) secret_count: u64,
+    pub(crate) pin_count: u64,
     pub(crate) node_ids: Vec<u64>,
 }
 
@@ -81,7 +81,7 @@ impl ClusterKeysPage<'_> {
         };
         let buttons = match &self.next {
             RotationStep::Switch(key) => Some(Form { action: "/manage/cluster/keys/rotate", csrf: self.csrf }.wrap("", &html! {
-                (hidden("key", &key.to_string()))
+                (hidden_input("key", &key.to_string()))
                 button.button.main { (say!(language, "Activate key {key}", "Schlüssel {key} aktivieren")) }
             })),
             RotationStep::Add | RotationStep::Copy { .. } | RotationStep::Wait(_) | RotationStep::Remove(_) => command.map(|command| html! { pre.command tabindex="0" { code { (command) } } }),
@@ -102,7 +102,7 @@ impl ClusterKeysPage<'_> {
                      jeden Knoten. Die Knoten laden sie automatisch, und diese Seite zeigt den nächsten Schritt.",
                 ).to_owned(),
             ),
-            RotationStep::Copy { key, missing, unreachable } => {
+            RotationStep::Copy { key, nodes_missing_key: missing, unreachable } => {
                 let missing_note = match missing.is_empty() {
                     true => String::new(),
                     false => say!(language, "Copy cluster.key to {0}. ", "Kopieren Sie cluster.key auf {0}. ", node_list(language, missing)),
@@ -168,8 +168,8 @@ impl ClusterKeysPage<'_> {
                             }
                             td { @if row.node_ids.is_empty() { "–" } @else { (node_list(language, &row.node_ids)) } }
                             td.soft { code { (row.check) } }
-                            td.end { (language.number(row.secrets)) }
-                            td.end { (language.number(row.pins)) }
+                            td.end { (language.number(row.secret_count)) }
+                            td.end { (language.number(row.pin_count)) }
                         }
                     }
                 }

@@ -20,7 +20,7 @@ const SYNC_LAG_THRESHOLD: u64 = 100;
 
 pub(crate) struct ClusterView {
     pub(crate) members: Members,
-    pub(crate) local: LocalStatus,
+    pub(crate) local_status: LocalStatus,
     pub(crate) record: Arc<NodesV1>,
 }
 
@@ -34,7 +34,7 @@ impl ClusterView {
     /// Queries all members. Takes a second if one is unreachable.
     pub(crate) async fn fetch(node: &Node) -> Self {
         let members = node.members().await;
-        Self { members, local: node.store().status(), record: nodes(&*node.store().view()) }
+        Self { members, local_status: node.store().status(), record: nodes(&*node.store().view()) }
     }
 
     fn unreachable_voters(&self) -> Vec<u64> {
@@ -44,13 +44,17 @@ impl ClusterView {
 
     pub(crate) fn quorum_status(&self) -> QuorumStatus {
         let voters = self.members.nodes.iter().filter(|(node, _)| node.voter).count();
-        QuorumStatus { voters, unreachable: self.unreachable_voters(), tolerates: self.members.tolerates }
+        QuorumStatus {
+            voters,
+            unreachable: self.unreachable_voters(),
+            tolerated_failures: self.members.failure_tolerance,
+        }
     }
 
     pub(crate) fn warnings(&self, rights: Rights) -> Vec<Warning> {
         let mut warnings = Vec::new();
-        if self.members.tolerates.is_some() {
-            if self.local.leader.is_none() || !self.local.quorum {
+        if self.members.failure_tolerance.is_some() {
+            if self.local_status.leader.is_none() || !self.local_status.has_quorum {
                 warnings.push(Warning::NoLeader);
             }
             // Without a quorum, the page's summary already lists the unreachable nodes.
@@ -68,7 +72,7 @@ impl ClusterView {
             let node = status.id;
             warnings.extend(tessera_node::health_warnings(status).into_iter().map(|cause| match cause {
                 HealthWarning::Disk(free) => Warning::Disk { node, free },
-                HealthWarning::Clock(behind_ms) => Warning::Clock {
+                HealthWarning::ClockOffset(behind_ms) => Warning::Clock {
                     node,
                     seconds: behind_ms.unsigned_abs() / 1000,
                     is_behind: behind_ms > 0,
@@ -90,7 +94,7 @@ impl ClusterView {
             name: self.members.name(node.id).to_owned(),
             address: node.api_url.split_once("://").map_or(&*node.api_url, |(_, rest)| rest).to_owned(),
             zone: node.zone.clone(),
-            is_local: node.id == self.local.node_id,
+            is_local: node.id == self.local_status.node_id,
             role: node_role(node, condition),
             state: state(node),
             lag: node.lag,
@@ -104,7 +108,7 @@ impl ClusterView {
         let is_staying = !matches!(condition, MembershipState::Leaving(_));
         let is_leader = node.role == Some(Role::Leader);
         Menu {
-            make_leader: rights.members && is_staying && node.voter && node.is_live() && !is_leader,
+            can_make_leader: rights.members && is_staying && node.voter && node.is_live() && !is_leader,
             snapshot: rights.maintenance && node.reachable,
             removal: (rights.members && is_staying).then(|| self.removal_status(node.id)),
         }
@@ -153,7 +157,8 @@ impl ClusterView {
     pub(crate) fn fallback_url(&self, node: u64) -> Option<String> {
         let others = self.members.nodes.iter().map(|(status, _)| status);
         let mut others = others.filter(|other| other.id != node && other.reachable);
-        (node == self.local.node_id).then(|| others.next().map(|other| format!("{}{PAGE}", other.api_url)))?
+        (node == self.local_status.node_id)
+            .then(|| others.next().map(|other| format!("{}{PAGE}", other.api_url)))?
     }
 }
 

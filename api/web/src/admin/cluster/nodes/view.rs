@@ -6,7 +6,7 @@ use tessera_api_http::say;
 use tessera_api_ops::cluster::node_list;
 
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Timestamp, hidden};
+use crate::components::{Form, Icon, Timestamp, hidden_input};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NodeRole {
@@ -35,7 +35,7 @@ pub(crate) enum Removal {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Menu {
-    pub(crate) make_leader: bool,
+    pub(crate) can_make_leader: bool,
     pub(crate) snapshot: bool,
     pub(crate) removal: Option<Removal>,
 }
@@ -123,10 +123,10 @@ impl Node {
     }
 
     fn action_menu(&self, language: Language, csrf: &str) -> Markup {
-        let Menu { make_leader, snapshot, removal } = &self.menu;
+        let Menu { can_make_leader: make_leader, snapshot, removal } = &self.menu;
         let id = self.id.to_string();
         let action_button = |address: &str, text: &str| {
-            let fields = html! { (hidden("node", &id)) button.button.bare { (text) } };
+            let fields = html! { (hidden_input("node", &id)) button.button.bare { (text) } };
             Form { action: address, csrf }.wrap("", &fields)
         };
         html! {
@@ -201,7 +201,7 @@ impl JoiningNode {
             ),
             Stage::Invited(until) => (
                 say!(language, "Waiting for node {node}", "Warten auf Knoten {node}"),
-                html! { (language.say("Its join token is valid until ", "Sein Token gilt bis ")) (until.long(language)) "." },
+                html! { (language.say("Its join token is valid until ", "Sein Token gilt bis ")) (until.render_long(language)) "." },
             ),
             Stage::Expected => (
                 say!(language, "Waiting for node {node}", "Warten auf Knoten {node}"),
@@ -218,7 +218,7 @@ impl JoiningNode {
                     Stage::Invited(_) | Stage::Expected => {
                         @if self.may_change {
                             (Form { action: "/manage/cluster/remove", csrf }.wrap("buttons", &html! {
-                                (hidden("node", &node.to_string()))
+                                (hidden_input("node", &node.to_string()))
                                 button.button { (language.say("Cancel join", "Beitritt abbrechen")) }
                             }))
                         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::{Failure, message};
-use tessera_api_http::params::invalid;
+use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
 use tessera_core::decision::Refusal;
@@ -21,7 +21,7 @@ use crate::layout::Section;
 
 pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Policies).await?;
-    ctx.require(policies::handler::WRITE)?;
+    ctx.require_permission(policies::handler::WRITE)?;
     let found = PolicySearch::run(&call, &ctx).await?;
     let action = call.params.text("action");
     let outcome = match action {
@@ -31,7 +31,7 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
             match write(&call, text).await {
                 Ok(count) => {
                     return Ok(Flash { action: "import", subject: "", count }
-                        .redirect_to(&call, policies::view::ADDRESS));
+                        .redirect_to(&call, policies::view::POLICIES_PATH));
                 }
                 Err(failure) => Err(failure),
             }
@@ -46,8 +46,9 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
         Err(other) => return Err(other),
     };
     let content = Import { preview: preview.as_ref(), problem: problem.as_deref(), csrf: &ctx.csrf };
-    let content =
-        found.index(policies::view::ADDRESS, "").render_sidebar(ctx.language, &content.render(ctx.language));
+    let content = found
+        .index(policies::view::POLICIES_PATH, "")
+        .render_sidebar(ctx.language, &content.render(ctx.language));
     Ok(page_with_flash(
         &call,
         &ctx,
@@ -59,8 +60,8 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
 
 fn file(call: &Call) -> Result<String, Refusal> {
     let bytes = call.params.file("file").filter(|bytes| !bytes.is_empty());
-    let bytes = bytes.ok_or_else(|| invalid("file", "choose a policy file"))?;
-    decode_text(bytes.to_vec(), "").map_err(|problem| invalid("file", &problem.to_string()))
+    let bytes = bytes.ok_or_else(|| invalid_param("file", "choose a policy file"))?;
+    decode_text(bytes.to_vec(), "").map_err(|problem| invalid_param("file", &problem.to_string()))
 }
 
 async fn preview(
@@ -69,7 +70,7 @@ async fn preview(
     file: Result<String, Refusal>,
 ) -> Result<Preview, Failure> {
     let imported =
-        call.run_as("system/importPolicy", ImportPolicy { file: Some(file?), dry_run: true }).await?;
+        call.run_as_action("system/importPolicy", ImportPolicy { file: Some(file?), dry_run: true }).await?;
     let ImportedPolicies { created, changed, unchanged, stored, writers } = imported;
     let policies: Vec<Policy> = import_export::import(&stored)
         .map_err(|problem| Refusal::Other(problem.to_string()))?
@@ -94,10 +95,11 @@ async fn preview(
 /// Imports the file and returns the number of changed policies. Fails if it would lock everyone out of policy editing.
 async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true };
-    let preview = call.run_as("system/importPolicy", request.clone()).await?;
+    let preview = call.run_as_action("system/importPolicy", request.clone()).await?;
     if preview.writers.is_some_and(|writers| writers.is_empty()) {
         return Err(Refusal::Other("no administrator would be able to change policies".to_owned()).into());
     }
-    let imported = call.run_as("system/importPolicy", ImportPolicy { dry_run: false, ..request }).await?;
+    let imported =
+        call.run_as_action("system/importPolicy", ImportPolicy { dry_run: false, ..request }).await?;
     Ok(imported.created.len() + imported.changed.len())
 }

@@ -7,8 +7,8 @@ use tessera_core::decide::system::policy::PolicyWriters;
 
 use crate::admin::policies::dry_run::policy_editors_note;
 use crate::admin::policies::model::Policy;
-use crate::admin::policies::view::{ADDRESS, IMPORT};
-use crate::components::{Form, button, hidden};
+use crate::admin::policies::view::{IMPORT_PATH, POLICIES_PATH};
+use crate::components::{Form, button, hidden_input};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Change {
@@ -51,13 +51,13 @@ impl Import<'_> {
             p { (language.say("Choose a policy file exported from LinOTP or Tessera. You can review the changes before importing.",
                 "Wählen Sie eine aus LinOTP oder Tessera exportierte Datei. Sie können die Änderungen vor dem \
                  Import prüfen.")) }
-            form.question method="post" action=(IMPORT) enctype="multipart/form-data" {
-                (hidden("csrf_token", self.csrf))
+            form.question method="post" action=(IMPORT_PATH) enctype="multipart/form-data" {
+                (hidden_input("csrf_token", self.csrf))
                 input.input type="file" name="file" required aria-label=(language.say("File", "Datei"));
                 div.buttons {
                     button.button.main name="action" value="preview" { (language.say("Preview changes",
                         "Vorschau anzeigen")) }
-                    (button("", ADDRESS, None, language.say("Cancel", "Abbrechen")))
+                    (button("", POLICIES_PATH, None, language.say("Cancel", "Abbrechen")))
                 }
             }
         }
@@ -66,9 +66,9 @@ impl Import<'_> {
     fn preview(&self, language: Language, preview: &Preview) -> Markup {
         let Preview { created, changed, unchanged, writers, file } = preview;
         let count = created.len() + changed.len();
-        let form = Form { action: IMPORT, csrf: self.csrf };
+        let form = Form { action: IMPORT_PATH, csrf: self.csrf };
         let send = html! {
-            (hidden("text", file))
+            (hidden_input("text", file))
             button.button.main name="action" value="import" {
                 @if count == 1 { (language.say("Import 1 policy", "1 Richtlinie importieren")) }
                 @else { (say!(language, "Import {count} policies", "{count} Richtlinien importieren")) }
@@ -79,10 +79,10 @@ impl Import<'_> {
                 "{0} neu · {1} geändert · {unchanged} unverändert", created.len(), changed.len())) }
             (list(language, language.say("New", "Neu"), created))
             (list(language, language.say("Changed", "Geändert"), changed))
-            @if let Some(writers) = writers.as_ref().filter(|writers| !writers.caller) { (policy_editors_note(language, writers)) }
+            @if let Some(writers) = writers.as_ref().filter(|writers| !writers.includes_caller) { (policy_editors_note(language, writers)) }
             div.buttons {
                 @if count > 0 && !writers.as_ref().is_some_and(PolicyWriters::is_empty) { (form.wrap("", &send)) }
-                (button("", IMPORT, None, language.say("Choose another file", "Andere Datei wählen")))
+                (button("", IMPORT_PATH, None, language.say("Choose another file", "Andere Datei wählen")))
             }
         }
     }

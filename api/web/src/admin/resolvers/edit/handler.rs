@@ -23,10 +23,10 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::detail::{self, Dialog, ResolverPage};
 use crate::admin::resolvers::fields::FieldValues;
-use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm};
-use crate::admin::resolvers::handler::refusal;
-use crate::admin::resolvers::test_result::{SampleUser, TestResult, failure};
-use crate::admin::resolvers::view::{ResolverType, resolver_url, type_page};
+use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm_reply};
+use crate::admin::resolvers::handler::extract_refusal;
+use crate::admin::resolvers::test_result::{SampleUser, TestResult, render_failure};
+use crate::admin::resolvers::view::{ResolverType, resolver_url, type_selection_page};
 use crate::admin::resolvers::{self, fields, realm_assignment, user_import};
 use crate::components::Tone;
 use crate::layout::{Notice, Section};
@@ -46,11 +46,11 @@ struct EditPage {
 /// `ANY /manage/stores/new`.
 pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Resolvers).await?;
-    if !ctx.may("tools/import_users") {
-        ctx.require("system/write")?;
+    if !ctx.has_right("tools/import_users") {
+        ctx.require_permission("system/write")?;
     }
-    let from = match call.params.owned("from") {
-        Some(name) => call.run_as("system/getResolver", GetResolver { resolver: Some(name) }).await?,
+    let from = match call.params.get_owned("from") {
+        Some(name) => call.run_as_action("system/getResolver", GetResolver { resolver: Some(name) }).await?,
         None => None,
     };
     let kind =
@@ -58,7 +58,11 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     let title = ctx.language.say("New resolver", "Neuer Resolver");
     let (kind, address) = match kind {
         None | Some(ResolverType::Administrators) => {
-            return Ok(ctx.page(title, &type_page(ctx.language, &resolvers::handler::kinds(&ctx)), None));
+            return Ok(ctx.page(
+                title,
+                &type_selection_page(ctx.language, &resolvers::handler::available_resolver_types(&ctx)),
+                None,
+            ));
         }
         Some(kind) => (kind, format!("/manage/stores/new?kind={}", kind.code())),
     };
@@ -92,17 +96,18 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let problem = match outcome {
         Ok(Some(reply)) => return Ok(reply),
         Ok(None) => None,
-        Err(failure) => Some(TestResult::from(&refusal(failure)?).render(ctx.language)),
+        Err(failure) => Some(TestResult::from(&extract_refusal(failure)?).render(ctx.language)),
     };
-    let overview =
-        call.run_as("system/getResolvers", GetResolverOverview { probe_only: Some(name.clone()) }).await?;
+    let overview = call
+        .run_as_action("system/getResolvers", GetResolverOverview { probe_only: Some(name.clone()) })
+        .await?;
     let found = overview.resolvers.iter().find(|(view, _)| view.name == name);
     let (view, realms) = found.ok_or_else(|| Refusal::UnknownResolver(name.clone()))?;
     let realms: Vec<String> = realms.iter().map(ToString::to_string).collect();
     let kind = fields::kind(view);
     let form = match kind {
         ResolverType::Administrators => None,
-        ResolverType::Imported if !ctx.may("tools/import_users") => None,
+        ResolverType::Imported if !ctx.has_right("tools/import_users") => None,
         ResolverType::Imported => match user_import::handler::change(&call, &ctx, view).await? {
             FormOutcome::Done(reply) => return Ok(reply),
             FormOutcome::Form(form) => Some(form),
@@ -117,7 +122,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
             }
         }
     };
-    let unreachable = overview.unavailable.get(&view.spec).map(|error| failure(ctx.language, error));
+    let unreachable =
+        overview.unavailable_resolvers.get(&view.spec).map(|error| render_failure(ctx.language, error));
     let page = ResolverPage {
         name: &name,
         kind,
@@ -125,8 +131,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         count: count_users(&call, view).await?,
         is_reachable: unreachable.is_none(),
         problem: problem.or(unreachable.filter(|_| call.params.text("action").is_none())),
-        may_change: ctx.may("system/write"),
-        targets: &migration_targets(&ctx, &overview, view),
+        may_change: ctx.has_right("system/write"),
+        migration_targets: &migration_targets(&ctx, &overview, view),
         dialog: call.params.text("ask").map(Dialog::parse).unwrap_or_default(),
         csrf: &ctx.csrf,
     };
@@ -136,7 +142,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
 
 /// Returns the resolvers to which the administrator may move tokens.
 fn migration_targets(ctx: &AdminContext, all: &ResolverOverview, view: &ResolverView) -> Vec<String> {
-    match ctx.may("tools/migrate_resolver") {
+    match ctx.has_right("tools/migrate_resolver") {
         true => resolvers::handler::other_resolvers(all, &[view.name.as_str()]),
         false => Vec::new(),
     }
@@ -148,21 +154,22 @@ async fn count_users(call: &Call, view: &ResolverView) -> Result<Option<u64>, Fa
         return Ok(None);
     }
     let test_result =
-        call.run_as("admin/testresolver", TestResolver { name: Some(view.name.clone()) }).await?;
+        call.run_as_action("admin/testresolver", TestResolver { name: Some(view.name.clone()) }).await?;
     Ok(match test_result.outcome {
-        Ok(ResolverTest::Rows(rows)) => Some(rows),
+        Ok(ResolverTest::RowCount(rows)) => Some(rows),
         Ok(ResolverTest::RowsWithWarning { .. } | ResolverTest::Users { .. }) | Err(_) => None,
     })
 }
 
 async fn remove(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
-    call.run_as("system/delResolver", DelResolver { resolver: Some(name.to_owned()) }).await?;
+    call.run_as_action("system/delResolver", DelResolver { resolver: Some(name.to_owned()) }).await?;
     Ok(Some(Flash { action: "remove", subject: name, count: 1 }.redirect_to(call, "/manage/stores")))
 }
 
 async fn migrate(call: &Call, name: &str) -> Result<Option<Reply>, Failure> {
-    let request = MigrateResolver { from: Some(name.to_owned()), to: call.params.owned("to") };
-    let MigrationSummary { to, tokens, total, .. } = call.run_as("tools/migrate_resolver", request).await?;
+    let request = MigrateResolver { from: Some(name.to_owned()), to: call.params.get_owned("to") };
+    let MigrationSummary { to, tokens, total, .. } =
+        call.run_as_action("tools/migrate_resolver", request).await?;
     let page = format!("{}?of={total}", resolver_url(name));
     Ok(Some(Flash { action: "move", subject: &to.name, count: tokens }.redirect_to(call, &page)))
 }
@@ -195,7 +202,7 @@ impl EditPage {
             kind,
             current_name: Some(view.name.clone()),
             has_realm,
-            is_read_only: view.readonly || !ctx.may("system/write"),
+            is_read_only: view.readonly || !ctx.has_right("system/write"),
             values: fields::stored_values(view),
             has_password: account.is_some_and(|name| !name.is_empty()),
             address: resolver_url(&view.name),
@@ -204,13 +211,14 @@ impl EditPage {
 
     async fn handle_form(&self, call: &Call, ctx: &AdminContext) -> Result<FormOutcome, Failure> {
         let stored = self.current_name.as_deref();
-        let mut placement = realm_assignment::placement(call, self.kind, stored, self.has_realm).await?;
+        let mut placement =
+            realm_assignment::name_and_realm_fields(call, self.kind, stored, self.has_realm).await?;
         let test_result = match call.params.text("action") {
             Some("try") => Some(self.test(call).await?),
             Some("save") => match self.save(call, ctx).await {
                 Ok(reply) => return Ok(FormOutcome::Done(reply)),
                 Err(failure) => {
-                    let refusal = refusal(failure)?;
+                    let refusal = extract_refusal(failure)?;
                     placement.problem =
                         realm_assignment::is_name_or_realm_error(&refusal).then(|| refusal.to_string());
                     placement.problem.is_none().then(|| TestResult::from(&refusal))
@@ -229,7 +237,7 @@ impl EditPage {
             is_stored: stored.is_some(),
             is_read_only: self.is_read_only,
             test_result: test_result.as_ref(),
-            placement: &placement,
+            name_and_realm: &placement,
             csrf: &ctx.csrf,
         };
         Ok(FormOutcome::Form(form.render(ctx.language)))
@@ -237,7 +245,7 @@ impl EditPage {
 
     fn definition(&self, params: &Params) -> Result<SetResolver, Refusal> {
         Ok(SetResolver {
-            name: params.owned("name").map(|name| name.trim().to_owned()),
+            name: params.get_owned("name").map(|name| name.trim().to_owned()),
             kind: Some(fields::type_name(self.kind).to_owned()),
             previous_name: self.current_name.clone(),
             readonly: None,
@@ -251,7 +259,7 @@ impl EditPage {
             Err(refusal) => return Ok(TestResult::from(&refusal)),
         };
         let is_plaintext = is_unencrypted(&definition);
-        Ok(match call.run_as("admin/testresolver", TestResolverDraft(definition)).await {
+        Ok(match call.run_as_action("admin/testresolver", TestResolverDraft(definition)).await {
             Ok(Ok(sample)) => TestResult::Success {
                 sample: sample.first.iter().map(sample_user).collect(),
                 count: sample.users,
@@ -259,7 +267,7 @@ impl EditPage {
                 is_unencrypted: is_plaintext,
             },
             Ok(Err(error)) => TestResult::Failure(error),
-            Err(failure) => TestResult::from(&refusal(failure)?),
+            Err(failure) => TestResult::from(&extract_refusal(failure)?),
         })
     }
 
@@ -267,11 +275,11 @@ impl EditPage {
         let realm = realm_assignment::selected_realm(call).await?;
         let definition = self.definition(&call.params)?;
         let name = definition.name.clone().unwrap_or_default();
-        call.run_as("system/setResolver", definition).await?;
+        call.run_as_action("system/setResolver", definition).await?;
         if let Some(realm) = realm
             && let Err(problem) = realm_assignment::add_to_realm(call, &realm, &name).await
         {
-            return Ok(saved_without_realm(ctx, &name, &refusal(problem)?));
+            return Ok(saved_without_realm_reply(ctx, &name, &extract_refusal(problem)?));
         }
         let (action, page) = match self.current_name {
             None => ("create", "/manage/stores".to_owned()),

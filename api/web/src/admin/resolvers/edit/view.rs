@@ -23,7 +23,7 @@ pub(crate) struct ResolverForm<'a> {
     pub(crate) is_stored: bool,
     pub(crate) is_read_only: bool,
     pub(crate) test_result: Option<&'a TestResult>,
-    pub(crate) placement: &'a NameAndRealm,
+    pub(crate) name_and_realm: &'a NameAndRealm,
     pub(crate) csrf: &'a str,
 }
 
@@ -87,7 +87,7 @@ impl ResolverForm<'_> {
     /// Renders the test result and buttons. The script replaces only this part, so a typed password is not lost.
     fn footer(&self, language: Language) -> Markup {
         // An invalid name does not mean that the connection settings are wrong.
-        let assume_valid = self.is_stored || self.placement.problem.is_some();
+        let assume_valid = self.is_stored || self.name_and_realm.problem.is_some();
         let may_save = self.test_result.map_or(assume_valid, |result| result.allows_saving(self.kind));
         let test_passed =
             self.test_result.map_or(assume_valid, |result| matches!(result, TestResult::Success { .. }));
@@ -102,7 +102,7 @@ impl ResolverForm<'_> {
         html! {
             div.end #end tabindex="-1" {
                 @if let Some(result) = self.test_result { (result.render(language)) }
-                @if may_save { (self.placement.fields(language)) }
+                @if may_save { (self.name_and_realm.fields(language)) }
                 @if may_save && self.needs_password {
                     p.problem { (language.say("Enter the password above again. It is never sent back to the browser.", "Geben Sie oben das Passwort noch einmal ein: Es wird nie an den Browser zurückgesendet.")) }
                 }
@@ -136,10 +136,10 @@ impl ResolverForm<'_> {
                 html! { input.input type="password" name=(name) id=(name) placeholder=(stored) autocomplete="new-password" autofocus[self.needs_password]; }
             }
             FieldType::Switch if spec.default_value() == "False" => {
-                menu(language, name, &["False", "True"], value)
+                choice_dropdown(language, name, &["False", "True"], value)
             }
-            FieldType::Switch => menu(language, name, &["True", "False"], value),
-            FieldType::Choice(choices) => menu(language, name, choices, value),
+            FieldType::Switch => choice_dropdown(language, name, &["True", "False"], value),
+            FieldType::Choice(choices) => choice_dropdown(language, name, choices, value),
         };
         let (label, mut help) = field_translations::resolver(language, spec);
         if self.kind == ResolverType::ActiveDirectory && spec.role == Some(Role::Account) {
@@ -153,7 +153,7 @@ impl ResolverForm<'_> {
 }
 
 /// Renders a dropdown, adding the stored value if it is not among `choices`.
-fn menu(language: Language, name: &str, choices: &[&str], stored: &str) -> Markup {
+fn choice_dropdown(language: Language, name: &str, choices: &[&str], stored: &str) -> Markup {
     let label = |value| match (name, value) {
         ("EnforceTLS", "False") => {
             language.say("No (passwords are sent in plain text)", "Nein (Passwörter im Klartext)")
@@ -192,7 +192,7 @@ mod tests {
             is_stored,
             is_read_only: false,
             test_result,
-            placement: &placement,
+            name_and_realm: &placement,
             csrf: "c",
         };
         form.render(Language::English).0

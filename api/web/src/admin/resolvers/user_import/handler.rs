@@ -13,8 +13,8 @@ use tessera_node::{check_passwords, has_password};
 use super::view::{Changes, Import, ImportPreview};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm};
-use crate::admin::resolvers::handler::refusal;
+use crate::admin::resolvers::form_outcome::{FormOutcome, saved_without_realm_reply};
+use crate::admin::resolvers::handler::extract_refusal;
 use crate::admin::resolvers::test_result::SampleUser;
 use crate::admin::resolvers::view::{ResolverType, resolver_url};
 use crate::admin::resolvers::{detail, realm_assignment};
@@ -54,7 +54,8 @@ async fn handle_form(
     address: &str,
 ) -> Result<FormOutcome, Failure> {
     let mut placement =
-        realm_assignment::placement(call, ResolverType::Imported, stored, stored.is_some()).await?;
+        realm_assignment::name_and_realm_fields(call, ResolverType::Imported, stored, stored.is_some())
+            .await?;
     let name = stored.unwrap_or(&placement.name).trim().to_owned();
     let outcome = match call.params.text("action") {
         Some("look") => Some(preview(call, &name).await),
@@ -68,7 +69,7 @@ async fn handle_form(
         None => None,
         Some(Ok(result)) => Some(result),
         Some(Err(failure)) => {
-            let refusal = refusal(failure)?;
+            let refusal = extract_refusal(failure)?;
             placement.problem =
                 realm_assignment::is_name_or_realm_error(&refusal).then(|| refusal.to_string());
             Some(ImportPreview::Invalid(refusal.to_string()))
@@ -81,7 +82,7 @@ async fn handle_form(
         encoding: call.params.text("encoding").unwrap_or_default(),
         preview: outcome.as_ref(),
         must_reselect_file: !call.page_request.is_fragment && outcome.is_some(),
-        placement: &placement,
+        name_and_realm: &placement,
         csrf: &ctx.csrf,
     };
     Ok(FormOutcome::Form(form.render(ctx.language)))
@@ -92,7 +93,8 @@ async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
     let first = users.iter().take(SAMPLE_SIZE).map(sample_user).collect();
     let passwords = users.iter().filter(|user| has_password(user)).count();
     let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: true };
-    let UserDiff { created, updated, modified, deleted } = call.run_as("tools/import_users", request).await?;
+    let UserDiff { created, updated, modified, deleted } =
+        call.run_as_action("tools/import_users", request).await?;
     let changes = Changes {
         new: created.into_values().collect(),
         changed: modified.into_values().collect(),
@@ -102,7 +104,7 @@ async fn preview(call: &Call, name: &str) -> Result<ImportPreview, Failure> {
     Ok(ImportPreview::Valid {
         changes,
         sample: first,
-        passwords: u64::try_from(passwords).unwrap_or(u64::MAX),
+        password_count: u64::try_from(passwords).unwrap_or(u64::MAX),
     })
 }
 
@@ -110,11 +112,11 @@ async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Re
     let realm = if is_new { realm_assignment::selected_realm(call).await? } else { None };
     let users = uploaded_users(call, name, false).await?;
     let request = ImportUsers { resolver: ResolverName::from(name), users: users.into(), dry_run: false };
-    call.run_as("tools/import_users", request).await?;
+    call.run_as_action("tools/import_users", request).await?;
     if let Some(realm) = realm
         && let Err(problem) = realm_assignment::add_to_realm(call, &realm, name).await
     {
-        return Ok(saved_without_realm(ctx, name, &refusal(problem)?));
+        return Ok(saved_without_realm_reply(ctx, name, &extract_refusal(problem)?));
     }
     let page = if is_new { "/manage/stores".to_owned() } else { resolver_url(name) };
     Ok(Flash { action: "people", subject: name, count: 1 }.redirect_to(call, &page))

@@ -5,10 +5,10 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::resolver_failure::ResolverFailure;
 
-use crate::admin::resolvers::test_result::{NameAndRealm, SampleUser, failure, table};
+use crate::admin::resolvers::test_result::{NameAndRealm, SampleUser, render_failure, table};
 use crate::admin::resolvers::view::user_count;
 use crate::components::field;
-use crate::components::form::{checkbox, dropdown, hidden};
+use crate::components::form::{checkbox, dropdown, hidden_input};
 
 /// Maximum number of usernames listed per group.
 const MAX_LISTED: usize = 12;
@@ -27,7 +27,7 @@ pub(crate) enum ImportPreview {
         changes: Changes,
         sample: Vec<SampleUser>,
         /// Number of users in the file who have a password.
-        passwords: u64,
+        password_count: u64,
     },
     Invalid(String),
 }
@@ -41,7 +41,7 @@ pub(crate) struct Import<'a> {
     pub(crate) preview: Option<&'a ImportPreview>,
     /// Whether the file must be selected again after a full page load.
     pub(crate) must_reselect_file: bool,
-    pub(crate) placement: &'a NameAndRealm,
+    pub(crate) name_and_realm: &'a NameAndRealm,
     pub(crate) csrf: &'a str,
 }
 
@@ -60,7 +60,7 @@ impl Import<'_> {
         let file = html! { input.input type="file" name="file" id="file" accept=".csv,.txt,text/*" autofocus[self.must_reselect_file]; };
         html! {
             form.question.store method="post" enctype="multipart/form-data" action=(self.address) {
-                (hidden("csrf_token", self.csrf))
+                (hidden_input("csrf_token", self.csrf))
                 (field("file", language.say("File with all users", "Datei mit allen Benutzern"), columns, None, &file))
                 (checkbox("passwords_in_plaintext", "true", self.plaintext_passwords, language.say("Passwords are in plain text, not hashed", "Passwörter liegen im Klartext vor")))
                 details open[!self.encoding.is_empty()] {
@@ -78,15 +78,15 @@ impl Import<'_> {
         html! {
             div.end #end tabindex="-1" {
                 @match self.preview {
-                    Some(ImportPreview::Valid { changes, sample: first, passwords }) => {
+                    Some(ImportPreview::Valid { changes, sample: first, password_count: passwords }) => {
                         (changes.render(language, *passwords))
                         @if !first.is_empty() { (table(language, first)) }
-                        @if !self.is_stored { (self.placement.fields(language)) }
+                        @if !self.is_stored { (self.name_and_realm.fields(language)) }
                         @if self.must_reselect_file {
                             p.problem { (language.say("Select the file again to import it.", "Wählen Sie oben die Datei noch einmal, um sie zu importieren.")) }
                         }
                     }
-                    Some(ImportPreview::Invalid(message)) => { (failure(language, &ResolverFailure::other(message))) }
+                    Some(ImportPreview::Invalid(message)) => { (render_failure(language, &ResolverFailure::other(message))) }
                     None => {}
                 }
                 div.buttons {
@@ -109,8 +109,8 @@ impl Changes {
         let unchanged = user_count(language, self.unchanged);
         html! {
             dl.facts.changes {
-                (group(language, &say!(language, "{0} added", "{0} neu", count(&self.new)), &self.new))
-                (group(language, &say!(language, "{0} changed", "{0} geändert", count(&self.changed)), &self.changed))
+                (render_login_group(language, &say!(language, "{0} added", "{0} neu", count(&self.new)), &self.new))
+                (render_login_group(language, &say!(language, "{0} changed", "{0} geändert", count(&self.changed)), &self.changed))
                 @if !self.removed.is_empty() {
                     dt.going { (say!(language, "{0} removed", "{0} entfernt", count(&self.removed))) }
                     dd {
@@ -125,7 +125,7 @@ impl Changes {
     }
 }
 
-fn group(language: Language, title: &str, logins: &[String]) -> Markup {
+fn render_login_group(language: Language, title: &str, logins: &[String]) -> Markup {
     html! { @if !logins.is_empty() { dt { (title) } dd { (names(language, logins)) } } }
 }
 

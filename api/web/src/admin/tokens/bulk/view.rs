@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::components::{Form, field, hidden};
+use crate::components::{Form, field, hidden_input};
 
 /// Deleting this many tokens or more requires typing the count, to prevent accidents.
 pub(crate) const CONFIRM_COUNT_THRESHOLD: usize = 10;
@@ -36,10 +36,10 @@ impl DeleteDialog<'_> {
                 (self.serials.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", "))
                 @if count > MAX_LISTED { " …" }
             }
-            (hidden("back", self.return_url))
+            (hidden_input("back", self.return_url))
             @match self.search {
-                Some([text, filter]) => { (hidden("all", "true")) (hidden("q", text)) (hidden("show", filter)) }
-                None => { @for serial in self.serials { (hidden("serial", serial)) } }
+                Some([text, filter]) => { (hidden_input("all", "true")) (hidden_input("q", text)) (hidden_input("show", filter)) }
+                None => { @for serial in self.serials { (hidden_input("serial", serial)) } }
             }
             @if count >= CONFIRM_COUNT_THRESHOLD {
                 (field("number", &say!(language, "Type {count} to confirm", "Geben Sie zur Bestätigung {count} ein"), "",

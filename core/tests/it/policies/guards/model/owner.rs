@@ -4,7 +4,7 @@ use tessera_core::decide::challenge::ChallengeReply;
 
 use super::world::World;
 use crate::policies::guards::*;
-use crate::policies::site::{O, request};
+use crate::policies::site::{HOTP_CODES, request};
 
 /// A login that awaits the owner's response.
 #[derive(Clone)]
@@ -24,7 +24,7 @@ pub(super) struct Owner {
 
 impl Owner {
     pub(super) fn act(&mut self, world: &mut World) {
-        match (world.below(9), self.pending.clone()) {
+        match (world.random_below(9), self.pending.clone()) {
             (0, _) => self.sign_in(world),
             (1, _) => self.admin_sign_in(world),
             (8, _) if world.tokens.contains(&"H1") => self.log_in_with_code(world),
@@ -43,8 +43,10 @@ impl Owner {
     fn log_in(&mut self, world: &mut World) {
         let entry = world.pick(&LOGIN_ENTRY_POINTS);
         let method = world.pick(&[None, None, Some("push"), Some("sms")]);
-        let pass = method.map_or(world.secret.to_owned(), |method| world.with_answer(world.secret, method));
-        let check = world.with_random_source(request(&format!("hans@{}", world.home), &pass));
+        let pass = method.map_or(world.secret.to_owned(), |method| {
+            world.combine_password_and_answer(world.secret, method)
+        });
+        let check = world.with_random_source(request(&format!("hans@{}", world.home_realm), &pass));
         let verdict = world.site.log_in_at(entry, check.clone());
         world.log(format!(
             "owner logs in at {entry:?}: {:?}",
@@ -54,14 +56,14 @@ impl Owner {
             verdict.challenge.map(|challenge| PendingLogin::Login(entry, Box::new(check), challenge));
     }
 
-    /// Sends one code both with CHAP and as a separate answer, in either order.
+    /// Submits the same code twice, once via CHAP and once as a separate challenge response, in either order.
     fn log_in_with_code(&mut self, world: &mut World) {
-        let (user, code) = (format!("hans@{}", world.home), self.next_code());
+        let (user, code) = (format!("hans@{}", world.home_realm), self.next_code());
         for uses_chap in world.pick(&[[true, false], [false, true]]) {
             let (accepted, form) = if uses_chap {
-                (world.site.chap(&user, &[world.secret, code].concat()), "CHAP")
+                (world.site.log_in_with_chap(&user, &[world.secret, code].concat()), "CHAP")
             } else {
-                let check = request(&user, &world.with_answer(world.secret, code));
+                let check = request(&user, &world.combine_password_and_answer(world.secret, code));
                 let verdict = world.site.log_in_at(EntryPoint::Radius, check);
                 (verdict.accepted && verdict.token.is_some(), "a separate OTP")
             };
@@ -73,7 +75,7 @@ impl Owner {
     fn sign_in(&mut self, world: &mut World) {
         let kind = world.pick(&[SessionKind::Portal, SessionKind::Userservice]);
         let Some((mut session, _)) =
-            world.site.start_sign_in(kind, &format!("hans@{}", world.home), "", false)
+            world.site.start_sign_in(kind, &format!("hans@{}", world.home_realm), "", false)
         else {
             return;
         };
@@ -116,7 +118,7 @@ impl Owner {
                 }
                 PendingLogin::Session(session, challenge) => {
                     let step = if input.is_empty() {
-                        VerifyStep::Collect
+                        VerifyStep::CollectPhoneResponse
                     } else {
                         VerifyStep::Answer(input.as_str().into())
                     };
@@ -135,11 +137,11 @@ impl Owner {
 
     /// Returns the key fob's next code, repeating the last one once the known codes run out.
     fn next_code(&mut self) -> &'static str {
-        if self.counter < O.len() {
+        if self.counter < HOTP_CODES.len() {
             self.counter += 1;
             self.confirmations += 1;
         }
-        O[self.counter - 1]
+        HOTP_CODES[self.counter - 1]
     }
 
     fn record_outcome(&mut self, world: &mut World, is_success: bool, entry: EntryPoint) {

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 
-use super::world::{OTHER_HANS_PIN, REALMS, World};
+use super::world::{REALMS, SAME_NAME_USER_PIN, World};
 use crate::policies::guards::*;
 use crate::policies::site::{answer, request};
 use crate::tokens::OTPS;
@@ -19,7 +19,7 @@ pub(super) struct Thief {
 
 impl Thief {
     pub(super) fn act(&mut self, world: &mut World) {
-        match world.below(13) {
+        match world.random_below(13) {
             0..3 => self.begin(world),
             3..7 if !self.transactions.is_empty() => self.continue_login(world),
             7 | 8 if !self.sessions.is_empty() => self.use_session(world),
@@ -32,15 +32,15 @@ impl Thief {
 
     /// Picks a random credential from those known to the thief.
     fn guess(&self, world: &mut World) -> String {
-        match self.seeds.last().filter(|_| world.below(2) == 0) {
+        match self.seeds.last().filter(|_| world.random_below(2) == 0) {
             Some(seed) => format!("{}{}", world.pick(&["", PASSWORD]), world.site.code(seed)),
             None => world.pick(&["", "", "x", PIN, PASSWORD]).to_owned(),
         }
     }
 
     fn begin(&mut self, world: &mut World) {
-        let realm = world.pick(&[world.home, world.home, "office", "wifi", "lab", ADMIN_REALM]);
-        let pass = if world.below(4) == 0 {
+        let realm = world.pick(&[world.home_realm, world.home_realm, "office", "wifi", "lab", ADMIN_REALM]);
+        let pass = if world.random_below(4) == 0 {
             self.guess(world)
         } else {
             world.pick(&[world.secret, PASSWORD]).to_owned()
@@ -55,7 +55,7 @@ impl Thief {
             Some("sms"),
             Some("000000"),
         ]) {
-            Some(answer) => world.with_answer(&pass, answer),
+            Some(answer) => world.combine_password_and_answer(&pass, answer),
             None => pass,
         };
         let mut check = world.with_random_source(request(&format!("hans@{realm}"), &pass));
@@ -68,7 +68,7 @@ impl Thief {
     fn log_in_with_chap(&self, world: &mut World) {
         let (realm, guess) = (world.pick(&REALMS), self.guess(world));
         world.log(format!("thief sends {guess:?} to {realm} with CHAP"));
-        let accepted = world.site.chap(&format!("hans@{realm}"), &guess);
+        let accepted = world.site.log_in_with_chap(&format!("hans@{realm}"), &guess);
         let may_own_token = world.autoenroll_realms.contains(&&*world.site.state.last_audit().realm);
         world.require(!accepted || may_own_token, "the thief logs in with CHAP");
     }
@@ -81,7 +81,7 @@ impl Thief {
             pass: Some(self.guess(world).as_str().into()),
             ..first
         };
-        if world.below(3) == 0 {
+        if world.random_below(3) == 0 {
             entry = world.pick(&LOGIN_ENTRY_POINTS);
             check.user = UserParams::login(world.pick(&["hans", "hans@office", "hans@wifi", "hans@lab"]));
             check = world.with_random_source(check);
@@ -119,8 +119,8 @@ impl Thief {
     fn sign_in(&mut self, world: &mut World) {
         let (kind, realm) =
             (world.pick(&[SessionKind::Portal, SessionKind::Userservice]), world.pick(&REALMS));
-        let otp = if world.below(2) == 0 { self.guess(world) } else { String::new() };
-        let single_step = world.below(4) == 0;
+        let otp = if world.random_below(2) == 0 { self.guess(world) } else { String::new() };
+        let single_step = world.random_below(4) == 0;
         world.log(format!("thief signs in to {realm} at {kind:?} with {otp:?}, at once: {single_step}"));
         let Some((session, stage)) =
             world.site.start_sign_in(kind, &format!("hans@{realm}"), &otp, single_step)
@@ -137,9 +137,14 @@ impl Thief {
         let id = self.transactions.last().map(|(id, ..)| id.clone());
         let (session, realm) = self.sessions.last_mut().unwrap();
         let mut succeeded = false;
-        for step in [VerifyStep::Collect, VerifyStep::Answer(guess.as_str().into()), VerifyStep::Challenge] {
+        for step in [
+            VerifyStep::CollectPhoneResponse,
+            VerifyStep::Answer(guess.as_str().into()),
+            VerifyStep::Challenge,
+        ] {
             world.log(format!("thief tries {step:?} in {realm} with {serial} and {id:?}"));
-            let named = Some(serial).filter(|_| matches!(step, VerifyStep::Challenge) || world.below(2) == 0);
+            let named =
+                Some(serial).filter(|_| matches!(step, VerifyStep::Challenge) || world.random_below(2) == 0);
             let proven = world.site.step(session, step, named, id.as_deref());
             succeeded |= proven.accepted;
             if let Some(challenge) = proven.prompt.and_then(|challenge| challenge.challenge) {
@@ -172,7 +177,7 @@ impl Thief {
     fn use_same_name_account(&mut self, world: &mut World) {
         let (entry, Some(code)) = (world.pick(&LOGIN_ENTRY_POINTS), OTPS.get(self.counter)) else { return };
         let opened =
-            world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", OTHER_HANS_PIN));
+            world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", SAME_NAME_USER_PIN));
         if !opened.challenges().iter().any(|challenge| challenge.serial.as_str() == "N1") {
             return;
         }

@@ -9,23 +9,23 @@ use crate::tokens::{SEED, init};
 
 /// The realms in which hans exists. The first is the default realm.
 pub(super) const REALMS: [&str; 3] = ["office", "wifi", "lab"];
-pub(super) const OTHER_HANS_PIN: &str = "other-pin";
+pub(super) const SAME_NAME_USER_PIN: &str = "other-pin";
 
 pub(super) struct World {
     pub(super) site: Site,
     random: Random,
     /// The realm of the owner's tokens, and their serials.
-    pub(super) home: &'static str,
+    pub(super) home_realm: &'static str,
     pub(super) tokens: Vec<&'static str>,
     /// The PIN or password that precedes an OTP.
     pub(super) secret: &'static str,
     pub(super) has_mfa_login: bool,
-    /// Other realms in which a policy explicitly allows logins without a token, or auto-enrolls one.
+    /// Other realms in which a policy explicitly allows logins without a token, or auto-enrolls a token.
     pub(super) waived_realms: Vec<&'static str>,
     pub(super) autoenroll_realms: Vec<&'static str>,
     /// The kinds of success that have occurred.
     pub(super) success_kinds: BTreeSet<String>,
-    /// The events so far, for failure messages.
+    /// The events so far, which are printed if the test fails.
     history: Vec<String>,
 }
 
@@ -36,7 +36,7 @@ impl World {
         let mut world = Self {
             site: site(),
             random: Random::new(&entropy),
-            home: REALMS[0],
+            home_realm: REALMS[0],
             tokens: Vec::new(),
             secret: PIN,
             has_mfa_login: false,
@@ -54,7 +54,7 @@ impl World {
     /// Generates the realms. `res1` and `mirror` have hans under the same id; `res2` has a different user named hans.
     fn generate_realms(&mut self) {
         self.site.state.delete(Key::Token("H1".into()));
-        self.site.mirror_hans();
+        self.site.add_hans_to_second_resolver();
         self.site.state.add_user("res2", "hans", "another-hans");
         for realm in REALMS {
             let resolvers =
@@ -70,25 +70,25 @@ impl World {
     }
 
     fn generate_tokens(&mut self) {
-        if self.below(2) == 0 {
+        if self.random_below(2) == 0 {
             self.policy("otp_pin_encrypt=1", "enrollment", "*");
         }
-        self.home = self.pick(&["office", "office", "wifi"]);
+        self.home_realm = self.pick(&["office", "office", "wifi"]);
         self.tokens = self
             .pick::<&[&str]>(&[&["H1"], &["P1"], &["S1"], &["P1", "S1"], &["H1", "P1"], &["H1", "P1", "S1"]])
             .to_vec();
         for serial in self.tokens.clone() {
             match serial {
-                "H1" => self.site.enroll("H1", PIN, "hans", self.home),
-                "P1" => self.site.add_phone(self.home),
-                _ => drop(self.site.init(&device("sms", "S1", self.home)).unwrap()),
+                "H1" => self.site.enroll("H1", PIN, "hans", self.home_realm),
+                "P1" => self.site.add_phone(self.home_realm),
+                _ => drop(self.site.init(&device_init_request("sms", "S1", self.home_realm)).unwrap()),
             }
             // Avoid lockouts, which would make the rest of the run trivial.
             self.site.state.change_token(serial, |token| token.fail_count_max = 1000);
         }
-        self.site.init(&init("N1", SEED, OTHER_HANS_PIN, "hans@partners")).unwrap();
+        self.site.init(&init("N1", SEED, SAME_NAME_USER_PIN, "hans@partners")).unwrap();
         self.site.wait(1);
-        self.log(format!("tokens {:?} in {}", self.tokens, self.home));
+        self.log(format!("tokens {:?} in {}", self.tokens, self.home_realm));
     }
 
     fn generate_policies(&mut self) {
@@ -103,7 +103,7 @@ impl World {
                 continue;
             };
             self.policy(action, scope, realm);
-            if realm != "*" && realm != self.home {
+            if realm != "*" && realm != self.home_realm {
                 if scope == "enrollment" { &mut self.autoenroll_realms } else { &mut self.waived_realms }
                     .push(realm);
             }
@@ -111,33 +111,35 @@ impl World {
         let portal = self.pick(&["mfa_login, mfa_passOnNoToken, ", "mfa_login, ", ""]);
         self.has_mfa_login = !portal.is_empty();
         self.policy(&format!("{portal}enrollTOTP, verify, delete"), "selfservice", "*");
-        if self.below(2) == 0 {
+        if self.random_below(2) == 0 {
             self.secret = PASSWORD;
             self.policy("otppin=password", "authentication", "office, wifi, lab");
         }
-        if self.below(4) > 0 {
+        if self.random_below(4) > 0 {
             self.policy("challenge_response=*", "authentication", "*");
         }
-        if self.below(4) > 0 {
+        if self.random_below(4) > 0 {
             self.policy("otp_separator=',', radius_chap=chap", "authentication", "*");
         }
-        if self.below(8) == 0 {
+        if self.random_below(8) == 0 {
             self.policy("setrealm=office", "authorization", "*");
         }
-        if self.below(4) == 0 {
+        if self.random_below(4) == 0 {
             self.site.state.set("PassOnUserNoToken", "True");
             self.log("PassOnUserNoToken".to_owned());
         }
     }
 
     fn policy(&mut self, action: &str, scope: &str, realm: &str) {
-        self.site.policy(p(action).named(&format!("p{}", self.history.len())).scope(scope).realm(realm));
+        self.site.policy(
+            policy_with_action(action).named(&format!("p{}", self.history.len())).scope(scope).realm(realm),
+        );
         self.log(format!("policy {action} for {realm}"));
     }
 
     pub(super) fn change_outage(&mut self) {
         let down = self.pick(&[None, None, None, Some("res1"), Some("mirror"), Some("res2")]);
-        self.site.state.unavailable = down.map(TestState::spec).into_iter().collect();
+        self.site.state.unavailable_resolvers = down.map(TestState::spec).into_iter().collect();
         self.log(format!("unavailable: {down:?}"));
     }
 
@@ -148,17 +150,17 @@ impl World {
         with_calling_station(check, self.pick(&["", "", "", "laptop"]))
     }
 
-    /// Combines a password and an answer, either as a static challenge or with a separator.
-    pub(super) fn with_answer(&mut self, password: &str, answer: &str) -> String {
+    /// Combines a password and a challenge response, either in the static-challenge format or joined by a separator.
+    pub(super) fn combine_password_and_answer(&mut self, password: &str, answer: &str) -> String {
         self.pick(&[static_challenge(password, answer), format!("{password},{answer}")])
     }
 
-    pub(super) fn below(&mut self, bound: u32) -> u32 {
-        self.random.below(bound)
+    pub(super) fn random_below(&mut self, bound: u32) -> u32 {
+        self.random.next_below(bound)
     }
 
     pub(super) fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
-        choices[usize::try_from(self.below(choices.len().try_into().unwrap())).unwrap()].clone()
+        choices[usize::try_from(self.random_below(choices.len().try_into().unwrap())).unwrap()].clone()
     }
 
     pub(super) fn log(&mut self, event: String) {
