@@ -25,9 +25,10 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 15] = [
+const EXTENSIONS: [&str; 18] = [
     "/admin/endsessions",
     "/admin/invite",
+    "/admin/loginstats",
     "/admin/verify",
     "/admin/why",
     "/audit/key",
@@ -38,6 +39,8 @@ const EXTENSIONS: [&str; 15] = [
     "/system/getPolicy/{file}",
     "/system/delRadiusClient",
     "/system/getRadiusClients",
+    "/system/getSelfEnrollment",
+    "/system/setSelfEnrollment",
     "/system/setRadiusClient",
     "/system/testRadiusClient",
     "/validate/initialize",
