@@ -25,9 +25,15 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 18] = [
+const EXTENSIONS: [&str; 24] = [
     "/admin/endsessions",
     "/admin/invite",
+    "/admin/invitations/cancel",
+    "/admin/invitations/list",
+    "/admin/invitations/remind",
+    "/admin/invitations/show",
+    "/admin/invitations/start",
+    "/admin/userstatus",
     "/admin/loginstats",
     "/admin/verify",
     "/admin/why",
