@@ -3,11 +3,5 @@
 mod admins;
 mod cluster;
 mod consistency;
-pub(crate) mod doctor;
-mod invitations;
-mod login_stats;
-mod lost_rights;
-mod migration;
+mod doctor;
 pub(crate) mod routes;
-mod self_enrollment;
-mod user_status;

@@ -25,16 +25,9 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 24] = [
+const EXTENSIONS: [&str; 15] = [
     "/admin/endsessions",
     "/admin/invite",
-    "/admin/invitations/cancel",
-    "/admin/invitations/list",
-    "/admin/invitations/remind",
-    "/admin/invitations/show",
-    "/admin/invitations/start",
-    "/admin/userstatus",
-    "/admin/loginstats",
     "/admin/verify",
     "/admin/why",
     "/audit/key",
@@ -45,8 +38,6 @@ const EXTENSIONS: [&str; 24] = [
     "/system/getPolicy/{file}",
     "/system/delRadiusClient",
     "/system/getRadiusClients",
-    "/system/getSelfEnrollment",
-    "/system/setSelfEnrollment",
     "/system/setRadiusClient",
     "/system/testRadiusClient",
     "/validate/initialize",

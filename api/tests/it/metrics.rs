@@ -165,9 +165,7 @@ async fn metric_deltas(server: &Server, form: &str) -> BTreeMap<String, String> 
     let number = |text: &str| text.parse::<i64>().unwrap();
     let changed = after.into_iter().filter(|(name, value)| before.get(name) != Some(value));
     changed
-        .map(|(name, value)| {
-            (name.clone(), (number(&value) - before.get(&name).map_or(0, |old| number(old))).to_string())
-        })
+        .map(|(name, value)| (name.clone(), (number(&value) - number(&before[&name])).to_string()))
         .collect()
 }
 
@@ -184,20 +182,11 @@ async fn metrics_do_not_distinguish_failed_logins() {
         "user=bob&pass=1234000000",
         "user=eve&pass=1",
     ];
-    // A background job can change a metric during any round, but a leak shows in every round.
-    let mut deltas = Vec::new();
-    for _ in 0..5 {
-        deltas.clear();
-        for login in logins {
-            deltas.push(metric_deltas(&server, login).await);
-        }
-        deltas.dedup();
-        if deltas.len() == 1 {
-            break;
-        }
-        admin.post("/admin/reset", "serial=H1").await.value();
+    let first = metric_deltas(&server, logins[0]).await;
+    assert!(!first.is_empty());
+    for login in &logins[1..] {
+        assert_eq!(metric_deltas(&server, login).await, first, "{login}");
     }
-    assert!(deltas.len() == 1 && !deltas[0].is_empty(), "{deltas:#?}");
 }
 
 async fn metric_families() -> BTreeMap<String, Family> {

@@ -8,7 +8,6 @@
 
 pub mod admin;
 mod assets;
-mod brand;
 pub mod components;
 mod error_page;
 mod layout;

@@ -3,7 +3,6 @@
 mod create;
 mod finish;
 mod installation;
-mod interruption;
 mod join;
 mod machine;
 mod pinned_client;

@@ -21,9 +21,8 @@ pub(crate) fn question(servers: Vec<RemoteServer>, user: &str, pass: &str, state
         pass: pass.into(),
         transaction: state.map(str::to_owned),
         parameters: vec![("realm".to_owned(), "r1".to_owned())],
-        timeout_seconds: None,
     };
-    Question::ForwardLogin { servers, login: Box::new(login) }
+    Question::ForwardLogin { servers, login }
 }
 
 async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&str>) -> Answer {

@@ -2,4 +2,3 @@
 
 pub mod count_history;
 pub mod token_counts;
-pub mod token_types;

@@ -1,6 +1,5 @@
 //! Parser for `eToken` and `SafeWord` DAT files, which consist of blocks of `key: value` lines.
 
-use super::notes::ImportNotes;
 use super::{Device, ImportError, LINE_MAX, ParsedTokens, Row, normalize, numbered_lines};
 use crate::time::DateTime;
 
@@ -48,7 +47,6 @@ struct Block {
     kind: Option<&'static str>,
     rest: Device,
     problem: Option<ImportError>,
-    notes: ImportNotes,
 }
 
 impl Block {
@@ -81,12 +79,11 @@ impl Block {
             "sccTokenType" => self.append_description(value),
             "sccTokenData" => {
                 for pair in value.split(';') {
-                    // Text without a name is not reported, because it could be a key.
-                    let Some((name, value)) = pair.split_once('=') else { continue };
+                    let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
                     self.add_data(line_number, name.trim(), value.trim(), start)?;
                 }
             }
-            _ => self.notes.ignore(key),
+            _ => {}
         }
         Ok(())
     }
@@ -116,7 +113,7 @@ impl Block {
                 self.append_description(value);
                 self.rest.time_shift = Some(start.saturating_neg());
             }
-            _ => self.notes.ignore(name),
+            _ => {}
         }
         Ok(())
     }
@@ -130,12 +127,11 @@ impl Block {
 
     /// Adds the block's token, unless the block contains only comments.
     fn finish(self, parsed: &mut ParsedTokens) -> Result<(), ImportError> {
-        self.notes.ignored.iter().for_each(|name| parsed.notes.ignore(name));
         if self.line_number == 0 { Ok(()) } else { parsed.add_result(self.into_row()) }
     }
 
     fn into_row(self) -> Result<Row, ImportError> {
-        let Self { line_number, serial, key, kind, rest, problem, .. } = self;
+        let Self { line_number, serial, key, kind, rest, problem } = self;
         if let Some(problem) = problem {
             return Err(problem);
         }

@@ -198,9 +198,8 @@ impl Upstream for Remote {
             pass: SecretText::from(attempt.otp),
             transaction,
             parameters,
-            timeout_seconds: None,
         };
-        Ok(Question::ForwardLogin { servers, login: Box::new(login) })
+        Ok(Question::ForwardLogin { servers, login })
     }
 }
 
@@ -273,9 +272,8 @@ pub(crate) fn autoassignment_query(
         pass: submitted.clone(),
         transaction: None,
         parameters: realm.into_iter().collect(),
-        timeout_seconds: None,
     };
-    Some(Question::ForwardLogin { servers, login: Box::new(login) })
+    Some(Question::ForwardLogin { servers, login })
 }
 
 /// Returns true if the remote server accepted the login.

@@ -15,7 +15,6 @@ mod enroll;
 mod idempotency;
 mod import;
 mod import_batch;
-mod import_formats;
 mod lockout;
 mod losttoken;
 mod oath;
@@ -28,7 +27,6 @@ mod property_passwords;
 mod property_types;
 mod radius_dictionary;
 mod resync;
-mod roles;
 #[path = "../../src/test_state.rs"]
 mod state;
 mod time_based;

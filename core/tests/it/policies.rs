@@ -20,7 +20,6 @@ mod login_aliases;
 mod losttoken;
 mod manual;
 mod message;
-mod migration;
 mod no_realm;
 mod otppin;
 mod phones;

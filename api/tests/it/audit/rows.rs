@@ -6,11 +6,10 @@ use tessera_core::audit::HistoryRow;
 use crate::server::Server;
 
 /// Path prefixes of audited endpoints.
-const AUDITED_PREFIXES: [&str; 14] = [
+const AUDITED_PREFIXES: [&str; 13] = [
     "/validate/",
     "/admin/",
     "/admins/",
-    "/migration/",
     "/system/",
     "/audit/",
     "/monitoring/",
@@ -55,7 +54,7 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
                 })
                 .collect();
             let audited = AUDITED_PREFIXES.iter().any(|prefix| path.starts_with(prefix))
-                && !["/userservice/pre_context", "/system/previewLostRights"].contains(&path.as_str());
+                && path != "/userservice/pre_context";
             let right = match rows.as_slice() {
                 [] => !audited,
                 [(action, success)] => *action == url[1..] && (audited || *success == Value::Bool(false)),

@@ -4,4 +4,4 @@ mod fields;
 mod form;
 mod form_mapping;
 pub(crate) mod handler;
-pub(crate) mod view;
+mod view;

@@ -1,4 +1,4 @@
-//! `/manage/users/{realm}/{login}`: the page of one user.
+//! `/manage/users`: user search and user details.
 
 mod diagnosis;
 pub(crate) mod handler;

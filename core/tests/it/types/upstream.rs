@@ -49,16 +49,10 @@ fn http_forward_question(path: &str, user: &str, pass: &str, parameters: &[(&str
     let state = |(name, text): &(String, String)| (name == "state").then(|| text.clone());
     let parameters: Vec<(String, String)> = parameters;
     let transaction = parameters.iter().find_map(state);
-    let login = ForwardedLogin {
-        user: user.to_owned(),
-        pass: pass.into(),
-        transaction,
-        parameters,
-        timeout_seconds: None,
-    };
+    let login = ForwardedLogin { user: user.to_owned(), pass: pass.into(), transaction, parameters };
     Question::ForwardLogin {
         servers: vec![server("https://one.example"), server("https://two.example")],
-        login: Box::new(login),
+        login,
     }
 }
 
@@ -210,14 +204,9 @@ fn radius_question(pass: &str, state: Option<&str>) -> Question {
         require_message_authenticator: false,
     };
     let transaction = state.map(str::to_owned);
-    let login = ForwardedLogin {
-        user: "al".to_owned(),
-        pass: pass.into(),
-        transaction,
-        parameters: Vec::new(),
-        timeout_seconds: None,
-    };
-    Question::ForwardLogin { servers: vec![server], login: Box::new(login) }
+    let login =
+        ForwardedLogin { user: "al".to_owned(), pass: pass.into(), transaction, parameters: Vec::new() };
+    Question::ForwardLogin { servers: vec![server], login }
 }
 
 #[test]

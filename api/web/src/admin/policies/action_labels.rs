@@ -115,12 +115,6 @@ const PHRASES: &[Phrase] = &[
         &[],
     ),
     phrase(
-        AUTHENTICATION,
-        "forward_timeout",
-        ["Forwarded logins wait up to {} seconds", "Weitergeleitete Anmeldungen warten bis zu {} Sekunden"],
-        &[],
-    ),
-    phrase(
         AUTHORIZATION,
         "authorize",
         [

@@ -193,8 +193,7 @@ impl PortalContext {
                 .account
                 .pin_rule
                 .clone()
-                .filter(|_| token.is_pending && !token.has_pin && !needs_challenge)
-                .filter(|_| token.token_type != TokenType::Fido2 || self.account.passkeys_need_pin),
+                .filter(|_| token.is_pending && !token.has_pin && !needs_challenge),
             error,
             completes_enrollment: !token.is_finished(),
         }

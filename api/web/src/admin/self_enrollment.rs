@@ -1,4 +1,0 @@
-//! The public URL and the self-enrollment switch.
-
-pub(crate) mod handler;
-mod view;
