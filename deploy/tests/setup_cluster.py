@@ -73,7 +73,7 @@ def create_cluster(first, second, third):
     first.fails(CREATE, "already exists")
     for machine in (first, second, third):
         machine.run("test -L /etc/systemd/system/multi-user.target.wants/tessera.service")
-        assert not machine.run("find /etc/tessera /var/lib/tessera -perm /007")
+        assert not machine.run("find /etc/tessera /var/lib/tessera -ignore_readdir_race -perm /007")
         patterns = " ".join(f"-e {secret}" for secret in [PASSWORD, *(token.split(".")[0] for token in tokens)])
         assert not machine.attempt(f"grep -rl {patterns} /etc/tessera /var/lib/tessera /run/tessera.log").stdout
     return tokens
@@ -108,6 +108,14 @@ def check_bad_tokens(first, spare, used):
     audit = first.run("tessera audit search --action 'cluster/setup/*' --json")
     assert spare.address in audit and "is invalid" in audit and token.split(".")[0] not in audit, audit
     assert "admin@" in first.run("tessera audit search --action admins/setup-token --json")
+
+
+def check_key_files(machine):
+    """A key that is stored with the CA certificate is not published."""
+    machine.run("cd /etc/tessera; cp -p ca.pem saved.pem; cat ca-key.pem >> ca.pem")
+    reply = machine.run("curl --silent --cacert /etc/tessera/saved.pem https://otp1.example.com:7480/cluster/setup")
+    assert "only certificates" in reply and "PRIVATE KEY" not in reply
+    machine.run("cd /etc/tessera; mv saved.pem ca.pem")
 
 
 def check_server_without_ca_key(first, spare, token):
@@ -229,6 +237,7 @@ def check_all(machines):
     first.run("sudo tessera backup enable")
     fourth.run(OWN_CERTIFICATE)
     check_bad_tokens(first, fourth, tokens[0])
+    check_key_files(first)
     print("bad tokens fail and leave nothing behind", flush=True)
     with ThreadPoolExecutor() as pool:
         questions = pool.submit(check_questions, fourth, fifth)

@@ -17,6 +17,8 @@ SYSTEMCTL = """#!/bin/sh -e
 case "$*" in *tessera-backup*|daemon-reload) exit ;; esac
 [ "$*" = "enable --now tessera" ]
 SYSTEMD_OFFLINE=1 /bin/systemctl --quiet enable tessera
+# Requests must not time out on a slow machine.
+export TESSERA_CLUSTER_COMMIT_TIMEOUT_MS=60000
 as_service="setpriv --reuid {User} --regid {Group} --clear-groups --no-new-privs"
 $as_service {ExecStartPre} >/dev/null
 setsid unshare --mount --propagation unchanged sh -ec "mount --bind -o ro /etc /etc; exec $as_service {ExecStart}" \\

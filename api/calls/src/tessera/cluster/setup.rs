@@ -61,7 +61,13 @@ fn load_ca(config: &NodeConfig) -> Result<(IssuedCertificate, &Renewal), Refusal
             "setup tokens need a node with HTTPS and cluster.ca_key_file; use `tessera cluster token`";
         return Err(Refusal::Other(problem.to_owned()));
     };
-    Ok((tls::load_ca(&config.cluster.tls.ca, &renewal.ca_key_file).map_err(unreadable_keys)?, renewal))
+    let ca = tls::load_ca(&config.cluster.tls.ca, &renewal.ca_key_file).map_err(unreadable_keys)?;
+    // The whole certificate file is sent to anonymous callers, and some tools store the key in the same file.
+    if ca.certificate_pem.contains("PRIVATE KEY") {
+        let problem = "setup tokens need a cluster.ca_file that contains only certificates";
+        return Err(Refusal::Other(problem.to_owned()));
+    }
+    Ok((ca, renewal))
 }
 
 pub(crate) const TOKEN: Doc = Doc::new(
