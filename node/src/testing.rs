@@ -24,7 +24,7 @@ pub fn single_node_config(dir: &Path) -> Result<NodeConfig, Box<dyn Error>> {
     configuration(dir)
 }
 
-/// Returns the configuration for restarting a node that was set up by [`single`].
+/// Returns the configuration for restarting a node that was set up by [`single_node_config`].
 pub fn configuration(dir: &Path) -> Result<NodeConfig, Box<dyn Error>> {
     let text = format!(
         "[node]\nid = 1\nname = \"node-1\"\ndata_dir = \"data\"\n[cluster]\nid = \"{CLUSTER_ID}\"\n\

@@ -66,7 +66,7 @@ pub struct ChainedRow {
     pub number: u64,
     /// The encoded row.
     pub bytes: Vec<u8>,
-    /// The result of [`chain`] for the previous hash and this row.
+    /// The result of [`next_chain_hash`] for the previous hash and this row.
     pub hash: ChainHash,
 }
 

@@ -14,7 +14,7 @@ const STEP: Duration = Duration::from_millis(10);
 /// Minimum real time per step of [`Clock::run`]. It is longer than the simulated time per step, so that the system
 /// clock always stays ahead of the test clock.
 const SLOW_TICK: Duration = Duration::from_millis(12);
-/// Minimum real time per step of [`Clock::skip`].
+/// Minimum real time per step of [`Clock::fast_forward_through`].
 const FAST_TICK: Duration = Duration::from_millis(1);
 
 /// Stops tokio's clock. Requires a single-threaded runtime.
@@ -51,7 +51,7 @@ impl Clock {
         self.skip_time_while(|| true, work)
     }
 
-    /// Like [`Self::skip`], but pauses the clock while `condition` is false, giving external servers time to respond.
+    /// Like [`Self::fast_forward_through`], but pauses the clock while `condition` is false, giving external servers time to respond.
     pub(crate) fn skip_time_while<F: Future>(
         &self,
         condition: impl Fn() -> bool,

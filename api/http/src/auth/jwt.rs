@@ -45,7 +45,7 @@ pub struct Claims {
     pub(crate) began_at: Option<u64>,
     /// The session ID. It survives renewals, so logging out invalidates both old and renewed tokens.
     pub jti: String,
-    /// [`ACCESS_TOKEN_TYPE`], [`PASSWORD`] or [`PRIVACYIDEA`].
+    /// [`ACCESS_TOKEN_TYPE`], [`PASSWORD`] or [`PRIVACYIDEA_PLUGIN`].
     #[serde(rename = "type")]
     pub kind: String,
     pub(crate) sub: Subject,

@@ -96,7 +96,7 @@ impl Dialect {
         Some(format!("CASE WHEN {name} = {lower} AND {name} = {upper} THEN '1' ELSE '0' END"))
     }
 
-    /// Builds a `LIKE` condition for a [`pattern`]. Case sensitivity depends on the database.
+    /// Builds a `LIKE` condition for a [`to_like_pattern`]. Case sensitivity depends on the database.
     pub(super) fn like(self, column: &Column, value: &str) -> String {
         let text = match self {
             // MySQL converts implicitly, and a cast would lose the column's collation.

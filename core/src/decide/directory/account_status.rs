@@ -122,7 +122,7 @@ pub(crate) fn account_status_allows(cx: &mut Context<'_>, user: &KnownUser) -> R
     Ok(BlockReason::check_user(cx, user)?.inspect(|block_reason| block_reason.record(cx)).is_none())
 }
 
-/// Like [`allows`], for the owner of a token. A token without an owner is allowed.
+/// Like [`account_status_allows`], for the owner of a token. A token without an owner is allowed.
 pub(crate) fn allows_token(cx: &mut Context<'_>, serial: &Serial) -> Result<bool, Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(true) };
     let Some(owner) = &token.owner else { return Ok(true) };

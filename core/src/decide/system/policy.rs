@@ -1,6 +1,6 @@
 //! Writing policies: `setPolicy`, `delPolicy`, `importPolicy`.
 //!
-//! Every change goes through [`Writer::write`], which runs its checks in a fixed order. The transaction commits only if
+//! Every change goes through [`PolicyWriter::write`], which runs its checks in a fixed order. The transaction commits only if
 //! the configuration is unchanged. If two concurrent changes would together lock out all administrators, the second one
 //! therefore conflicts, and is rejected when it is retried.
 

@@ -107,7 +107,7 @@ pub(crate) fn effective_usage(token: &TokenV1, mut usage: Arc<UsageV1>, now: Uni
     usage
 }
 
-/// Returns true if [`clear`] would change anything.
+/// Returns true if [`clear_lockout`] would change anything.
 #[must_use]
 pub(crate) fn has_failures(usage: &UsageV1) -> bool {
     usage.fail_count != 0 || usage.info.keys().any(|key| is_lock_state_key(key))
