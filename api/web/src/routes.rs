@@ -11,10 +11,10 @@ use crate::{admin, assets, selfservice};
 
 /// Registers the admin UI and self-service portal routes.
 pub fn routes(table: RouteTable) -> RouteTable {
-    add_selfservice_routes(admin(table))
+    add_selfservice_routes(add_cluster_and_policy_routes(add_admin_routes(table)))
 }
 
-fn admin(table: RouteTable) -> RouteTable {
+fn add_admin_routes(table: RouteTable) -> RouteTable {
     use Access::Open;
     use Methods::{Any, Get, Post};
 
@@ -86,6 +86,12 @@ fn admin(table: RouteTable) -> RouteTable {
         )
         .add_page("/manage/radius", Any, ADMIN_CHECKED_IN_HANDLER, admin::radius_clients::handler::page)
         .add_page("/manage/doctor", Get, requires_action(&access::READ), admin::doctor::handler::page)
+}
+
+fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
+    use Methods::{Any, Get, Post};
+
+    table
         .add_page("/manage/cluster", Get, needs_local(&cluster::READ), admin::cluster::handler::page)
         .add_page("/manage/cluster/add", Get, needs_local(&cluster::MEMBERS), add_node::handler::page)
         .add_page(

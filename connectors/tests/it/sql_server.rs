@@ -77,7 +77,7 @@ impl SqlServer {
     pub(crate) fn start(kind: DatabaseKind) -> Self {
         match kind {
             DatabaseKind::Postgres => {
-                require_program(&postgres_program_path("initdb").to_string_lossy(), "--version")
+                require_program(&postgres_program_path("initdb").to_string_lossy(), "--version");
             }
             DatabaseKind::MariaDb => require_program("mariadbd", "--version"),
         }

@@ -149,7 +149,7 @@ impl Worker {
                 stats.record_expected_verdict(node, now.saturating_duration_since(since));
             }
             StatsBucket::Good if now > schedule.end => {
-                stats.late_requests = stats.late_requests.saturating_add(1)
+                stats.late_requests = stats.late_requests.saturating_add(1);
             }
             StatsBucket::Settled if is_measuring => stats.settled = stats.settled.saturating_add(1),
             StatsBucket::Error if is_measuring => stats.add_error(node),

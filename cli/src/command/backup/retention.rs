@@ -56,7 +56,7 @@ pub(super) fn prune(
                 }
                 Ok(_) => output::note(&format!("{name} skipped: it belongs to another cluster")),
                 Err(error) => {
-                    output::note(&format!("{name} skipped: {}", exit::explain_error(&error.into())))
+                    output::note(&format!("{name} skipped: {}", exit::explain_error(&error.into())));
                 }
             }
         } else if name.strip_suffix(PARTIAL_SUFFIX).is_some_and(is_generated_name) && is_abandoned(&entry) {

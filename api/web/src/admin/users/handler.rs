@@ -143,10 +143,10 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
     match action {
         "unlock" => call.run_as_action("admin/reset", Reset { selection }).await.map(drop)?,
         "enable" => {
-            call.run_as_action("admin/enable", SetActive { selection, active: true }).await.map(drop)?
+            call.run_as_action("admin/enable", SetActive { selection, active: true }).await.map(drop)?;
         }
         "block" => {
-            call.run_as_action("admin/disable", SetActive { selection, active: false }).await.map(drop)?
+            call.run_as_action("admin/disable", SetActive { selection, active: false }).await.map(drop)?;
         }
         "sign-out" => {
             call.run_as_action("admin/endsessions", EndSessions { user: selection.user }).await?;
