@@ -72,7 +72,7 @@ pub(crate) fn print_progress(text: &str) {
     let _ = stream.flush();
 }
 
-/// Renders a progress bar for [`progress`].
+/// Renders a progress bar for [`print_progress`].
 pub(crate) fn progress_bar(done: u64, total: u64) -> String {
     const BAR_WIDTH: u64 = 30;
     let full = (done.saturating_mul(BAR_WIDTH) / total.max(1)).min(BAR_WIDTH);
