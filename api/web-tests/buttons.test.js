@@ -153,6 +153,7 @@ test("create and remove an administrator and an API key", async () => {
   await openAndPress("/manage/administrators", "New administrator");
   await admin.fill("Username", "eve");
   await admin.fill("New password", "correct horse battery");
+  await admin.press("Owner");
   await admin.press("Add");
   await admin.expectText("eve created");
   await openAndPress("/manage/administrators?ask=remove&about=eve", "Remove$");

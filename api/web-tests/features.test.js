@@ -9,12 +9,12 @@ import { Cluster } from "./harness/cluster.js";
 import { Fixtures } from "./harness/fixtures.js";
 
 const MAX_CLICKS = 2;
-/** The features in LinOTP's client overview, each with the labels to press and the text to expect. */
+/** The features in LinOTP's client overview, each with the labels to press or a search, and the text to expect. */
 const FEATURES = {
   resolvers: [["Resolvers", "New resolver"], ["Active Directory", "LDAP directory", "SQL database", "File in passwd format"]],
   realms: [["Resolvers", "office"], ["Resolvers, in lookup order"]],
   licence: [["Settings", "Subscription"], ["Subscription file"]],
-  "token files": [["Import"], ["Choose the file", "PSKC", "SafeNet"]],
+  "token files": [["Import"], ["Choose the file", "PSKC", "XML"]],
   "time-based tokens": [["New token"], ["Authenticator app"]],
   "hardware tokens, phones and passkeys": [
     ["New token"], ["Hardware token", "SMS", "Push notification", "Security key", "Recovery codes"],
@@ -23,9 +23,9 @@ const FEATURES = {
     ["New token", "More"],
     ["YubiKey", "Counter-based app", "mOTP", "PIN only", "Remote server", "RADIUS server", "Daily password", "Signing app", "Phone call"],
   ],
-  "enabling, deleting and assigning tokens": [["Bob Brown"], [/^Disable$/, "Delete", "Reassign", /^Unassign$/]],
-  "fail counters": [["Alice Adams"], ["Unlock"]],
-  "detailed settings of a token": [["Bob Brown", "Edit"], ["Valid until", "Limits and windows"]],
+  "enabling, deleting and assigning tokens": [["Tokens", "Bob Brown"], [/^Disable$/, "Delete", "Reassign", /^Unassign$/]],
+  "fail counters": [["Tokens", "Alice Adams"], ["Unlock"]],
+  "detailed settings of a token": [[{ search: "TOTP00027C41" }, "Edit"], ["Valid until", "Limits and windows"]],
   "programming hardware": [["Import"], ["tessera token program-yubikeys", "program-etokens"]],
 };
 
@@ -45,7 +45,7 @@ describe("reachable in two clicks", async () => {
     test(feature, async () => {
       await page.goto(`${cluster.nodes[0].http}/manage/`);
       const admin = new Administrator(page);
-      for (const text of path) await admin.press(text);
+      for (const step of path) await (typeof step === "string" ? admin.press(step) : admin.search(step.search));
       for (const text of expected) await admin.expectText(text);
       assert.ok(admin.clicks <= MAX_CLICKS);
     });

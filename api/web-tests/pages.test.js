@@ -5,9 +5,10 @@ import { after, before, describe, test } from "node:test";
 
 import { Balancer } from "./harness/balancer.js";
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
-import { Cluster } from "./harness/cluster.js";
+import { Cluster, waitUntil } from "./harness/cluster.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
 import { Fixtures, REALM } from "./harness/fixtures.js";
+import { startMailbox } from "./harness/mailbox.js";
 
 const SERIAL = "TOTP0001A3F2";
 /** URL prefix of the token dialogs. The query narrows the list to that token. */
@@ -15,6 +16,7 @@ const ASK = `/manage/tokens/${SERIAL}?q=${SERIAL}&ask=`;
 
 const PAGES = {
   login: "/manage/login",
+  dashboard: "/manage/?wait=true",
   tokens: "/manage/tokens",
   "tokens-none": "/manage/tokens?q=nothing-like-it",
   token: `/manage/tokens/${SERIAL}`,
@@ -27,18 +29,29 @@ const PAGES = {
   "token-new": `/manage/tokens/new?user=alice@${REALM}`,
   "token-import": "/manage/tokens/import",
   users: "/manage/users",
+  invitations: "/manage/invitations",
+  "invitations-new": "/manage/invitations/new",
+  "invitation-job": "/manage/invitations/1",
+  "invitation-revoke": "/manage/invitations/1?ask=revoke",
   user: `/manage/users/${REALM}/alice`,
   policies: "/manage/policies",
   "policy-new": "/manage/policies/new?scope=authentication&do=otppin%3D1",
   audit: "/manage/audit?q=alice",
+  "audit-logins": "/manage/audit?logins=wrong_otp&logins_realms=office&logins_since=1700000000",
   stores: "/manage/stores",
   "store-new": "/manage/stores/new",
   realm: `/manage/realms/${REALM}`,
   messages: "/manage/messages",
   "message-new": "/manage/messages/sms/new",
   "message-twilio": "/manage/messages/sms/new?kind=TwilioSMSProvider",
+  "self-service": "/manage/self-service",
   settings: "/manage/settings",
+  branding: "/manage/branding",
+  "branding-mail": "/manage/branding/mail/invitation",
   administrators: "/manage/administrators",
+  "administrator-new": "/manage/administrators?ask=add",
+  "role-change": "/manage/administrators?ask=role&username=helen",
+  "role-group": "/manage/administrators?ask=directory",
   keys: "/manage/keys",
   radius: "/manage/radius?ask=create",
   subscription: "/manage/subscription",
@@ -51,15 +64,23 @@ const PAGES = {
 
 const cluster = await Cluster.start();
 const fixtures = new Fixtures(cluster);
-await fixtures.createRealm();
+await fixtures.createRealm(3);
 await fixtures.enrollSamples();
+await cluster.call("/admins/add", { username: "helen", password: "correct horse", role: "helpdesk", realms: REALM });
+await cluster.call("/admins/roles/set", { resolver: "people", group: "cn=security-auditors,ou=groups,dc=corp,dc=example", role: "auditor" });
+await fixtures.setPolicy("helpdesk_audit", "audit", "view", "helen");
 const balancer = await Balancer.start(cluster.nodes);
 await cluster.call("/system/setRadiusClient", { name: "vpn", address: "192.0.2.10, 2001:db8::/32", allow_unsigned: "1" });
+const mailbox = await startMailbox(cluster);
+await cluster.call("/system/setConfig", { "selfservice.url": balancer.address });
+await cluster.call("/admin/invitations/start", { realm: REALM, q: "new000" });
+await waitUntil("the invitation is sent", async () => (await cluster.call("/admin/invitations/list"))[0].sent);
 const browser = await openBrowser(cluster);
 after(async () => {
   await browser.close();
   await balancer.stop();
   await cluster.stop();
+  mailbox.stop();
 });
 
 // Reuse one window per device and language, because opening a window takes longer than loading a page.

@@ -8,10 +8,11 @@ import { Balancer } from "./harness/balancer.js";
 import { openBrowser, openPage, plugInKey, createContext } from "./harness/browser.js";
 import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
 import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
+import { User } from "./harness/user.js";
 
 const cluster = await Cluster.start();
 const fixtures = new Fixtures(cluster);
-await fixtures.createRealm(2);
+await fixtures.createRealm(4);
 const balancer = await Balancer.start(cluster.nodes);
 // Browsers allow passkeys over plain HTTP only on `localhost`.
 const toLocalhost = (address) => address.replace("127.0.0.1", "localhost");
@@ -63,6 +64,41 @@ const requestChallenge = async (login, node) => (await cluster.request("/validat
 
 const logIn = (login, { transactionid }, answer, node) =>
   cluster.call("/validate/check", { user: login, realm: REALM, transactionid, pass: JSON.stringify(answer) }, node);
+
+/** Removes what iOS 16 lacks, and breaks the methods that fail on credentials from password-manager extensions. */
+function removeJsonSupport() {
+  if (!window.PublicKeyCredential) return;
+  const fail = () => {
+    throw new TypeError("Illegal invocation");
+  };
+  for (const name of ["parseCreationOptionsFromJSON", "parseRequestOptionsFromJSON", "isConditionalMediationAvailable"]) PublicKeyCredential[name] = undefined;
+  Object.assign(PublicKeyCredential.prototype, { toJSON: fail, getClientExtensionResults: fail });
+  AuthenticatorAttestationResponse.prototype.getTransports = fail;
+}
+
+for (const [verification, needsPin] of [["preferred", true], ["required", false]]) {
+  test(`a passkey works without the browser's JSON methods when user verification is ${verification}`, async () => {
+    const { login } = fixtures.nextUser();
+    await fixtures.setPolicy("portal", "selfservice", "enrollFIDO2, setOTPPIN, mfa_login, mfa_passOnNoToken", login);
+    await fixtures.setPolicy("verification", "authentication", `fido2_user_verification_requirement=${verification}`, login);
+    const { page, errors } = await openPage(await createContext(browser));
+    await page.addInitScript(removeJsonSupport);
+    await plugInKey(page);
+    const user = new User(page, cluster.nodes[0].http);
+    await user.signIn(login);
+    await user.press("Passkey");
+    if (needsPin) {
+      await user.fill("Choose a PIN", PIN);
+      await page.keyboard.press("Enter");
+    }
+    await user.expectText("Setup complete");
+    await user.signIn(login);
+    await user.expectText("Password accepted");
+    await user.press("Use my passkey");
+    await page.waitForURL("**/selfservice/");
+    assert.deepEqual(errors, []);
+  });
+}
 
 test("a passkey enrolled on one node works on the others, even if the leader fails", async () => {
   const { login } = fixtures.nextUser();

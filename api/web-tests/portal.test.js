@@ -1,6 +1,7 @@
 // Tests common portal tasks and their click budgets. Requests rotate across the nodes.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { execFileSync } from "node:child_process";
 import { after, before, describe, test } from "node:test";
 
@@ -192,6 +193,10 @@ const RARER_TASKS = [
       await user.press("Show my codes");
       await user.expectText("will not be shown again");
       const codes = await user.page.getByRole("listitem").allInnerTexts();
+      if (user.hasScripts) {
+        const [download] = await Promise.all([user.page.waitForEvent("download"), user.press("Download")]);
+        assert.deepEqual(readFileSync(await download.path(), "utf8").trim().split("\n").slice(2), codes.map((code) => code.replace(" ", "")));
+      }
       assert.equal(new Set(codes).size, 10);
       await user.signIn(login);
       await user.press("Use a recovery code");

@@ -10,10 +10,12 @@ mod config;
 mod connection;
 mod dev;
 mod doctor;
+mod doctor_file;
 mod help;
 mod key;
 mod login;
 mod man_pages;
+mod migrate;
 mod monitor;
 mod not_found;
 mod policy;
@@ -23,6 +25,7 @@ mod radius;
 mod realm;
 mod report;
 mod resolver;
+mod self_enrollment;
 mod server;
 mod session_file;
 mod setup;
@@ -91,6 +94,9 @@ enum Command {
     /// Enroll and manage tokens.
     #[command(subcommand)]
     Token(token::Token),
+    /// Migrate from LinOTP, privacyIDEA or eduMFA.
+    #[command(subcommand)]
+    Migrate(migrate::Migrate),
     /// Manage realms.
     #[command(subcommand)]
     Realm(realm::Realm),
@@ -109,6 +115,9 @@ enum Command {
     /// List and import users, and end their sessions.
     #[command(subcommand)]
     User(user::User),
+    /// Let users enroll their first token in the portal.
+    #[command(subcommand)]
+    SelfEnrollment(self_enrollment::SelfEnrollment),
     /// Read and change the system configuration.
     #[command(subcommand)]
     Config(config::Config),
@@ -148,12 +157,14 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Doctor(doctor) => connection::block_on(doctor.run(connection)),
         Command::Why(why) => connection.run(why, why::WhyArgs::run),
         Command::Token(token) => connection::block_on(token.run(connection)),
+        Command::Migrate(migrate) => migrate.run(&connection),
         Command::Realm(realm) => connection.run(realm, realm::Realm::run),
         Command::Policy(policy) => connection.run(policy, policy::Policy::run),
         Command::Resolver(resolver) => connection.run(resolver, resolver::Resolver::run),
         Command::Radius(radius) => connection.run(radius, radius::Radius::run),
         Command::Provider(provider) => connection.run(provider, provider::Provider::run),
         Command::User(user) => connection.run(user, user::User::run),
+        Command::SelfEnrollment(command) => connection.run(command, self_enrollment::SelfEnrollment::run),
         Command::Config(config) => connection.run(config, config::Config::run),
         Command::Support(support) => connection.run(support, subscription::Support::run),
     }
@@ -245,6 +256,8 @@ mod tests {
         "tessera audit key",
         "tessera monitor tokens --realm * --status active --status assigned&inactive",
         "tessera monitor active-users",
+        "tessera monitor logins --hours 168",
+        "tessera self-enrollment enable --public-url https://otp.example.com",
         "tessera report list --since 2026-11-01",
         "tessera report period --from 2026-11-01 --to 2026-12-01 --status total",
         "tessera report maximum --realm demo",

@@ -43,7 +43,7 @@ pub(crate) struct UsageError(pub(crate) String);
 #[error("not logged in{0}: run `tessera login`, or pass --user and --password")]
 pub(crate) struct NotLoggedIn(pub(crate) String);
 
-/// The user pressed Ctrl-C while typing a secret.
+/// The user interrupted the command, for example with Ctrl-C.
 #[derive(Debug, thiserror::Error)]
 #[error("interrupted")]
 pub(crate) struct Interrupted;

@@ -162,6 +162,8 @@ struct TransferReply {
 #[derive(Deserialize)]
 struct LeaveReply {
     node: u64,
+    #[serde(default)]
+    begun: bool,
 }
 
 /// Membership changes. These calls need an administrator session and return once the change has started; use
@@ -200,6 +202,16 @@ impl Client {
     pub async fn cluster_leave(&self) -> Result<u64, ClientError> {
         let reply: LeaveReply = self.post("/cluster/leave", &[]).await?.into_value()?;
         Ok(reply.node)
+    }
+
+    /// Like [`Client::cluster_leave`], but the node remains a member until it receives SIGTERM. Returns false if the node
+    /// runs an older version and has started to leave immediately.
+    ///
+    /// # Errors
+    /// Same as [`Client::cluster_remove`].
+    pub async fn cluster_leave_on_stop(&self) -> Result<bool, ClientError> {
+        let reply: LeaveReply = self.post("/cluster/leave", &[("on_stop", "true")]).await?.into_value()?;
+        Ok(!reply.begun)
     }
 
     /// Transfers leadership to a member (`/cluster/transfer`) and waits for the transfer to complete. Returns the

@@ -47,6 +47,7 @@ mod error;
 mod import_preview;
 mod invitation;
 mod lenient;
+pub mod migration;
 mod next_otps;
 mod policy;
 mod provider;
@@ -54,7 +55,10 @@ mod radius;
 mod realm;
 mod reply;
 mod resolver;
+mod role;
+mod rollout;
 mod secret;
+mod self_enrollment;
 mod session;
 mod subscription;
 mod tls;
@@ -89,7 +93,13 @@ pub use radius::{
 };
 pub use realm::Realm;
 pub use resolver::{Resolver, ResolverCheck, ResolverDetail, passwd_resolver_spec};
+pub use role::{PolicyChange, Role, RoleAssignment, RoleHolder};
+pub use rollout::{
+    FailedInvitation, InvitationJob, InvitationJobDetails, InvitationOptions, InvitationPhase, UserFilter,
+    UserStatusList, UserStatusQuery, UserWithStatus,
+};
 pub use secret::Secret;
+pub use self_enrollment::SelfEnrollment;
 pub use session::Session;
 pub use tls::tls_config;
 pub use token::{InitRequest, InitResult, LostToken, TokenSelector};

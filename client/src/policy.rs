@@ -83,6 +83,21 @@ pub struct PolicyAnswer {
     pub note: Option<String>,
 }
 
+impl Policy {
+    pub(crate) fn parameters(&self) -> Vec<(&str, &str)> {
+        vec![
+            ("name", self.name.as_str()),
+            ("scope", &self.scope),
+            ("action", &self.action),
+            ("realm", &self.realm),
+            ("user", &self.user),
+            ("client", &self.client),
+            ("time", &self.time),
+            ("active", if self.active { "True" } else { "False" }),
+        ]
+    }
+}
+
 impl PolicyFilter {
     fn parameters(&self) -> Vec<(&str, &str)> {
         let mut parameters = vec![
@@ -119,16 +134,7 @@ impl Client {
     /// # Errors
     /// Transport and API errors; -311 with the reason if the policy is rejected.
     pub async fn set_policy(&self, policy: &Policy, enforce: bool) -> Result<(), ClientError> {
-        let mut parameters = vec![
-            ("name", policy.name.as_str()),
-            ("scope", &policy.scope),
-            ("action", &policy.action),
-            ("realm", &policy.realm),
-            ("user", &policy.user),
-            ("client", &policy.client),
-            ("time", &policy.time),
-            ("active", if policy.active { "True" } else { "False" }),
-        ];
+        let mut parameters = policy.parameters();
         if enforce {
             parameters.push(("enforce", "true"));
         }

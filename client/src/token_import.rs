@@ -32,6 +32,13 @@ pub enum ImportLine {
     },
     /// Precedes a [`Self::Done`] whose error is transient, meaning that a retry may succeed.
     Retryable,
+    /// Follows [`Self::Read`] if the server ignored parts of the file or had to make assumptions.
+    Notes {
+        /// The names of the ignored columns, elements and options.
+        ignored: Vec<String>,
+        /// The assumptions, as English sentences.
+        warnings: Vec<String>,
+    },
 }
 
 /// The result for one row of the file.
@@ -59,6 +66,8 @@ struct RawLine {
     skipped: Vec<ImportRow>,
     failed: Vec<ImportRow>,
     first: Vec<PreviewedToken>,
+    ignored: Vec<String>,
+    warnings: Vec<String>,
     rows: Option<Vec<ImportRow>>,
     done: Option<bool>,
     error: Option<String>,
@@ -71,21 +80,23 @@ const LEGACY_TRANSIENT_ERRORS: [&str; 3] =
     ["the cluster is not available", "the outcome of the request is not known", "the node is busy"];
 
 impl ImportLine {
-    /// Parses one line of the report, which may contain two events.
-    fn parse(path: &str, line: &[u8]) -> Result<(Self, Option<Self>), ClientError> {
+    /// Parses one line of the report, which may contain further events after the first.
+    fn parse(path: &str, line: &[u8]) -> Result<(Self, Vec<Self>), ClientError> {
         let raw: RawLine = serde_json::from_slice(line)
             .map_err(|_| ClientError::bad_reply(path, "the import report contains invalid JSON"))?;
         let line = match raw {
-            RawLine { total: Some(total), skipped, failed, first, .. } => {
+            RawLine { total: Some(total), skipped, failed, first, ignored, warnings, .. } => {
                 let first = Some(Self::First(first)).filter(|first| *first != Self::First(Vec::new()));
-                return Ok((Self::Read { total, skipped, failed }, first));
+                let notes = (!ignored.is_empty() || !warnings.is_empty())
+                    .then_some(Self::Notes { ignored, warnings });
+                return Ok((Self::Read { total, skipped, failed }, first.into_iter().chain(notes).collect()));
             }
             RawLine { rows: Some(rows), .. } => Self::Rows(rows),
             RawLine { done: Some(true), .. } => Self::Done { error: None },
             RawLine { done: Some(false), error, stop_code, .. } => {
                 let error = error.unwrap_or_else(|| "unknown".to_owned());
                 if stop_code.is_some() || LEGACY_TRANSIENT_ERRORS.contains(&error.as_str()) {
-                    return Ok((Self::Retryable, Some(Self::Done { error: Some(error) })));
+                    return Ok((Self::Retryable, vec![Self::Done { error: Some(error) }]));
                 }
                 Self::Done { error: Some(error) }
             }
@@ -93,7 +104,7 @@ impl ImportLine {
                 return Err(ClientError::bad_reply(path, "the import report contains an unknown line type"));
             }
         };
-        Ok((line, None))
+        Ok((line, Vec::new()))
     }
 }
 
@@ -119,8 +130,8 @@ impl Client {
         let mut finished = false;
         let mut parse_error = None;
         let mut on_line = |line: &[u8]| match ImportLine::parse(path, line) {
-            Ok((first, second)) => {
-                for line in std::iter::once(first).chain(second) {
+            Ok((first, others)) => {
+                for line in std::iter::once(first).chain(others) {
                     finished |= matches!(line, ImportLine::Done { .. });
                     callback(line);
                 }
@@ -154,7 +165,7 @@ mod tests {
             parse_events(r#"{"total": 1, "first": [{"line": 2, "serial": "A", "has_pin": true}]}"#).unwrap();
         let token =
             PreviewedToken { line: 2, serial: "A".to_owned(), has_pin: true, ..PreviewedToken::default() };
-        assert_eq!(first, Some(ImportLine::First(vec![token])));
+        assert_eq!(first, [ImportLine::First(vec![token])]);
         let rows = parse(r#"{"rows": [{"line": 1, "serial": "A", "outcome": "created"}]}"#).unwrap();
         let ImportLine::Rows(rows) = rows else { panic!("{rows:?}") };
         assert_eq!((rows[0].serial.as_str(), rows[0].outcome.as_str()), ("A", "created"));

@@ -19,7 +19,7 @@ pub(crate) fn hash(password: &SecretText) -> Result<SecretText, HashError> {
 
 /// Verifies a password against a hash. An invalid hash, such as the `*` of a passwordless admin, never matches.
 ///
-/// The hash's parameters are trusted: only the cluster itself writes them.
+/// The hash's parameters are trusted: the cluster has either chosen or validated them.
 pub(crate) fn verify(hash: &SecretText, password: &SecretText) -> bool {
     PasswordHash::new(hash.expose())
         .is_ok_and(|hash| Argon2::default().verify_password(password.expose().as_bytes(), &hash).is_ok())

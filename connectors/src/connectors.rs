@@ -19,6 +19,8 @@ use tokio::sync::Semaphore;
 use crate::admin_password;
 use crate::backoff::Backoff;
 use crate::error::error_chain;
+use crate::foreign_hash::ForeignHasher;
+use crate::message::last_delivery::LastDeliveries;
 use crate::message::{DeliveryError, Messenger};
 use crate::password::PasswordVerdict;
 use crate::resolver::{
@@ -26,6 +28,7 @@ use crate::resolver::{
     UserIdResolver,
 };
 use crate::resolver_cache::{PendingLoad, ResolverCache};
+use crate::roster_cache::RosterCache;
 use crate::signing_key;
 use crate::subscription_signature;
 use crate::upstream::forward::{ForwardError, ForwardServers};
@@ -43,8 +46,10 @@ pub struct Connectors {
     root_dir: PathBuf,
     resolvers: ResolverCache,
     users: UserCache,
+    rosters: RosterCache,
     backoff: Arc<Backoff>,
     hash_permits: Semaphore,
+    foreign_hasher: ForeignHasher,
     yubico: YubicoServers,
     forward: ForwardServers,
     messenger: Messenger,
@@ -57,6 +62,8 @@ pub struct ConnectorStatus {
     pub blocked_servers: u64,
     /// Name and file fingerprint of each passwd resolver in use.
     pub passwd_file_fingerprints: Vec<(String, u64)>,
+    /// The result of the last delivery through each provider.
+    pub last_deliveries: LastDeliveries,
 }
 
 impl fmt::Debug for Connectors {
@@ -72,8 +79,10 @@ impl Connectors {
         Self {
             resolvers: ResolverCache::default(),
             users: UserCache::default(),
+            rosters: RosterCache::default(),
             backoff: Arc::default(),
             hash_permits: Semaphore::new(MAX_CONCURRENT_HASHES),
+            foreign_hasher: ForeignHasher::new(),
             yubico: YubicoServers::default(),
             forward: ForwardServers::default(),
             messenger: Messenger::new(root_dir.clone(), None),
@@ -131,6 +140,7 @@ impl Connectors {
         ConnectorStatus {
             blocked_servers: u64::try_from(blocked).unwrap_or(u64::MAX),
             passwd_file_fingerprints: files,
+            last_deliveries: self.messenger.deliveries.snapshot(),
         }
     }
 
@@ -159,15 +169,9 @@ impl Connectors {
             {
                 Answer::Verdict(false)
             }
-            Question::CheckPassword { resolver, user_id, password } => {
-                let verdict =
-                    self.resolver(resolver, keyring).await?.check_password(user_id, password).await?;
-                if let PasswordVerdict::Refused(restriction) = verdict {
-                    Answer::PasswordRefused(restriction)
-                } else {
-                    Answer::Verdict(verdict.is_match())
-                }
-            }
+            Question::CheckPassword { resolver, user_id, password } => password_answer(
+                self.resolver(resolver, keyring).await?.check_password(user_id, password).await?,
+            ),
             Question::PasswordFingerprint { resolver, user_id } => {
                 let version = self.resolver(resolver, keyring).await?.password_version(user_id).await?;
                 // Return only a digest, so that the password hash itself never leaves this process.
@@ -175,6 +179,9 @@ impl Connectors {
             }
             Question::SearchUsers { resolver, terms } => {
                 Answer::Users(self.resolver(resolver, keyring).await?.search(terms).await?)
+            }
+            Question::Roster { resolver, freshness } => {
+                self.rosters.get(resolver, self.resolver(resolver, keyring).await?, *freshness).await
             }
             Question::LoadResolver { resolver } => {
                 // The definition might never be stored, so the resolver is not cached.
@@ -191,6 +198,9 @@ impl Connectors {
             Question::VerifyPasswordHash { hash, password } => {
                 let (hash, password) = (hash.clone(), password.clone());
                 Answer::Verdict(self.run_hashing(move || admin_password::verify(&hash, &password)).await?)
+            }
+            Question::VerifyForeignHash { hash, password } => {
+                self.foreign_hasher.answer(hash, password).await
             }
             Question::HashPassword { password } => {
                 let password: SecretText = password.clone();
@@ -350,6 +360,14 @@ impl Connectors {
         let result = tokio::task::spawn_blocking(work).await?;
         drop(permit);
         Ok(result)
+    }
+}
+
+const fn password_answer(verdict: PasswordVerdict) -> Answer {
+    if let PasswordVerdict::Refused(restriction) = verdict {
+        Answer::PasswordRefused(restriction)
+    } else {
+        Answer::Verdict(verdict.is_match())
     }
 }
 

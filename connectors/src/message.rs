@@ -7,6 +7,7 @@ mod device;
 mod digest_auth;
 mod http;
 mod http_client;
+pub(crate) mod last_delivery;
 mod mail;
 mod mail_template;
 mod mime;
@@ -31,6 +32,7 @@ use tessera_core::record::Channel;
 use tessera_core::secret::{Keyring, SecretText};
 use tokio::time::Instant;
 
+use self::last_delivery::DeliveryTracker;
 use self::retry::with_retries;
 use self::settings::Settings;
 use crate::backoff::Backoff;
@@ -90,6 +92,7 @@ pub(crate) struct Messenger {
     backoff: BTreeMap<Channel, Backoff>,
     smtp: smtp::Client,
     smpp_sessions: smpp::Sessions,
+    pub(crate) deliveries: DeliveryTracker,
 }
 
 impl Messenger {
@@ -105,6 +108,7 @@ impl Messenger {
             backoff: Channel::ALL.map(|channel| (channel, Backoff::default())).into(),
             smtp: smtp::Client::default(),
             smpp_sessions: smpp::Sessions::default(),
+            deliveries: DeliveryTracker::default(),
         }
     }
 
@@ -148,6 +152,9 @@ impl Messenger {
                 },
                 None => Err(refused("the provider no longer exists")),
             };
+            if let Some(provider) = remaining.first() {
+                self.deliveries.record(message.channel, provider, result.is_ok());
+            }
             let problem = match result {
                 Ok(_) => {
                     shared_backoff.record_success(name.as_str());

@@ -26,6 +26,7 @@ pub(crate) use sql::SqlResolver;
 
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::resolver_failure::FailureCause;
+use tessera_core::roster::Roster;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
@@ -66,6 +67,9 @@ impl ResolverError {
 /// The future every method of [`UserIdResolver`] returns; boxed so that resolvers can be trait objects.
 pub type ResolverFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, ResolverError>> + Send + 'a>>;
 
+/// Indexes a listing. This is slow for a large directory, so the caller runs it on a blocking thread.
+pub type RosterBuilder = Box<dyn FnOnce() -> Roster + Send>;
+
 /// A source of users. Must be called within a tokio runtime.
 pub trait UserIdResolver: fmt::Debug + Send + Sync {
     /// Returns the users with this login. More than one means that the login is ambiguous.
@@ -91,6 +95,15 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
 
     /// Returns the users that match all terms, in the resolver's order. An empty list of terms matches all users.
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>>;
+
+    /// Lists all users with their groups.
+    fn list_all(&self) -> ResolverFuture<'_, RosterBuilder> {
+        Box::pin(async move {
+            let entries = self.search(&[]).await?;
+            let builder: RosterBuilder = Box::new(move || Roster::from_entries(&entries));
+            Ok(builder)
+        })
+    }
 
     /// Returns a hash of the user data, for resolvers that keep a separate copy of the data on each node. The hash is
     /// limited to 48 bits to fit in a metric.

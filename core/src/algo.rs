@@ -2,6 +2,7 @@
 
 pub mod cbc;
 pub mod chap;
+pub mod code_list;
 mod counter_mac;
 mod der;
 pub mod dpw;

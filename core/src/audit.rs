@@ -1,5 +1,6 @@
 //! The audit log. Each request writes one row as part of its own transaction.
 
+pub mod login_outcome;
 pub mod reason;
 pub mod search;
 pub mod signature;

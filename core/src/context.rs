@@ -10,6 +10,7 @@ use crate::nas_identifier::NasKey;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, TokenV1};
 use crate::resolver_failure::ResolverFailure;
+use crate::roster::Roster;
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
 use crate::user::{Owner, Serial, TransactionId, UserEntry};
 use crate::view::View;
@@ -283,6 +284,7 @@ macro_rules! answers {
 answers! {
     user: User(Option<Arc<UserEntry>>) = "a user";
     users: Users(Vec<Arc<UserEntry>>) = "a list of users";
+    roster: Roster(Arc<Roster>) = "a roster";
     hash: Hash(SecretText) = "a hash";
     signing_key: SigningKey(SecretText) = "a key";
     remote: Remote(RemoteReply) = "a server reply";
@@ -323,6 +325,12 @@ pub const RADIUS_OPTIONS_LEVEL: u32 = 5;
 
 /// Minimum format level required to store the time of the last backup verification.
 pub const VERIFIED_BACKUPS_LEVEL: u32 = 5;
+
+/// Minimum format level for invitation jobs.
+pub const INVITATION_JOBS_LEVEL: u32 = 5;
+
+/// Minimum format level for foreign hashes and the records of a migration.
+pub const MIGRATION_LEVEL: u32 = 5;
 
 /// Returns true if passwords in URLs may be encrypted.
 ///

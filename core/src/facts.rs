@@ -7,10 +7,12 @@ use sha2::Sha256;
 use zeroize::Zeroizing;
 
 use crate::account::AccountRestriction;
+use crate::foreign_hash::ForeignHash;
 use crate::message::ProviderRef;
 use crate::message::template::Content;
 use crate::record::{Channel, ResolverV1};
 use crate::resolver_failure::ResolverFailure;
+use crate::roster::{Freshness, Roster};
 use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
@@ -141,6 +143,11 @@ pub enum Question {
         /// All terms have to match.
         terms: Vec<SearchTerm>,
     },
+    /// Lists all users of a resolver with their groups.
+    Roster {
+        resolver: ResolverRef,
+        freshness: Freshness,
+    },
     /// Checks that a resolver definition is usable.
     LoadResolver {
         resolver: ResolverRef,
@@ -158,6 +165,11 @@ pub enum Question {
     /// it outside the decision logic.
     VerifyPasswordHash {
         hash: SecretText,
+        password: SecretText,
+    },
+    /// Verifies a PIN or password against a slow hash that another server computed.
+    VerifyForeignHash {
+        hash: ForeignHash,
         password: SecretText,
     },
     /// Hashes a password with argon2id, in PHC format.
@@ -180,7 +192,7 @@ pub enum Question {
     ForwardLogin {
         /// The servers to try, in order. Each is used only if the previous one is unreachable.
         servers: Vec<RemoteServer>,
-        login: ForwardedLogin,
+        login: Box<ForwardedLogin>,
     },
     /// Looks up several users. Unknown IDs are omitted from the answer.
     UsersById {
@@ -253,6 +265,8 @@ pub struct ForwardedLogin {
     /// The remote server's transaction ID, when answering a challenge.
     pub transaction: Option<String>,
     pub parameters: Vec<(String, String)>,
+    /// How long to wait for the reply, or `None` for the default.
+    pub timeout_seconds: Option<u64>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -277,7 +291,7 @@ pub enum Answer {
     User(Option<Arc<UserEntry>>),
     /// The answer to `SearchUsers` and `UsersById`. Also the answer to `UserByLogin` if the login name is ambiguous.
     Users(Vec<Arc<UserEntry>>),
-    /// The answer to a `CheckPassword`, `VerifyPasswordHash` or `VerifySignature` question.
+    /// The answer to a `CheckPassword`, `VerifyPasswordHash`, `VerifyForeignHash` or `VerifySignature` question.
     Verdict(bool),
     /// Answers `CheckPassword` if the directory rejected the password because of the account's state.
     PasswordRefused(AccountRestriction),
@@ -294,6 +308,7 @@ pub enum Answer {
     },
     /// Answers `ForwardLogin`.
     Remote(RemoteReply),
+    Roster(Arc<Roster>),
     ResolverTested(ResolverTest),
     ProviderTested(ProviderTest),
     /// The external service did not respond or is misconfigured. The message is meant for administrators.

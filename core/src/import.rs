@@ -1,4 +1,4 @@
-//! Parsers for the seed files that vendors ship with hardware tokens.
+//! Parsers for the seed files that vendors ship with hardware tokens, and for the exports of other products.
 //!
 //! Each parser turns a string into a [`ParsedTokens`]. Files are untrusted, so all sizes are bounded, parsers never
 //! panic, and error messages never contain a seed.
@@ -8,11 +8,18 @@ pub(crate) mod csv_reader;
 pub mod detect;
 pub mod device;
 pub mod dpw;
+pub mod duo_csv;
 pub mod etoken;
 pub mod format;
+pub mod google_authenticator;
+pub mod keycloak;
 pub(crate) mod normalize;
+pub mod notes;
 pub mod oath_csv;
+pub mod otpauth;
 pub mod owner_mode;
+pub mod pam_oath;
+pub mod privacyidea_csv;
 mod problem;
 pub mod pskc;
 pub mod safenet;
@@ -22,6 +29,7 @@ pub mod yubikey_csv;
 use std::borrow::Cow;
 
 pub use device::{Device, DeviceAssignment};
+pub use normalize::normalize_seed;
 pub use problem::ImportProblem;
 
 /// Maximum number of tokens per file.
@@ -29,7 +37,7 @@ pub const TOKENS_MAX: usize = 1_000_000;
 /// Maximum line length in bytes.
 pub const LINE_MAX: usize = 16 * 1024;
 
-const DEFAULT_DESCRIPTION: &str = "imported";
+pub const DEFAULT_DESCRIPTION: &str = "imported";
 
 #[derive(Clone, Debug)]
 pub struct Row {
@@ -83,6 +91,7 @@ pub struct ParsedTokens {
     pub skipped: Vec<SkippedRow>,
     /// Tokens that failed to parse. They do not affect the others.
     pub failures: Vec<ImportError>,
+    pub notes: notes::ImportNotes,
 }
 
 /// An error in a token file. It gives the line number but never a value that may be secret.

@@ -179,6 +179,11 @@ pub enum FileError {
     /// A spreadsheet rounded the value, and the original digits cannot be recovered.
     #[error("line {line}: the {field} was rounded by a spreadsheet; format the column as text")]
     RoundedBySpreadsheet { line: usize, field: &'static str },
+    #[error("line {0}: this row looks like a spreadsheet's total, not a user; remove it")]
+    TotalRow(usize),
+    /// The rows above the header could be titles or users.
+    #[error("line {0}: this row names the columns, but is not the first; remove the rows above it")]
+    MisplacedHeader(usize),
     /// The file has content but no users.
     #[error("the file contains no users")]
     Empty,
@@ -220,7 +225,7 @@ fn csv_users(
     explicit_columns: Option<&BTreeMap<String, usize>>,
 ) -> Result<Vec<(usize, ManagedUser)>, FileError> {
     rows.retain(|(_, row)| !is_separator(row));
-    let header_row = if explicit_columns.is_none() { find_header(&rows)? } else { None };
+    let header_row = if explicit_columns.is_none() { find_header(&rows, skip_header)? } else { None };
     let (columns, before) = match (explicit_columns, header_row) {
         (Some(explicit_columns), _) => (explicit_columns.clone(), usize::from(skip_header)),
         (None, Some((index, columns))) => (columns, index + 1),
@@ -229,6 +234,9 @@ fn csv_users(
     let mut known = ManagedUser::default();
     if let Some(field) = columns.keys().find(|field| known.field(field).is_none()) {
         return Err(FileError::UnknownField(field.clone()));
+    }
+    if let Some((line, _)) = rows.last().filter(|(_, row)| rows.len() > 1 && csv_reader::is_total_row(row)) {
+        return Err(FileError::TotalRow(*line));
     }
     let mut users = Vec::with_capacity(rows.len());
     for (line, row) in rows.into_iter().skip(before) {
@@ -251,7 +259,11 @@ fn is_separator(row: &[String]) -> bool {
 }
 
 /// Finds the header row and maps each field to its column. Single-cell title rows may precede the header.
-fn find_header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>, FileError> {
+fn find_header(
+    rows: &[(usize, Vec<String>)],
+    skips_first_row: bool,
+) -> Result<Option<(usize, Columns)>, FileError> {
+    let mut follows_data = false;
     for (index, (line, row)) in rows.iter().enumerate().take(TITLE_ROWS_MAX) {
         let (mut columns, mut known) = (Columns::new(), 0);
         for (column, field) in row.iter().enumerate() {
@@ -266,6 +278,10 @@ fn find_header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>
         let non_empty = row.iter().filter(|field| !field.trim().is_empty()).count();
         let missing = ["username", "userid"].into_iter().find(|field| !columns.contains_key(*field));
         match missing {
+            None if follows_data && !(skips_first_row && index == 1) => {
+                return Err(FileError::MisplacedHeader(*line));
+            }
+            Some(_) if follows_data => {}
             // If the known columns are in default order, the other headers do not matter.
             None if columns.iter().all(|(field, column)| COLUMNS.get(*column) == Some(&field.as_str())) => {
                 return Ok(Some((index, default_columns())));
@@ -275,7 +291,7 @@ fn find_header(rows: &[(usize, Vec<String>)]) -> Result<Option<(usize, Columns)>
             Some(what) if columns.len() > 2 || (non_empty > 1 && known == non_empty) => {
                 return Err(FileError::MissingColumn { line: *line, field: what });
             }
-            Some(_) if non_empty > 1 => return Ok(None),
+            Some(_) if non_empty > 1 => follows_data = true,
             Some(_) => {}
         }
     }

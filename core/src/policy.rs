@@ -20,6 +20,7 @@ pub mod import_export;
 mod password_checks;
 pub mod query;
 pub mod radius_reply;
+pub mod role;
 mod scope;
 mod set;
 pub mod validate;

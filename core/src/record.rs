@@ -8,9 +8,11 @@ mod api_key;
 mod challenge;
 mod cluster;
 mod configuration;
+mod invitation_job;
 pub mod key_order;
 mod login_guard;
 mod message;
+mod migration;
 mod node;
 mod policy;
 mod radius_client;
@@ -34,16 +36,22 @@ pub use cluster::{HistoryAnchorV1, ReportFloorsV1, UpgradesV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
+pub use invitation_job::{
+    InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
+    RecipientsV1,
+};
 pub use login_guard::{ChallengeOriginV1, EntryPoint, PasswordHintV1, PasswordTag, QuotaV1, SignedOutV1};
 pub use message::{Channel, MessageV1, ProviderV1};
+pub use migration::{Fingerprint, LearnedLoginsV1, MigratedItemV1, MigratedTokenV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use policy::PolicyV1;
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1};
 pub use session::{SessionStage, SessionV1};
 pub use token::{
-    AutoResync, CREDENTIAL_ID, InfoValue, PAIRING_STATE_KEY, Pin, TokenInfo, TokenType, TokenV1, UsageV1,
+    AutoResync, CREDENTIAL_ID, ForeignPin, InfoValue, PAIRING_STATE_KEY, Pin, TokenInfo, TokenType, TokenV1,
+    UNVERIFIED_KEY, UsageV1,
 };
-pub use token_view::{NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
+pub use token_view::{InfoHead, NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -97,6 +105,18 @@ pub enum Key {
     PasswordHint(Arc<str>),
     /// When a backup was last verified. Requires format level 5.
     LastBackup,
+    /// What a migration last wrote to a token. Requires format level 5.
+    MigratedToken(Serial),
+    /// Requires format level 5.
+    MigratedAdmin(AdminLogin),
+    /// Requires format level 5.
+    MigratedPolicy(PolicyName),
+    /// A user's `forward_learn` statistics, keyed by [`Owner::key_text`]. Requires format level 5.
+    LearnedLogins(Arc<str>),
+    /// An invitation job, keyed by its ID. Requires format level 5.
+    InvitationJob(Arc<str>),
+    /// A chunk of an invitation job's recipients, keyed by `<job>/<index>`. Requires format level 5.
+    InvitationRecipients(Arc<str>),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -132,6 +152,11 @@ pub enum Record {
     /// Requires format level 5.
     RadiusClientV2(Arc<RadiusClientV2>),
     LastBackup(UnixMillis),
+    MigratedToken(Arc<MigratedTokenV1>),
+    MigratedItem(MigratedItemV1),
+    LearnedLogins(Arc<LearnedLoginsV1>),
+    InvitationJob(Arc<InvitationJobV1>),
+    InvitationRecipients(Arc<RecipientsV1>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -213,6 +238,11 @@ impl Record {
                 | Self::PasswordHint(_)
                 | Self::SignedOut(_)
                 | Self::LastBackup(_)
+                | Self::InvitationJob(_)
+                | Self::InvitationRecipients(_)
+                | Self::MigratedToken(_)
+                | Self::MigratedItem(_)
+                | Self::LearnedLogins(_)
                 | Self::Upgrades(_),
                 _,
             ) => Vec::new(),
@@ -232,8 +262,11 @@ impl Record {
             Self::ChallengeOrigin(origin) => Some(origin.expires_at),
             Self::PasswordHint(hint) => Some(hint.expires_at),
             Self::Quota(quota) => Some(quota.expires_at),
+            Self::LearnedLogins(logins) => Some(logins.expires_at),
             Self::SignedOut(signed_out) => Some(signed_out.expires_at),
             Self::Session(session) => Some(session.expires_at),
+            Self::InvitationJob(job) => job.expires_at,
+            Self::InvitationRecipients(chunk) => chunk.expires_at,
             Self::Token(_)
             | Self::Usage(_)
             | Self::Realm(_)
@@ -250,6 +283,8 @@ impl Record {
             | Self::RadiusClient(_)
             | Self::RadiusClientV2(_)
             | Self::LastBackup(_)
+            | Self::MigratedToken(_)
+            | Self::MigratedItem(_)
             | Self::Upgrades(_) => None,
         }
     }

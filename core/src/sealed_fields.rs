@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
-    AdminV1, Channel, ClusterSecretV1, InfoValue, Key, MessageV1, Parameter, Pin, PolicyV1, ProviderV1,
-    RadiusClientV1, RadiusClientV2, RadiusCredential, Record, ResolverV1, SettingV1, SettingValue, TokenV1,
+    AdminV1, Channel, ClusterSecretV1, ForeignPin, InfoValue, InvitationJobV1, Key, MessageV1, Parameter,
+    Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusClientV2, RadiusCredential, Record, ResolverV1,
+    SettingV1, SettingValue, TokenV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
@@ -35,17 +36,12 @@ impl Record {
                 let secret = visit(Purpose::Cluster, name, &secret.secret)?;
                 secret.map(|secret| Self::ClusterSecret(Arc::new(ClusterSecretV1 { secret })))
             }
-            (Self::Policy(policy), Key::Policy(_)) => {
-                reseal_policy(policy, visit)?.map(|new| Self::Policy(Arc::new(new)))
-            }
+            (Self::Policy(policy), _) => reseal_policy(policy, visit)?.map(Arc::new).map(Self::Policy),
             (Self::Provider(provider), Key::Provider(channel, name)) => {
                 reseal_provider(provider, &provider_encryption_context(*channel, name), visit)?
                     .map(|new| Self::Provider(Arc::new(new)))
             }
-            (Self::Message(message), Key::Message(id)) => {
-                let content = visit(Purpose::Message, id.as_str(), &message.content)?;
-                content.map(|content| Self::Message(Arc::new(MessageV1 { content, ..(**message).clone() })))
-            }
+            (Self::Message(message), Key::Message(id)) => reseal_message(message, id.as_str(), visit)?,
             (Self::RadiusClient(client), Key::RadiusClient(name)) => {
                 reseal_radius_client(client, name.as_str(), visit)?.map(Self::RadiusClient)
             }
@@ -54,6 +50,7 @@ impl Record {
                     (reseal_radius_client(&client.base, name.as_str(), visit)?, client.options.clone());
                 base.map(|base| Self::RadiusClientV2(Arc::new(RadiusClientV2 { base, options })))
             }
+            (Self::InvitationJob(job), _) => reseal_invitation_job(job, visit)?,
             // These records have no secrets. This arm also covers key/record type mismatches, which cannot occur.
             (
                 Self::Token(_)
@@ -69,7 +66,6 @@ impl Record {
                 | Self::HistoryAnchor(_)
                 | Self::FormatLevel(_)
                 | Self::Nodes(_)
-                | Self::Policy(_)
                 | Self::Provider(_)
                 | Self::Message(_)
                 | Self::ReportFloors(_)
@@ -81,6 +77,10 @@ impl Record {
                 | Self::ChallengeOrigin(_)
                 | Self::Quota(_)
                 | Self::LastBackup(_)
+                | Self::InvitationRecipients(_)
+                | Self::MigratedToken(_)
+                | Self::MigratedItem(_)
+                | Self::LearnedLogins(_)
                 | Self::PasswordHint(_)
                 | Self::SignedOut(_)
                 | Self::Upgrades(_),
@@ -101,7 +101,7 @@ impl Record {
         match self {
             Self::Token(token) => match &token.pin {
                 Pin::Hashed(hash) => Some(hash),
-                Pin::Unset | Pin::Reversible(_) => None,
+                Pin::Unset | Pin::Reversible(_) | Pin::Foreign(_) => None,
             },
             Self::Usage(_)
             | Self::Challenge(_)
@@ -126,6 +126,11 @@ impl Record {
             | Self::ChallengeOrigin(_)
             | Self::Quota(_)
             | Self::LastBackup(_)
+            | Self::InvitationJob(_)
+            | Self::InvitationRecipients(_)
+            | Self::MigratedToken(_)
+            | Self::MigratedItem(_)
+            | Self::LearnedLogins(_)
             | Self::PasswordHint(_)
             | Self::SignedOut(_)
             | Self::Upgrades(_) => None,
@@ -155,7 +160,9 @@ fn reseal_token<E>(token: &TokenV1, serial: &str, visit: SealedVisitor<'_, E>) -
     let seed = visit_optional(Purpose::Seed, token.seed.as_ref())?;
     let user_pin = visit_optional(Purpose::UserPin, token.user_pin.as_ref())?;
     let pin = match &token.pin {
-        Pin::Reversible(sealed) => visit_optional(Purpose::UserPin, Some(sealed))?,
+        Pin::Reversible(sealed) => visit_optional(Purpose::UserPin, Some(sealed))?.map(Pin::Reversible),
+        Pin::Foreign(foreign) => visit_optional(Purpose::ForeignPin, Some(&foreign.hash))?
+            .map(|hash| Pin::Foreign(ForeignPin { salt: foreign.salt, hash })),
         Pin::Unset | Pin::Hashed(_) => None,
     };
     let shared = match token.info.get(SHARED_SECRET) {
@@ -174,7 +181,7 @@ fn reseal_token<E>(token: &TokenV1, serial: &str, visit: SealedVisitor<'_, E>) -
     }
     token.seed = seed.or(token.seed);
     token.user_pin = user_pin.or(token.user_pin);
-    token.pin = pin.map_or(token.pin, Pin::Reversible);
+    token.pin = pin.unwrap_or(token.pin);
     Ok(Some(token))
 }
 
@@ -220,6 +227,20 @@ fn reseal_radius_client<E>(
     let RadiusCredential::Secret(secret) = &client.credential else { return Ok(None) };
     let fresh = visit(Purpose::RadiusClient, name, secret)?.map(RadiusCredential::Secret);
     Ok(fresh.map(|credential| Arc::new(RadiusClientV1 { credential, ..client.clone() })))
+}
+
+fn reseal_message<E>(
+    message: &MessageV1,
+    id: &str,
+    visit: SealedVisitor<'_, E>,
+) -> Result<Option<Record>, E> {
+    let fresh = visit(Purpose::Message, id, &message.content)?;
+    Ok(fresh.map(|content| Record::Message(Arc::new(MessageV1 { content, ..message.clone() }))))
+}
+
+fn reseal_invitation_job<E>(job: &InvitationJobV1, visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
+    let fresh = visit(Purpose::Message, &InvitationJobV1::seal_context(job.id), &job.link_key)?;
+    Ok(fresh.map(|link_key| Record::InvitationJob(Arc::new(InvitationJobV1 { link_key, ..job.clone() }))))
 }
 
 fn reseal_setting<E>(

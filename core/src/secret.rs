@@ -105,6 +105,8 @@ pub enum Purpose {
     Message,
     /// The secret shared with a RADIUS client, bound to the client's name.
     RadiusClient,
+    /// A PIN hash that another server computed, bound to the serial.
+    ForeignPin,
 }
 
 impl Purpose {
@@ -120,6 +122,7 @@ impl Purpose {
             Self::Provider => "provider",
             Self::Message => "message",
             Self::RadiusClient => "gateway",
+            Self::ForeignPin => "foreign-pin",
         }
     }
 

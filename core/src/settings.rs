@@ -322,7 +322,7 @@ impl Settings {
         self.flag("client.FORWARDED", false)
     }
 
-    /// `policy_time_zone`: the time zone for policy time conditions, in POSIX notation. Defaults to UTC.
+    /// `policy_time_zone`: the time zone for policy time conditions. Defaults to UTC.
     #[must_use]
     pub fn policy_time_zone(&self) -> Zone {
         self.text("policy_time_zone").and_then(Zone::parse).unwrap_or_default()

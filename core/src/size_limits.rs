@@ -3,9 +3,11 @@
 //! Individual requests may impose lower limits. An oversized value stored by an earlier version is accepted as long as
 //! it does not grow, so that its record remains editable.
 
+use crate::branding::LOGO_KEY;
 use crate::decision::Refusal;
 use crate::record::{
-    InfoValue, Key, Parameter, Pin, RadiusCredential, Record, ResolverV1, SettingValue, TokenInfo, TokenV1,
+    InfoValue, Key, Parameter, Pin, PolicyV1, RadiusCredential, Record, ResolverV1, SettingValue, TokenInfo,
+    TokenV1,
 };
 use crate::secret::Sealed;
 use crate::view::View;
@@ -88,21 +90,14 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         Record::Setting(setting) => {
             let name = if let Key::Setting(name) = key { name.as_str() } else { "value" };
             match &setting.value {
+                SettingValue::Plain(text) if name == LOGO_KEY => visit(name, text.len(), ENCODED_MAX),
                 SettingValue::Plain(text) => visit(name, text.len(), TEXT_MAX),
                 SettingValue::Secret(sealed) => visit(name, sealed_length(sealed), TEXT_MAX),
             }
             visit("type", setting.kind.len(), NAME_MAX);
             visit("description", setting.description.len(), LINE_MAX);
         }
-        Record::Policy(policy) => {
-            visit("active", policy.active.len(), NAME_MAX);
-            visit("scope", policy.scope.len(), NAME_MAX);
-            visit("action", policy.action.len(), ENCODED_MAX);
-            visit("realm", policy.realm.len(), TEXT_MAX);
-            visit("user", policy.user.len(), TEXT_MAX);
-            visit("client", policy.client.len(), TEXT_MAX);
-            visit("time", policy.time.len(), TEXT_MAX);
-        }
+        Record::Policy(policy) => visit_policy(policy, visit),
         Record::Provider(provider) => {
             visit("class", provider.class.len(), NAME_MAX);
             visit("timeout", provider.timeout.len(), NAME_MAX);
@@ -134,9 +129,24 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::CachedLogin(_)
         | Record::Quota(_)
         | Record::LastBackup(_)
+        | Record::InvitationJob(_)
+        | Record::InvitationRecipients(_)
+        | Record::MigratedToken(_)
+        | Record::MigratedItem(_)
+        | Record::LearnedLogins(_)
         | Record::PasswordHint(_)
         | Record::SignedOut(_) => {}
     }
+}
+
+fn visit_policy(policy: &PolicyV1, visit: FieldVisitor<'_>) {
+    visit("active", policy.active.len(), NAME_MAX);
+    visit("scope", policy.scope.len(), NAME_MAX);
+    visit("action", policy.action.len(), ENCODED_MAX);
+    visit("realm", policy.realm.len(), TEXT_MAX);
+    visit("user", policy.user.len(), TEXT_MAX);
+    visit("client", policy.client.len(), TEXT_MAX);
+    visit("time", policy.time.len(), TEXT_MAX);
 }
 
 fn visit_resolver(resolver: &ResolverV1, visit: FieldVisitor<'_>) {

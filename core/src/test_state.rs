@@ -13,12 +13,14 @@ use tessera_core::decide::decide;
 use tessera_core::decide::messages::outbox::{ClaimMessage, FinishDelivery, unclaimed_messages};
 use tessera_core::decision::{Decision, Effect, Refusal, Step};
 use tessera_core::facts::{Answer, Caller, Facts, LongList, ProviderTest, Question, ResolverTest};
+use tessera_core::foreign_hash::ForeignHash;
 use tessera_core::message::OutgoingMessage;
 use tessera_core::record::{
     IndexKey, Key, RealmV1, Record, ResolverKind, ResolverV1, SettingV1, SettingValue, TokenHead, TokenV1,
     UsageV1,
 };
 use tessera_core::resolver_failure::{FailureCause, ResolverFailure};
+use tessera_core::roster::Roster;
 use tessera_core::secret::{KeyId, Keyring, SecretText};
 use tessera_core::state::{ScanVisitor, Slot, StateRead, TokenScanVisitor};
 use tessera_core::time::UnixMillis;
@@ -206,6 +208,14 @@ impl TestState {
         });
     }
 
+    fn users_of(&self, resolver: &ResolverSpec) -> Vec<Arc<UserEntry>> {
+        self.directory
+            .iter()
+            .filter(|user| user.resolver == *resolver)
+            .map(|user| user.entry.clone())
+            .collect()
+    }
+
     /// Stores a system setting.
     pub(crate) fn set(&mut self, key: &str, value: &str) {
         let setting =
@@ -375,7 +385,6 @@ impl TestState {
         if let Some((_, answer)) = self.answers.iter().find(|(prepared, _)| prepared == question) {
             return answer.clone();
         }
-        let down = |spec: &ResolverSpec| self.unavailable_resolvers.contains(spec);
         let find_user = |spec: &ResolverSpec, matches: &dyn Fn(&DirectoryUser) -> bool| {
             self.directory.iter().find(|user| user.resolver == *spec && matches(user))
         };
@@ -385,10 +394,11 @@ impl TestState {
             | Question::CheckPassword { resolver, .. }
             | Question::PasswordFingerprint { resolver, .. }
             | Question::SearchUsers { resolver, .. }
+            | Question::Roster { resolver, .. }
             | Question::UsersById { resolver, .. }
             | Question::LoadResolver { resolver }
             | Question::TestResolver { resolver }
-                if down(&resolver.spec) =>
+                if self.unavailable_resolvers.contains(&resolver.spec) =>
             {
                 let message = format!("resolver {} does not answer", resolver.spec);
                 Answer::ResolverFailed(ResolverFailure::new(FailureCause::ConnectionRefused, message))
@@ -405,13 +415,11 @@ impl TestState {
             ),
             Question::PasswordFingerprint { resolver, user_id } => {
                 let user = find_user(&resolver.spec, &|user| user.entry.user_id == *user_id);
-                Answer::Hash(SecretText::new(
-                    user.map_or(String::new(), |user| format!("of {}", user.password)),
-                ))
+                Answer::Hash(SecretText::new(user.map_or(String::new(), |u| format!("of {}", u.password))))
             }
-            Question::SearchUsers { resolver, .. } => {
-                let matching = self.directory.iter().filter(|user| user.resolver == resolver.spec);
-                Answer::Users(matching.map(|user| user.entry.clone()).collect())
+            Question::SearchUsers { resolver, .. } => Answer::Users(self.users_of(&resolver.spec)),
+            Question::Roster { resolver, .. } => {
+                Answer::Roster(Roster::from_entries(&self.users_of(&resolver.spec)).into())
             }
             Question::UsersById { resolver, user_ids, .. } => {
                 let matching = self.directory.iter().filter(|user| user.resolver == resolver.spec);
@@ -425,6 +433,9 @@ impl TestState {
             }
             Question::VerifyPasswordHash { hash, password } => {
                 Answer::Verdict(hash.expose() == format!("hash of {}", password.expose()))
+            }
+            Question::VerifyForeignHash { hash, password } => {
+                Answer::Verdict(*hash == slow_hash(password.expose()))
             }
             Question::HashPassword { password } => {
                 Answer::Hash(SecretText::new(format!("hash of {}", password.expose())))
@@ -506,6 +517,14 @@ impl TestState {
             }
         }
     }
+}
+
+/// Returns a well-formed Argon2 hash that [`TestState`] accepts for `password`, without the cost of computing one.
+pub(crate) fn slow_hash(password: &str) -> ForeignHash {
+    let digest =
+        data_encoding::BASE64_NOPAD.encode(&tessera_core::secret::hmac_sha256(b"", &[password.as_bytes()]));
+    let hash = SecretText::new(format!("$argon2id$v=19$m=65536,t=9,p=4$AAAAAAAAAAAAAAAAAAAAAA${digest}"));
+    ForeignHash::Crypt { hash, pepper: SecretText::default() }
 }
 
 fn successful_provider_test() -> ProviderTest {

@@ -50,6 +50,9 @@ pub fn limit(info: &TokenInfo, key: &'static str) -> Result<Option<u64>, Invalid
     Ok(integer(info, key)?.and_then(|number| u64::try_from(number).ok()).filter(|number| *number > 0))
 }
 
+/// LinOTP's token info key for the serial of a forward token's target.
+pub(crate) const FORWARD_SERIAL: &str = "forward.serial";
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -182,3 +182,6 @@ pub struct Owner {
     pub resolver: ResolverSpec,
     pub user_id: UserId,
 }
+
+/// Minimum length of a globally unique id, such as a GUID or DN. Shorter ids can collide across resolvers.
+pub(crate) const UNIQUE_ID_LENGTH: usize = 16;

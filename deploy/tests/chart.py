@@ -371,7 +371,7 @@ def check_account():
 
 
 def check_scale_down():
-    """Nodes leave the cluster before their pods are removed, by whatever means, and their volumes are retained."""
+    """Nodes leave the cluster when their pods are removed, by whatever means, and their volumes are retained."""
     five = find(render(sets=["replicas=5"]), "ConfigMap")
     five["metadata"]["namespace"] = "login"
     for what, objects, sets, upgrade, events in [
@@ -391,7 +391,7 @@ def check_scale_down():
     assert not find(render(), "Job", "otp-scale-down"), "`kubectl apply` would run it"
     # The job reads the previous revision's configuration, if there is one.
     job = find(render(sets=["scaleDown.job=always"]), "Job", "otp-scale-down")["spec"]["template"]["spec"]
-    assert "--until-now=/etc/tessera/node.toml" in job["containers"][0]["command"]
+    assert {"--on-stop", "--until-now=/etc/tessera/node.toml"} <= set(job["containers"][0]["command"])
     assert {"name": "config", "configMap": {"name": "otp", "optional": True}} in job["volumes"]
     # Argo CD runs the job before creating anything, so cert-manager's CA does not exist yet.
     sets = ["scaleDown.job=always", "keys.certManager.enabled=true", "keys.existingSecret=otp-keys", "backup.enabled=true"]
@@ -501,9 +501,9 @@ def check_configuration():
         pod = find(render(sets=sets), "StatefulSet")["spec"]["template"]["spec"]
         assert pod["terminationGracePeriodSeconds"] >= seconds + 15, f"{sets}: the grace period is too short for draining"
     for sets, seconds in [
-        ([], 30),
-        (["config.cluster.commit_timeout_ms=30500"], 56),
-        (["config.cluster.commit_timeout_ms=500"], 26),
+        ([], 150),
+        (["config.cluster.commit_timeout_ms=30500"], 176),
+        (["config.cluster.commit_timeout_ms=500"], 146),
     ]:
         pod = find(render(sets=sets), "StatefulSet")["spec"]["template"]["spec"]
         assert pod["terminationGracePeriodSeconds"] == seconds, sets

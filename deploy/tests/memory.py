@@ -245,6 +245,9 @@ GET  /u2f/valid_facets
 GET  /u2f/valid_facets/{realm}        realm=people
 GET  /admin/why                       user=user1&realm=people
 GET  /system/doctor
+GET  /system/getSelfEnrollment
+POST /system/setSelfEnrollment        enabled=false
+GET  /admin/loginstats                hours=744
 GET  /system/getRadiusClients
 POST /admin/invite                    user=user1&realm=people
 POST /admin/endsessions               user=user1&realm=people
@@ -253,6 +256,7 @@ POST /system/setRadiusClient          name=x
 POST /system/testRadiusClient         name=x
 POST /system/delRadiusClient          name=x
 POST /ttype/push                      serial=T0000001
+POST /ttype/edupush                   serial=T0000001
 POST /validate/accept_transaction     transactionid=1&signature=1
 POST /validate/reject_transaction     transactionid=1&signature=1
 POST /validate/initialize
@@ -324,6 +328,13 @@ POST /admins/password                 username=none&password=long+enough
 POST /admins/keys/create              name=x&scope=none
 POST /admins/keys/revoke              name=none
 POST /admins/remove                   username=x
+POST /migration/tokens                file=[]
+POST /migration/compare               file=[]
+POST /migration/admins                file=[]
+POST /migration/policies              file=[]
+POST /migration/audit                 name=x
+GET  /migration/status
+GET  /migration/changes
 POST /admin/init                      type=hmac&genkey=1&user=user1
 POST /admin/assign                    serial=T0000001&user=user2
 POST /admin/unassign                  serial=T0000001

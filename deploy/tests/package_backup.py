@@ -132,8 +132,7 @@ def check_reconfiguration(machine):
     assert "ReadWritePaths=/srv/otp\n" in drop_ins and "OnCalendar=\nOnCalendar=hourly\n" in drop_ins
     problems = machine.run("systemd-analyze verify tessera-backup.timer tessera-backup.service 2>&1")
     assert "tessera" not in problems, problems
-    machine.run("install -m 600 /etc/tessera/cluster.key /root/cluster.key")
-    keys = "--backup-key /etc/tessera-backup/backup.key --cluster-key /root/cluster.key"
+    keys = "--backup-key /etc/tessera-backup/backup.key --cluster-key /etc/tessera/cluster.key"
     assert "all opened" in machine.run(f"tessera backup verify {DIRECTORY}/{max(backups)} {keys}")
 
 

@@ -68,7 +68,8 @@ def create_cluster(first, second, third):
     assert "/etc/tessera/cluster.key" in output and "no_spare_voter" in output, output
     tokens = tokens_in(output)
     assert len(tokens) == 2 and all(join(token) in output for token in tokens), output
-    in_parallel(Machine.run, [second, third], map(join, tokens))
+    for output in in_parallel(Machine.run, [second, third], map(join, tokens)):
+        assert "no_recent_backup" in output, output
     wait_for("three voters", lambda: "3 of 3 voters" in first.run("tessera cluster status"))
     first.fails(CREATE, "already exists")
     for machine in (first, second, third):
@@ -110,12 +111,33 @@ def check_bad_tokens(first, spare, used):
     assert "admin@" in first.run("tessera audit search --action admins/setup-token --json")
 
 
+def check_interruption(first, others, spare):
+    """Setup removes its files if it is interrupted. The cluster is paused, so that the command cannot finish first."""
+    [token] = tokens_in(first.run(NEW_TOKEN))
+    for machine in others:
+        machine.run("kill -STOP $(cat /run/tessera.pid)")
+    for name in ("INT", "TERM", "HUP"):
+        interrupt = f"until [ -e /etc/tessera/node.toml ]; do sleep 0.1; done; kill -{name} $$"
+        spare.fails(f"({interrupt}) & exec {join(token)}", "")
+
+    def is_reported_unready():
+        return "leader" in first.attempt("tessera server --config /etc/tessera/node.toml --check-ready").stderr
+
+    wait_for("--check-ready to name the cause", is_reported_unready)
+    for machine in others:
+        machine.run("kill -CONT $(cat /run/tessera.pid)")
+    wait_for("three voters", lambda: "3 of 3 voters" in first.attempt("tessera cluster status").stdout)
+
+
 def check_key_files(machine):
-    """A key that is stored with the CA certificate is not published."""
+    """A key that is stored with the CA certificate is not published, and `sudo` keeps the key file readable."""
     machine.run("cd /etc/tessera; cp -p ca.pem saved.pem; cat ca-key.pem >> ca.pem")
     reply = machine.run("curl --silent --cacert /etc/tessera/saved.pem https://otp1.example.com:7480/cluster/setup")
     assert "only certificates" in reply and "PRIVATE KEY" not in reply
     machine.run("cd /etc/tessera; mv saved.pem ca.pem")
+    for owner, mode in [("tessera", 600), ("root", 640)]:
+        machine.run(f"install -o {owner} -g tessera -m {mode} /etc/tessera/cluster.key copy.key; tessera key add copy.key")
+        assert machine.run("stat -c %U:%G:%a copy.key").strip() == f"{owner}:tessera:{mode}"
 
 
 def check_server_without_ca_key(first, spare, token):
@@ -159,8 +181,8 @@ def check_questions(first, second):
     )
     assert "no_spare_voter" in screen and PASSWORD not in screen, screen
     [token] = tokens_in(screen)
-    dialogue = [("Setup token", token), ("Name or address", "otp5.example.com"), ("own HTTPS", ""), ("Password", PASSWORD)]
-    screen = second.answer("tessera setup join otp4.example.com", dialogue)
+    dialogue = [("Setup token", token), ("Name or address", "otp5.example.com"), ("own HTTPS", "")]
+    screen = second.answer(f"tessera setup join otp4.example.com --password {PASSWORD}", dialogue)
     assert "no_spare_voter" in screen and "UDP 1812" in screen and token not in screen, screen
     assert "DNS:otp.example.com" in second.run("openssl x509 -in /var/lib/tessera/node.pem -noout -text")
     assert second.attempt("openssl x509 -in /var/lib/tessera/node.pem -checkend 8640001").returncode == 1
@@ -186,7 +208,10 @@ def replace_first_node(first, second, gateway):
     second.run(
         f"tessera login --url https://{second.address}:7480 --ca /etc/tessera/ca.pem --user admin --password -", PASSWORD
     )
-    first.run(second.run(f"{NEW_TOKEN} --replace 1").strip() + " --host otp1.example.com")
+    # The doctor needs no login even if policies restrict who may read the configuration.
+    second.run("tessera policy set owners --scope system --action read,write --admin admin")
+    output = first.run(second.run(f"{NEW_TOKEN} --replace 1").strip() + " --host otp1.example.com")
+    assert "Findings of" in output, output
     wait_for("three voters", lambda: "3 of 3 voters" in second.run("tessera cluster status"))
     gateway.log_in(first)
 
@@ -237,8 +262,9 @@ def check_all(machines):
     first.run("sudo tessera backup enable")
     fourth.run(OWN_CERTIFICATE)
     check_bad_tokens(first, fourth, tokens[0])
+    check_interruption(first, [second, third], fourth)
     check_key_files(first)
-    print("bad tokens fail and leave nothing behind", flush=True)
+    print("bad tokens and interruptions leave nothing behind", flush=True)
     with ThreadPoolExecutor() as pool:
         questions = pool.submit(check_questions, fourth, fifth)
         replace_first_node(first, second, gateway)

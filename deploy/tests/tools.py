@@ -8,13 +8,13 @@ import time
 TIMEOUT = 180
 
 
-def wait_for(what, condition):
+def wait_for(what, condition, timeout=TIMEOUT, interval=0.1):
     """Polls `condition` until it returns a truthy value, and returns that value."""
-    deadline = time.monotonic() + TIMEOUT
+    deadline = time.monotonic() + timeout
     while not (found := condition()):
         if time.monotonic() > deadline:
-            raise AssertionError(f"timed out after {TIMEOUT} s waiting for {what}")
-        time.sleep(0.1)
+            raise AssertionError(f"timed out after {timeout} s waiting for {what}")
+        time.sleep(interval)
     return found
 
 

@@ -15,7 +15,7 @@ use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::facts::LongList;
 use tessera_core::time::UnixMillis;
 use tessera_raft::cluster::{HistoryError, HistoryHead};
-use tessera_raft::history::{ChainedRow, HistoryReader};
+use tessera_raft::history::{ChainedRow, HistoryReader, HourlyLogins};
 use tokio::task::spawn_blocking;
 
 use self::signing::PublicKey;
@@ -126,6 +126,11 @@ impl AuditLogReader {
     /// Returns the numbers of the matching rows.
     pub async fn search(&self, query: Query) -> Result<SearchResult, SearchError> {
         self.read(move |audit_log| audit_log.history.search(&query, audit_log.head.number)).await
+    }
+
+    /// Returns the login counts for the hours that start at or after `since`.
+    pub async fn hourly_logins(&self, since: UnixMillis) -> Result<Vec<HourlyLogins>, SearchError> {
+        self.read(move |audit_log| audit_log.history.hourly_logins(since)).await
     }
 
     /// Returns audit rows by number, in the given order. Omits rows that have been pruned in the meantime.

@@ -1,10 +1,12 @@
 //! Collects the input for the `tessera doctor` checks. The rules themselves are in `core`.
 
+use tessera_core::context::{Context, Request};
 use tessera_core::decide::cluster::backup_audit::LastVerified;
 use tessera_core::decide::system::doctor::{
     CheckConfiguration, ClusterFacts, Finding, NodeFacts, check_cluster, check_tokens,
 };
-use tessera_core::decision::Refusal;
+use tessera_core::decide::users::resolver_overview::GetResolverOverview;
+use tessera_core::decision::{Refusal, Stop};
 use tessera_core::facts::Caller;
 use tokio::task::spawn_blocking;
 
@@ -12,12 +14,39 @@ use crate::certificate_expiry;
 use crate::node::Node;
 use crate::run::RunError;
 
+/// [`CheckConfiguration`] without the permission check.
+struct CheckAsOperator;
+
+impl Request for CheckAsOperator {
+    type Reply = Vec<Finding>;
+    const AUDITED: bool = CheckConfiguration::AUDITED;
+    const NEEDS_READ_BARRIER: bool = CheckConfiguration::NEEDS_READ_BARRIER;
+    const NEEDS_LONG_TIMEOUT: bool = CheckConfiguration::NEEDS_LONG_TIMEOUT;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
+        CheckConfiguration.decide(cx)
+    }
+}
+
 impl Node {
     /// Returns findings about the configuration and the cluster, most severe first. Read-only; requires permission to
     /// read the configuration.
     pub async fn doctor(&self, caller: &Caller) -> Result<Result<Vec<Finding>, Refusal>, RunError> {
+        self.collect_findings(&CheckConfiguration, caller).await
+    }
+
+    /// Like [`Node::doctor`], but checks no permission. Only for an operator who has access to the node's files.
+    pub async fn doctor_for_operator(&self) -> Result<Result<Vec<Finding>, Refusal>, RunError> {
+        self.collect_findings(&CheckAsOperator, &Caller::default()).await
+    }
+
+    async fn collect_findings(
+        &self,
+        check: &impl Request<Reply = Vec<Finding>>,
+        caller: &Caller,
+    ) -> Result<Result<Vec<Finding>, Refusal>, RunError> {
         let state = self.store().view();
-        let mut findings = match self.reply_locally(&CheckConfiguration, caller).await? {
+        let mut findings = match self.reply_locally(check, caller).await? {
             Ok(findings) => findings,
             Err(refusal) => return Ok(Err(refusal)),
         };
@@ -28,6 +57,12 @@ impl Node {
         findings.extend(check_cluster(&self.cluster_facts().await?));
         findings.sort_by_key(Finding::severity);
         Ok(Ok(findings))
+    }
+
+    /// Probes a resolver from this node, without an audit row. Requires permission to read the configuration.
+    pub async fn is_resolver_reachable(&self, name: String, caller: &Caller) -> bool {
+        let overview = self.reply_locally(&GetResolverOverview { probe_only: Some(name) }, caller).await;
+        matches!(overview, Ok(Ok(overview)) if overview.unavailable_resolvers.is_empty())
     }
 
     async fn cluster_facts(&self) -> Result<ClusterFacts, RunError> {

@@ -2,7 +2,7 @@
 
 use std::fs::{DirBuilder, File, OpenOptions, Permissions};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
@@ -12,8 +12,8 @@ const SECRET_FILE_MODE: u32 = 0o600;
 const GROUP_OTHER_ACCESS: u32 = 0o077;
 /// The permission bits for users other than the owner and group.
 const WORLD_PERMISSION_BITS: u32 = 0o007;
-/// Forbidden permission bits for a root-owned file that a non-root server reads. Group read access is allowed, because
-/// Kubernetes exposes secrets to a container only through group permissions.
+/// Forbidden permission bits for a root-owned file. Group read access is allowed, because that is how root shares a
+/// secret with a service account, and how Kubernetes exposes one to a container.
 const FORBIDDEN_MODE_BITS_IF_ROOT_OWNED: u32 = 0o037;
 
 /// Creates an owner-only directory unless it exists. It must be private because the audit log is stored in plaintext.
@@ -82,21 +82,20 @@ pub fn read(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
     read_limited(file, path, limit)
 }
 
-/// Reads a file, and fails unless only its owner can access it. If root owns the file and this process is not root,
-/// group read access is also allowed.
+/// Reads a file, and fails unless only its owner can access it. If root owns the file, its group may also read it.
 pub fn read_secret(path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
     let file = File::open(path).map_err(io_error("read", path))?;
     let metadata = file.metadata().map_err(io_error("read", path))?;
     let mode = metadata.mode() & 0o7777;
-    if mode & forbidden_bits(metadata.uid(), rustix::process::geteuid().as_raw()) != 0 {
+    if mode & forbidden_bits(metadata.uid()) != 0 {
         return Err(FileError::InsecurePermissions { path: path.to_owned(), mode });
     }
     read_limited(file, path, limit)
 }
 
 /// Returns the permission bits that a secret file must not have.
-const fn forbidden_bits(owner: u32, reader: u32) -> u32 {
-    if owner == 0 && reader != 0 { FORBIDDEN_MODE_BITS_IF_ROOT_OWNED } else { GROUP_OTHER_ACCESS }
+const fn forbidden_bits(owner: u32) -> u32 {
+    if owner == 0 { FORBIDDEN_MODE_BITS_IF_ROOT_OWNED } else { GROUP_OTHER_ACCESS }
 }
 
 fn read_limited(file: File, path: &Path, limit: u64) -> Result<Zeroizing<Vec<u8>>, FileError> {
@@ -134,6 +133,24 @@ pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     replace_secrets(&[(path, content)])
 }
 
+/// Like [`replace_secret`], but root keeps the file's owner, group and group read access, so that the service can still
+/// read a file that was changed with `sudo`.
+pub(crate) fn replace_secret_keeping_access(path: &Path, content: &[u8]) -> Result<(), FileError> {
+    let Some(old) = path.metadata().ok().filter(|_| rustix::process::geteuid().is_root()) else {
+        return replace_secret(path, content);
+    };
+    let temp_path = path.with_added_extension("new");
+    let attempt = || {
+        let mut file = create_private_file(&temp_path)?;
+        fchown(&file, Some(old.uid()), Some(old.gid()))?;
+        file.set_permissions(Permissions::from_mode(old.mode() & 0o777 & !forbidden_bits(old.uid())))?;
+        file.write_all(content)?;
+        file.sync_all()?;
+        std::fs::rename(&temp_path, path)
+    };
+    attempt().map_err(io_error("write", path))
+}
+
 /// Replaces a set of related files. All new files are written before any is renamed into place, so a full disk leaves
 /// all of the old files unchanged.
 pub(crate) fn replace_secrets(files: &[(&Path, &[u8])]) -> Result<(), FileError> {
@@ -154,16 +171,15 @@ mod tests {
 
     #[test]
     fn group_read_is_allowed_only_for_root_owned_files() {
-        for (owner, reader, mode, allowed) in [
-            (1000, 1000, 0o600, true),
-            (1000, 1000, 0o640, false),
-            (0, 0, 0o640, false),
-            (0, 1000, 0o440, true),
-            (0, 1000, 0o640, true),
-            (0, 1000, 0o660, false),
-            (0, 1000, 0o444, false),
+        for (owner, mode, allowed) in [
+            (1000, 0o600, true),
+            (1000, 0o640, false),
+            (0, 0o440, true),
+            (0, 0o640, true),
+            (0, 0o660, false),
+            (0, 0o444, false),
         ] {
-            assert_eq!(forbidden_bits(owner, reader) & mode == 0, allowed, "{owner} {reader} {mode:o}");
+            assert_eq!(forbidden_bits(owner) & mode == 0, allowed, "{owner} {mode:o}");
         }
     }
 

@@ -11,7 +11,8 @@ use tessera_core::decide::tokens::import::{
 };
 use tessera_core::decision::Refusal;
 use tessera_core::facts::{Caller, Random};
-use tessera_core::import::format::{Format, Options, read};
+use tessera_core::import::detect::read_or_suggest_format;
+use tessera_core::import::format::{Format, Options};
 use tessera_core::import::{ImportError, ParsedTokens, Row};
 use tessera_core::secret::SecretText;
 use tessera_core::user::RealmName;
@@ -112,7 +113,7 @@ impl Node {
         let entropy = entropy.map_err(|_| failed("this node has no active cluster key"))?;
         let reading = tokio::task::spawn_blocking(move || {
             let mut random = Random::new(&entropy);
-            read(file.format, file.text.expose(), &file.options, &mut random)
+            read_or_suggest_format(file.format, file.text.expose(), &file.options, &mut random)
         });
         reading.await.unwrap_or_else(|_| Err(failed("the file could not be read")))
     }

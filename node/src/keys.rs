@@ -217,7 +217,7 @@ impl ClusterKeys {
 
     /// Replaces an existing key file atomically, so that readers see either the old one or the new one.
     pub fn replace(&self, path: &Path) -> Result<(), KeyFileError> {
-        Ok(file::replace_secret(path, self.text().as_bytes())?)
+        Ok(file::replace_secret_keeping_access(path, self.text().as_bytes())?)
     }
 
     /// Serializes the keys in key file format.
@@ -364,7 +364,7 @@ mod tests {
 
     #[test]
     fn key_file_with_loose_permissions_is_rejected() {
-        for mode in [0o640, 0o604, 0o660, 0o644] {
+        for mode in [0o620, 0o604, 0o660, 0o644] {
             let (_dir, path) = write(&format!("tessera-cluster-key 1\nactive 1\nkey 1 {KEY_1_HEX}\n"), mode);
             let error = ClusterKeys::load(&path).unwrap_err();
             assert!(error.to_string().contains("chmod 600"), "{mode:o}: {error}");

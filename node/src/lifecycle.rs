@@ -7,7 +7,7 @@ use crate::config::NodeConfig;
 use crate::node::{Node, StartError};
 use crate::{
     audit, audit_retention, autopilot, background, certificate_renewal, data_migration, format_upgrade,
-    join_or_create, key_check, key_rotation, outbox, peer_ips, peer_monitor, telemetry,
+    invitations, join_or_create, key_check, key_rotation, outbox, peer_ips, peer_monitor, telemetry,
 };
 
 impl Node {
@@ -33,6 +33,7 @@ impl Node {
         self.start_job("key rotation", key_rotation::reseal);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
         self.start_job("outbox", outbox::deliver);
+        self.start_job("invitations", invitations::send);
         self.start_job("record expiry", background::remove_expired);
         self.start_job("disk and clock", background::watch_store);
         self.start_job("format level", format_upgrade::raise_format_level);

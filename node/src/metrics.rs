@@ -152,6 +152,7 @@ impl NodeMetrics {
             Some(
                 Answer::User(_)
                 | Answer::Users(_)
+                | Answer::Roster(_)
                 | Answer::Verdict(_)
                 | Answer::PasswordRefused(_)
                 | Answer::Loaded
@@ -198,10 +199,12 @@ const fn question_label(question: &Question) -> &'static str {
         Question::UserById { .. } => "user_by_id",
         Question::CheckPassword { .. } => "check_password",
         Question::SearchUsers { .. } => "search_users",
+        Question::Roster { .. } => "list_users",
         Question::LoadResolver { .. } => "load_resolver",
         Question::TestResolver { .. } => "test_resolver",
         Question::TestProvider { .. } => "test_provider",
         Question::VerifyPasswordHash { .. } => "verify_password_hash",
+        Question::VerifyForeignHash { .. } => "verify_foreign_hash",
         Question::HashPassword { .. } => "hash_password",
         Question::ValidateYubico { .. } => "validate_yubico",
         Question::ForwardLogin { .. } => "ask_server",

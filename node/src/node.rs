@@ -1,19 +1,19 @@
 //! A running node: its store, its keys, its connections to the outside world, and its background tasks.
 
 mod error;
+mod leaving;
 mod pinned_list;
 
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use arc_swap::ArcSwap;
 use tessera_connectors::{ConnectorStatus, Connectors};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
 use tessera_core::decide::admins::own_permissions::{AdminView, OwnRights};
-use tessera_core::decide::cluster::node_registry::RetireNode;
 use tessera_core::decide::rights::Permission;
 use tessera_core::decision::{LoginSubject, Refusal};
 use tessera_core::facts::{Caller, LongList};
@@ -26,7 +26,7 @@ use tessera_raft::config::{NodeTls as StoreTls, SnapshotPolicy, StoreConfig, Tim
 use tessera_raft::format_level::FORMAT_LEVEL;
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 pub use self::error::{Fatal, NotReady, StartError};
 pub use self::pinned_list::PinnedList;
@@ -60,6 +60,8 @@ struct Inner {
     fatal_error: watch::Sender<Option<Fatal>>,
     stopping: watch::Sender<bool>,
     leaving: watch::Sender<bool>,
+    /// The administrator who asked this node to leave the cluster when it stops.
+    departure_requester: OnceLock<Caller>,
     tasks: Mutex<JoinSet<()>>,
     /// Allows only one backup at a time.
     backup_permits: Arc<Semaphore>,
@@ -110,6 +112,7 @@ impl Node {
             fatal_error: watch::Sender::new(None),
             stopping: watch::Sender::new(false),
             leaving: watch::Sender::new(false),
+            departure_requester: OnceLock::new(),
             tasks: Mutex::default(),
             backup_permits: Arc::new(Semaphore::new(1)),
             search_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_SEARCHES)),
@@ -227,6 +230,10 @@ impl Node {
 
     pub(crate) fn is_leader(&self) -> bool {
         self.store().status().role == Role::Leader
+    }
+
+    pub(crate) fn connectors(&self) -> &Connectors {
+        &self.inner.runner.connectors
     }
 
     pub(crate) fn keys(&self) -> &NodeKeys {
@@ -351,39 +358,6 @@ impl Node {
     /// Makes [`Node::readiness`] fail so that load balancers drain the node. Requests are still served.
     pub fn announce_shutdown(&self) {
         self.inner.stopping.send_replace(true);
-    }
-
-    /// Starts removing this node from the cluster permanently, and returns immediately.
-    ///
-    /// The node reports itself as not ready so that load balancers drain it. It keeps serving for
-    /// `http.drain_seconds`, and is then removed and stops ([`Fatal::Removed`]). The caller must have checked that a
-    /// quorum remains.
-    pub fn leave_cluster(&self, caller: Caller) {
-        if self.inner.leaving.send_replace(true) {
-            return;
-        }
-        let node = self.clone();
-        self.spawn(async move {
-            sleep(node.config().http.drain_duration).await;
-            let own = node.config().node.id;
-            // Check again, because another node may have left or failed while this node was draining.
-            let refused = match node.may_remove(own).await {
-                Ok(()) => match node.run(RetireNode { node: own }, caller).await {
-                    Ok(Ok(_)) => return,
-                    Ok(Err(refusal)) => refusal.to_string(),
-                    Err(error) => error.to_string(),
-                },
-                Err(refused) => refused.to_string(),
-            };
-            tracing::error!(reason = refused, "failed to leave the cluster");
-            node.inner.leaving.send_replace(false);
-        });
-    }
-
-    /// Waits until the node is leaving the cluster.
-    pub async fn wait_until_leaving(&self) {
-        // Waiting cannot fail, because the channel's sender lives as long as the node.
-        let _ = self.inner.leaving.subscribe().wait_for(|leaving| *leaving).await;
     }
 
     /// Transfers leadership if this node is the leader. A failure is logged, and [`Node::shutdown`] tries again.

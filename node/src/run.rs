@@ -5,6 +5,7 @@
 //! the decision is committed.
 
 mod job;
+mod slow_questions;
 
 use std::collections::BTreeSet;
 use std::future::{Future, poll_fn};
@@ -36,6 +37,7 @@ use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 use tracing::Span;
 
 use self::job::Job;
+use self::slow_questions::extra_time;
 use crate::entropy::{self, NoEntropy};
 use crate::keyring::NodeKeys;
 use crate::list_permits::{ListLimiter, ListPermits};
@@ -191,6 +193,8 @@ pub(crate) struct RunOutput<R, S> {
 struct RequestState {
     deadline: Instant,
     commit_reserve: Duration,
+    /// How far the deadline has been extended for slow questions.
+    extension: Duration,
     answers: Vec<(Question, Answer)>,
     permits: ListPermits,
 }
@@ -200,9 +204,17 @@ impl RequestState {
         Self {
             deadline: Instant::now() + max_wait,
             commit_reserve: COMMIT_RESERVE.min(max_wait / 10),
+            extension: Duration::ZERO,
             answers: Vec::new(),
             permits: ListPermits::default(),
         }
+    }
+
+    /// Extends the deadline for the slowest question so far. Extensions do not add up, so the total stays bounded.
+    fn extend_for(&mut self, questions: &[Question]) {
+        let needed = questions.iter().map(extra_time).fold(self.extension, Duration::max);
+        self.deadline += needed - self.extension;
+        self.extension = needed;
     }
 
     fn answer_deadline(&self) -> Instant {
@@ -462,6 +474,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 progress.answers.extend(questions.into_iter().map(|permit| (permit, Answer::Loaded)));
                 continue;
             }
+            progress.extend_for(&questions);
             let until = progress.answer_deadline();
             // Fast path: a typical login needs only one connector call.
             if let [question] = questions.as_slice()
@@ -510,7 +523,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         until: Instant,
     ) -> Answer {
         let queried_at = Instant::now();
-        let limit = until.min(queried_at + max_wait);
+        let limit = until.min(queried_at + max_wait + extra_time(question));
         let answer = lazy_timeout_at(limit, pin!(self.connectors.answer(question, keyring))).await;
         let none = || {
             let elapsed = limit.saturating_duration_since(queried_at).as_millis();
@@ -560,6 +573,7 @@ const fn can_decide_login_alone(question: &Question) -> bool {
         Question::ForwardLogin { .. }
             | Question::ValidateYubico { .. }
             | Question::CheckPassword { .. }
+            | Question::VerifyForeignHash { .. }
             | Question::UserByLogin { .. }
             | Question::PasswordFingerprint { .. }
     )

@@ -22,6 +22,7 @@ use tessera_core::audit::HistoryRow;
 use thiserror::Error;
 
 use self::block::{key, read_block, row_number};
+use self::login_rollup::RollupCache;
 use self::open::OpenDatabase;
 use self::search_index::Index;
 use self::writer::Writer;
@@ -31,6 +32,7 @@ use crate::disk::{FileError, io_error};
 use crate::mutex::locked;
 
 mod block;
+mod login_rollup;
 mod open;
 mod search;
 mod search_index;
@@ -39,6 +41,7 @@ mod tests;
 mod verify;
 mod writer;
 
+pub use self::login_rollup::HourlyLogins;
 pub use self::search::{MAX_SORTED_ROWS, SearchResult};
 pub use self::verify::{ChainError, VerifyResult};
 
@@ -168,6 +171,7 @@ pub struct HistoryReader {
     rows: sled::Tree,
     counters: Arc<Counters>,
     index: Arc<Index>,
+    rollups: Arc<RollupCache>,
 }
 
 /// The local history store. Owns the writer and indexer threads.
@@ -305,7 +309,7 @@ fn spawn_indexer(
         lower_priority();
         while stop_rx.recv_timeout(INDEX_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             let result = reader.index.catch_up(&reader).and_then(|()| reader.index.maintain_files(&reader));
-            if let Err(error) = result {
+            if let Err(error) = result.and_then(|()| reader.maintain_rollups()) {
                 tracing::debug!(error = %error, "failed to update the audit log index");
             }
         }

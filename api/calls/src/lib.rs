@@ -9,6 +9,8 @@ mod tessera;
 
 use tessera_api_http::router::RouteTable;
 
+pub use self::tessera::doctor::DoctorReport;
+
 /// Adds the endpoints of all three APIs.
 pub fn routes(table: RouteTable) -> RouteTable {
     tessera::routes::routes(privacyidea::routes::routes(linotp::routes::routes(table)))

@@ -3,5 +3,11 @@
 mod admins;
 mod cluster;
 mod consistency;
-mod doctor;
+pub(crate) mod doctor;
+mod invitations;
+mod login_stats;
+mod lost_rights;
+mod migration;
 pub(crate) mod routes;
+mod self_enrollment;
+mod user_status;

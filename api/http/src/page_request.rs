@@ -4,7 +4,11 @@ use axum::body::Body;
 use http::header::{ACCEPT_ENCODING, ACCEPT_LANGUAGE, REFERER};
 use http::{HeaderMap, Method, Request, Uri};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use tessera_core::configuration::Configuration;
+use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
+use tessera_core::time::UnixMillis;
+use tessera_core::time_zone::Zone;
 
 use crate::auth::cookie;
 use crate::language::Language;
@@ -15,17 +19,30 @@ use crate::request_id::RequestId;
 pub(crate) const SELFSERVICE_PATH_PREFIX: &str = "/selfservice/";
 
 pub const LANGUAGE_COOKIE: &str = "tessera_language";
+/// Holds the IANA name of the browser's time zone. A script sets it.
+const ZONE_COOKIE: &str = "tessera_zone";
 
 /// Renders error pages. The web UI supplies the functions, because this crate has no templates.
 pub struct ErrorPages {
-    pub render_refusal: fn(&PageRequest, &Refusal) -> Reply,
+    pub render_refusal: fn(&Configuration, &PageRequest, Option<SignedInAdmin>, &Refusal) -> Reply,
     /// Replaces a plain 500 or 503 response with an HTML error page, and returns any other reply unchanged.
-    pub render_failure: fn(&PageRequest, Reply) -> Reply,
+    pub render_failure: fn(&Configuration, &PageRequest, Reply) -> Reply,
+}
+
+/// What an admin page needs to show its navigation.
+pub struct SignedInAdmin {
+    pub login: String,
+    pub csrf: String,
+    pub rights: AdminView,
+    /// Cluster time.
+    pub now: UnixMillis,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct PageRequest {
     pub language: Language,
+    /// The browser's time zone, if known.
+    pub zone: Option<Zone>,
     /// Path and query of the requested page, or of the page that submitted the form.
     pub address: String,
     /// The request ID, for finding the request in the logs.
@@ -50,6 +67,7 @@ impl PageRequest {
         let accepted = || text(ACCEPT_LANGUAGE.as_str()).and_then(Language::from_accept_language);
         Self {
             language: chosen.or_else(accepted).unwrap_or_default(),
+            zone: cookie::read(headers, ZONE_COOKIE).and_then(Zone::parse),
             address: if is_post { referring_page(headers) } else { path_and_query(request.uri()) },
             request_id: id.0.clone(),
             is_cross_site: is_post && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
@@ -59,6 +77,11 @@ impl PageRequest {
             is_post,
             is_in_portal: request.uri().path().starts_with(SELFSERVICE_PATH_PREFIX),
         }
+    }
+
+    /// Returns the zone to show times in: the browser's, or else the cluster's.
+    pub fn display_zone(&self, configuration: &Configuration) -> Zone {
+        self.zone.as_ref().unwrap_or(&configuration.time_zone).clone()
     }
 
     /// Redirects to the sign-in page, which then sends the user back to the current page.
@@ -79,7 +102,8 @@ impl PageRequest {
     /// Redirects to `page`, which then sends the user back to the current page.
     pub fn redirect_via(&self, page: &str) -> Reply {
         let next = utf8_percent_encode(&self.address, NON_ALPHANUMERIC);
-        see_other(&format!("{}{page}?next={next}", self.home()))
+        let unsaved = if self.is_post && !self.is_in_portal { "&unsaved=true" } else { "" };
+        see_other(&format!("{}{page}?next={next}{unsaved}", self.home()))
     }
 }
 

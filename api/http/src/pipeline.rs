@@ -84,7 +84,9 @@ async fn handle_with_timeout(route: &Route, peer: IpAddr, request: Request<Body>
         Reply::unavailable()
     });
     let reply = match &page_request {
-        Some(page_request) => (shared.error_pages.render_failure)(page_request, reply),
+        Some(page_request) => {
+            (shared.error_pages.render_failure)(&shared.node.configuration(), page_request, reply)
+        }
         None => reply,
     };
     let duration = begin.elapsed();
@@ -164,15 +166,16 @@ async fn handle(
         return page;
     }
     call.headers = parts.headers;
-    let session = call.session.clone();
-    let audit = FailureContext::capture(&call, endpoint);
+    let (session, audit) = (call.session.clone(), FailureContext::capture(&call, endpoint));
     let handler_result = match prepare(&mut call, endpoint).await {
         Ok(()) => handler(call).await,
         Err(failure) => Err(failure),
     };
     let reply = match handler_result {
         Ok(reply) => reply,
-        Err(failure) if endpoint.is_page => Box::pin(audit.error_page(shared, failure, &page_request)).await,
+        Err(failure) if endpoint.is_page => {
+            Box::pin(audit.error_page(shared, failure, &page_request, session.as_ref())).await
+        }
         Err(failure) => Box::pin(audit.error_reply(shared, failure, errors)).await,
     };
     let reply = throttle::record_outcome(shared, limit_keys, &limit_state, reply.outcome).unwrap_or(reply);

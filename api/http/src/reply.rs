@@ -29,7 +29,7 @@ use serde::Serialize;
 
 pub use self::batches::{BatchSender, batches};
 pub use self::chunked::{ChunkSender, ChunkedBody};
-pub use self::csv::{escape_token_cell, quoted_cell, token_table};
+pub use self::csv::{escape_token_cell, quoted_cell, spreadsheet, token_table};
 pub(crate) use self::html::error_page;
 pub use self::html::{escape, plain_page, see_other, web_page};
 pub use self::json::to_single_line_json;

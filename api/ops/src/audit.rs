@@ -1,8 +1,10 @@
 //! Audit log search.
 
+pub mod failure_labels;
 pub mod filter;
 pub mod labels;
 pub mod last_login;
+pub mod login_filter;
 pub mod search_form;
 pub mod user_history;
 

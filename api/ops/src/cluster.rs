@@ -39,6 +39,16 @@ pub async fn leave_cluster(call: &Call) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Makes this node leave the cluster when it is next stopped.
+pub async fn leave_cluster_on_stop(call: &Call) -> Result<(), Failure> {
+    let node = &call.shared.node;
+    let id = node.config().node.id;
+    node.may_remove(id).await.map_err(refusal_failure)?;
+    call.run(AuditClusterCommand { description: format!("node {id} will leave when it is stopped") }).await?;
+    node.leave_on_stop(call.caller.clone());
+    Ok(())
+}
+
 /// Transfers leadership to a member and returns how long it took.
 pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Failure> {
     call.shared.node.check_may_lead(node).await.map_err(refusal_failure)?;

@@ -52,6 +52,7 @@ pub fn read(call: &mut Call) -> Result<Init, Refusal> {
         time_step: params.number("timeStep")?,
         time_window: params.number("timeWindow")?,
         time_shift: params.number("timeShift")?,
+        counter: None,
         single_use: params.has("onetime"),
         device_pin,
         card_pins,

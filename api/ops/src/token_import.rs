@@ -10,7 +10,9 @@ use tessera_api_http::reply::{self, Lines, Reply, xml_failure, xml_success};
 use tessera_api_http::upload_budget::offload_if_large;
 use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
 use tessera_core::decision::Refusal;
+use tessera_core::import::duo_csv::TokenModel;
 use tessera_core::import::format::{Format, Options};
+use tessera_core::import::notes::ImportNotes;
 use tessera_core::import::owner_mode::OwnerMode;
 use tessera_core::import::pskc::KeyProtection;
 use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken};
@@ -58,6 +60,7 @@ pub struct ParsedFile {
     pub failed: Vec<ImportError>,
     /// Whether the file contains users or PINs, even if they are ignored.
     pub has_owners: bool,
+    pub notes: ImportNotes,
 }
 
 pub async fn parse_file(
@@ -66,11 +69,11 @@ pub async fn parse_file(
     text: SecretText,
 ) -> Result<ParsedFile, ImportError> {
     let ImportOptions { format, options, realm, owner_mode: owners, enable } = options;
-    let ParsedTokens { mut rows, skipped, failures: failed } =
+    let ParsedTokens { mut rows, skipped, failures: failed, notes } =
         node.read_tokens(TokenFile { format, text, options }).await?;
     let has_owners = rows.iter().any(|row| row.token.assignment.is_some());
     owners.apply(&mut rows);
-    Ok(ParsedFile { job: ImportJob { rows, realm, enable }, skipped, failed, has_owners })
+    Ok(ParsedFile { job: ImportJob { rows, realm, enable }, skipped, failed, has_owners, notes })
 }
 
 /// Runs the import in a spawned task and streams one line per batch.
@@ -80,7 +83,7 @@ pub fn stream_progress(
     dry_run: bool,
     permit: OwnedSemaphorePermit,
 ) -> Reply {
-    let ParsedFile { job, skipped, failed, .. } = parsed;
+    let ParsedFile { job, skipped, failed, notes, .. } = parsed;
     let skipped_rows: Vec<Value> = skipped
         .iter()
         .map(|skipped| json!({ "line": skipped.line_number, "reason": skipped.reason }))
@@ -89,6 +92,7 @@ pub fn stream_progress(
     if let Some(members) = header.as_object_mut().filter(|_| dry_run) {
         members.insert("first".to_owned(), preview::first_rows(&job.rows).into());
     }
+    add_notes(&mut header, &notes);
     let (sender, lines) = Lines::channel();
     sender.send(&header);
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
@@ -183,11 +187,23 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
         protection,
         checks_serials: params.has("pskc_checkserial"),
         start_date: start_date.to_owned(),
+        owner: params.text("user").unwrap_or_default().trim().to_owned(),
+        model: if format == Format::DuoCsv { token_model(params)? } else { TokenModel::default() },
     };
     let realm =
         params.non_empty("realm").or_else(|| params.non_empty("targetrealm")).map(RealmName::normalized);
     let enable = params.flag("enable").map_err(ReadError::Json)?.unwrap_or(true);
     Ok(ImportOptions { format, options, realm, owner_mode: owners, enable })
+}
+
+fn token_model(params: &Params) -> Result<TokenModel, ReadError> {
+    let is_time_based = match params.non_empty("tokentype") {
+        None => None,
+        Some("totp") => Some(true),
+        Some("hotp") => Some(false),
+        Some(_) => return Err(ReadError::Formatted("tokentype must be hotp or totp".to_owned())),
+    };
+    Ok(TokenModel { is_time_based, digits: params.number("otplen").map_err(ReadError::Json)? })
 }
 
 /// Reads the PSKC decryption options. All three parameters are required, but unused ones may be empty.
@@ -219,6 +235,7 @@ pub struct Summary {
     pub failed_rows: Vec<ImportError>,
     /// A preview of the first tokens; filled only in a dry run.
     pub preview: Vec<Value>,
+    pub notes: ImportNotes,
 }
 
 impl Summary {
@@ -257,6 +274,11 @@ impl Summary {
                 self.failed_rows.iter().take(LISTED_FAILURES_MAX).map(ToString::to_string).collect();
             message.push_str(&format!("; {} {negated}: {}", self.failed_rows.len(), details.join("; ")));
         }
+        if !self.notes.ignored.is_empty() {
+            let names: Vec<&str> = self.notes.ignored.iter().map(String::as_str).collect();
+            message.push_str(&format!("; ignored: {}", names.join(", ")));
+        }
+        message.extend(self.notes.warnings.iter().map(|warning| format!("; {warning}")));
         let mut options = vec![("imported", self.imported.to_string())];
         if !self.failed_rows.is_empty() {
             options.push(("failed", self.failed_rows.len().to_string()));
@@ -268,9 +290,17 @@ impl Summary {
                 if let Some(members) = detail.as_object_mut().filter(|_| dry_run) {
                     members.insert("first".to_owned(), self.preview.clone().into());
                 }
+                add_notes(&mut detail, &self.notes);
                 reply::success(message, 1, Some(detail))
             }
         }
+    }
+}
+
+fn add_notes(report: &mut Value, notes: &ImportNotes) {
+    if let Some(members) = report.as_object_mut() {
+        members.insert("ignored".to_owned(), json!(notes.ignored));
+        members.insert("warnings".to_owned(), notes.warnings.iter().map(ToString::to_string).collect());
     }
 }
 

@@ -25,9 +25,16 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 15] = [
+const EXTENSIONS: [&str; 24] = [
     "/admin/endsessions",
     "/admin/invite",
+    "/admin/invitations/cancel",
+    "/admin/invitations/list",
+    "/admin/invitations/remind",
+    "/admin/invitations/show",
+    "/admin/invitations/start",
+    "/admin/userstatus",
+    "/admin/loginstats",
     "/admin/verify",
     "/admin/why",
     "/audit/key",
@@ -38,6 +45,8 @@ const EXTENSIONS: [&str; 15] = [
     "/system/getPolicy/{file}",
     "/system/delRadiusClient",
     "/system/getRadiusClients",
+    "/system/getSelfEnrollment",
+    "/system/setSelfEnrollment",
     "/system/setRadiusClient",
     "/system/testRadiusClient",
     "/validate/initialize",

@@ -48,6 +48,7 @@ async fn radius_guessing_throttles_the_user_not_the_client() {
         assert_eq!(reply, [code, number]);
     }
     assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 3);
+    assert!(admin.get("/manage/audit").await.text().contains("vpn (127.0.0.1)"));
     phase.send_replace(ServerState::Stopped);
     radius_task.await.unwrap();
 }

@@ -3,6 +3,8 @@
 //! The realms `ours` and `theirs` each have one user and one token. Another token is in both `ours` and a third realm.
 //! A rejected call must not change any of these, or reveal anything about `theirs`.
 
+mod escalation;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
@@ -60,6 +62,9 @@ const ADMINISTRATORS: &[(&str, &[[&str; 3]])] = &[
     ("saver", &[["cluster", "backup", "*"]]),
     ("nothing", &[]),
 ];
+/// The table's role columns: role and realms.
+const ROLES: [(&str, &str); 4] =
+    [("owner", "*"), ("administrator", "*"), ("helpdesk", "ours"), ("auditor", "*")];
 const PASSWORD: &str = "long+enough";
 
 /// The tokens that must exist before each line of the table is tested: serial, seed, owner, realms.
@@ -80,6 +85,8 @@ enum CallerKind {
     WithoutCsrf,
     /// An administrator with a session.
     Session,
+    /// An administrator with the role in this column.
+    Role(usize),
     /// An API key for one scope.
     ApiKey { scope: &'static str, can_read: bool },
 }
@@ -102,6 +109,7 @@ struct Line {
     is_post: bool,
     path: &'static str,
     key: &'static str,
+    roles: [&'static str; ROLES.len()],
     params: &'static str,
     allowed: BTreeSet<&'static str>,
 }
@@ -126,10 +134,18 @@ impl Line {
     fn parse(line: &'static str) -> Self {
         let mut columns = line.split_whitespace();
         let mut next = || columns.next().unwrap_or_else(|| panic!("a column is missing: {line}"));
-        let (method, path, key, sent) = (next(), next(), next(), next());
+        let (method, path, key, roles, sent) = (next(), next(), next(), ROLES.map(|_| next()), next());
+        assert!(roles.iter().all(|mark| ["y", "o", "-"].contains(mark)), "invalid role columns: {line}");
         assert!(matches!(method, "GET" | "POST"), "{line}");
         let allowed = columns.collect();
-        Self { is_post: method == "POST", path, key, params: if sent == "-" { "" } else { sent }, allowed }
+        Self {
+            is_post: method == "POST",
+            path,
+            key,
+            roles,
+            params: if sent == "-" { "" } else { sent },
+            allowed,
+        }
     }
 
     /// Returns the expected outcome for this caller, and whether they may see data from the realm named `theirs`.
@@ -147,6 +163,10 @@ impl Line {
             CallerKind::Anonymous => (Outcome::Unauthenticated, false),
             CallerKind::WithoutCsrf if self.is_post => (Outcome::Unauthenticated, false),
             CallerKind::WithoutCsrf => user(ADMIN),
+            CallerKind::Role(column) => match self.roles[column] {
+                "-" => (Outcome::Forbidden, ROLES[column].1 == "*"),
+                mark => (Outcome::Allowed, mark == "y"),
+            },
             CallerKind::Session => user(&caller.name),
             CallerKind::ApiKey { .. } if is_page(self.path) => (Outcome::Unauthenticated, false),
             CallerKind::ApiKey { scope, can_read: reads }
@@ -304,6 +324,19 @@ async fn callers(server: &Server, admin: &Admin<'_>) -> Vec<Caller> {
         }
         let (cookie, csrf) = session(server, name).await;
         callers.push(caller(name, CallerKind::Session, vec![(COOKIE, cookie), (csrf_header.clone(), csrf)]));
+    }
+    for (column, (role, realms)) in ROLES.into_iter().enumerate() {
+        let name = format!("role-{role}");
+        admin
+            .post("/admins/add", &format!("username={name}&password={PASSWORD}&role={role}&realms={realms}"))
+            .await
+            .value();
+        let (cookie, csrf) = session(server, &name).await;
+        callers.push(caller(
+            &name,
+            CallerKind::Role(column),
+            vec![(COOKIE, cookie), (csrf_header.clone(), csrf)],
+        ));
     }
     callers
 }

@@ -47,7 +47,7 @@ export class Cluster {
     process.on("exit", () => cluster.#cleanUp());
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => process.exit(1));
     await cluster.#start();
-    await cluster.#signIn();
+    await cluster.signIn();
     return cluster;
   }
 
@@ -66,7 +66,7 @@ export class Cluster {
     this.nodes = JSON.parse(readFileSync(join(dir, "cluster.json"), "utf8")).nodes;
   }
 
-  async #signIn() {
+  async signIn() {
     const { login: username, password } = ADMINISTRATOR;
     const reply = await fetch(`${this.nodes[0].http}/admin/login`, { method: "POST", body: new URLSearchParams({ username, password }) });
     if (!reply.ok) throw new Error(`cannot sign in: ${await reply.text()}`);

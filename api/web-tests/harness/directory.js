@@ -18,36 +18,38 @@ include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/inetorgperson.schema
 modulepath /usr/lib/ldap
 moduleload back_mdb
+moduleload memberof
 database mdb
 maxsize 268435456
 suffix "dc=corp,dc=example"
 dbnosync
 index objectClass,entryUUID eq
 index uid,cn,mail,givenName,sn eq,sub
-limits dn.exact="${ACCOUNT.name}" size=500 size.prtotal=unlimited
 access to attrs=userPassword by anonymous auth by * none
 access to * by dn.exact="${ACCOUNT.name}" read by anonymous auth by * none
 `;
 
 const entry = (dn, attributes) => [`dn: ${dn}`, ...attributes].join("\n");
 
-const person = ({ login, first, last }) =>
+const person = ({ login, first, last, groups = [] }) =>
   entry(`uid=${login},${BASE}`, [
     "objectClass: inetOrgPerson", `uid: ${login}`, `cn: ${first} ${last}`, `givenName: ${first}`, `sn: ${last}`,
-    `mail: ${login}@corp.example`, `userPassword: ${login}-password`,
+    `mail: ${login}@corp.example`, `userPassword: ${login}-password`, ...groups.map((group) => `memberOf: ${group}`),
   ]);
 
 /** Starts the server with the given users and returns its address. The server is killed when this process exits. */
-export async function startLdapServer(dir, users) {
+export async function startLdapServer(dir, users, { extraEntries = [], sizeLimit = "unlimited" } = {}) {
   const root = join(dir, "directory");
   mkdirSync(join(root, "data"), { recursive: true });
   const configuration = join(root, "slapd.conf");
-  writeFileSync(configuration, `${CONFIGURATION}directory ${root}/data\n`);
+  const limits = `limits dn.exact="${ACCOUNT.name}" size=500 size.prtotal=${sizeLimit}`;
+  writeFileSync(configuration, `${CONFIGURATION}${limits}\ndirectory ${root}/data\n`);
   const entries = [
     entry("dc=corp,dc=example", ["objectClass: dcObject", "objectClass: organization", "o: Corp"]),
     entry(BASE, ["objectClass: organizationalUnit", "ou: people"]),
     entry(ACCOUNT.name, ["objectClass: organizationalRole", "objectClass: simpleSecurityObject", `userPassword: ${ACCOUNT.password}`]),
     ...users.map(person),
+    ...extraEntries,
   ];
   execFileSync(tool("slapadd"), ["-q", "-f", configuration], { input: entries.join("\n\n"), stdio: ["pipe", "ignore", "pipe"] });
   const port = await reservePorts(1);

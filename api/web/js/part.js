@@ -8,6 +8,11 @@ const markup =
   /** @type {any} */ (window).trustedTypes?.createPolicy("part", { createHTML: (/** @type {string} */ text) => text }) ??
   { createHTML: (text) => text };
 
+/** @param {Response} reply */
+async function parsePage(reply) {
+  return new DOMParser().parseFromString(markup.createHTML(await reply.text()), "text/html");
+}
+
 /** @type {AbortController | undefined} */
 let partRequest;
 
@@ -24,7 +29,7 @@ async function replacePart(address, id, options = {}) {
   old?.setAttribute("aria-busy", "true");
   try {
     const reply = await fetch(address, { ...options, signal: controller.signal, headers: { "Tessera-Part": id } });
-    const page = new DOMParser().parseFromString(markup.createHTML(await reply.text()), "text/html");
+    const page = await parsePage(reply);
     const fresh = page.getElementById(id);
     if (!old || !fresh || !reply.ok) {
       location.assign(reply.url);

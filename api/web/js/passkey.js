@@ -14,6 +14,40 @@ document.addEventListener("submit", (event) => {
 });
 
 /**
+ * Decodes the options' binary members. The browser's own parser needs Safari 18.4.
+ * @param {string} json
+ */
+function decodeOptions(json) {
+  const decode = (/** @type {string} */ text) => Uint8Array.from(atob(text.replace(/-/g, "+").replace(/_/g, "/")), (letter) => letter.charCodeAt(0));
+  const options = JSON.parse(json);
+  for (const item of [options.user, options.excludeCredentials, options.allowCredentials].flat()) if (item) item.id = decode(item.id);
+  return { ...options, challenge: decode(options.challenge) };
+}
+
+/**
+ * Avoids `toJSON`, which throws on credentials from password-manager extensions.
+ * @param {PublicKeyCredential} credential
+ */
+function encodeCredential(credential) {
+  /** @param {() => unknown} read */
+  const optional = (read) => {
+    try {
+      return read() ?? undefined;
+    } catch {
+      return undefined;
+    }
+  };
+  const source = /** @type {Record<string, any>} */ (credential.response);
+  /** @type {Record<string, unknown>} */
+  const response = { transports: optional(() => source.getTransports()) };
+  for (const name of ["clientDataJSON", "attestationObject", "authenticatorData", "signature", "userHandle"]) {
+    if (source[name]) response[name] = btoa(String.fromCharCode(...new Uint8Array(source[name]))).replace(/\+/g, "-").replace(/\//g, "_").replace(/=/g, "");
+  }
+  const { id, type } = credential;
+  return JSON.stringify({ id, rawId: id, type, response, clientExtensionResults: optional(() => credential.getClientExtensionResults()) });
+}
+
+/**
  * @param {HTMLFormElement} form
  * @param {CredentialMediationRequirement} [mediation]
  */
@@ -24,10 +58,9 @@ async function requestCredential(form, mediation) {
   for (const problem of problems) problem.hidden = true;
   try {
     const { passkey, sign = "" } = form.dataset;
-    const credential = await (passkey
-      ? navigator.credentials.create({ signal, publicKey: PublicKeyCredential.parseCreationOptionsFromJSON(JSON.parse(passkey)) })
-      : navigator.credentials.get({ signal, mediation, publicKey: PublicKeyCredential.parseRequestOptionsFromJSON(JSON.parse(sign)) }));
-    form[passkey ? "attestationResponse" : "otp"].value = JSON.stringify(credential);
+    const publicKey = decodeOptions(passkey || sign);
+    const credential = await (passkey ? navigator.credentials.create({ signal, publicKey }) : navigator.credentials.get({ signal, mediation, publicKey }));
+    form[passkey ? "attestationResponse" : "otp"].value = encodeCredential(/** @type {PublicKeyCredential} */ (credential));
     form.submit();
   } catch (error) {
     if (mediation || signal.aborted) return;

@@ -14,14 +14,16 @@ async function fetchPage(address, options) {
   return new DOMParser().parseFromString(markup.createHTML(await reply.text()), "text/html");
 }
 
-/** Shows the sign-in dialog and resolves when the user is signed in. */
+/** Asks the user to sign in, unless another tab already has, and gives the forms the new CSRF token. */
 async function signIn() {
   const dialog = document.createElement("dialog");
   dialog.className = "card sign-in";
-  document.body.append(dialog);
-  let page = await fetchPage("/manage/login?next=/manage/");
+  dialog.addEventListener("close", () => dialog.remove());
+  let page = await fetchPage("/manage/");
+  // The dialog comes first, so that its labels do not refer to the page's fields with the same IDs.
+  document.body.prepend(dialog);
   for (;;) {
-    const form = page.querySelector("form.form-card");
+    const form = page.querySelector("form[action='/manage/login']");
     if (!(form instanceof HTMLFormElement)) break;
     dialog.replaceChildren(document.adoptNode(form));
     if (!dialog.open) dialog.showModal();
@@ -34,19 +36,25 @@ async function signIn() {
   }
   dialog.remove();
   const fresh = page.querySelector("input[name=csrf_token]");
-  for (const field of document.querySelectorAll("input[name=csrf_token]")) {
-    if (field instanceof HTMLInputElement && fresh instanceof HTMLInputElement) field.value = fresh.value;
-  }
+  if (!(fresh instanceof HTMLInputElement)) return;
+  for (const field of document.querySelectorAll("input[name=csrf_token]")) field.setAttribute("value", fresh.value);
 }
+
+let isResubmitting = false;
 
 document.addEventListener("submit", async (event) => {
   const [form, button] = [event.target, event.submitter];
-  const isOurs = form instanceof HTMLFormElement && form.method === "post" && form.matches(".admin-layout :has([name=csrf_token])");
-  if (!isOurs || Date.now() - lastResponseAt < IDLE_MS) return;
+  if (isResubmitting || !(form instanceof HTMLFormElement) || !form.closest(".sheet")) return;
+  const token = form.querySelector("[name=csrf_token]")?.getAttribute("value");
+  if (!token) return;
+  // Signing out or in again in another tab changes the cookie.
+  const isSameSession = document.cookie.includes(token);
+  if (isSameSession && Date.now() - lastResponseAt < IDLE_MS) return;
   event.preventDefault();
   event.stopImmediatePropagation();
-  const session = await fetch("/manage/context");
-  if (!session.ok) await signIn();
+  if (!isSameSession || !(await fetch("/manage/context")).ok) await signIn();
   lastResponseAt = Date.now();
+  isResubmitting = true;
   form.requestSubmit(button);
+  isResubmitting = false;
 }, { capture: true });

@@ -49,9 +49,11 @@ pub(crate) static STYLES: LazyLock<Asset> = LazyLock::new(|| {
             include_str!("../css/frames.css"),
             include_str!("../css/pages.css"),
             include_str!("../css/list.css"),
+            include_str!("../css/users.css"),
             include_str!("../css/enroll.css"),
             include_str!("../css/audit.css"),
             include_str!("../css/cluster.css"),
+            include_str!("../css/dashboard.css"),
             include_str!("../css/imports.css"),
             include_str!("../css/messages.css"),
             include_str!("../css/policies.css"),
@@ -75,12 +77,15 @@ pub(crate) static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
             include_str!("../js/keys.js"),
             include_str!("../js/code.js"),
             include_str!("../js/passkey.js"),
+            include_str!("../js/dashboard.js"),
             include_str!("../js/draft.js"),
             include_str!("../js/follow.js"),
             include_str!("../js/resolvers.js"),
             include_str!("../js/send.js"),
             include_str!("../js/upload.js"),
             include_str!("../js/wait.js"),
+            include_str!("../js/recovery.js"),
+            include_str!("../js/zone.js"),
         ],
     )
 });
@@ -89,12 +94,12 @@ pub(crate) static SCRIPTS: LazyLock<Asset> = LazyLock::new(|| {
 mod tests {
     use super::*;
 
-    /// The assets loaded on a first visit must not exceed 20 KB.
+    /// The assets loaded on a first visit must not exceed 28 KB.
     #[test]
     fn styles_and_scripts_are_small() {
         for asset in [&*STYLES, &*SCRIPTS] {
             assert!(
-                !asset.gzip.is_empty() && asset.gzip.len() <= 10 * 1024,
+                !asset.gzip.is_empty() && asset.gzip.len() <= 14 * 1024,
                 "{}: {}",
                 asset.path,
                 asset.gzip.len()

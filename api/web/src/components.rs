@@ -7,6 +7,7 @@ pub(crate) mod form;
 mod icon;
 mod note;
 pub(crate) mod pager;
+pub(crate) mod role;
 pub(crate) mod status;
 pub(crate) mod timestamp;
 pub(crate) mod token;

@@ -5,35 +5,55 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::assets::{SCRIPTS, STYLES};
+use crate::brand::Brand;
 use crate::components::status::StatusStyle;
+use crate::components::timestamp::zone_note;
 use crate::components::{Form, Icon, Tone, hidden_input};
 
 /// A section in the admin UI's navigation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Section {
+    Dashboard,
     Tokens,
     Users,
     Policies,
     Audit,
+    Reports,
     Resolvers,
+    Radius,
+    SelfService,
     Messages,
+    Administrators,
     Settings,
     Cluster,
 }
 
 impl Section {
-    pub(crate) const PRIMARY: [Self; 4] = [Self::Tokens, Self::Users, Self::Policies, Self::Audit];
-    pub(crate) const CONFIGURATION: [Self; 4] =
-        [Self::Resolvers, Self::Messages, Self::Settings, Self::Cluster];
+    pub(crate) const PRIMARY: [Self; 6] =
+        [Self::Dashboard, Self::Tokens, Self::Users, Self::Policies, Self::Audit, Self::Reports];
+    pub(crate) const CONFIGURATION: [Self; 7] = [
+        Self::Resolvers,
+        Self::Radius,
+        Self::SelfService,
+        Self::Messages,
+        Self::Administrators,
+        Self::Settings,
+        Self::Cluster,
+    ];
 
     const fn icon(self) -> Icon {
         match self {
+            Self::Dashboard => Icon::Tiles,
             Self::Tokens => Icon::Token,
             Self::Users => Icon::People,
             Self::Policies => Icon::Shield,
             Self::Audit => Icon::Lines,
+            Self::Reports => Icon::Chart,
             Self::Resolvers => Icon::Database,
+            Self::Radius => Icon::Router,
+            Self::SelfService => Icon::Phone,
             Self::Messages => Icon::Message,
+            Self::Administrators => Icon::Key,
             Self::Settings => Icon::Sliders,
             Self::Cluster => Icon::Cluster,
         }
@@ -48,7 +68,8 @@ impl Section {
             Self::Audit => "in-audit",
             Self::Resolvers => "in-stores",
             Self::Messages => "in-messages",
-            Self::Settings => "in-settings",
+            Self::Settings | Self::Reports | Self::Radius | Self::Administrators => "in-settings",
+            Self::Dashboard | Self::SelfService => "",
             Self::Cluster => "in-cluster",
         }
     }
@@ -56,12 +77,17 @@ impl Section {
     /// Returns the second key of the section's keyboard shortcut. The first key is always `g`.
     const fn key(self) -> &'static str {
         match self {
+            Self::Dashboard => "d",
             Self::Tokens => "t",
             Self::Users => "u",
             Self::Policies => "p",
             Self::Audit => "a",
+            Self::Reports => "o",
             Self::Resolvers => "s",
+            Self::Radius => "r",
+            Self::SelfService => "v",
             Self::Messages => "m",
+            Self::Administrators => "i",
             Self::Settings => "e",
             Self::Cluster => "c",
         }
@@ -69,12 +95,17 @@ impl Section {
 
     pub(crate) const fn url(self) -> &'static str {
         match self {
+            Self::Dashboard => "/manage/",
             Self::Tokens => "/manage/tokens",
             Self::Users => "/manage/users",
             Self::Policies => "/manage/policies",
             Self::Audit => "/manage/audit",
+            Self::Reports => "/manage/reports",
             Self::Resolvers => "/manage/stores",
+            Self::Radius => "/manage/radius",
+            Self::SelfService => "/manage/self-service",
             Self::Messages => "/manage/messages",
+            Self::Administrators => "/manage/administrators",
             Self::Settings => "/manage/settings",
             Self::Cluster => "/manage/cluster",
         }
@@ -82,12 +113,17 @@ impl Section {
 
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
+            Self::Dashboard => language.say("Dashboard", "Übersicht"),
             Self::Tokens => language.say("Tokens", "Token"),
             Self::Users => language.say("Users", "Benutzer"),
             Self::Policies => language.say("Policies", "Richtlinien"),
             Self::Audit => language.say("Audit log", "Audit-Log"),
+            Self::Reports => language.say("Reports", "Berichte"),
             Self::Resolvers => language.say("Resolvers", "Resolver"),
+            Self::Radius => "RADIUS",
+            Self::SelfService => language.say("Self-service", "Self-Service"),
             Self::Messages => language.say("Messages", "Nachrichten"),
+            Self::Administrators => language.say("Administrators", "Administratoren"),
             Self::Settings => language.say("Settings", "Einstellungen"),
             Self::Cluster => language.say("Cluster", "Cluster"),
         }
@@ -97,6 +133,7 @@ impl Section {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Health {
     pub(crate) nodes: usize,
+    pub(crate) reachable_nodes: usize,
     /// How many failures the cluster tolerates; `None` without a quorum.
     pub(crate) failure_tolerance: Option<usize>,
     pub(crate) has_warnings: bool,
@@ -104,7 +141,7 @@ pub(crate) struct Health {
 
 impl Health {
     fn render(self, language: Language) -> Markup {
-        let Self { nodes, failure_tolerance: tolerates, has_warnings } = self;
+        let Self { nodes, failure_tolerance: tolerates, has_warnings, .. } = self;
         let text = match (nodes, tolerates) {
             (1, Some(_)) => language.say("1 node", "1 Knoten").to_owned(),
             (_, Some(0)) => {
@@ -143,7 +180,11 @@ pub(crate) struct Notice<'a> {
 #[derive(Clone, Debug)]
 pub(crate) struct AdminLayout<'a> {
     pub(crate) language: Language,
-    pub(crate) section: Section,
+    pub(crate) brand: &'a Brand,
+    /// The name of the time zone that the page's times are in.
+    pub(crate) zone: &'a str,
+    /// `None` on an error page.
+    pub(crate) section: Option<Section>,
     pub(crate) visible_sections: &'a [Section],
     pub(crate) administrator: &'a str,
     pub(crate) csrf: &'a str,
@@ -154,7 +195,14 @@ pub(crate) struct AdminLayout<'a> {
     pub(crate) notice: Option<Notice<'a>>,
 }
 
-pub(crate) fn document(language: Language, title: &str, site: &str, class: &str, body: &Markup) -> String {
+pub(crate) fn document(
+    language: Language,
+    brand: &Brand,
+    title: &str,
+    site: &str,
+    class: &str,
+    body: &Markup,
+) -> String {
     let page = html! {
         (DOCTYPE)
         html lang=(language.code()) {
@@ -165,6 +213,7 @@ pub(crate) fn document(language: Language, title: &str, site: &str, class: &str,
                 title { (title) " – " (site) }
                 link rel="icon" href="data:,";
                 link rel="stylesheet" href=(STYLES.url());
+                (brand.stylesheet())
                 // Block rendering until the page is parsed, to avoid layout shifts on slow devices.
                 link rel="expect" href="#page-end" blocking="render";
                 script type="module" src=(SCRIPTS.url()) {}
@@ -179,27 +228,19 @@ fn skip_link(language: Language) -> Markup {
     html! { a.skip href="#main" { (language.say("Skip to content", "Zum Inhalt")) } }
 }
 
-pub(crate) fn logo() -> Markup {
-    html! {
-        svg viewBox="0 0 22 22" aria-hidden="true" {
-            @for (class, x, y) in [("t2", "1", "1"), ("t1", "12", "1"), ("t3", "1", "12"), ("t2", "12", "12")] {
-                rect.(class) x=(x) y=(y) width="9" height="9" rx="2" {}
-            }
-        }
-    }
-}
-
 impl AdminLayout<'_> {
     pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
         let language = self.language;
         let main = html! {
-            main.sheet.(self.section.class()) #main tabindex="-1" {
+            main.sheet.(self.section.map_or("", Section::class)) #main tabindex="-1" {
+                (self.brand.banner())
                 (self.notice())
                 (content)
             }
         };
         document(
             language,
+            self.brand,
             title,
             "Tessera",
             "admin-layout",
@@ -259,7 +300,7 @@ impl AdminLayout<'_> {
         let links = |sections: &[Section]| {
             html! {
                 @for section in sections.iter().filter(|section| self.visible_sections.contains(section)) {
-                    a href=(section.url()) data-key=(section.key()) aria-current=[(*section == self.section).then_some("page")] {
+                    a href=(section.url()) data-key=(section.key()) aria-current=[(Some(*section) == self.section).then_some("page")] {
                         (section.icon()) (section.name(language))
                     }
                 }
@@ -269,7 +310,7 @@ impl AdminLayout<'_> {
             Section::CONFIGURATION.iter().any(|section| self.visible_sections.contains(section));
         html! {
             header.side {
-                a.brand href="/manage/" { (logo()) "Tessera" }
+                a.brand href="/manage/" { (self.brand.logo()) "Tessera" }
                 button.button.round.menu-button type="button" popovertarget="menu"
                     aria-label=(language.say("Menu", "Menü")) { (Icon::Menu) }
                 div.menu #menu popover {
@@ -295,6 +336,7 @@ impl AdminLayout<'_> {
             div.foot {
                 (findings_link(language, self.serious_findings))
                 @if let Some(health) = self.health { a href="/manage/cluster" { (health.render(language)) } }
+                (zone_note(language, self.zone))
                 form method="post" action="/manage/logout" {
                     (hidden_input("csrf_token", self.csrf))
                     span.soft { (self.administrator) " · " }
@@ -310,6 +352,7 @@ impl AdminLayout<'_> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MinimalLayout<'a> {
     pub(crate) language: Language,
+    pub(crate) brand: &'a Brand,
     pub(crate) site: &'a str,
     pub(crate) home: &'a str,
 }
@@ -317,11 +360,11 @@ pub(crate) struct MinimalLayout<'a> {
 impl MinimalLayout<'_> {
     pub(crate) fn page(&self, title: &str, content: &Markup) -> String {
         let body = html! {
-            header { a.brand href=(self.home) { (logo()) (self.site) } }
-            main #main tabindex="-1" { (content) }
+            header { a.brand href=(self.home) { (self.brand.logo()) (self.site) } }
+            main #main tabindex="-1" { (self.brand.banner()) (content) }
             footer {}
         };
-        document(self.language, title, self.site, "calm", &body)
+        document(self.language, self.brand, title, self.site, "calm", &body)
     }
 }
 

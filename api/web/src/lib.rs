@@ -8,6 +8,7 @@
 
 pub mod admin;
 mod assets;
+mod brand;
 pub mod components;
 mod error_page;
 mod layout;

@@ -1,4 +1,4 @@
-//! Converts timestamps to the configured time zone.
+//! Converts timestamps to the reader's time zone.
 
 use tessera_api_http::call::Call;
 use tessera_core::audit::search::timestamp;
@@ -31,10 +31,10 @@ pub(crate) fn localize(zone: &Zone, now: UnixMillis, at: UnixMillis) -> Timestam
     }
 }
 
-/// Converts `at` using the node's clock and time zone.
+/// Converts `at` using the node's clock and the reader's time zone.
 pub(crate) fn format_timestamp(call: &Call, at: UnixMillis) -> Timestamp {
     let node = &call.shared.node;
-    localize(&node.configuration().time_zone, node.store().now(), at)
+    localize(&call.page_request.display_zone(&node.configuration()), node.store().now(), at)
 }
 
 /// Parses a `datetime-local` value (`2026-12-31T23:59`) as UTC and returns Unix seconds.

@@ -7,11 +7,18 @@ use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
 
 use crate::admin::cluster::{actions, add_node, backup, keys};
-use crate::{admin, assets, selfservice};
+use crate::{admin, assets, brand, selfservice};
 
 /// Registers the admin UI and self-service portal routes.
 pub fn routes(table: RouteTable) -> RouteTable {
-    add_selfservice_routes(add_cluster_and_policy_routes(add_admin_routes(table)))
+    let groups = [
+        add_admin_routes,
+        add_configuration_routes,
+        add_cluster_and_policy_routes,
+        add_rollout_routes,
+        add_selfservice_routes,
+    ];
+    groups.into_iter().fold(table, |table, add_routes| add_routes(table))
 }
 
 fn add_admin_routes(table: RouteTable) -> RouteTable {
@@ -21,10 +28,24 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
     table
         .add_page("/static/tessera.css", Get, Open, assets::handler::styles)
         .add_page("/static/tessera.js", Get, Open, assets::handler::scripts)
+        .add_page("/static/accent.css", Get, Open, brand::handler::accent)
+        .add_page("/static/logo", Get, Open, brand::handler::logo)
         .add_page("/manage/login", Any, Open, admin::login::handler::login)
         .add_page("/manage/logout", Post, SESSION, admin::login::handler::logout)
         .add_page("/manage/language", Post, Open, admin::login::handler::set_language)
-        .add_page("/manage/", Get, SESSION, admin::context::start)
+        .add_page("/manage/", Get, SESSION, admin::dashboard::handler::page)
+        .add_page(
+            "/manage/checklist",
+            Post,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::dashboard::handler::checklist_action,
+        )
+        .add_page(
+            "/manage/self-service",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::self_enrollment::handler::page,
+        )
         .add_page("/manage/tokens", Any, ADMIN_CHECKED_IN_HANDLER, admin::tokens::handler::list)
         .add_page("/manage/tokens/new", Any, ADMIN_CHECKED_IN_HANDLER, admin::enroll::handler::enroll)
         .add_page(
@@ -33,7 +54,6 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
             ADMIN_CHECKED_IN_HANDLER,
             admin::tokens::handler::detail_page,
         )
-        .add_page("/manage/users", Get, ADMIN_CHECKED_IN_HANDLER, admin::users::handler::list)
         .add_page(
             "/manage/users/{realm}/{login}",
             Any,
@@ -47,6 +67,12 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
             ADMIN_CHECKED_IN_HANDLER,
             admin::token_import::handler::page,
         )
+}
+
+fn add_configuration_routes(table: RouteTable) -> RouteTable {
+    use Methods::{Any, Get};
+
+    table
         .add_page("/manage/stores", Any, ADMIN_CHECKED_IN_HANDLER, admin::resolvers::handler::list)
         .add_page("/manage/stores/new", Any, ADMIN_CHECKED_IN_HANDLER, admin::resolvers::edit::handler::new)
         .add_page(
@@ -85,6 +111,13 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
             admin::subscription::handler::subscription,
         )
         .add_page("/manage/radius", Any, ADMIN_CHECKED_IN_HANDLER, admin::radius_clients::handler::page)
+        .add_upload_page("/manage/branding", Any, ADMIN_CHECKED_IN_HANDLER, admin::branding::handler::page)
+        .add_page(
+            "/manage/branding/mail/{kind}",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            admin::branding::mail::handler::page,
+        )
         .add_page("/manage/doctor", Get, requires_action(&access::READ), admin::doctor::handler::page)
 }
 
@@ -130,6 +163,21 @@ fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
             Any,
             ADMIN_CHECKED_IN_HANDLER,
             admin::policies::handler::detail_page,
+        )
+}
+
+fn add_rollout_routes(table: RouteTable) -> RouteTable {
+    use Methods::{Any, Get};
+    use admin::{invitations, user_list};
+    table
+        .add_page("/manage/users", Get, ADMIN_CHECKED_IN_HANDLER, user_list::handler::list)
+        .add_page("/manage/invitations", Get, ADMIN_CHECKED_IN_HANDLER, invitations::handler::list)
+        .add_page("/manage/invitations/new", Any, ADMIN_CHECKED_IN_HANDLER, invitations::handler::new)
+        .add_page(
+            "/manage/invitations/{id}",
+            Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            invitations::handler::detail_page,
         )
 }
 

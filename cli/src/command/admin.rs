@@ -1,5 +1,7 @@
 //! `tessera admin`: local administrators and API keys.
 
+mod role;
+
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{Client, Secret};
@@ -13,12 +15,17 @@ pub(crate) enum Admin {
     /// List local administrators.
     List,
     /// Add a local administrator.
-    #[command(after_help = "Example:\n  tessera admin add eve --new-password -")]
-    Add(PasswordArgs),
+    #[command(
+        after_help = "Example:\n  tessera admin add eve --role helpdesk --realm office --new-password -"
+    )]
+    Add(AddArgs),
     /// Remove a local administrator and end their sessions; the last one cannot be removed.
     Remove(NameArgs),
     /// Change a local administrator's password and end their sessions.
     SetPassword(PasswordArgs),
+    /// Manage the roles of administrators, directory groups and API keys.
+    #[command(subcommand)]
+    Role(role::RoleCommand),
     /// Manage API keys for scripts and integrations.
     #[command(subcommand)]
     ApiKey(ApiKey),
@@ -28,6 +35,18 @@ pub(crate) enum Admin {
 pub(crate) struct NameArgs {
     /// Login name
     login: String,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct AddArgs {
+    #[command(flatten)]
+    account: PasswordArgs,
+    /// Role to assign; without one, policies alone decide
+    #[arg(long)]
+    role: Option<role::RoleName>,
+    /// Limit the role to this realm; may be repeated [default: all realms]
+    #[arg(long, requires = "role")]
+    realm: Vec<String>,
 }
 
 #[derive(Args, Debug)]
@@ -96,8 +115,17 @@ impl Admin {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::List => list(client, format).await,
-            Self::Add(new) => {
-                client.add_admin(&new.login, &new.secret()?).await?;
+            Self::Role(command) => command.run(client, format).await,
+            Self::Add(AddArgs { account: new, role, realm }) => {
+                let password = new.secret()?;
+                let realms: Vec<&str> = realm.iter().map(String::as_str).collect();
+                match role {
+                    Some(role) => {
+                        client.add_admin_with_role(&new.login, &password, role.into(), &realms).await?;
+                    }
+                    None => client.add_admin(&new.login, &password).await?,
+                }
+                role::review_new_admin(client, &new.login).await;
                 print_result(format, &new.login, "added")
             }
             Self::Remove(NameArgs { login }) => {

@@ -1,5 +1,7 @@
 //! `tessera config`: LinOTP's system configuration, shared by all nodes.
 
+mod branding;
+
 use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::Client;
@@ -16,6 +18,16 @@ pub(crate) enum Config {
     Set(Set),
     /// Delete a configuration entry, restoring its default.
     Delete(Delete),
+    /// Set the logo of the web pages.
+    #[command(
+        after_help = "Examples:\n  tessera config logo logo.svg\n  tessera config delete branding.logo"
+    )]
+    Logo(branding::SetLogo),
+    /// Preview or change an email template.
+    #[command(
+        after_help = "Examples:\n  tessera config mail invitation\n  tessera config mail reminder --body-file reminder.txt"
+    )]
+    Mail(branding::EditMail),
     /// Show the status of the security module that encrypts secrets.
     #[command(name = "security-module")]
     SecurityModule,
@@ -81,6 +93,8 @@ impl Config {
                 client.delete_config(&key).await?;
                 output::result(format, &format!("{key} deleted"), &json!({ "deleted": key }))?;
             }
+            Self::Logo(command) => command.run(client, format).await?,
+            Self::Mail(command) => command.run(client, format).await?,
             Self::SecurityModule => {
                 let (name, ready) = client.security_module().await?;
                 let state = if ready { "ready" } else { "not ready" };

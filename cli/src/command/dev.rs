@@ -5,6 +5,7 @@
 
 mod data_dir;
 mod demo;
+mod demo_company;
 mod process;
 
 use std::path::PathBuf;
@@ -12,7 +13,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use tessera_client::Client;
+use tessera_client::{Client, ClientError};
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
@@ -23,6 +24,7 @@ use crate::output;
 
 /// How long the cluster may take to become ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
+const DEMO_ATTEMPTS: usize = 5;
 /// Pause between readiness checks.
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(40);
 /// Timeout for the final readiness check when a signal arrives during startup.
@@ -55,7 +57,7 @@ pub(crate) struct Dev {
     /// Password for the administrator `admin`, saved in the data directory [default: random]
     #[arg(long, value_name = "PASSWORD")]
     admin_password: Option<String>,
-    /// Do not create the demo realm, users and tokens
+    /// Do not create the demo realms, users, tokens and helpdesk account
     #[arg(long)]
     no_demo: bool,
 }
@@ -116,7 +118,7 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     let client = Client::builder().urls(directory.urls()).build()?;
     wait_until_ready(&client, directory, children).await?;
     let demo = if with_demo {
-        Some(demo::set_up(&client, directory).await.context("failed to create the demo data")?)
+        Some(set_up_demo(&client, directory).await.context("failed to create the demo data")?)
     } else {
         None
     };
@@ -137,6 +139,9 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
         directory.node(*directory.node_ids().start()).url
     ));
     if let Some(demo) = demo {
+        for line in demo::company_lines(directory) {
+            output::line(&line);
+        }
         output::line("Log in as alice (PIN 1234 plus an OTP), replay the OTP, and show her token:");
         for line in demo.curl_lines(directory) {
             output::line(&format!("  {line}"));
@@ -146,6 +151,19 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     }
     output::line("Ctrl-C stops all nodes.");
     Ok(())
+}
+
+/// Starts over if a request times out, which happens on a busy machine. Every step can be repeated.
+async fn set_up_demo(client: &Client, directory: &mut DevDir) -> anyhow::Result<demo::ExampleLogin> {
+    for _ in 1..DEMO_ATTEMPTS {
+        match demo::set_up(client, directory).await {
+            Err(error) if error.downcast_ref().is_some_and(ClientError::outcome_is_unknown) => {
+                output::note(&format!("failed to create the demo data, retrying: {error}"));
+            }
+            result => return result,
+        }
+    }
+    demo::set_up(client, directory).await
 }
 
 async fn wait_until_ready(

@@ -1,4 +1,4 @@
-//! `tessera monitor`: token, user and configuration counts.
+//! `tessera monitor`: login, token, user and configuration counts.
 
 use clap::{Args, Subcommand};
 use serde_json::Value;
@@ -12,6 +12,12 @@ pub(crate) enum Monitor {
     #[command(after_help = "Examples:\n  tessera monitor tokens\n  \
         tessera monitor tokens --status active --status 'assigned&inactive'")]
     Tokens(Tokens),
+    /// Count accepted and rejected logins per hour, and the failure reasons.
+    Logins {
+        /// Number of hours, including the current one; at most 744
+        #[arg(long, default_value_t = 24)]
+        hours: u16,
+    },
     /// Count users in each resolver.
     Users(Realms),
     /// Count users who have an active token.
@@ -42,6 +48,7 @@ impl Monitor {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (path, realms, statuses) = match self {
             Self::Tokens(tokens) => ("tokens", tokens.realms.realms, tokens.statuses),
+            Self::Logins { hours } => return print_logins(client, format, hours).await,
             Self::Users(realms) => ("userinfo", realms.realms, Vec::new()),
             Self::ActiveUsers(realms) => ("activeUsers", realms.realms, Vec::new()),
             Self::Config => ("config", Vec::new(), Vec::new()),
@@ -58,6 +65,32 @@ impl Monitor {
         }
         Ok(())
     }
+}
+
+async fn print_logins(client: &Client, format: Format, hours: u16) -> anyhow::Result<()> {
+    let reply = client.call(Method::Get, "/admin/loginstats", &[("hours", &hours.to_string())]).await?;
+    let stats = reply.pointer("/result/value").cloned().unwrap_or_default();
+    let rows = |list: &str, fields: &[&str]| -> Vec<Vec<String>> {
+        let entries = stats.get(list).and_then(Value::as_array).into_iter().flatten();
+        entries
+            .map(|entry| fields.iter().filter_map(|field| entry.get(field)).map(to_plain_text).collect())
+            .collect()
+    };
+    match format {
+        Format::Json => output::json(&stats)?,
+        Format::Text => {
+            output::table(
+                &["HOUR", "ACCEPTED", "REJECTED"],
+                rows("hours", &["start", "accepted", "rejected"]),
+            );
+            let reasons = rows("reasons", &["reason", "count"]);
+            if !reasons.is_empty() {
+                output::line("");
+                output::table(&["REASON", "COUNT"], reasons);
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Prints the counts as a table, grouped by realm if the response has realms.

@@ -1,13 +1,16 @@
 //! `tessera policy`: manage and test policies.
 
 mod lockout_warning;
+mod lost_rights;
 
 use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use tessera_client::{Client, PoliciesPreview, Policy as PolicyEntry, PolicyFilter, PolicyQuestion};
+use tessera_client::{
+    Client, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
+};
 use tessera_core::policy::{Scope, app_support, import_export};
 use tessera_core::text_encoding::decode_text;
 
@@ -228,6 +231,7 @@ impl Set {
             active: !self.inactive,
         };
         let warning = lockout_warning::warning(client, &policy).await;
+        lost_rights::confirm(client, PolicyChange::Set(&policy), self.enforce).await?;
         client.set_policy(&policy, self.enforce).await?;
         // Print only the name, since the action may contain a secret.
         let name = &policy.name;
@@ -271,6 +275,7 @@ async fn show(client: &Client, format: Format, name: String) -> anyhow::Result<(
 impl Delete {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
+        lost_rights::confirm(client, PolicyChange::Delete(&names), self.enforce).await?;
         let deleted = client.delete_policies(&names, self.enforce).await?;
         let missing: Vec<&&str> =
             names.iter().filter(|name| !deleted.iter().any(|known| known == *name)).collect();
@@ -309,6 +314,7 @@ impl Import {
         for (name, policy) in import_export::import(&text).unwrap_or_default() {
             warn_about_authenticator_apps(&name, &policy.scope, &policy.action);
         }
+        lost_rights::confirm(client, PolicyChange::Import(&text), self.dry_run).await?;
         if self.dry_run {
             let PoliciesPreview { created, changed, unchanged, .. } = client.preview_policies(&text).await?;
             let format_group = |description: &str, names: &[String]| {

@@ -23,6 +23,7 @@ use tokio::task::JoinSet;
 
 use self::certificates::ListenerCertificates;
 use super::connection::{self, Connection};
+use super::doctor_file;
 use crate::{exit, output};
 
 /// The lowest open file limit that leaves room for the log, snapshots and peer connections.
@@ -127,7 +128,7 @@ fn check(path: &std::path::Path, config: &NodeConfig) -> anyhow::Result<()> {
 }
 
 async fn check_ready(config: NodeConfig) -> anyhow::Result<()> {
-    let mut problem = String::new();
+    let mut errors = Vec::new();
     // The HTTPS certificate may be issued by the cluster CA or by a public CA.
     for ca in [Some(config.cluster.tls.ca), None] {
         let client = Connection::for_url(&config.http.url, ca).anonymous()?;
@@ -136,10 +137,13 @@ async fn check_ready(config: NodeConfig) -> anyhow::Result<()> {
                 output::line(&health.message);
                 return Ok(());
             }
-            problem = health.error.map_or(health.message, |error| exit::explain_error(&error.into()));
+            // A reply shows that this CA is the right one.
+            let Some(error) = health.error else { anyhow::bail!("{}", health.message) };
+            errors.push(exit::explain_error(&error.into()));
         }
     }
-    anyhow::bail!("{problem}")
+    errors.dedup();
+    anyhow::bail!("{}", errors.join("\nwith the public CAs: "))
 }
 
 /// Binds a port without listening, so that a conflict is reported immediately. Connections are refused until
@@ -223,6 +227,7 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         let node = node.clone();
         tokio::spawn(supervise("certificate reload", move || certificates.clone().watch(node.clone())));
     }
+    tokio::spawn(doctor_file::answer_request(node.clone()));
     let mut listeners = JoinSet::new();
     listeners.spawn(radius.serve(shutdown_grace, phase_rx.clone()));
     listeners.spawn(async move {
@@ -245,12 +250,15 @@ async fn serve(config: NodeConfig, stop_with_parent: bool) -> anyhow::Result<()>
         // The node keeps serving during the leadership transfer, so clients do not notice the transfer.
         node.transfer_leadership().await;
         phase.send_replace(ServerState::Draining);
-        signals.sleep_unless_signalled(drain).await;
+        signals.run_unless_signalled(tokio::time::sleep(drain)).await;
     }
     phase.send_replace(ServerState::Stopped);
     let mut listener_result = Ok(());
     while let Some(result) = listeners.join_next().await {
         listener_result = listener_result.and(result);
+    }
+    if let StopReason::Terminated = reason {
+        signals.run_unless_signalled(Box::pin(node.leave_if_requested())).await;
     }
     node.shutdown().await;
     listener_result.context(LISTENER_FAILED)?;
@@ -328,12 +336,12 @@ impl Signals {
         Ok(Self { terminate: signal(SignalKind::terminate())?, interrupt: signal(SignalKind::interrupt())? })
     }
 
-    /// Sleeps for `time`, or until another signal arrives.
-    async fn sleep_unless_signalled(&mut self, time: Duration) {
+    /// Runs `work` until it ends or another signal arrives.
+    async fn run_unless_signalled(&mut self, work: impl Future<Output = ()>) {
         tokio::select! {
             _ = self.terminate.recv() => {}
             _ = self.interrupt.recv() => {}
-            () = tokio::time::sleep(time) => {}
+            () = work => {}
         }
     }
 

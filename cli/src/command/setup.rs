@@ -3,6 +3,7 @@
 mod create;
 mod finish;
 mod installation;
+mod interruption;
 mod join;
 mod machine;
 mod pinned_client;

@@ -1,6 +1,8 @@
-//! `tessera user`: list and import users, and end their sessions.
+//! `tessera user`: list, import and invite users, and end their sessions.
 
 mod end_sessions;
+mod invitations;
+mod status;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -33,6 +35,12 @@ pub(crate) enum User {
         tessera user list --realm demo --without-token"
     )]
     List(List),
+    /// List users with their enrollment status.
+    #[command(after_help = status::EXAMPLES)]
+    Status(status::Status),
+    /// Email enrollment links to many users.
+    #[command(subcommand)]
+    Invitations(invitations::Invitations),
     /// Replace the users of a managed resolver with those in a file.
     #[command(
         after_help = "Example:\n  tessera user import staff.csv --resolver staff --plaintext-passwords --dry-run\n\n\
@@ -289,6 +297,8 @@ impl User {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let list = match self {
             Self::List(list) => list,
+            Self::Status(status) => return status.run(client, format).await,
+            Self::Invitations(invitations) => return invitations.run(client, format).await,
             Self::EndSessions(end) => return end.run(client, format).await,
             Self::Import(import) => return import.run(client, format).await,
         };

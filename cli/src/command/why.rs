@@ -166,7 +166,9 @@ fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, code: Opt
 fn failure_hint(code: Option<&str>) -> &'static str {
     match code.and_then(FailureReason::from_code) {
         Some(FailureReason::WrongPin) => ": the PIN was wrong; set a new one with `tessera token set-pin`",
-        Some(FailureReason::WrongPassword) => ": the password was wrong",
+        Some(FailureReason::WrongPassword) => {
+            ": the OTP or the password was wrong; the token may need `tessera token resync`"
+        }
         Some(FailureReason::AccountLocked) => ": the account was locked in Active Directory",
         Some(FailureReason::PasswordExpired) => ": the password had expired",
         Some(FailureReason::PasswordMustChange) => ": the password had to be changed",

@@ -182,13 +182,28 @@ fn a_single_node_cluster_serves_stops_and_restarts() {
     assert_eq!(curl_lines(&banner).len(), 3);
     assert!(banner.iter().any(|line| line.starts_with("  oathtool --hotp -c 1 ")), "{banner:#?}");
     run_admin_commands(&url, &home);
+    check_demo_company(&banner, &url, &home);
 
     dev.stop();
     assert!(!is_alive(pid), "the node must exit with its parent");
     let mut dev = Dev::start(&directory, &["--no-demo"]);
     dev.wait_until_ready();
-    let rows =
-        json(&["token", "list", "--url", &url, "--user", "admin", "--password", PASSWORD, "--json"], &home);
+    let rows = json(
+        &[
+            "token",
+            "list",
+            "--serial",
+            "DEMO-*",
+            "--url",
+            &url,
+            "--user",
+            "admin",
+            "--password",
+            PASSWORD,
+            "--json",
+        ],
+        &home,
+    );
     let serials: Vec<&str> =
         rows.as_array().unwrap().iter().map(|row| row["serial"].as_str().unwrap()).collect();
     assert_eq!(serials, ["DEMO-HOTP", "DEMO-TOTP"]);
@@ -217,6 +232,23 @@ pub(crate) fn is_ready(port: &str) -> bool {
     let mut reply = String::new();
     node.write_all(request.as_bytes()).and_then(|()| node.read_to_string(&mut reply)).is_ok()
         && reply.starts_with("HTTP/1.1 200")
+}
+
+/// Uses the printed helpdesk password to look at the demo company.
+fn check_demo_company(banner: &[String], url: &str, home: &Path) {
+    let (_, password) = banner.iter().find_map(|line| line.split_once("helpdesk (password ")).unwrap();
+    let login = ["--url", url, "--user", "helpdesk", "--password", password.trim_end_matches(')'), "--json"];
+    for (user, reason) in [
+        ("carla", "ready"),
+        ("noah", "locked"),
+        ("petra", "disabled"),
+        ("ivan", "unconfirmed"),
+        ("zoe", "no_token"),
+    ] {
+        let output = run(&[&["why", user, "--realm", "staff"], &login[..]].concat(), home);
+        assert_eq!(serde_json::from_str::<Value>(&stdout(&output)).unwrap()["reason"], reason, "{user}");
+    }
+    assert!(!run(&[&["config", "set", "site_name", "x"], &login[..]].concat(), home).status.success());
 }
 
 fn run_admin_commands(url: &str, home: &Path) {

@@ -41,6 +41,8 @@ fn imports_can_be_previewed() {
     files.operator.log_in();
     user_import_previews_removals(&files);
     token_import_assigns_owners(&files);
+    token_import_detects_the_format(&files);
+    token_init_takes_base32_and_uris(&files.operator);
     policy_import_previews_changes(&files);
 }
 
@@ -111,6 +113,35 @@ fn token_import_assigns_owners(files: &ImportFixture<'_>) {
     assert_eq!(files.operator.serials(&[]), Vec::<String>::new());
     assert!(files.import(&entra_csv, "token", &options).0.starts_with("2 created"));
     assert_eq!(files.operator.serials(&["--owner", "bob"]), ["1000002"]);
+}
+
+fn token_import_detects_the_format(files: &ImportFixture<'_>) {
+    let file = files.write("pam", format!("{BASE32_SEED}\n\" RATE_LIMIT 3 30\n\" TOTP_AUTH\n12345678\n"));
+    let (output, notes) = files.import(&file, "token", &["--owner", "bob", "--realm", "office"]);
+    assert!(output.starts_with("2 created") && notes.contains("ignored: RATE_LIMIT"), "{output} {notes}");
+    assert_eq!(files.operator.serials(&["--owner", "bob"]).len(), 3);
+    let (_, problem) = files.import(&file, "token", &["--format", "oathcsv"]);
+    assert!(problem.contains("the format google-authenticator"), "{problem}");
+    let (_, problem) = files.import(&files.write("letter", "Dear customer\n"), "token", &[]);
+    assert!(problem.contains("failed to detect the file format"), "{problem}");
+    let (_, problem) =
+        files.import(&files.write("duo", format!("8.65962E+12,{HEX_SEED},30\n")), "token", &[]);
+    assert!(problem.contains("rounded by a spreadsheet"), "{problem}");
+}
+
+/// The OTPs are those of RFC 4226 appendix D for the counters 0, 1 and 2.
+fn token_init_takes_base32_and_uris(operator: &Operator<'_>) {
+    let uri = format!("otpauth://hotp/anna?secret={BASE32_SEED}&counter=2&digits=8");
+    operator.run_ok(&["token", "init", "--serial", "B1", "--otpkey", BASE32_SEED]);
+    operator.run_ok(&["token", "init", "--serial", "U1", "--otpkey", &uri]);
+    for (serial, otp, expected) in
+        [("B1", "755224", true), ("U1", "94287082", false), ("U1", "37359152", true)]
+    {
+        let (code, ..) = operator.run_script(&["token", "check", "--serial", serial, otp]);
+        assert_eq!(code == Some(0), expected, "{serial} {otp}");
+    }
+    let (_, _, problem) = operator.run_script(&["token", "init", "--type", "totp", "--otpkey", &uri]);
+    assert!(problem.contains("the URI contradicts --type"), "{problem}");
 }
 
 fn policy_import_previews_changes(files: &ImportFixture<'_>) {

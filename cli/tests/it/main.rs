@@ -9,6 +9,7 @@
 
 mod audit;
 mod backup;
+mod branding;
 mod check_config;
 mod contract;
 mod dev;
@@ -19,11 +20,13 @@ mod freeradius;
 mod hardware;
 mod idle_connections;
 mod imports;
+mod invitations;
 mod key_rotation;
 mod lists;
 mod log;
 #[path = "../../../connectors/tests/it/mail_server.rs"]
 mod mail_server;
+mod migrate;
 mod mock_yubico;
 mod operator;
 mod outage;
@@ -36,6 +39,7 @@ mod provision;
 mod realm_aliases;
 mod resolvers;
 mod restarts;
+mod roles;
 mod sessions;
 mod sms_and_email;
 mod soak;

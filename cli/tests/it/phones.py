@@ -148,6 +148,26 @@ class Pairing:
         return text_of(head + crypto_scalarmult_base(secret) + sealed)
 
 
+def read_qr_challenge(url, secret, server_key):
+    """Returns the message, the signature and the code for offline use."""
+    raw = bytes_of(url.removeprefix("lseqr://chal/"))
+    assert struct.unpack("<BI", raw[:5]) == (1, 77)
+    first = sha(crypto_scalarmult(secret, raw[5:37]))
+    second = sha(first)
+    plain = Eax(first[:16], second[16:], raw[:5]).open(raw[37:])
+    flags, texts = plain[1], plain[10:]
+    if flags & 8:
+        # The phone authenticates the server with the agreed key.
+        shared = crypto_scalarmult(secret, crypto_sign_ed25519_pk_to_curve25519(server_key))
+        signed = second[16:] + plain[:10] + texts[32:]
+        assert texts[:32] == hmac.digest(shared, signed, "sha256"), "not this server"
+        texts = texts[32:]
+    answer = hmac.digest(second[:16], second[16:] + plain, "sha256")
+    offset = answer[31] & 15
+    number = struct.unpack(">I", answer[offset : offset + 4])[0] & 0x7FFFFFFF
+    return texts.split(b"\0")[0].decode(), text_of(answer), f"{number % 10**8:08}"
+
+
 def check_qr(cluster):
     """Tests a QR token."""
     pairing = Pairing(cluster.enroll("qr", "QR1"), 2)
@@ -156,26 +176,8 @@ def check_qr(cluster):
     reply = cluster.ask("/validate/pair", {"pairing_response": pairing.answer(inner)})
     assert reply["result"] == {"status": True, "value": False}, reply
 
-    def read(url):
-        raw = bytes_of(url.removeprefix("lseqr://chal/"))
-        assert struct.unpack("<BI", raw[:5]) == (1, 77)
-        first = sha(crypto_scalarmult(secret, raw[5:37]))
-        second = sha(first)
-        plain = Eax(first[:16], second[16:], raw[:5]).open(raw[37:])
-        flags, texts = plain[1], plain[10:]
-        if flags & 8:
-            # The phone authenticates the server with the agreed key.
-            shared = crypto_scalarmult(secret, crypto_sign_ed25519_pk_to_curve25519(pairing.server))
-            signed = second[16:] + plain[:10] + texts[32:]
-            assert texts[:32] == hmac.digest(shared, signed, "sha256"), "not this server"
-            texts = texts[32:]
-        answer = hmac.digest(second[:16], second[16:] + plain, "sha256")
-        offset = answer[31] & 15
-        number = struct.unpack(">I", answer[offset : offset + 4])[0] & 0x7FFFFFFF
-        return texts.split(b"\0")[0].decode(), text_of(answer), f"{number % 10**8:08}"
-
     transaction, url = cluster.challenge("QR1")
-    message, signature, _ = read(url)
+    message, signature, _ = read_qr_challenge(url, secret, pairing.server)
     assert message == "QR1", message
     # Online: the phone sends the response itself.
     reply = cluster.ask("/validate/check_t", {"transactionid": transaction, "pass": signature})
@@ -183,7 +185,7 @@ def check_qr(cluster):
     assert cluster.status(transaction)["valid_tan"]
     # Offline: the user types the code that the phone shows.
     transaction, url = cluster.challenge("QR1", data="Transfer 10 EUR")
-    message, _, code = read(url)
+    message, _, code = read_qr_challenge(url, secret, pairing.server)
     assert message == "Transfer 10 EUR", message
     assert not cluster.answer("QR1", transaction, f"{(int(code) + 1) % 10**8:08}")
     assert cluster.answer("QR1", transaction, code)
@@ -239,13 +241,18 @@ class PushPhone:
         return self.cluster.ask(path, fields, url=url)["result"]["value"]
 
 
-def check_push(cluster):
-    """Tests a push token with LinOTP's app."""
+def start_push_service(cluster):
     service = http.server.ThreadingHTTPServer(("127.0.0.1", 0), PushService)
     threading.Thread(target=service.serve_forever, daemon=True).start()
     config = json.dumps({"push_url": f"http://127.0.0.1:{service.server_port}/"})
     provider = {"type": "push", "name": "vendor", "class": "DefaultPushProvider", "timeout": "60", "config": config}
     cluster.manage("/system/setProvider", provider)
+    return service
+
+
+def check_push(cluster):
+    """Tests a push token with LinOTP's app."""
+    service = start_push_service(cluster)
     phone = PushPhone(cluster)
     transaction, message = cluster.challenge("PU1")
     assert message == "Please confirm on your phone", message

@@ -1,9 +1,10 @@
-//! Compares the `/privacyidea` endpoints with a real privacyIDEA server.
+//! Compares the `/privacyidea` endpoints with a real privacyIDEA server, and migrates from that server.
 
 use std::process::Command;
 
 use crate::dev::{Dev, PASSWORD};
 use crate::tools::{python, require_program};
+use tessera_test_ports::free_ports;
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/compare.py");
 
@@ -17,5 +18,24 @@ fn replies_differ_from_privacyidea_only_as_intended() {
     let url = format!("http://127.0.0.1:{port}");
     let arguments = ["-B", SCRIPT, env!("CARGO_BIN_EXE_tessera"), &url, PASSWORD];
     assert!(Command::new(python()).args(arguments).status().unwrap().success());
+    dev.stop();
+}
+
+#[test]
+#[ignore = "servers: needs privacyIDEA, oathtool and Python with cryptography"]
+fn devices_keep_working_after_a_migration_from_privacyidea() {
+    require_program(python(), &["-c", "import cryptography"]);
+    let temp = tempfile::tempdir().unwrap();
+    let (http, cluster) = (free_ports(3), free_ports(3));
+    let (http_port, cluster_port) = (http.to_string(), cluster.to_string());
+    let ports = ["--http-port", &http_port, "--cluster-port", &cluster_port];
+    let options = [&ports[..], &["--nodes", "3", "--no-demo", "--admin-password", PASSWORD]].concat();
+    let environment = [("TESSERA_HTTP_COMPATIBILITY", "privacyidea")];
+    let mut dev = Dev::start_with(&temp.path().join("data"), &options, &environment);
+    dev.wait_until_ready();
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/privacyidea/migrate.py");
+    let urls = (http..http + 3).map(|port| format!("http://127.0.0.1:{port}"));
+    let arguments = ["-B", script, env!("CARGO_BIN_EXE_tessera"), PASSWORD];
+    assert!(Command::new(python()).args(arguments).args(urls).status().unwrap().success());
     dev.stop();
 }

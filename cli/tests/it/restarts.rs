@@ -175,3 +175,29 @@ fn a_job_waits_until_it_can_connect() {
     assert_eq!(without_retry.status.code(), Some(3));
     assert!(with_retry.status.success(), "{}", stderr(&with_retry));
 }
+
+#[test]
+fn nodes_that_leave_on_stop_keep_voting_until_they_are_stopped() {
+    let mut nodes = Nodes::start(3);
+    let keep = format!("--keep={HOST}:{}", nodes.cluster_port(1));
+    wait_until("both nodes have agreed to leave", || {
+        let output = nodes.command(&["cluster", "shrink", &keep, "--on-stop"]).output().unwrap();
+        let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        result["leaving_on_stop"].as_array().is_some_and(|ids| ids.len() == 2)
+    });
+    wait_until("all three nodes still vote", || nodes.status()["tolerates"] == 1);
+
+    // The remaining node restarts at the same time, as it does when an upgrade also changes the image.
+    nodes.stop(1);
+    std::thread::scope(|scope| {
+        for node in std::mem::take(&mut nodes.running).into_values() {
+            scope.spawn(|| node.stop());
+        }
+        nodes.launch(1, RESOLVED_IP);
+    });
+    wait_until("one node remains", || nodes.status()["nodes"].as_array().is_some_and(|all| all.len() == 1));
+    nodes.wait_ready(1);
+    for id in [2, 3] {
+        assert!(nodes.path(id, "data/removed").exists(), "{}", nodes.log(id));
+    }
+}

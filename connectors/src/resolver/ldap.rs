@@ -11,6 +11,7 @@ mod filter;
 mod groups;
 mod happy_eyeballs;
 mod lookup;
+mod roster;
 mod search;
 mod service_connection;
 mod unresponsive_servers;
@@ -36,7 +37,7 @@ use self::search::{FoundEntries, Query};
 use self::service_connection::Servers;
 use self::windows_names::DomainCache;
 use super::definition::{Definition, DefinitionError};
-use super::{ResolverError, ResolverFuture, UserIdResolver};
+use super::{ResolverError, ResolverFuture, RosterBuilder, UserIdResolver};
 use crate::backoff::Backoff;
 use crate::password::PasswordVerdict;
 
@@ -299,20 +300,22 @@ impl LdapResolver {
         self.servers.bind_as(&dn, password, deadline).await
     }
 
+    /// Returns the page size for listings: a quarter of the size limit, as in LinOTP.
+    fn page_size(&self) -> i32 {
+        match self.config().size_limit {
+            0 => PAGE_SIZE_MAX,
+            limit => (limit / 4).clamp(1, PAGE_SIZE_MAX),
+        }
+    }
+
     /// Searches on a separate connection, so that listings do not block lookups.
     async fn search_users(&self, terms: &[SearchTerm]) -> Result<Vec<Arc<UserEntry>>, DirectoryError> {
         let config = self.config();
         let filter = config.filters.list_filter(&filter::conditions(terms, &config.attributes));
         let query = self.query(&config.base_dn, Scope::Subtree, filter);
         let query = Query { timeout: config.response_timeout, attributes: config.base_attributes(), ..query };
-        // The page size is a quarter of the size limit, as in LinOTP.
-        let page = if config.size_limit == 0 {
-            PAGE_SIZE_MAX
-        } else {
-            (config.size_limit / 4).clamp(1, PAGE_SIZE_MAX)
-        };
         let mut connection = self.servers.connect().await?;
-        let found = search::all(&mut connection.ldap, &query, page).await?;
+        let found = search::all(&mut connection.ldap, &query, self.page_size()).await?;
         if found.truncated {
             tracing::warn!(
                 resolver.name = %config.name,
@@ -433,6 +436,10 @@ impl UserIdResolver for LdapResolver {
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         self.run(self.search_users(terms))
+    }
+
+    fn list_all(&self) -> ResolverFuture<'_, RosterBuilder> {
+        self.run(self.list_with_groups())
     }
 
     fn test(&self) -> ResolverFuture<'_, ResolverTest> {

@@ -1,6 +1,7 @@
 //! Forwards logins to remote HTTP and RADIUS servers.
 
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use reqwest::Url;
 use serde_json::Value;
@@ -56,7 +57,11 @@ impl ForwardServers {
         let all = Arc::clone(&self.0);
         let named: Vec<(ServerKey, RemoteServer)> =
             servers.iter().map(|server| (all.server_key(server), server.clone())).collect();
-        let max_wait = all.health.login_timeout(&named, std::time::Instant::now());
+        // A configured timeout is never shortened, because the server is known to be slow.
+        let max_wait = match login.timeout_seconds {
+            Some(_) => Duration::MAX,
+            None => all.health.login_timeout(&named, std::time::Instant::now()),
+        };
         let login = login.clone();
         let query = async move { all.forward(named, &login).await };
         spawn_with_timeout(query, max_wait).await.unwrap_or(Err(ForwardError::NoResponse))
@@ -91,8 +96,9 @@ impl Servers {
         servers: Vec<(ServerKey, RemoteServer)>,
         login: &ForwardedLogin,
     ) -> ForwardResult {
-        let deadline = Instant::now() + TIMEOUT;
-        let share = TIMEOUT / u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
+        let timeout = login.timeout_seconds.map_or(TIMEOUT, Duration::from_secs);
+        let deadline = Instant::now() + timeout;
+        let share = timeout / u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
         let servers = self.health.sort_by_health(servers);
         // Do not send hedged (overlapping) HTTP requests. If the servers belong to one cluster, the second would just
         // report that the OTP has already been used.
@@ -100,7 +106,7 @@ impl Servers {
             let is_http = matches!(server, RemoteServer::Http { .. });
             (
                 name,
-                if is_http { TIMEOUT } else { share.max(UNRESPONSIVE_AFTER) },
+                if is_http { timeout } else { share.max(UNRESPONSIVE_AFTER) },
                 self.attempt(server, login, deadline),
             )
         });

@@ -69,8 +69,9 @@ async fn forward_login_to(urls: Vec<String>) -> Answer {
         pass: "a b&c=ü".into(),
         transaction: None,
         parameters: vec![("realm".to_owned(), "r1".to_owned()), ("data".to_owned(), "10 €".to_owned())],
+        timeout_seconds: None,
     };
-    ask_once(&Question::ForwardLogin { servers, login }).await
+    ask_once(&Question::ForwardLogin { servers, login: Box::new(login) }).await
 }
 
 #[tokio::test]

@@ -21,8 +21,9 @@ pub(crate) fn question(servers: Vec<RemoteServer>, user: &str, pass: &str, state
         pass: pass.into(),
         transaction: state.map(str::to_owned),
         parameters: vec![("realm".to_owned(), "r1".to_owned())],
+        timeout_seconds: None,
     };
-    Question::ForwardLogin { servers, login }
+    Question::ForwardLogin { servers, login: Box::new(login) }
 }
 
 async fn ask(servers: Vec<RemoteServer>, user: &str, pass: &str, state: Option<&str>) -> Answer {

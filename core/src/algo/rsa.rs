@@ -22,10 +22,10 @@ impl std::fmt::Debug for SigningKey {
 }
 
 impl SigningKey {
-    /// Parses a PKCS#8 key.
+    /// Parses a PKCS#8 key, or a PKCS#1 key as privacyIDEA stores it.
     #[must_use]
     pub fn read(der: &[u8]) -> Option<Self> {
-        KeyPair::from_pkcs8(der).ok().map(Self)
+        KeyPair::from_pkcs8(der).or_else(|_| KeyPair::from_der(der)).ok().map(Self)
     }
 
     /// Returns the public key as base64-encoded PKCS#1.

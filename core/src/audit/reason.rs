@@ -12,7 +12,7 @@ const PLACEHOLDER: &str = "{}";
 macro_rules! reasons {
     ($($(#[$doc:meta])* $variant:ident = $code:literal, $sentence:literal;)*) => {
         /// Why a login failed. Codes and messages are frozen: scripts and stored rows depend on both.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum FailureReason {
             $($(#[$doc])* $variant,)*
         }

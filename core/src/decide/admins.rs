@@ -6,4 +6,5 @@ pub mod end_all_sessions;
 pub mod local_accounts;
 pub mod own_password;
 pub mod own_permissions;
+pub mod roles;
 pub mod session;

@@ -1,6 +1,7 @@
 //! User lookups. Local administrators come from the replicated state, all other users from external resolvers.
 
 pub(crate) mod account_status;
+pub(crate) mod roster_search;
 pub mod user;
 pub(crate) mod user_listing;
 
@@ -87,6 +88,12 @@ fn match_exact_form(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> R
 /// Queries all resolvers concurrently before [`match_login`] evaluates them in order, so that the lookup takes no
 /// longer than the slowest resolver.
 pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Result<(), Stop> {
+    let questions = login_questions(cx, specs, login);
+    cx.ask_all(questions)
+}
+
+/// Returns the queries that looking up a login name in these resolvers requires.
+pub(crate) fn login_questions(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Vec<Question> {
     let forms = unicode_forms(login);
     let mut questions = Vec::new();
     for spec in specs.iter().filter(|spec| !is_local_admin_resolver(spec)) {
@@ -96,7 +103,7 @@ pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], logi
             login: spelling.to_string(),
         }));
     }
-    cx.ask_all(questions)
+    questions
 }
 
 pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Stop> {

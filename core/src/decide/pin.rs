@@ -1,6 +1,7 @@
 //! Splits the submitted credential into PIN and OTP, and checks the PIN.
 
 use super::auth_context::AuthContext;
+use super::foreign_pin::{self, VerifiedPins};
 use super::password::{self, PasswordResult};
 use super::policy_lookup::{PolicyTarget, value, value_for_entry_point};
 use crate::context::Context;
@@ -164,29 +165,6 @@ impl<'p> PinOtpSplit<'p> {
     }
 }
 
-/// Returns true if `pin` is the token's PIN in any Unicode normalization form. Each comparison is constant-time.
-pub fn is_token_pin(
-    cx: &Context<'_>,
-    serial: &Serial,
-    token: &TokenV1,
-    pin: &str,
-) -> Result<bool, SealError> {
-    for spelling in unicode_forms(pin) {
-        let is_match = match &token.pin {
-            Pin::Unset => spelling.is_empty(),
-            Pin::Hashed(hash) => cx.facts.keyring.verify_pin(hash, &spelling)?,
-            Pin::Reversible(sealed) => {
-                let stored = cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?;
-                constant_time_eq(&stored, spelling.as_bytes())
-            }
-        };
-        if is_match {
-            return Ok(true);
-        }
-    }
-    Ok(false)
-}
-
 /// Returns the stored form of a PIN: encrypted if `reversible`, otherwise hashed.
 ///
 /// # Errors
@@ -223,12 +201,20 @@ pub struct PinCheck<'a> {
     mode: OtpPinMode,
     user: Option<&'a KnownUser>,
     resolver_unavailable: bool,
+    last_hash_failed: bool,
+    verified_pins: VerifiedPins,
 }
 
 impl<'a> PinCheck<'a> {
     #[must_use]
-    pub const fn new(mode: OtpPinMode, user: Option<&'a KnownUser>) -> Self {
-        Self { mode, user, resolver_unavailable: false }
+    pub fn new(mode: OtpPinMode, user: Option<&'a KnownUser>) -> Self {
+        Self {
+            mode,
+            user,
+            resolver_unavailable: false,
+            last_hash_failed: false,
+            verified_pins: VerifiedPins::default(),
+        }
     }
 
     #[must_use]
@@ -250,18 +236,62 @@ impl<'a> PinCheck<'a> {
         token: &TokenV1,
         pin: &str,
     ) -> Result<bool, Stop> {
+        self.last_hash_failed = false;
         match self.mode {
-            OtpPinMode::TokenPin => Ok(is_token_pin(cx, serial, token, pin)?),
+            OtpPinMode::TokenPin => self.is_token_pin(cx, serial, token, pin),
             OtpPinMode::Password => self.verify_password(cx, pin),
             // Always check the PIN of a PIN-only token, or it would accept any input.
             OtpPinMode::OnlyOtp | OtpPinMode::IgnorePin
                 if token.token_type.rules().profile().always_checks_pin =>
             {
-                Ok(is_token_pin(cx, serial, token, pin)?)
+                self.is_token_pin(cx, serial, token, pin)
             }
             OtpPinMode::OnlyOtp => Ok(pin.is_empty()),
             OtpPinMode::IgnorePin => Ok(true),
         }
+    }
+
+    /// Returns true if `pin` is the token's PIN in any Unicode normalization form. Each comparison is constant-time.
+    fn is_token_pin(
+        &mut self,
+        cx: &mut Context<'_>,
+        serial: &Serial,
+        token: &TokenV1,
+        pin: &str,
+    ) -> Result<bool, Stop> {
+        for spelling in unicode_forms(pin) {
+            let is_match = match &token.pin {
+                Pin::Unset => spelling.is_empty(),
+                Pin::Hashed(hash) => cx.facts.keyring.verify_pin(hash, &spelling)?,
+                Pin::Reversible(sealed) => {
+                    let stored = cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?;
+                    constant_time_eq(&stored, spelling.as_bytes())
+                }
+                Pin::Foreign(foreign) => {
+                    let hash = foreign_pin::open(cx, serial, foreign)?;
+                    let result = foreign_pin::verify(cx, hash, &spelling)?;
+                    self.last_hash_failed = result.is_none();
+                    if result == Some(true) {
+                        self.verified_pins.add(serial, &spelling);
+                    }
+                    result == Some(true)
+                }
+            };
+            if is_match {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns true if the last PIN was rejected because the node failed to compute its foreign hash in time.
+    pub(crate) const fn last_hash_failed(&self) -> bool {
+        self.last_hash_failed
+    }
+
+    /// Returns the PINs that have matched a foreign hash so far.
+    pub(crate) fn take_verified_pins(&mut self) -> VerifiedPins {
+        std::mem::take(&mut self.verified_pins)
     }
 
     /// Verifies a password that was entered separately, and so cannot include part of the OTP.

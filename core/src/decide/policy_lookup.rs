@@ -16,7 +16,7 @@ use crate::policy::query::{Lookup, PolicyValue};
 use crate::policy::value::{ActionValue, ValueType, words};
 use crate::policy::{Directory, Identity, NO_REALM, Policy, Scope, Subject};
 use crate::record::{EntryPoint, TokenV1};
-use crate::resolver_name::{name_of, spec};
+use crate::resolver_name::{ADMIN_REALM, name_of, spec};
 use crate::time_zone::WallTime;
 use crate::user::{Owner, RealmName, ResolverName, UserEntry};
 
@@ -63,7 +63,8 @@ pub(crate) fn resolve_owner(cx: &mut Context<'_>, token: &TokenV1) -> Result<Opt
 pub(crate) fn realm_of_owner(cx: &mut Context<'_>, token: &TokenV1, owner: &Owner) -> Option<RealmName> {
     let realms = realms_of(cx, owner);
     let common = token.realms.iter().find(|realm| realms.contains(realm));
-    common.or(realms.first()).cloned()
+    // A role for a directory group adds the admin realm to the realms of every user in that directory.
+    common.or_else(|| realms.iter().min_by_key(|realm| realm.as_str() == ADMIN_REALM)).cloned()
 }
 
 /// Lets policy conditions query resolvers through the request's context.

@@ -2,3 +2,4 @@
 
 pub mod count_history;
 pub mod token_counts;
+pub mod token_types;

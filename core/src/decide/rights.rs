@@ -3,6 +3,9 @@
 //! A scope with no active policy is open to all administrators. Once the scope has an active policy, administrators who
 //! match no policy are denied. Permissions in scope `admin` are per realm; all others are [`system_wide`].
 
+pub(crate) mod escalation;
+pub(crate) mod grants;
+mod protected_accounts;
 mod system_wide;
 pub mod token_selection;
 mod upgrade_warnings;
@@ -22,9 +25,24 @@ use crate::record::{TokenHead, TokenType, TokenV1};
 use crate::resolver_name::name_of;
 use crate::user::{RealmName, Serial};
 
+pub(crate) use protected_accounts::{
+    has_all_rights, protected_owners, require_all_rights, require_unprotected_tokens,
+};
 pub use system_wide::{Permission, Right};
 pub(crate) use system_wide::{has_cluster_right, require};
 pub use upgrade_warnings::lost_access_warnings;
+
+/// Actions that reveal or test a token's secrets. They may write nothing, so [`escalation`] does not catch them.
+const REVEALING_ACTIONS: [&str; 6] = [
+    admin::CHECK_STATUS.name,
+    admin::COPY_TOKEN_PIN.name,
+    admin::GETOTP.name,
+    admin::GET_SERIAL.name,
+    admin::RESYNC.name,
+    admin::TOTP_LOOKUP.name,
+];
+/// Actions that affect a user's sessions or limits, even if they change no token.
+const ACCOUNT_ACTIONS: [&str; 3] = [admin::DISABLE.name, admin::REMOVE.name, admin::RESET.name];
 
 pub(crate) fn require_system_right(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
     require(cx, right.action())
@@ -235,6 +253,9 @@ pub(crate) fn require_permission_for_tokens(
             return Err(permission_denied(action.name, &format!("token {serial}")));
         }
     }
+    if REVEALING_ACTIONS.contains(&action.name) {
+        require_unprotected_tokens(cx, serials)?;
+    }
     Ok(())
 }
 
@@ -248,7 +269,7 @@ pub(crate) fn require_forward_target_permission(cx: &mut Context<'_>, serial: &S
     if granted == GrantedRealms::Everywhere
         || cx.view.token(serial).is_some_and(|token| granted.covers_token(&token))
     {
-        return Ok(());
+        return require_unprotected_tokens(cx, std::slice::from_ref(serial));
     }
     Err(permission_denied(&name, &format!("token {serial}")))
 }
@@ -277,7 +298,15 @@ pub(crate) fn require_user(
     user: &UserResolution,
 ) -> Result<(), Stop> {
     let granted = granted_realms(cx, &[action.name])?;
-    if granted.covers_user(cx, params, user) { Ok(()) } else { Err(user_access_denied(action, params)) }
+    if !granted.covers_user(cx, params, user) {
+        return Err(user_access_denied(action, params));
+    }
+    if let UserResolution::Known(user) = user
+        && (REVEALING_ACTIONS.contains(&action.name) || ACCOUNT_ACTIONS.contains(&action.name))
+    {
+        protected_accounts::require_unprotected_users(cx, &user.owners().cloned().collect())?;
+    }
+    Ok(())
 }
 
 /// Requires permission on the selected tokens if a serial was given, otherwise on the user.

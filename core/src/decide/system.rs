@@ -6,5 +6,7 @@ pub mod monitoring;
 pub mod policy;
 pub mod provider;
 pub mod radius_clients;
+pub mod self_enrollment;
 pub mod settings;
+pub mod setup_progress;
 pub mod subscription;

@@ -12,6 +12,7 @@ pub mod lifecycle;
 pub mod list_challenges;
 pub mod losttoken;
 pub(crate) mod pending;
+pub mod replace_by_link;
 pub mod resync;
 pub mod revocation;
 pub mod set_properties;

@@ -35,6 +35,18 @@ pub(super) fn is_spreadsheet_error(cell: &str) -> bool {
     FORMULA_ERRORS.iter().any(|error| cell.starts_with(error))
 }
 
+/// The labels that spreadsheets give to a row of sums.
+const TOTAL_LABELS: [&str; 8] =
+    ["total", "totals", "grandtotal", "sum", "summe", "gesamt", "ergebnis", "gesamtergebnis"];
+
+/// Returns true if a row has a label such as `Total`, and otherwise only numbers.
+pub(crate) fn is_total_row(cells: &[impl AsRef<str>]) -> bool {
+    let mut words = cells.iter().map(AsRef::as_ref).filter(|cell| cell.contains(char::is_alphabetic));
+    // A lowercase `sum` is more likely a login.
+    let is_label = |word: &str| word != "sum" && TOTAL_LABELS.contains(&column_name(word).as_str());
+    words.next().is_some_and(is_label) && words.next().is_none()
+}
+
 fn is_ignored_line(line: &str) -> bool {
     line.trim().is_empty()
         || (line.trim_start().starts_with('#') && !is_spreadsheet_error(line.trim_start()))

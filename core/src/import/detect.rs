@@ -1,16 +1,71 @@
 //! Detects the format of a token file from its content.
 
-use super::format::Format;
+use super::duo_csv::{self, TokenModel};
+use super::format::{Format, Options, read};
 use super::xml_reader::Document;
-use super::{ParsedTokens, Row, dpw, oath_csv, yubikey_csv};
+use super::{
+    ImportError, ImportProblem, ParsedTokens, Row, dpw, google_authenticator, numbered_lines, oath_csv,
+    otpauth, pam_oath, privacyidea_csv, yubikey_csv,
+};
 use crate::facts::Random;
 use crate::seed::key_bytes;
 
 const SAMPLE_BYTES: usize = 64 * 1024;
 
+/// Markers of exports that no parser reads, each with advice.
+const UNSUPPORTED_EXPORTS: [(&str, &str); 4] = [
+    ("otpauth-migration://", "this is a Google Authenticator transfer code; convert it to otpauth:// URIs"),
+    (
+        "authentik_stages_authenticator",
+        "this appears to be an authentik export; convert it to otpauth:// URIs",
+    ),
+    ("multiotp-database-format", "this appears to be a multiOTP user file; export otpauth:// URIs instead"),
+    ("\n  otpkey: ", "this appears to be a privacyIDEA YAML export; use its PSKC export or tessera migrate"),
+];
+
+/// Returns advice if the file is a known export that cannot be imported.
+#[must_use]
+pub fn unsupported_export(text: &str) -> Option<&'static str> {
+    let start = text.get(..text.floor_char_boundary(SAMPLE_BYTES))?;
+    UNSUPPORTED_EXPORTS.into_iter().find(|(marker, _)| start.contains(marker)).map(|(_, advice)| advice)
+}
+
+/// Like [`read`], but fails if the file has no tokens, and names the likely format if that is another one.
+pub fn read_or_suggest_format(
+    format: Format,
+    text: &str,
+    options: &Options,
+    random: &mut Random,
+) -> Result<ParsedTokens, ImportError> {
+    let result = read(format, text, options, random);
+    // Almost any text is a valid list of daily passwords, so rows prove nothing about that format.
+    if format != Format::Dpw && result.as_ref().is_ok_and(|parsed| parsed.rows.iter().any(has_valid_seed)) {
+        return result;
+    }
+    match (format, detect_format(text)) {
+        (_, None | Some(Format::Dpw)) | (Format::Dpw, Some(Format::OathCsv)) => {}
+        (_, Some(likely)) if likely == format => {}
+        (_, Some(likely)) => return Err(ImportError::at(1, ImportProblem::WrongFormat(likely.name()))),
+    }
+    if let Some(advice) = unsupported_export(text) {
+        return Err(ImportError::at(1, advice));
+    }
+    let parsed = result?;
+    if !parsed.rows.is_empty() {
+        return Ok(parsed);
+    }
+    Err(match (parsed.failures.into_iter().next(), parsed.skipped.first()) {
+        (Some(failure), _) => failure,
+        (None, Some(row)) => {
+            ImportError::at(row.line_number, format!("{}; {}", row.reason, ImportProblem::NoTokens))
+        }
+        (None, None) => ImportError::at(1, ImportProblem::NoTokens),
+    })
+}
+
 /// Detects a file's format.
 ///
-/// XML and eToken files contain recognizable markers. For CSV, the parser that finds the most usable tokens wins. The
+/// Most formats contain recognizable markers. For CSV, the parser that finds the most usable tokens wins. The
 /// daily password format matches any line with two words, so it is tried last.
 #[must_use]
 pub fn detect_format(text: &str) -> Option<Format> {
@@ -18,18 +73,37 @@ pub fn detect_format(text: &str) -> Option<Format> {
     if text.starts_with('<') {
         return detect_xml_format(text);
     }
+    if text.trim_start_matches('[').trim_start().starts_with('{') {
+        return ["\"realm\"", "\"credentials\""]
+            .iter()
+            .any(|name| text.contains(name))
+            .then_some(Format::Keycloak);
+    }
     let text = sample(text);
+    if let Some(format) =
+        numbered_lines(text).map_while(Result::ok).find_map(|(_, line)| format_of_line(line))
+    {
+        return Some(format);
+    }
+    if unsupported_export(text).is_some() {
+        return None;
+    }
     if text.contains("sccAuthenticatorId") {
         return Some(Format::EToken);
+    }
+    if oath_csv::has_header(text) {
+        return Some(Format::OathCsv);
     }
     let mut random = Random::new(&[0; 32]);
     let candidates = [
         (Format::OathCsv, oath_csv::parse(text)),
         (Format::YubikeyCsv, yubikey_csv::parse(text, &mut random)),
+        (Format::PrivacyIdeaCsv, privacyidea_csv::parse(text)),
+        (Format::DuoCsv, duo_csv::parse(text, TokenModel { is_time_based: Some(false), digits: None })),
     ];
     let mut best = (None, 0);
     for (format, parsed) in candidates {
-        let count = parsed.map_or(0, |parsed| count_usable(&parsed));
+        let count = parsed.map_or(0, |parsed| parsed.rows.iter().filter(|row| has_valid_seed(row)).count());
         if count > best.1 {
             best = (Some(format), count);
         }
@@ -38,10 +112,20 @@ pub fn detect_format(text: &str) -> Option<Format> {
     best.0.or_else(|| is_dpw().then_some(Format::Dpw))
 }
 
+fn format_of_line(line: &str) -> Option<Format> {
+    if otpauth::is_uri(line) {
+        Some(Format::Otpauth)
+    } else if pam_oath::is_entry(line) {
+        Some(Format::PamOath)
+    } else {
+        google_authenticator::is_type_option(line).then_some(Format::GoogleAuthenticator)
+    }
+}
+
 /// Returns the complete lines within the first `SAMPLE_BYTES`.
 fn sample(text: &str) -> &str {
     let Some(bytes) = text.as_bytes().get(..SAMPLE_BYTES) else { return text };
-    let end = bytes.iter().rposition(|byte| *byte == b'\n');
+    let end = bytes.iter().rposition(|byte| matches!(byte, b'\n' | b'\r'));
     end.and_then(|end| text.get(..end)).unwrap_or_default()
 }
 
@@ -55,19 +139,17 @@ fn detect_xml_format(text: &str) -> Option<Format> {
     }
     // Encryption keys may precede the tokens.
     while let Ok(Some(element)) = document.next_child() {
-        match element.name.as_str() {
-            "Device" => return Some(Format::Feitian),
-            "KeyPackage" => return Some(Format::Pskc),
+        match element.name.to_ascii_lowercase().as_str() {
+            "device" => return Some(Format::Feitian),
+            "keypackage" => return Some(Format::Pskc),
             _ => {}
         }
     }
     Some(Format::Pskc)
 }
 
-/// Counts the tokens with a valid seed.
-fn count_usable(parsed: &ParsedTokens) -> usize {
-    let is_usable = |row: &&Row| key_bytes(row.token.seed.expose().as_bytes()).is_ok();
-    parsed.rows.iter().filter(is_usable).count()
+fn has_valid_seed(row: &Row) -> bool {
+    key_bytes(row.token.seed.expose().as_bytes()).is_ok()
 }
 
 #[cfg(test)]

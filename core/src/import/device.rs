@@ -2,7 +2,11 @@
 
 use std::borrow::Cow;
 
-use crate::secret::SecretText;
+use data_encoding::HEXUPPER;
+use zeroize::Zeroizing;
+
+use crate::record::TokenType;
+use crate::secret::{SecretText, hmac_sha256};
 use crate::token::init::{Init, OcraParams, SeedSource};
 
 /// Common strings that are shared instead of allocated for each row.
@@ -27,6 +31,17 @@ pub struct Device {
     pub ocra_suite: Option<Box<str>>,
     /// The token's owner and PIN, if the file includes them.
     pub assignment: Option<Box<DeviceAssignment>>,
+    pub last_use: Option<Box<LastUse>>,
+    /// Whether the token or its owner was disabled in the exporting system.
+    pub is_disabled: bool,
+}
+
+/// The last login with a TOTP token in the exporting system.
+#[derive(Clone, Debug)]
+pub enum LastUse {
+    Step(u64),
+    /// The OTP of a SHA-1 token, whose time step is unknown.
+    Otp(SecretText),
 }
 
 #[derive(Clone, Debug, Default)]
@@ -45,6 +60,24 @@ impl Device {
             description: Some(Cow::Borrowed(super::DEFAULT_DESCRIPTION)),
             ..Self::default()
         }
+    }
+
+    /// Creates a token with the OATH defaults, for a format that has no serials.
+    ///
+    /// The serial depends only on the type, owner and seed. Otherwise a later export of the same token would create a
+    /// second copy, and each OTP would be accepted twice.
+    pub(super) fn for_account(token_type: &str, login: &str, seed: &SecretText) -> Self {
+        let prefix = TokenType::find(token_type).map_or("", |known| known.rules().profile().serial_prefix);
+        let key = Zeroizing::new(seed.expose().to_ascii_lowercase());
+        let digest = HEXUPPER.encode(&hmac_sha256(key.as_bytes(), &[b"serial ", login.as_bytes()]));
+        let mut token = Self {
+            otplen: Some(6),
+            hashlib: Some("sha1".into()),
+            time_step: (token_type == "totp").then_some(30),
+            ..Self::new(token_type, &format!("{prefix}{digest:.16}"), &key)
+        };
+        token.set_assignment(login, "");
+        token
     }
 
     /// Sets the owner and PIN. Empty strings are ignored.

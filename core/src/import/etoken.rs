@@ -1,5 +1,6 @@
 //! Parser for `eToken` and `SafeWord` DAT files, which consist of blocks of `key: value` lines.
 
+use super::notes::ImportNotes;
 use super::{Device, ImportError, LINE_MAX, ParsedTokens, Row, normalize, numbered_lines};
 use crate::time::DateTime;
 
@@ -47,6 +48,7 @@ struct Block {
     kind: Option<&'static str>,
     rest: Device,
     problem: Option<ImportError>,
+    notes: ImportNotes,
 }
 
 impl Block {
@@ -79,11 +81,12 @@ impl Block {
             "sccTokenType" => self.append_description(value),
             "sccTokenData" => {
                 for pair in value.split(';') {
-                    let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+                    // Text without a name is not reported, because it could be a key.
+                    let Some((name, value)) = pair.split_once('=') else { continue };
                     self.add_data(line_number, name.trim(), value.trim(), start)?;
                 }
             }
-            _ => {}
+            _ => self.notes.ignore(key),
         }
         Ok(())
     }
@@ -113,7 +116,7 @@ impl Block {
                 self.append_description(value);
                 self.rest.time_shift = Some(start.saturating_neg());
             }
-            _ => {}
+            _ => self.notes.ignore(name),
         }
         Ok(())
     }
@@ -127,11 +130,12 @@ impl Block {
 
     /// Adds the block's token, unless the block contains only comments.
     fn finish(self, parsed: &mut ParsedTokens) -> Result<(), ImportError> {
+        self.notes.ignored.iter().for_each(|name| parsed.notes.ignore(name));
         if self.line_number == 0 { Ok(()) } else { parsed.add_result(self.into_row()) }
     }
 
     fn into_row(self) -> Result<Row, ImportError> {
-        let Self { line_number, serial, key, kind, rest, problem } = self;
+        let Self { line_number, serial, key, kind, rest, problem, .. } = self;
         if let Some(problem) = problem {
             return Err(problem);
         }

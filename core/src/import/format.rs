@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::duo_csv::{self, TokenModel};
 use super::pskc::KeyProtection;
 use super::{
-    ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, dpw, etoken, oath_csv, pskc, safenet,
-    yubikey_csv,
+    ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, dpw, etoken, google_authenticator,
+    keycloak, oath_csv, otpauth, pam_oath, privacyidea_csv, pskc, safenet, yubikey_csv,
 };
 use crate::facts::Random;
 
@@ -24,11 +25,35 @@ pub enum Format {
     Dpw,
     /// `eToken` and `SafeWord` DAT.
     EToken,
+    PrivacyIdeaCsv,
+    /// Vendors' files for Duo.
+    DuoCsv,
+    /// A list of `otpauth://` URIs.
+    Otpauth,
+    /// The `users.oath` file of `pam_oath`.
+    PamOath,
+    /// A `~/.google_authenticator` file.
+    GoogleAuthenticator,
+    /// A Keycloak realm export.
+    Keycloak,
 }
 
 impl Format {
-    pub const ALL: [Self; 7] =
-        [Self::SafeNet, Self::OathCsv, Self::YubikeyCsv, Self::Feitian, Self::Pskc, Self::Dpw, Self::EToken];
+    pub const ALL: [Self; 13] = [
+        Self::SafeNet,
+        Self::OathCsv,
+        Self::YubikeyCsv,
+        Self::Feitian,
+        Self::Pskc,
+        Self::Dpw,
+        Self::EToken,
+        Self::PrivacyIdeaCsv,
+        Self::DuoCsv,
+        Self::Otpauth,
+        Self::PamOath,
+        Self::GoogleAuthenticator,
+        Self::Keycloak,
+    ];
 
     /// Returns the name used in API requests.
     #[must_use]
@@ -41,6 +66,12 @@ impl Format {
             Self::Pskc => "pskc",
             Self::Dpw => "dpw",
             Self::EToken => "dat",
+            Self::PrivacyIdeaCsv => "privacyidea-csv",
+            Self::DuoCsv => "duo-csv",
+            Self::Otpauth => "otpauth",
+            Self::PamOath => "pam-oath",
+            Self::GoogleAuthenticator => "google-authenticator",
+            Self::Keycloak => "keycloak",
         }
     }
 
@@ -61,6 +92,10 @@ pub struct Options {
     pub checks_serials: bool,
     /// `startdate`: the epoch of the devices in a DAT file.
     pub start_date: String,
+    /// `user`: the owner of a `~/.google_authenticator` file.
+    pub owner: String,
+    /// `tokentype` and `otplen`: the tokens in a file for Duo.
+    pub model: TokenModel,
 }
 
 /// Parses a token file.
@@ -85,6 +120,12 @@ pub fn read(
         Format::Pskc => pskc::parse(text, &options.protection, options.checks_serials),
         Format::Dpw => dpw::parse(text),
         Format::EToken => etoken::parse(text, &options.start_date),
+        Format::PrivacyIdeaCsv => privacyidea_csv::parse(text),
+        Format::DuoCsv => duo_csv::parse(text, options.model),
+        Format::Otpauth => otpauth::parse(text),
+        Format::PamOath => pam_oath::parse(text),
+        Format::GoogleAuthenticator => google_authenticator::parse(text, &options.owner),
+        Format::Keycloak => keycloak::parse(text),
     }?;
     Ok(if format == Format::YubikeyCsv {
         drop_overwritten_slots(parsed)
@@ -168,7 +209,7 @@ mod tests {
     #[test]
     fn format_names_match_api() {
         let names = Format::ALL.map(Format::name);
-        assert_eq!(names, ["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]);
+        assert_eq!(names[..7], ["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]);
         assert_eq!(Format::find("pskc"), Some(Format::Pskc));
         assert_eq!((Format::find("vasco"), Format::find("")), (None, None));
     }

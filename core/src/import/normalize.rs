@@ -6,6 +6,7 @@ use data_encoding::{BASE32_NOPAD, Encoding, HEXLOWER};
 use zeroize::Zeroizing;
 
 use super::csv_reader::{column_name, is_spreadsheet_error, strip_apostrophe};
+use super::problem::ImportProblem;
 use crate::secret::SecretText;
 
 pub(super) const SERIAL_HEADERS: [&str; 7] =
@@ -35,6 +36,26 @@ static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
     form.encoding().unwrap_or(BASE32_NOPAD)
 });
 
+/// Returns the token type for a name such as `HOTP` or `OATH-TOTP`.
+pub(super) fn oath_type(name: &str) -> Option<&'static str> {
+    match column_name(name).as_str() {
+        "hotp" | "oathhotp" | "eventbased" => Some("hmac"),
+        "totp" | "oathtotp" | "timebased" => Some("totp"),
+        _ => None,
+    }
+}
+
+/// Parses an integer. Returns `None` for an empty string, and fails with `problem` for an invalid one.
+pub(super) fn number<T: std::str::FromStr>(
+    text: &str,
+    problem: ImportProblem,
+) -> Result<Option<T>, ImportProblem> {
+    match strip_apostrophe(text.trim()) {
+        "" => Ok(None),
+        text => strip_zero_decimals(text).parse().map(Some).map_err(|_| problem),
+    }
+}
+
 /// Normalizes a hash name such as `SHA-256`, `HmacSHA256` or `sha2-256`.
 pub(super) fn hash(name: &str) -> Option<&'static str> {
     let name = column_name(name);
@@ -46,9 +67,10 @@ pub(super) fn hash(name: &str) -> Option<&'static str> {
     }
 }
 
-/// Converts a seed to plain hex if it is written in digit groups, has a `0x` prefix or is base32-encoded. Other input
-/// is returned unchanged, and enrollment rejects it later. Fails if a spreadsheet has rounded the seed.
-pub(super) fn normalize_seed(text: &str, is_base32: bool) -> Result<SecretText, &'static str> {
+/// Converts a seed to plain hex if it is written in digit groups, has a `0x` prefix or is base32-encoded.
+///
+/// Other input is returned unchanged, and enrollment rejects it later. Fails if a spreadsheet has rounded the seed.
+pub fn normalize_seed(text: &str, is_base32: bool) -> Result<SecretText, &'static str> {
     if is_scientific_notation(text) {
         return Err("the seed was rounded by a spreadsheet; format the column as text");
     }

@@ -19,6 +19,8 @@ struct Columns {
     otp_length: Option<usize>,
     step: Option<usize>,
     hash: Option<usize>,
+    /// Vendors use this column for either the hash or the token type.
+    algorithm: Option<usize>,
     counter: Option<usize>,
     owner: Option<usize>,
     pin: Option<usize>,
@@ -38,22 +40,27 @@ const DEFAULT_COLUMNS: Columns = Columns {
     otp_length: Some(3),
     step: Some(4),
     hash: Some(5),
+    algorithm: None,
     counter: None,
     owner: None,
     pin: None,
     has_header: false,
     is_base32: false,
     is_entra: false,
-    count: usize::MAX,
+    count: 6,
 };
 
 /// For HOTP tokens, the time step column holds the counter, unless it contains one of these common time steps.
 const TIME_STEPS: [u64; 3] = [0, 30, 60];
 
+const SERIAL_IS_SPREADSHEET_ERROR: &str = "the serial number column contains a spreadsheet error";
+
 impl Columns {
     /// Parses a header row. Returns `None` if the row is not a header.
     fn from_header(cells: &[Cow<'_, str>]) -> Option<Self> {
-        let names: Vec<String> = cells.iter().map(|cell| column_name(cell)).collect();
+        // Units are often given in brackets, as in `Time Step (s)`.
+        let names: Vec<String> =
+            cells.iter().map(|cell| column_name(cell.split(['(', '[']).next().unwrap_or_default())).collect();
         let find = |known: &[&str]| names.iter().position(|name| known.contains(&name.as_str()));
         let key = find(&[
             "key",
@@ -68,6 +75,7 @@ impl Columns {
         let serial = find(&normalize::SERIAL_HEADERS)?;
         // Microsoft's format always uses base32 keys.
         let upn = find(&["upn", "userprincipalname"]);
+        let algorithm = find(&["algorithm"]);
         let mut columns = Self {
             serial,
             key,
@@ -82,13 +90,23 @@ impl Columns {
                 "suite",
                 "stellen",
             ]),
-            step: find(&["timestep", "timeinterval", "interval", "period", "step", "timeintervalseconds"]),
-            hash: find(&["hash", "hashlib", "hashfunction", "hashalgorithm", "algorithm"]),
+            step: find(&[
+                "timestep",
+                "timeinterval",
+                "interval",
+                "period",
+                "step",
+                "timeintervalseconds",
+                "timestepseconds",
+            ]),
+            hash: find(&["hash", "hashlib", "hashfunction", "hashalgorithm"]).or(algorithm),
+            algorithm,
             counter: find(&["counter", "count", "movingfactor", "eventcounter"]),
             owner: find(&normalize::OWNER_COLUMN_HEADERS),
             pin: find(&normalize::PIN_HEADERS),
             has_header: true,
-            is_base32: upn.is_some() || names.get(key).is_some_and(|name| name.contains("base32")),
+            is_base32: upn.is_some()
+                || cells.get(key).is_some_and(|name| column_name(name).contains("base32")),
             is_entra: upn.is_some(),
             count: names.len(),
         };
@@ -96,8 +114,15 @@ impl Columns {
             == (DEFAULT_COLUMNS.serial, DEFAULT_COLUMNS.key, DEFAULT_COLUMNS.kind)
         {
             // If the first columns are in default order, columns with unrecognized headers are identified by position.
-            let taken =
-                [columns.otp_length, columns.step, columns.hash, columns.counter, columns.owner, columns.pin];
+            let taken = [
+                columns.otp_length,
+                columns.step,
+                columns.algorithm,
+                columns.hash,
+                columns.counter,
+                columns.owner,
+                columns.pin,
+            ];
             let free =
                 |default_value: Option<usize>| default_value.filter(|_| !taken.contains(&default_value));
             columns.otp_length = columns.otp_length.or(free(DEFAULT_COLUMNS.otp_length));
@@ -106,6 +131,28 @@ impl Columns {
         }
         Some(columns)
     }
+
+    fn is_used(&self, index: usize) -> bool {
+        let optional = [
+            self.kind,
+            self.otp_length,
+            self.step,
+            self.hash,
+            self.algorithm,
+            self.counter,
+            self.owner,
+            self.pin,
+        ];
+        index == self.serial || index == self.key || optional.contains(&Some(index))
+    }
+}
+
+pub(super) fn is_header(cells: &[Cow<'_, str>]) -> bool {
+    Columns::from_header(cells).is_some()
+}
+
+pub(super) fn has_header(text: &str) -> bool {
+    csv_reader::rows(text).any(|row| matches!(row, Ok((_, Ok(cells))) if is_header(&cells)))
 }
 
 pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
@@ -117,6 +164,9 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             && let Some(named) = Columns::from_header(&cells)
         {
             columns = named;
+            for (index, name) in cells.iter().enumerate().filter(|(index, _)| !columns.is_used(*index)) {
+                if name.is_empty() { parsed.notes.ignore_column(index) } else { parsed.notes.ignore(name) }
+            }
             continue;
         }
         // An unquoted comma, as in `Adams, Bob`, shifts the columns, so a PIN could be read as a user name.
@@ -129,10 +179,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         let cell = |column: usize| cells.get(column).map_or("", |cell| cell.as_ref());
         let serial = cell(columns.serial);
         if csv_reader::is_spreadsheet_error(serial) {
-            parsed.record_error(ImportError::at(
-                line_number,
-                "the serial number column contains a spreadsheet error",
-            ));
+            parsed.record_error(ImportError::at(line_number, SERIAL_IS_SPREADSHEET_ERROR));
             continue;
         }
         if serial.is_empty() && !cell(columns.key).is_empty() {
@@ -148,7 +195,8 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             continue;
         }
         let cell = |column: Option<usize>| column.map_or("", cell);
-        let kind = match token_type(cell(columns.kind), &columns) {
+        parsed.notes.ignore_columns_from(columns.count, &cells);
+        let kind = match token_type(&columns, &cell) {
             Some("ocra2") if cell(columns.otp_length).is_empty() => {
                 parsed.skip(line_number, "the OCRA suite is missing from the fourth column");
                 continue;
@@ -165,12 +213,17 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
     Ok(parsed)
 }
 
-/// Resolves a token type name. Defaults to TOTP if the file has a time step column but no type or counter column.
-fn token_type(name: &str, columns: &Columns) -> Option<&'static str> {
-    match name.to_ascii_lowercase().as_str() {
-        "" if columns.kind.is_none() && columns.step.is_some() && columns.counter.is_none() => Some("totp"),
-        "" | "hotp" | "hmac" => Some("hmac"),
-        other => TokenType::find(other).map(TokenType::name),
+/// Returns a row's token type. Without a type column, a time step and no counter mean TOTP.
+fn token_type<'c>(columns: &Columns, cell: &impl Fn(Option<usize>) -> &'c str) -> Option<&'static str> {
+    let has_only_step = match columns.counter {
+        None => columns.step.is_some(),
+        Some(_) => cell(columns.counter).is_empty() && !cell(columns.step).is_empty(),
+    };
+    let default = if columns.kind.is_none() && has_only_step { "totp" } else { "hmac" };
+    match cell(columns.kind) {
+        "" => normalize::oath_type(cell(columns.algorithm)).or(Some(default)),
+        name => normalize::oath_type(name)
+            .or_else(|| TokenType::find(&name.to_ascii_lowercase()).map(TokenType::name)),
     }
 }
 
@@ -181,25 +234,8 @@ fn parse_token<'c>(
     cell: &impl Fn(Option<usize>) -> &'c str,
 ) -> Result<Row, ImportError> {
     let key = cell(Some(columns.key));
-    let serial = strip_apostrophe(cell(Some(columns.serial)));
-    if normalize::is_scientific_notation(serial) {
-        return Err(ImportError::at(
-            line_number,
-            "the serial number was rounded by a spreadsheet; format the column as text",
-        ));
-    }
-    if normalize::is_formatted_number(serial) {
-        return Err(ImportError::at(
-            line_number,
-            "the serial number was reformatted by a spreadsheet; format the column as text",
-        ));
-    }
-    if looks_like_seed(serial) && (key.len() < serial.len() || key == serial) {
-        return Err(ImportError::at(
-            line_number,
-            "the serial number column contains a seed; add a header row that names the columns: serial, key",
-        ));
-    }
+    let serial = checked_serial(cell(Some(columns.serial)), key)
+        .map_err(|problem| ImportError::at(line_number, problem))?;
     let mut token = Device::new(kind, serial, key);
     let is_oath = matches!(kind, "hmac" | "totp" | "ocra2");
     if is_oath {
@@ -215,7 +251,8 @@ fn parse_token<'c>(
     if kind == "totp" {
         token.time_step = Some(parse_number(line_number, ImportProblem::InvalidTimeStep, step, 30)?);
     }
-    let hash_name = cell(columns.hash);
+    let hash_name =
+        Some(cell(columns.hash)).filter(|name| normalize::oath_type(name) != Some(kind)).unwrap_or_default();
     let hash = if hash_name.is_empty() && columns.is_entra {
         "sha1"
     } else if hash_name.is_empty() {
@@ -237,9 +274,27 @@ fn parse_token<'c>(
             step.parse().ok().filter(|step| !TIME_STEPS.contains(step))
         }
         "" => None,
-        counter => Some(parse_number(line_number, "the counter is not a number".into(), counter, 0)?),
+        counter => Some(parse_number(line_number, ImportProblem::InvalidCounter, counter, 0)?),
     };
     Ok(Row { line_number, token, counter, identity: None })
+}
+
+/// Returns the serial in a cell, unless a spreadsheet has altered it or the columns are mixed up.
+pub(super) fn checked_serial<'c>(cell: &'c str, key: &str) -> Result<&'c str, &'static str> {
+    let serial = strip_apostrophe(cell);
+    if csv_reader::is_spreadsheet_error(serial) {
+        Err(SERIAL_IS_SPREADSHEET_ERROR)
+    } else if csv_reader::is_total_row(&[serial]) {
+        Err("this row looks like a spreadsheet's total, not a token")
+    } else if normalize::is_scientific_notation(serial) {
+        Err("the serial number was rounded by a spreadsheet; format the column as text")
+    } else if normalize::is_formatted_number(serial) {
+        Err("the serial number was reformatted by a spreadsheet; format the column as text")
+    } else if looks_like_seed(serial) && (key.len() < serial.len() || key == serial) {
+        Err("the serial number column contains a seed; add a header row that names the columns: serial, key")
+    } else {
+        Ok(serial)
+    }
 }
 
 /// Returns true if `text` has the alphabet and length of a typical seed: at least 16 bytes in hex, or 10 in base32.
@@ -257,10 +312,8 @@ fn parse_number<T: std::str::FromStr>(
     text: &str,
     fallback: T,
 ) -> Result<T, ImportError> {
-    if text.is_empty() {
-        return Ok(fallback);
-    }
-    normalize::strip_zero_decimals(text).parse().map_err(|_| ImportError::at(line_number, problem))
+    let number = normalize::number(text, problem).map_err(|problem| ImportError::at(line_number, problem))?;
+    Ok(number.unwrap_or(fallback))
 }
 
 #[cfg(test)]

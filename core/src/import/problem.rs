@@ -24,6 +24,13 @@ pub enum ImportProblem {
     InvalidOtpLength,
     #[error("the time step is not a number")]
     InvalidTimeStep,
+    #[error("the counter is not a number")]
+    InvalidCounter,
+    #[error("the file contains no tokens")]
+    NoTokens,
+    /// Has the name of the likely format.
+    #[error("the file appears to have the format {0}; select that format")]
+    WrongFormat(&'static str),
     #[error("unknown token type; expected hotp, totp or ocra2")]
     UnknownTokenType,
     #[error("unknown hash algorithm; expected sha1, sha256 or sha512")]
@@ -32,6 +39,11 @@ pub enum ImportProblem {
     SeedNotHex,
     #[error("a later line overwrites the same slot")]
     SlotOverwritten,
+    #[error(
+        "user {login} not found in realm {realm}; if users log in without the domain part, use \
+         owners=without-domain (--owners without-domain)"
+    )]
+    UnknownOwnerWithDomain { login: String, realm: String },
     #[error("{0}")]
     Other(Cow<'static, str>),
 }
@@ -52,6 +64,10 @@ impl From<Refusal> for ImportProblem {
     fn from(refusal: Refusal) -> Self {
         if refusal == Refusal::InvalidSeed(SeedError::NotHex) {
             Self::SeedNotHex
+        } else if let Refusal::UnknownOwner { login, realm } = &refusal
+            && login.contains('@')
+        {
+            Self::UnknownOwnerWithDomain { login: login.clone(), realm: realm.clone() }
         } else {
             refusal.to_string().into()
         }

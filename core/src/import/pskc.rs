@@ -3,15 +3,39 @@
 use std::borrow::Cow;
 
 use data_encoding::{BASE64_NOPAD, HEXLOWER};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use sha1::Sha1;
+use sha2::{Sha224, Sha256, Sha384, Sha512};
 use zeroize::Zeroizing;
 
+use super::device::LastUse;
 use super::xml_reader::{Document, Element};
 use super::{Device, ImportError, ParsedTokens, Row, normalize};
 use crate::algo::cbc::{decrypt, strip_padding};
 use crate::algo::pbkdf2::{self, ITERATIONS_MAX, LENGTH_MAX};
 use crate::secret::{SecretText, constant_time_eq, keyed_mac};
+
+/// The elements of a token that the parser reads. All others are reported as ignored.
+const KNOWN_ELEMENTS: &[&str] = &[
+    "DeviceInfo",
+    "SerialNo",
+    "Key",
+    "AlgorithmParameters",
+    "Usage",
+    "Suite",
+    "ResponseFormat",
+    "Data",
+    "Secret",
+    "Counter",
+    "TimeInterval",
+    "TimeDrift",
+    "PlainValue",
+    "EncryptedValue",
+    "EncryptionMethod",
+    "CipherData",
+    "CipherValue",
+    "ValueMAC",
+];
 
 /// How the secrets in a file are encrypted.
 #[derive(Clone, Debug, Default)]
@@ -44,7 +68,28 @@ pub fn parse_feitian(text: &str) -> Result<ParsedTokens, ImportError> {
 /// The encryption and MAC keys for an encrypted file.
 struct Keys {
     encryption_key: Zeroizing<Vec<u8>>,
-    mac_key: Option<Zeroizing<Vec<u8>>>,
+    mac_key: Option<(MacFn, Zeroizing<Vec<u8>>)>,
+}
+
+type MacFn = fn(&[u8], &[u8]) -> Vec<u8>;
+
+fn compute_mac<M: Mac + KeyInit>(key: &[u8], message: &[u8]) -> Vec<u8> {
+    keyed_mac::<M>(key).chain_update(message).finalize().into_bytes().to_vec()
+}
+
+const MAC_ALGORITHMS: [(&str, MacFn); 5] = [
+    ("#hmac-sha1", compute_mac::<Hmac<Sha1>>),
+    ("#hmac-sha224", compute_mac::<Hmac<Sha224>>),
+    ("#hmac-sha256", compute_mac::<Hmac<Sha256>>),
+    ("#hmac-sha384", compute_mac::<Hmac<Sha384>>),
+    ("#hmac-sha512", compute_mac::<Hmac<Sha512>>),
+];
+
+/// The serial of the latest device and the ID of its first key.
+#[derive(Default)]
+struct FirstKey {
+    serial: Box<str>,
+    id: String,
 }
 
 struct Parser<'a> {
@@ -65,20 +110,17 @@ impl Parser<'_> {
         }
         let mut parsed = ParsedTokens::default();
         let mut packages = 0_usize;
+        let mut first_key = FirstKey::default();
         while let Some(element) = document.next_child()? {
-            match element.name.as_str() {
-                "EncryptionKey" => {
-                    let encryption = self.encryption_key(&element)?;
-                    self.keys = Some(Keys { encryption_key: encryption, mac_key: None });
-                }
-                "MACMethod" => self.set_mac_key(&element)?,
-                name if name == self.token_element_name => {
-                    packages += 1;
-                    if let Some(row) = self.parse_package(&mut parsed, &element).transpose() {
-                        parsed.add_result(row)?;
-                    }
-                }
-                _ => {}
+            if element.is("EncryptionKey") {
+                self.keys = Some(Keys { encryption_key: self.encryption_key(&element)?, mac_key: None });
+            } else if element.is("MACMethod") {
+                self.set_mac_key(&element)?;
+            } else if element.is(self.token_element_name) {
+                packages += 1;
+                self.read_package(&mut parsed, &element, &mut first_key)?;
+            } else {
+                parsed.notes.ignore(&element.name);
             }
         }
         if packages == 0 {
@@ -110,9 +152,10 @@ impl Parser<'_> {
     fn set_mac_key(&mut self, element: &Element) -> Result<(), ImportError> {
         let error = |problem: &str| ImportError::at(element.line, problem.to_owned());
         let Some(keys) = &mut self.keys else { return Ok(()) };
-        if !is_algorithm(element, "#hmac-sha1") {
-            return Err(error("the MAC algorithm is not hmac-sha1"));
-        }
+        let (_, mac) = MAC_ALGORITHMS
+            .into_iter()
+            .find(|(name, _)| is_algorithm(element, name))
+            .ok_or_else(|| error("the MAC algorithm is not HMAC with SHA-1 or SHA-2"))?;
         let method =
             element.find("MACKey/EncryptionMethod").ok_or_else(|| error("the MACKey element is missing"))?;
         if !is_aes(method) {
@@ -121,19 +164,49 @@ impl Parser<'_> {
         let cipher = base64_at(element, "MACKey/CipherData/CipherValue")?
             .ok_or_else(|| error("the MAC key has no CipherValue"))?;
         let plain = decrypt(&keys.encryption_key, &cipher).map_err(|problem| error(&problem.to_string()))?;
-        keys.mac_key = Some(Zeroizing::new(strip_padding(&plain).to_vec()));
+        keys.mac_key = Some((mac, Zeroizing::new(strip_padding(&plain).to_vec())));
         Ok(())
     }
 
-    /// Parses a key package. Returns `None` if it was skipped.
-    fn parse_package(
+    fn read_package(
+        &self,
+        parsed: &mut ParsedTokens,
+        package: &Element,
+        first_key: &mut FirstKey,
+    ) -> Result<(), ImportError> {
+        package.note_unknown(KNOWN_ELEMENTS, &mut parsed.notes);
+        if package.child("Key").is_none() {
+            parsed.record_error(ImportError::at(package.line, "the token has no Key element"));
+        }
+        for key in package.children.iter().filter(|child| child.is("Key")) {
+            let Some(mut row) = self.parse_key(parsed, package, key).transpose() else { continue };
+            if let Ok(Row { token, .. }) = &mut row {
+                // Further keys of a device, such as a YubiKey's second slot, need serials of their own.
+                let id = key.attribute(self.id).unwrap_or_default().trim();
+                if token.serial != first_key.serial {
+                    *first_key = FirstKey { serial: token.serial.clone(), id: id.to_owned() };
+                } else if id != first_key.id {
+                    token.serial = format!("{}_{id}", token.serial).into();
+                }
+            }
+            parsed.add_result(row)?;
+        }
+        Ok(())
+    }
+
+    /// Parses one key of a package. Returns `None` if it was skipped.
+    fn parse_key(
         &self,
         parsed: &mut ParsedTokens,
         element: &Element,
+        key: &Element,
     ) -> Result<Option<Row>, ImportError> {
         let line_number = element.line;
         let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
-        let key = element.child("Key").ok_or_else(|| error("the token has no Key element"))?;
+        if is_algorithm(key, ":pin") {
+            parsed.skip(line_number, "this key is the PIN of a device, not a token");
+            return Ok(None);
+        }
         let device = element.child("DeviceInfo").filter(|device| !device.children.is_empty());
         let serial = match device {
             Some(device) => device.text_at("SerialNo").unwrap_or_default(),
@@ -155,13 +228,17 @@ impl Parser<'_> {
         // The algorithms' defaults: 6 digits and SHA-1.
         let parameters = key.child("AlgorithmParameters");
         let mut row = Device::new(kind, serial, &HEXLOWER.encode(&secret));
-        let format = parameters.and_then(|parameters| parameters.child("ResponseFormat"));
+        // Drafts of the standard have the format under `Usage`, and call its encoding `Format`.
+        let format =
+            key.find("AlgorithmParameters/ResponseFormat").or_else(|| key.find("Usage/ResponseFormat"));
         let format_attribute = |name: &str| {
             format.and_then(|format| format.attribute(name)).unwrap_or_default().trim().to_ascii_lowercase()
         };
         // Yubikeys are exempt from this check, because their OTPs consist of letters.
         if kind != "yubikey"
-            && (!matches!(format_attribute("Encoding").as_str(), "" | "decimal")
+            && (["Encoding", "Format"]
+                .iter()
+                .any(|name| !matches!(format_attribute(name).as_str(), "" | "decimal"))
                 || matches!(format_attribute("CheckDigits").as_str(), "true" | "1"))
         {
             return Err(error("this device's OTPs contain letters or check digits, which are not supported"));
@@ -170,6 +247,9 @@ impl Parser<'_> {
         let length = length.map_or(Ok(if kind == "yubikey" { 44 } else { 6 }), str::parse);
         let suite =
             parameters.and_then(|parameters| parameters.text_at("Suite")).filter(|suite| !suite.is_empty());
+        let privacyidea_hash =
+            parameters.and_then(|parameters| parameters.child("Suite")?.attribute("hashalgo"));
+        let suite = suite.or(privacyidea_hash);
         if kind == "ocra2" {
             row.ocra_suite = suite.map(Into::into);
         } else {
@@ -178,9 +258,37 @@ impl Parser<'_> {
             let hash = suite.map(|suite| normalize::hash(suite).ok_or_else(unknown)).transpose()?;
             row.hashlib = hash.map(Cow::Borrowed);
         }
-        row.time_step = number_at(key, "Data/TimeInterval/PlainValue")?.filter(|_| kind == "totp");
-        let counter = number_at(key, "Data/Counter/PlainValue")?;
+        let counter = self.number(serial, key, "Counter")?;
+        if kind == "totp" {
+            row.time_step = self.number(serial, key, "TimeInterval")?;
+            if privacyidea_hash.is_some() {
+                read_privacyidea_clock(key, counter, &mut row)?;
+            } else if let Some(drift) = key.find("Data/TimeDrift") {
+                parsed.notes.ignore(&drift.name);
+            }
+        }
         Ok(Some(Row { line_number, token: row, counter, identity: None }))
+    }
+
+    /// Returns a plain or encrypted number from the key's `Data` element.
+    fn number(&self, serial: &str, key: &Element, name: &str) -> Result<Option<u64>, ImportError> {
+        let Some(value) = key.child("Data").and_then(|data| data.child(name)) else { return Ok(None) };
+        let invalid = || ImportError::at(value.line, format!("Data/{name} is not a number"));
+        let Some(cipher) = base64_at(value, "EncryptedValue/CipherData/CipherValue")? else {
+            return match value.text_at("PlainValue").unwrap_or(value.text.trim()) {
+                "" => Ok(None),
+                text => text.parse().map(Some).map_err(|_| invalid()),
+            };
+        };
+        let bytes = self.decrypt_value(value.line, serial, value, &cipher)?;
+        // Some vendors encrypt decimal digits, others a big-endian integer.
+        let decimal = std::str::from_utf8(&bytes)
+            .ok()
+            .filter(|text| !text.starts_with('+'))
+            .and_then(|text| text.parse().ok());
+        let big_endian =
+            || bytes.iter().try_fold(0_u64, |number, byte| Some(number.checked_mul(256)? | u64::from(*byte)));
+        decimal.or_else(big_endian).map(Some).ok_or_else(invalid)
     }
 
     /// Returns the key's decrypted secret, or `None` if it has no secret or more than one.
@@ -201,20 +309,49 @@ impl Parser<'_> {
             (None, Some(cipher)) => cipher,
             (Some(_), Some(_)) | (None, None) => return Ok(None),
         };
+        key.find("Data/Secret")
+            .map(|secret| self.decrypt_value(line_number, serial, secret, &cipher))
+            .transpose()
+    }
+
+    /// Verifies the MAC in `value` and decrypts `cipher`.
+    fn decrypt_value(
+        &self,
+        line_number: usize,
+        serial: &str,
+        value: &Element,
+        cipher: &[u8],
+    ) -> Result<Zeroizing<Vec<u8>>, ImportError> {
+        let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
         let keys = self.keys.as_ref().ok_or_else(|| error("the file has no EncryptionKey"))?;
-        let mac_key = keys.mac_key.as_ref().ok_or_else(|| error("the file has no MACMethod"))?;
-        let method = key.find("Data/Secret/EncryptedValue/EncryptionMethod");
+        let (mac, mac_key) = keys.mac_key.as_ref().ok_or_else(|| error("the file has no MACMethod"))?;
+        let method = value.find("EncryptedValue/EncryptionMethod");
         if method.is_some_and(|method| !is_aes(method)) {
             return Err(error("the secret is not encrypted with AES in CBC mode"));
         }
-        let value_mac = base64_at(key, "Data/Secret/ValueMAC")?.unwrap_or_default();
-        let mac: Hmac<Sha1> = keyed_mac(mac_key);
-        if !constant_time_eq(&mac.chain_update(&*cipher).finalize().into_bytes(), &value_mac) {
+        let value_mac = base64_at(value, "ValueMAC")?.unwrap_or_default();
+        if !constant_time_eq(&mac(mac_key, cipher), &value_mac) {
             return Err(error(&format!("The MAC value for {serial} does not fit: a wrong key or password")));
         }
-        let plain = decrypt(&keys.encryption_key, &cipher).map_err(|problem| error(&problem.to_string()))?;
-        Ok(Some(Zeroizing::new(strip_padding(&plain).to_vec())))
+        let plain = decrypt(&keys.encryption_key, cipher).map_err(|problem| error(&problem.to_string()))?;
+        Ok(Zeroizing::new(strip_padding(&plain).to_vec()))
     }
+}
+
+/// privacyIDEA exports the last used time step as the counter, and the drift in seconds instead of steps.
+fn read_privacyidea_clock(
+    key: &Element,
+    counter: Option<u64>,
+    token: &mut Device,
+) -> Result<(), ImportError> {
+    token.last_use = counter.filter(|step| *step > 0).map(|step| Box::new(LastUse::Step(step)));
+    let drift = key.text_at("Data/TimeDrift/PlainValue").filter(|text| *text != "None").unwrap_or_default();
+    let whole_seconds = drift.split('.').next().unwrap_or_default();
+    let seconds = normalize::number::<i64>(whole_seconds, "Data/TimeDrift is not a number".into())
+        .map_err(|problem| ImportError::at(key.line, problem))?;
+    // It records up to one step of drift even for a device whose clock is right.
+    token.time_shift = seconds.filter(|seconds| seconds.unsigned_abs() > token.time_step.unwrap_or(30));
+    Ok(())
 }
 
 /// Derives the encryption key from a password.

@@ -10,11 +10,17 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
     if document.root != "Tokens" {
         return Err(document.error("No toplevel element Tokens"));
     }
+    let chosen_hash = match hashlib {
+        "" | "auto" => None,
+        name => Some(normalize::hash(name).ok_or_else(|| ImportError::at(1, ImportProblem::UnknownHash))?),
+    };
     let mut parsed = ParsedTokens::default();
     while let Some(element) = document.next_child()? {
-        if element.name != "Token" {
+        if !element.is("Token") {
+            parsed.notes.ignore(&element.name);
             continue;
         }
+        element.note_unknown(&["Applications", "Application", "Seed", "MovingFactor"], &mut parsed.notes);
         let line_number = element.line;
         let serial = element.attribute("serial").map(str::trim).filter(|serial| !serial.is_empty());
         let application = element.find("Applications/Application");
@@ -33,7 +39,7 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
             }
         };
         let inferred_hash = if row.seed.expose().len() == 64 { "sha256" } else { "sha1" };
-        row.hashlib = Some(intern(if matches!(hashlib, "" | "auto") { inferred_hash } else { hashlib }));
+        row.hashlib = Some(intern(chosen_hash.unwrap_or(inferred_hash)));
         let counter =
             application.and_then(|found| found.text_at("MovingFactor")).filter(|text| !text.is_empty());
         let counter = counter.map(str::parse).transpose();

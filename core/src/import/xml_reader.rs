@@ -8,6 +8,7 @@ use quick_xml::escape::resolve_predefined_entity;
 use quick_xml::events::{BytesStart, Event};
 
 use super::ImportError;
+use super::notes::ImportNotes;
 
 /// Maximum nesting depth below the root.
 const DEPTH_MAX: usize = 32;
@@ -30,8 +31,24 @@ pub(super) struct Element {
 }
 
 impl Element {
+    /// Ignores case, because privacyIDEA exports all names in lowercase.
+    pub(super) fn is(&self, name: &str) -> bool {
+        self.name.eq_ignore_ascii_case(name)
+    }
+
+    /// Records the outermost descendants whose names are not in `known`.
+    pub(super) fn note_unknown(&self, known: &[&str], notes: &mut ImportNotes) {
+        for child in &self.children {
+            if known.iter().any(|name| child.is(name)) {
+                child.note_unknown(known, notes);
+            } else {
+                notes.ignore(&child.name);
+            }
+        }
+    }
+
     pub(super) fn child(&self, name: &str) -> Option<&Self> {
-        self.children.iter().find(|child| child.name == name)
+        self.children.iter().find(|child| child.is(name))
     }
 
     /// Returns the descendant at a slash-separated path.
@@ -45,7 +62,10 @@ impl Element {
     }
 
     pub(super) fn attribute(&self, name: &str) -> Option<&str> {
-        self.attributes.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+        self.attributes
+            .iter()
+            .find(|(known, _)| known.eq_ignore_ascii_case(name))
+            .map(|(_, value)| value.as_str())
     }
 }
 

@@ -5,6 +5,9 @@ use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, SerialCollisi
 use crate::algo::yubikey::decode_modhex;
 use crate::facts::Random;
 
+/// The log of the personalization tool has no header.
+const IGNORED_LOG_COLUMNS: &str = "date, private ID, access codes, initial counter, flags";
+
 /// Parses a file. Keys without a public ID get a random serial number.
 pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
@@ -16,17 +19,20 @@ pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportErro
             continue;
         };
         if !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_digit()) {
+            parsed.notes.ignore_columns_from(4, &cells);
             parse_yubico_row(&mut parsed, line_number, kind, [second, third, fourth])?;
             continue;
         }
         let number = || public_id_number(fourth);
         match column_name(kind).as_str() {
             "yubicootp" => {
+                parsed.notes.ignore(IGNORED_LOG_COLUMNS);
                 let serial = format!("UBAM{:08}_{third}", number().unwrap_or_else(|| random_number(random)));
                 let identity = identity("UBAM", fourth, third);
                 parsed.add(Row { identity, ..aes_row(line_number, &serial, fourth, sixth) })?;
             }
             "oathhotp" => {
+                parsed.notes.ignore(IGNORED_LOG_COLUMNS);
                 let serial = format!("UBOM{:08}_{third}", number().unwrap_or_else(|| random_number(random)));
                 let mut row = Device::new("hmac", &serial, sixth);
                 let length = columns.get(11).filter(|length| !length.is_empty()).unwrap_or(&"6").parse();

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::decision::Stop;
+use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::user::UserEntry;
 
 /// Looks up users during the evaluation of policy conditions.
@@ -58,7 +59,8 @@ impl Identity<'_> {
     /// Returns true if the login exists in the resolver called `name`, even if the user was found through a different
     /// resolver.
     pub(super) fn in_resolver(&self, name: &str, directory: &mut dyn Directory) -> Result<bool, Stop> {
-        if self.resolver == Some(name) && self.entry.is_some() {
+        // A local administrator must still match in the request that deletes the account.
+        if self.resolver == Some(name) && (self.entry.is_some() || name == LOCAL_ADMIN_RESOLVER) {
             return Ok(true);
         }
         Ok(!self.login.is_empty() && directory.find(name, self.login)?.is_some())

@@ -355,6 +355,14 @@ impl Policy {
         self.scope == Some(lookup.scope) && lookup.action.is_none_or(has)
     }
 
+    /// A resolver condition also matches users of the same name in other resolvers. Those must not share a role.
+    fn is_role_in_other_resolver(&self, identity: &Identity<'_>) -> bool {
+        self.role
+            .as_ref()
+            .zip(identity.resolver)
+            .is_some_and(|(role, resolver)| role.holder.resolver() != resolver)
+    }
+
     fn matches(
         &self,
         lookup: &Lookup<'_>,
@@ -399,6 +407,7 @@ impl Policy {
         // Check users last, because only user conditions may require a resolver query.
         let user = match &subject.user {
             None => None,
+            Some(identity) if self.is_role_in_other_resolver(identity) => return Ok(Err(Column::User)),
             Some(identity) => {
                 match self
                     .user
@@ -407,6 +416,8 @@ impl Policy {
                     .specificity(identity, directory)?
                 {
                     None => return Ok(Err(Column::User)),
+                    // All roles have the same precedence, so that they add up.
+                    Some(_) if self.role.is_some() => Some(Specificity::Exact),
                     class => class,
                 }
             }

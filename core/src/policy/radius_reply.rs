@@ -181,7 +181,7 @@ fn numeric_address(text: &str) -> Option<Ipv4Addr> {
 }
 
 /// Returns the unescaped value of a DN's first component (RFC 4514 section 2.4).
-fn short_name(group: &str) -> String {
+pub(crate) fn short_name(group: &str) -> String {
     let Some((_, value)) = group.split_once('=') else { return group.to_owned() };
     let (mut rest, mut name) = (value.as_bytes(), Vec::new());
     let hex = |digits: &[u8]| u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok();

@@ -10,6 +10,7 @@ use super::condition::realm::RealmCondition;
 use super::condition::time::{InvalidTime, TimeCondition};
 use super::condition::user::{InvalidUser, UserCondition};
 use super::radius_reply::RadiusReply;
+use super::role::{Assignment, Holder, PERMISSION_SCOPES, Role};
 use super::scope::Scope;
 use super::value::ActionValue as _;
 use crate::nas_identifier::NasKey;
@@ -87,6 +88,8 @@ pub struct Policy {
     pub record: Arc<PolicyV1>,
     /// `None` if the scope is unknown.
     pub scope: Option<Scope>,
+    /// The role that this policy is part of, or `None` for a hand-written policy.
+    pub role: Option<Assignment>,
     /// Whether all columns can be parsed.
     pub(super) is_valid: bool,
     pub(super) items: Result<ActionMap, ColumnError>,
@@ -107,6 +110,7 @@ impl Policy {
             _ => ActionMap::parse(&fields.action),
         };
         let mut policy = Self {
+            role: scope.and_then(|scope| Assignment::of_policy(&name, scope, &fields.user)),
             name,
             scope,
             is_valid: false,
@@ -285,6 +289,25 @@ impl PolicySet {
     #[must_use]
     pub fn has_active_policy(&self, scope: Scope) -> bool {
         self.scopes.contains_key(&scope)
+    }
+
+    /// Returns the scopes in which every administrator may do everything.
+    pub(crate) fn open_permission_scopes(&self) -> impl Iterator<Item = Scope> {
+        PERMISSION_SCOPES.into_iter().filter(|scope| !self.has_active_policy(*scope))
+    }
+
+    #[must_use]
+    pub fn has_roles(&self) -> bool {
+        self.iter().any(|policy| policy.role.is_some())
+    }
+
+    /// Returns the policies that make up a holder's role.
+    pub(crate) fn of_holder(&self, holder: &Holder) -> impl Iterator<Item = &Arc<Policy>> {
+        self.iter().filter(move |policy| policy.role.as_ref().is_some_and(|role| role.holder == *holder))
+    }
+
+    pub(crate) fn role_of(&self, holder: &Holder) -> Option<Role> {
+        Some(self.of_holder(holder).next()?.role.as_ref()?.role)
     }
 
     /// Returns true if an active policy might set the action for some user.

@@ -43,6 +43,12 @@ impl Key {
             Self::SignedOut(admin) => (24, &**admin),
             Self::PasswordHint(owner) => (25, &**owner),
             Self::LastBackup => (26, ""),
+            Self::MigratedToken(serial) => (27, serial.as_str()),
+            Self::MigratedAdmin(login) => (28, login.as_str()),
+            Self::MigratedPolicy(name) => (29, name.as_str()),
+            Self::LearnedLogins(owner) => (30, &**owner),
+            Self::InvitationJob(id) => (31, &**id),
+            Self::InvitationRecipients(chunk) => (32, &**chunk),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -85,6 +91,12 @@ impl Key {
             24 => Self::SignedOut(text.into()),
             25 => Self::PasswordHint(text.into()),
             26 => Self::LastBackup,
+            27 => Self::MigratedToken(text.into()),
+            28 => Self::MigratedAdmin(text.into()),
+            29 => Self::MigratedPolicy(text.into()),
+            30 => Self::LearnedLogins(text.into()),
+            31 => Self::InvitationJob(text.into()),
+            32 => Self::InvitationRecipients(text.into()),
             _ => return None,
         })
     }
@@ -190,6 +202,12 @@ mod tests {
             Key::ReportFloors,
             Key::Upgrades,
             Key::LastBackup,
+            Key::InvitationJob("1".into()),
+            Key::InvitationRecipients("1/0".into()),
+            Key::MigratedToken("a".into()),
+            Key::MigratedAdmin("a".into()),
+            Key::MigratedPolicy("a".into()),
+            Key::LearnedLogins("a".into()),
         ]);
         all
     }

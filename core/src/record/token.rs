@@ -56,6 +56,17 @@ pub enum Pin {
     Hashed(PinHash),
     /// Encrypted instead of hashed, at the administrator's request.
     Reversible(Sealed),
+    /// Hashed by the server that the token was migrated from. Requires format level 5.
+    Foreign(ForeignPin),
+}
+
+/// A [`crate::foreign_hash::ForeignHash`] of a PIN, which the first login replaces with a [`PinHash`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ForeignPin {
+    /// The salt for the replacement. It identifies the PIN, so that the replacement does not count as a new PIN.
+    #[serde(deserialize_with = "crate::encoding::octets")]
+    pub salt: [u8; 16],
+    pub hash: Sealed,
 }
 
 /// A value in the free-form token info.
@@ -102,6 +113,9 @@ pub const CREDENTIAL_ID: &str = "credential_id";
 
 /// LinOTP's token info key for the pairing state.
 pub const PAIRING_STATE_KEY: &str = "state";
+
+/// Token info key that marks a token as waiting for its first valid OTP (a Tessera extension).
+pub const UNVERIFIED_KEY: &str = "first_code";
 
 impl TokenV1 {
     /// Returns true if the token is a candidate for logins, meaning that it is enabled or still being paired.

@@ -6,7 +6,7 @@ use std::{fmt, slice};
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use super::{InfoValue, TokenType, TokenV1, UsageV1};
+use super::{InfoValue, TokenType, TokenV1, UNVERIFIED_KEY, UsageV1};
 use crate::encoding;
 use crate::secret::{KeyId, PinHash};
 use crate::time::UnixMillis;
@@ -98,9 +98,17 @@ pub struct TokenHead<'a> {
     pub fail_count_max: u32,
     pub active: bool,
     pub created_at: UnixMillis,
-    /// The unparsed `validity_period_end` from the token info.
-    #[serde(borrow, deserialize_with = "end_of_validity")]
+    #[serde(borrow, deserialize_with = "read_info")]
+    pub info: InfoHead<'a>,
+}
+
+/// The parts of the token info that lists need.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct InfoHead<'a> {
+    /// The unparsed `validity_period_end`.
     pub validity_end: Option<RawStr<'a>>,
+    /// Whether the token is waiting for its first valid OTP.
+    pub is_unverified: bool,
 }
 
 /// A borrowed [`Owner`].
@@ -193,9 +201,12 @@ impl<'a> From<&'a TokenV1> for TokenHead<'a> {
             fail_count_max: token.fail_count_max,
             active: token.active,
             created_at: token.created_at,
-            validity_end: match token.info.get(VALIDITY_END_KEY) {
-                Some(InfoValue::Text(text)) => Some((&**text).into()),
-                Some(InfoValue::Integer(_) | InfoValue::Json(_)) | None => None,
+            info: InfoHead {
+                validity_end: match token.info.get(VALIDITY_END_KEY) {
+                    Some(InfoValue::Text(text)) => Some((&**text).into()),
+                    Some(InfoValue::Integer(_) | InfoValue::Json(_)) | None => None,
+                },
+                is_unverified: token.info.contains_key(UNVERIFIED_KEY),
             },
         }
     }
@@ -219,6 +230,7 @@ enum PinLayout<'a> {
     Hashed(PinHash),
     #[serde(borrow)]
     Reversible(SealedLayout<'a>),
+    Foreign([u8; 16], #[serde(borrow)] SealedLayout<'a>),
 }
 
 fn pass_sealed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
@@ -242,27 +254,28 @@ enum InfoLayout<'a> {
     Json(RawStr<'a>),
 }
 
-fn end_of_validity<'de: 'a, 'a, D: Deserializer<'de>>(de: D) -> Result<Option<RawStr<'a>>, D::Error> {
-    de.deserialize_map(ValidityEndVisitor)
+fn read_info<'de: 'a, 'a, D: Deserializer<'de>>(de: D) -> Result<InfoHead<'a>, D::Error> {
+    de.deserialize_map(InfoVisitor)
 }
 
-struct ValidityEndVisitor;
+struct InfoVisitor;
 
-impl<'de> Visitor<'de> for ValidityEndVisitor {
-    type Value = Option<RawStr<'de>>;
+impl<'de> Visitor<'de> for InfoVisitor {
+    type Value = InfoHead<'de>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("token information")
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut info: A) -> Result<Self::Value, A::Error> {
-        let mut end = None;
+        let mut head = InfoHead::default();
         while let Some((key, value)) = info.next_entry::<RawStr<'de>, InfoLayout<'de>>()? {
             if let (true, InfoLayout::Text(text)) = (key == *VALIDITY_END_KEY, value) {
-                end = Some(text);
+                head.validity_end = Some(text);
             }
+            head.is_unverified |= key == *UNVERIFIED_KEY;
         }
-        Ok(end)
+        Ok(head)
     }
 }
 

@@ -50,7 +50,7 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
         "selfservice.language" => (matches!(value.trim(), "" | "en" | "de"), "en or de"),
         "policy_time_zone" => (
             Zone::parse(value).is_some(),
-            "a time zone such as UTC, UTC+1 or, in POSIX notation, CET-1CEST,M3.5.0,M10.5.0/3",
+            "a time zone such as Europe/Berlin, UTC, UTC+1 or, in POSIX notation, CET-1CEST,M3.5.0,M10.5.0/3",
         ),
         _ => return Ok(()),
     };
@@ -106,7 +106,7 @@ mod tests {
             ("token.last_access", "%Q", false),
             ("token.last_access", "sometimes", false),
             ("policy_time_zone", "CET-1CEST,M3.5.0,M10.5.0/3", true),
-            ("policy_time_zone", "Europe/Berlin", false),
+            ("policy_time_zone", "Europe/Berlin", true),
             ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "Yes", true),
             ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "auto", true),
             ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "no", false),

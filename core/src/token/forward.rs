@@ -14,6 +14,7 @@ use crate::token::ResyncUpdate;
 use crate::token::challenge::Attribute;
 use crate::token::init::Init;
 use crate::token_info;
+use crate::token_info::FORWARD_SERIAL;
 use crate::user::Serial;
 use std::sync::Arc;
 
@@ -68,9 +69,6 @@ impl TokenRules for Forward {
         Ok(challenge)
     }
 }
-
-/// LinOTP's token info key for the target's serial.
-pub(crate) const FORWARD_SERIAL: &str = "forward.serial";
 
 #[derive(Clone, Debug)]
 pub(crate) struct Target {

@@ -49,6 +49,8 @@ pub struct Init {
     pub time_window: Option<u64>,
     /// `timeShift` in seconds (totp).
     pub time_shift: Option<i64>,
+    /// `counter`: the next counter of a device that is already in use (hmac).
+    pub counter: Option<u64>,
     /// Whether `onetime` was sent, which limits the token to one successful login (pw, spass).
     pub single_use: bool,
     /// `otppin` (motp) or `ocrapin` (ocra2): the device PIN.

@@ -1,6 +1,7 @@
 //! `pw`: a fixed password, also used to replace lost tokens.
 //!
 //! The password itself is not stored: its salted, keyed hash is encrypted and stored in place of the seed.
+//! A migrated token has the old server's hash instead, until its first login.
 
 use data_encoding::HEXLOWER;
 
@@ -10,9 +11,12 @@ use super::{
 };
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
-use crate::record::InfoValue;
-use crate::secret::{KeyId, PinHash, SecretText};
+use crate::facts::{Answer, Question};
+use crate::foreign_hash::ForeignHash;
+use crate::record::{InfoValue, TokenType, TokenV1};
+use crate::secret::{KeyId, Keyring, PinHash, Purpose, SealError, SecretText};
 use crate::token::init::Init;
+use crate::user::Serial;
 
 pub(super) struct Pw;
 
@@ -47,15 +51,79 @@ impl TokenRules for Pw {
         Ok(())
     }
 
+    fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
+        let foreign =
+            foreign_hash(attempt.keyring, attempt.serial, attempt.token).filter(|_| !attempt.otp.is_empty());
+        Ok(foreign.map(|(_, hash)| Question::VerifyForeignHash { hash, password: attempt.otp.into() }))
+    }
+
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        let hash =
-            parse_stored(&stored).ok_or(TokenError::Unusable("the stored password hash is malformed"))?;
-        Ok(match attempt.keyring.verify_pin(&hash, attempt.otp)? {
+        let is_match = match parse_stored(&stored) {
+            Some(hash) => attempt.keyring.verify_pin(&hash, attempt.otp)?,
+            None if parse_foreign(&stored).is_some() => attempt.answer == Some(&Answer::Verdict(true)),
+            None => return Err(TokenError::Unusable("the stored password hash is malformed")),
+        };
+        Ok(match is_match {
             true => Verification::Accepted(Proof::NO_COUNTER),
             false => Verification::Refused(ResyncUpdate::Keep),
         })
     }
+}
+
+/// Stores the password hash of a migrated token, preceded by the salt for the hash that will replace it.
+pub(crate) fn adopt_foreign_hash(
+    cx: &mut Context<'_>,
+    draft: &mut TokenDraft,
+    hash: &ForeignHash,
+    length: Option<u32>,
+) -> Result<(), Refusal> {
+    hash.validate().map_err(|error| Refusal::invalid("password_hash", error.to_string()))?;
+    let invalid_length = || Refusal::invalid("digits", format!("expected a length of 1 to {LENGTH_MAX}"));
+    draft.token.digits =
+        length.filter(|length| (1..=LENGTH_MAX).contains(length)).ok_or_else(invalid_length)?;
+    let salt = HEXLOWER.encode(&cx.random.bytes::<16>());
+    draft.seed = Some(SecretText::new(salt + hash.to_stored().expose()));
+    Ok(())
+}
+
+fn parse_foreign(stored: &[u8]) -> Option<([u8; 16], ForeignHash)> {
+    let (salt, hash) = stored.split_first_chunk::<32>()?;
+    let hash = ForeignHash::from_stored(hash)?;
+    Some((HEXLOWER.decode(salt).ok()?.try_into().ok()?, hash))
+}
+
+/// Returns the salt and hash from [`adopt_foreign_hash`], if this is a `pw` token that still has them.
+pub(crate) fn foreign_hash(
+    keyring: &Keyring,
+    serial: &Serial,
+    token: &TokenV1,
+) -> Option<([u8; 16], ForeignHash)> {
+    if token.token_type != TokenType::Pw {
+        return None;
+    }
+    parse_foreign(&seed_text(keyring, serial, token).ok()?)
+}
+
+/// Replaces a foreign hash with Tessera's own, if the password has matched it during this request.
+pub(crate) fn replace_foreign_hash(cx: &mut Context<'_>, serial: &Serial) -> Result<(), SealError> {
+    let Some(token) = cx.view.token(serial) else { return Ok(()) };
+    let Some((salt, foreign)) = foreign_hash(cx.facts.keyring, serial, &token) else { return Ok(()) };
+    for answered in cx.facts.answers {
+        if let (Question::VerifyForeignHash { hash, password }, Answer::Verdict(true)) = answered
+            && *hash == foreign
+        {
+            let own = stored_form(&cx.facts.keyring.hash_pin(password.expose(), salt)?);
+            let seed = Some(cx.seal(Purpose::Seed, serial.as_str(), own.expose().as_bytes())?);
+            cx.view.put_token(serial, TokenV1 { seed, ..TokenV1::clone(&token) });
+        }
+    }
+    Ok(())
+}
+
+/// Returns the salt if the seed is a password hash. The salt identifies the password, even if its hash is replaced.
+pub(crate) fn password_salt(seed: &[u8]) -> Option<[u8; 16]> {
+    parse_stored(seed).map(|hash| hash.salt).or_else(|| parse_foreign(seed).map(|(salt, _)| salt))
 }
 
 /// Applies `onetime`, which allows exactly one more successful login.

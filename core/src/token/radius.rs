@@ -59,6 +59,7 @@ impl Upstream for Radius {
             pass: SecretText::from(attempt.otp),
             transaction: remote_transaction_id(attempt),
             parameters: Vec::new(),
+            timeout_seconds: None,
         };
         let must_sign = attempt.settings.requires_message_authenticator();
         let secret = SecretText::new(secret);
@@ -69,6 +70,6 @@ impl Upstream for Radius {
             nas_identifier,
             require_message_authenticator: must_sign,
         };
-        Ok(Question::ForwardLogin { servers: vec![server], login })
+        Ok(Question::ForwardLogin { servers: vec![server], login: Box::new(login) })
     }
 }

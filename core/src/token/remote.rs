@@ -198,8 +198,9 @@ impl Upstream for Remote {
             pass: SecretText::from(attempt.otp),
             transaction,
             parameters,
+            timeout_seconds: None,
         };
-        Ok(Question::ForwardLogin { servers, login })
+        Ok(Question::ForwardLogin { servers, login: Box::new(login) })
     }
 }
 
@@ -272,8 +273,9 @@ pub(crate) fn autoassignment_query(
         pass: submitted.clone(),
         transaction: None,
         parameters: realm.into_iter().collect(),
+        timeout_seconds: None,
     };
-    Some(Question::ForwardLogin { servers, login })
+    Some(Question::ForwardLogin { servers, login: Box::new(login) })
 }
 
 /// Returns true if the remote server accepted the login.

@@ -1,8 +1,7 @@
 //! `tan`: ten single-use recovery codes, for users who have lost their device.
 //!
-//! The codes themselves are not stored. Their salted, keyed hashes are encrypted in the seed field.
-
-use std::collections::BTreeSet;
+//! The codes themselves are not stored. Their salted, keyed hashes are encrypted in the seed field. An imported token
+//! has a [`code_list`] there instead, which can have any number of codes.
 
 use serde_json::json;
 
@@ -11,11 +10,13 @@ use super::{
     Attempt, InfoUpdate, LoginModes, OTP_PROMPT, Profile, Proof, RestoreWindow, ResyncUpdate, TokenDraft,
     TokenError, TokenRules, Verification, seed_text,
 };
-use crate::context::{Context, PHONE_TOKENS_LEVEL};
+use crate::algo::code_list;
+use crate::context::{Context, GUARDS_LEVEL, PHONE_TOKENS_LEVEL, format_level};
 use crate::decision::{Refusal, Stop};
 use crate::record::{InfoValue, TokenV1, UsageV1};
-use crate::secret::SecretText;
+use crate::secret::{Keyring, SecretText};
 use crate::token::init::{EnrollmentDetail, Init};
+use crate::user::Serial;
 use crate::{random_text, token_info};
 
 pub(super) struct Tan;
@@ -25,9 +26,10 @@ const CODE_COUNT: usize = 10;
 const DIGITS: u32 = 8;
 /// Users are warned when this many codes or fewer remain.
 const FEW_CODES_LEFT_THRESHOLD: usize = 2;
-/// The Tessera-specific key in the usage record's `info` map that stores the indexes of used codes, one digit per
-/// index.
+/// The usage info key for the indexes of the used codes. See [`format_indexes`].
 const USED_CODES_KEY: &str = "used_codes";
+/// The usage info key for the length of an imported list.
+const CODE_COUNT_KEY: &str = "code_count";
 
 impl TokenRules for Tan {
     fn profile(&self) -> &'static Profile {
@@ -60,6 +62,7 @@ impl TokenRules for Tan {
         let lines: Vec<&str> = stored.iter().map(SecretText::expose).collect();
         draft.seed = Some(SecretText::new(lines.join("\n")));
         draft.usage.info.remove(USED_CODES_KEY);
+        draft.usage.info.remove(CODE_COUNT_KEY);
         draft.token.digits = DIGITS;
         let plaintext: Vec<&str> = codes.iter().map(SecretText::expose).collect();
         draft.detail = vec![("codes", EnrollmentDetail::Json(json!(plaintext).to_string()))];
@@ -67,30 +70,18 @@ impl TokenRules for Tan {
     }
 
     fn verify(&self, attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
-        let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        let used = used_indexes(attempt.usage);
-        for (number, line) in stored.split(|byte| *byte == b'\n').enumerate() {
-            let hash = parse_stored(line).ok_or(TokenError::Unusable("a stored code is malformed"))?;
-            if !used.contains(&number) && attempt.keyring.verify_pin(&hash, attempt.otp)? {
-                let numbers = used.into_iter().chain([number]);
-                let value =
-                    InfoValue::Text(numbers.map(|number| number.to_string()).collect::<String>().into());
-                let updates = vec![InfoUpdate { key: USED_CODES_KEY, value }];
-                return Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::NO_COUNTER }));
-            }
-        }
-        Ok(Verification::Refused(ResyncUpdate::Keep))
+        let mut used = used_indexes(attempt.usage);
+        let Some(index) = find_code(attempt)?.filter(|index| !used.contains(index)) else {
+            return Ok(Verification::Refused(ResyncUpdate::Keep));
+        };
+        used.push(index);
+        let info_updates = vec![InfoUpdate { key: USED_CODES_KEY, value: format_indexes(&used) }];
+        Ok(Verification::Accepted(Proof { info_updates, ..Proof::NO_COUNTER }))
     }
 
     fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
-        let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
-        // The last entry in the list is the index of the most recently used code.
-        let number = token_info::text(&attempt.usage.info, USED_CODES_KEY)
-            .and_then(|used| used.chars().last()?.to_digit(10));
-        let last =
-            number.and_then(|number| stored.split(|byte| *byte == b'\n').nth(usize::try_from(number).ok()?));
-        let Some(hash) = last.and_then(parse_stored) else { return Ok(false) };
-        Ok(attempt.keyring.verify_pin(&hash, attempt.otp)?)
+        let last = used_indexes(attempt.usage).pop();
+        Ok(last.is_some() && find_code(attempt)? == last)
     }
 
     /// Any code may have been used since the backup, so invalidate all of them.
@@ -100,13 +91,13 @@ impl TokenRules for Tan {
         usage: &mut UsageV1,
         _: RestoreWindow<'_>,
     ) -> Result<(), TokenError> {
-        let all: String = (0..CODE_COUNT).map(|number| number.to_string()).collect();
-        usage.info.insert(USED_CODES_KEY.into(), InfoValue::Text(all.into()));
+        let all: Vec<usize> = (0..code_count(usage)).collect();
+        usage.info.insert(USED_CODES_KEY.into(), format_indexes(&all));
         Ok(())
     }
 
     fn codes_left(&self, usage: &UsageV1) -> Option<usize> {
-        Some(CODE_COUNT.saturating_sub(used_indexes(usage).len()))
+        Some(code_count(usage).saturating_sub(used_indexes(usage).len()))
     }
 
     fn warning(&self, usage: &UsageV1) -> Option<String> {
@@ -121,8 +112,78 @@ impl TokenRules for Tan {
     }
 }
 
-/// Returns the indexes of the used codes.
-fn used_indexes(usage: &UsageV1) -> BTreeSet<usize> {
-    let digits = token_info::text(&usage.info, USED_CODES_KEY).unwrap_or_default().chars();
-    digits.filter_map(|digit| digit.to_digit(10)).filter_map(|digit| usize::try_from(digit).ok()).collect()
+/// Gives a new token the codes that another system issued.
+pub(crate) fn adopt_codes(
+    cx: &mut Context<'_>,
+    draft: &mut TokenDraft,
+    list: &SecretText,
+) -> Result<(), Refusal> {
+    if format_level(cx) < GUARDS_LEVEL {
+        return Err(Refusal::Other("codes can be imported once all nodes run this version".to_owned()));
+    }
+    let count =
+        code_list::entries(list.expose().as_bytes()).and_then(|entries| i64::try_from(entries.len()).ok());
+    let count = count.ok_or_else(|| Refusal::invalid("otpkey", "expected a list of hashed codes"))?;
+    draft.usage.info.insert(CODE_COUNT_KEY.into(), InfoValue::Integer(count));
+    draft.seed = Some(list.clone());
+    Ok(())
+}
+
+/// Marks the imported codes that are missing from `remaining` as used, because the other system removes a code when it
+/// is used. Returns true if `remaining` is another state of the same list, rather than a new list.
+pub(crate) fn sync_used_codes(
+    keyring: &Keyring,
+    serial: &Serial,
+    token: &TokenV1,
+    remaining: &SecretText,
+    usage: &mut UsageV1,
+) -> bool {
+    let Ok(seed) = seed_text(keyring, serial, token) else { return false };
+    let Some((stored, remaining)) =
+        code_list::entries(&seed).zip(code_list::entries(remaining.expose().as_bytes()))
+    else {
+        return false;
+    };
+    let mut used = used_indexes(usage);
+    for (index, entry) in stored.iter().enumerate() {
+        if !remaining.contains(entry) && !used.contains(&index) {
+            used.push(index);
+        }
+    }
+    if !used.is_empty() {
+        usage.info.insert(USED_CODES_KEY.into(), format_indexes(&used));
+    }
+    remaining.is_empty() || remaining.iter().any(|entry| stored.contains(entry))
+}
+
+/// Returns the index of the submitted code, whether or not it has been used.
+fn find_code(attempt: &Attempt<'_>) -> Result<Option<usize>, TokenError> {
+    let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
+    if let Some(entries) = code_list::entries(&stored) {
+        return Ok(entries.iter().position(|entry| code_list::matches(entry, attempt.otp)));
+    }
+    for (index, line) in stored.split(|byte| *byte == b'\n').enumerate() {
+        let hash = parse_stored(line).ok_or(TokenError::Unusable("a stored code is malformed"))?;
+        if attempt.keyring.verify_pin(&hash, attempt.otp)? {
+            return Ok(Some(index));
+        }
+    }
+    Ok(None)
+}
+
+fn code_count(usage: &UsageV1) -> usize {
+    let imported = token_info::integer(&usage.info, CODE_COUNT_KEY).ok().flatten();
+    imported.and_then(|count| usize::try_from(count).ok()).unwrap_or(CODE_COUNT)
+}
+
+/// Writes one digit per index, as earlier versions expect. If any index needs more digits, each ends with a comma.
+fn format_indexes(indexes: &[usize]) -> InfoValue {
+    let end = if indexes.iter().all(|index| *index < 10) { "" } else { "," };
+    InfoValue::Text(indexes.iter().map(|index| index.to_string() + end).collect::<String>().into())
+}
+
+/// Returns the indexes of the used codes, with the most recent one last.
+fn used_indexes(usage: &UsageV1) -> Vec<usize> {
+    let text = token_info::text(&usage.info, USED_CODES_KEY).unwrap_or_default();
+    text.split(if text.contains(',') { "," } else { "" }).filter_map(|index| index.parse().ok()).collect()
 }

@@ -148,13 +148,15 @@ fn invalid_param(name: &str, problem: &str) -> Stop {
     Refusal::invalid(name, problem).into()
 }
 
-/// Returns the counter from the last login, or from registration if there has been no login.
+/// Returns the counter from the last login, or else from the registration or the migration.
 fn stored_counter(token: &TokenV1, usage: &UsageV1) -> Result<u64, TokenError> {
     let counter = match token_info::integer(&usage.info, COUNTER)? {
         Some(counter) => Some(counter),
         None => token_info::integer(&token.info, COUNTER)?,
     };
-    Ok(counter.and_then(|counter| u64::try_from(counter).ok()).unwrap_or(0))
+    Ok(counter
+        .and_then(|counter| u64::try_from(counter).ok())
+        .unwrap_or(usage.next_counter.saturating_sub(1)))
 }
 
 /// Returns the origins that policies allow for a realm. For a token, pass its first realm.

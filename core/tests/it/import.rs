@@ -2,21 +2,22 @@
 
 use proptest::prelude::*;
 use tessera_core::facts::Random;
-use tessera_core::import::pskc::{KeyProtection, parse_feitian};
-use tessera_core::import::{dpw, etoken, oath_csv, pskc, safenet, yubikey_csv};
+use tessera_core::import::detect::read_or_suggest_format;
+use tessera_core::import::format::{Format, Options};
+use tessera_core::import::pskc::KeyProtection;
+use tessera_core::import::{dpw, etoken, oath_csv, pskc, safenet};
 use tessera_core::secret::SecretText;
 
 fn parse_all_formats(text: &str) {
-    let _ = oath_csv::parse(text);
-    let _ = dpw::parse(text);
-    let _ = yubikey_csv::parse(text, &mut Random::new(&[1; 32]));
     let _ = etoken::parse(text, text);
     let _ = safenet::parse(text, "auto");
     let key = KeyProtection::Key(SecretText::from("12345678901234567890123456789012"));
     for protection in [KeyProtection::Plain, key] {
         let _ = pskc::parse(text, &protection, true);
     }
-    let _ = parse_feitian(text);
+    for format in Format::ALL {
+        let _ = read_or_suggest_format(format, text, &Options::default(), &mut Random::new(&[1; 32]));
+    }
 }
 
 /// Building blocks for files of all formats.
@@ -39,6 +40,10 @@ fn file_fragment() -> impl Strategy<Value = String> {
             "OATH-HOTP",
             "totp",
             "ocra2",
+            "otpauth://totp/",
+            "?secret=",
+            "HOTP/T30 ",
+            "\" TOTP_AUTH",
             "<Tokens>",
             "</Tokens>",
             "<Token serial=\"1\">",

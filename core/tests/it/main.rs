@@ -15,6 +15,7 @@ mod enroll;
 mod idempotency;
 mod import;
 mod import_batch;
+mod import_formats;
 mod lockout;
 mod losttoken;
 mod oath;
@@ -27,6 +28,7 @@ mod property_passwords;
 mod property_types;
 mod radius_dictionary;
 mod resync;
+mod roles;
 #[path = "../../src/test_state.rs"]
 mod state;
 mod time_based;

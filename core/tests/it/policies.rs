@@ -20,6 +20,7 @@ mod login_aliases;
 mod losttoken;
 mod manual;
 mod message;
+mod migration;
 mod no_realm;
 mod otppin;
 mod phones;

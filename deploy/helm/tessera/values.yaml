@@ -144,7 +144,7 @@ resources:
   limits: { memory: 2Gi }
 
 scaleDown:
-  # -- When an upgrade runs the job that removes nodes from the cluster before their pods are deleted: `auto` (when
+  # -- When an upgrade runs the job that makes nodes leave the cluster when their pods are deleted: `auto` (when
   # `replicas` decreases), `always` (for Argo CD, which cannot detect that), or `never`. Rollbacks also run the job, unless
   # this is `never`.
   job: auto

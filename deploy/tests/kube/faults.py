@@ -1,6 +1,7 @@
 """Faults injected into the test cluster. These run on its control host, inside its namespaces."""
 
 import contextlib
+import json
 import socket
 from concurrent.futures import ThreadPoolExecutor
 
@@ -21,6 +22,29 @@ def stale_dns(release, pod):
         assert socket.gethostbyname(name) == address != release.pods()[pod]["status"]["podIP"]
     finally:
         hosts.write_text("")
+
+
+@contextlib.contextmanager
+def rejected_updates(release):
+    """Makes admission control reject every update of the release's StatefulSet."""
+    rule = {"apiGroups": ["apps"], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["statefulsets"]}
+    validation = {"expression": f'request.namespace != "{release.namespace}"', "message": "change freeze"}
+    specs = {
+        "ValidatingAdmissionPolicy": {"matchConstraints": {"resourceRules": [rule]}, "validations": [validation]},
+        "ValidatingAdmissionPolicyBinding": {"policyName": release.namespace, "validationActions": ["Deny"]},
+    }
+    common = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": release.namespace}}
+    objects = [json.dumps(common | {"kind": kind, "spec": spec}) for kind, spec in specs.items()]
+    (release.directory / "freeze.json").write_text("\n".join(objects))
+
+    def is_rejected():
+        return "change freeze" in release.kubectl("annotate statefulset otp probe=1 --dry-run=server 2>&1", fails=None)
+
+    release.kubectl("create -f freeze.json")
+    wait_for("the policy to apply", is_rejected)
+    yield
+    release.kubectl("delete -f freeze.json")
+    wait_for("the policy to be lifted", lambda: not is_rejected())
 
 
 def with_late_network(release, action):

@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import functools
 import json
 import os
 import re
@@ -11,6 +12,7 @@ import time
 
 import yaml
 
+import tools
 from kube import manual
 from kube.logins import PIN, User
 
@@ -18,15 +20,8 @@ from kube.logins import PIN, User
 COMMAND_TIMEOUT, WAIT_TIMEOUT = 700, 300
 BLOCKS = manual.blocks()
 USERS = "alice:*:1001:1001::/:/bin/sh\nbob:*:1002:1002::/:/bin/sh\n"
-
-
-def wait_for(what, condition):
-    """Polls slowly, because most conditions start a process."""
-    deadline = time.monotonic() + WAIT_TIMEOUT
-    while not (found := condition()):
-        assert time.monotonic() < deadline, f"timed out after {WAIT_TIMEOUT} s waiting for {what}"
-        time.sleep(2)
-    return found
+# Poll slowly, because most conditions start a process.
+wait_for = functools.partial(tools.wait_for, timeout=WAIT_TIMEOUT, interval=2)
 
 
 def is_ready(pod):

@@ -120,6 +120,7 @@ def scaling(release):
             scale_by_hand(release, 4, 5)
             release.wait_for_voters(5)
             assert "conflict with" in release.follow("rollback", fails=True)
+            assert release.wait_for_voters(5) == grown, "the failed rollback removed nodes"
             release.shell("helm rollback otp 1 -n login --force-conflicts --wait")
         else:
             release.follow("rollback")
@@ -128,8 +129,6 @@ def scaling(release):
         release.follow("scale-up")
         assert release.wait_for_voters(5)["otp-3"] > max(grown.values()), "a node ID was reused"
         interrupt_scale_down(release)
-        release.follow("rejoin")
-        release.wait_for_voters(5)
         release.follow("scale-down")
         assert release.wait_for_voters(3) == voters
     assert release.pod_ids() == pods, "pods were restarted"
@@ -140,6 +139,9 @@ def scaling(release):
             error = release.upgrade("--set replicas=1", fails=True)
             release.shell(re.search("`(kubectl .*)`", error)[1])
         assert release.wait_for_voters(3) == voters
+        with faults.rejected_updates(release):
+            assert "change freeze" in release.upgrade("--set replicas=1", fails=True)
+        assert release.wait_for_voters(3) == voters, "the rejected upgrade removed nodes"
         release.upgrade("--set replicas=1 --wait")
         assert release.wait_for_voters(1) == {"otp-0": voters["otp-0"]}
 
@@ -152,13 +154,14 @@ def scale_by_hand(release, *sizes):
 
 
 def interrupt_scale_down(release):
-    """Runs only the job, as if Helm had been killed after it."""
+    """Runs only the job, as if Helm had been killed after it. No voter is lost, even if its pod restarts later."""
+    voters = release.wait_for_voters(5)
     render = "helm template otp deploy/helm/tessera -n login -f values.yaml --set scaleDown.job=always"
     release.shell(f"{render} --show-only templates/scale-down.yaml | kubectl -n login create -f -")
     release.kubectl("wait job/otp-scale-down --for=condition=Complete --timeout=5m")
-    assert len(release.status()["nodes"]) == 3
-    wait_for("the removed nodes to be unready", lambda: sum(map(is_ready, release.pods().values())) == 3)
-    wait_for("a warning about the missing voters", lambda: "otp-4" in str(release.status()["warnings"]))
+    assert release.wait_for_voters(5) == voters
+    release.kubectl("delete pod otp-4")
+    assert release.wait_for_voters(5)["otp-4"] > voters["otp-4"], "the pod should have joined as a new node"
 
 
 def backup(release):
@@ -197,8 +200,10 @@ def gitops(release):
             release.set_values(replicas=3)
             if with_job:
                 release.follow("apply-job")
-                assert len(release.status()["nodes"]) == 3
+                assert len(release.status()["nodes"]) == 5
             release.follow("apply")
+            release.wait_for_pods(3)
+            assert not with_job or len(release.status()["nodes"]) == 3
             assert release.wait_for_voters(3) == voters
     assert release.secrets() == secrets and release.pod_ids() == pods
     with release.logins("a pod deleted afterwards"):
@@ -266,6 +271,7 @@ def hosts(release):
 
 # Scenarios with their Helm versions, longest first.
 PARALLEL = [(scenario, helm) for scenario in (scaling, gitops, upgrade, install, backup, previous) for helm in (4, 3)]
+# `volumes` and `hosts` use Helm only to install the chart, so one version is enough.
 PARALLEL.insert(4, (volumes, 4))
 # This scenario leaves a host dead.
 LAST = (hosts, 4)

@@ -157,6 +157,11 @@ const fn record_label(key: &Key) -> &'static str {
         Key::Quota(_) => "message counters",
         Key::PasswordHint(_) => "password hints",
         Key::LastBackup => "backup timestamps",
+        Key::InvitationJob(_) => "invitation jobs",
+        Key::InvitationRecipients(_) => "recipient lists",
+        Key::MigratedToken(_) | Key::MigratedAdmin(_) | Key::MigratedPolicy(_) | Key::LearnedLogins(_) => {
+            "migration records"
+        }
         Key::SignedOut(_) => "sign-outs of administrators",
     }
 }

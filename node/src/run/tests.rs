@@ -303,12 +303,13 @@ impl Request for FailoverRequest {
     fn decide(&self, cx: &mut Context<'_>) -> Result<usize, Stop> {
         let server = |user: &str| Question::ForwardLogin {
             servers: Vec::new(),
-            login: ForwardedLogin {
+            login: Box::new(ForwardedLogin {
                 user: user.to_owned(),
                 pass: SecretText::from("x"),
                 transaction: None,
                 parameters: Vec::new(),
-            },
+                timeout_seconds: None,
+            }),
         };
         if cx.facts.answers.is_empty() {
             cx.ask_all(vec![server(OUTAGE_USER), server("eva")])?;
@@ -322,6 +323,31 @@ async fn decisive_answer_does_not_wait_for_other_servers() {
     let runner = runner(MockStore::new([committed()]));
     assert_eq!(runner.run(&FailoverRequest, Caller::default()).await.unwrap(), Ok(1));
     assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 2);
+}
+
+/// Forwards a login to a server that is down, with a timeout above all the usual ones.
+struct SlowForward;
+
+impl Request for SlowForward {
+    type Reply = ();
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let login = ForwardedLogin {
+            user: OUTAGE_USER.to_owned(),
+            pass: SecretText::from("x"),
+            transaction: None,
+            parameters: Vec::new(),
+            timeout_seconds: Some(15),
+        };
+        cx.ask(Question::ForwardLogin { servers: Vec::new(), login: Box::new(login) }).map(drop)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn forward_timeout_extends_the_deadline() {
+    let started = Instant::now();
+    runner(MockStore::new([committed()])).run(&SlowForward, Caller::default()).await.unwrap().unwrap();
+    assert!(started.elapsed() >= Duration::from_secs(15));
 }
 
 /// A test request that issues three `Question`s concurrently, two of which are identical.

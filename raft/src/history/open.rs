@@ -119,7 +119,7 @@ fn try_open(dir: &Path) -> Result<OpenDatabase, HistoryError> {
         let anchor = meta.get(ANCHOR_KEY)?.and_then(|value| read_anchor(&value)).unwrap_or_default();
         let counters = Counters { anchor: Mutex::new(anchor), ..Counters::default() };
         let index = Arc::new(Index::new(dir.with_extension("index")));
-        let reader = HistoryReader { rows, counters: Arc::new(counters), index };
+        let reader = HistoryReader { rows, counters: Arc::new(counters), index, rollups: Arc::default() };
         // If the most recent rows were lost, the stored row number is too high, so restart from the anchor.
         let known = if reader.hash(stored)?.is_some() { stored } else { anchor.number };
         let complete = reader.last_contiguous_after(known)?;

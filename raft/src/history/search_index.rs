@@ -170,7 +170,7 @@ pub(super) const fn segment_of(number: u64) -> u64 {
 }
 
 /// Returns the row numbers that a segment covers.
-const fn row_range(segment: u64) -> RangeInclusive<u64> {
+pub(super) const fn row_range(segment: u64) -> RangeInclusive<u64> {
     let before = segment.saturating_mul(SEGMENT_ROWS);
     before.saturating_add(1)..=before.saturating_add(SEGMENT_ROWS)
 }
@@ -259,11 +259,15 @@ impl Index {
         }
     }
 
+    /// Returns the number of the segment being filled. All earlier segments are full.
+    pub(super) fn active_segment(&self) -> u64 {
+        self.lock().active.as_ref().map_or(0, |active| segment_of(active.segment.first))
+    }
+
     /// Builds missing segment files and deletes fully expired ones.
     pub(super) fn maintain_files(&self, history: &HistoryReader) -> Result<(), HistoryError> {
         let first = segment_of(history.anchor().number.saturating_add(1));
-        let active = self.lock().active.as_ref().map_or(0, |active| segment_of(active.segment.first));
-        for number in first..active {
+        for number in first..self.active_segment() {
             self.check_stopped()?;
             if !self.path(number).exists() {
                 self.full_segment(number, history)?;
@@ -297,6 +301,21 @@ impl Index {
             }
         }
         Ok(f(&*self.full_segment(number, history)?))
+    }
+
+    /// Like [`Self::with_segment`], but does not keep a segment file in memory after reading it.
+    pub(super) fn with_segment_uncached<T>(
+        &self,
+        number: u64,
+        history: &HistoryReader,
+        f: impl FnOnce(&Segment) -> T,
+    ) -> Result<T, HistoryError> {
+        self.check_stopped()?;
+        let is_in_memory = number >= self.active_segment() || self.lock().full_segments.contains_key(&number);
+        if !is_in_memory && let Some(segment) = self.read(number, history) {
+            return Ok(f(&segment));
+        }
+        self.with_segment(number, history, f)
     }
 
     /// Returns a full segment from the cache or its file, or rebuilds it from the rows.

@@ -381,7 +381,10 @@ fn token_listing_matches_decoded_records() {
     let sealed = |n: u8| Sealed { key: KeyId(300), nonce: [n; 12], ciphertext: vec![n; 300].into() };
     let hash = PinHash { key: KeyId(1), salt: [251; 16], mac: [255; 32] };
     let mut state = state_with_sessions();
-    for (number, pin) in [Pin::Unset, Pin::Hashed(hash), Pin::Reversible(sealed(9))].into_iter().enumerate() {
+    let foreign = Pin::Foreign(tessera_core::record::ForeignPin { salt: [251; 16], hash: sealed(9) });
+    for (number, pin) in
+        [Pin::Unset, Pin::Hashed(hash), Pin::Reversible(sealed(9)), foreign].into_iter().enumerate()
+    {
         let Record::Token(plain) = token((number > 0).then_some(7), 0) else {
             panic!("expected a token record")
         };
@@ -415,5 +418,5 @@ fn token_listing_matches_decoded_records() {
         seen += 1;
         ControlFlow::Continue(())
     });
-    assert_eq!(seen, 3);
+    assert_eq!(seen, 4);
 }

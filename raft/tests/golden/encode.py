@@ -61,6 +61,7 @@ SEALED = u(1) + bytes(range(12)) + octets(bytes.fromhex("c0ffee"))
 OWNER = text("useridresolver.PasswdIdResolver.IdResolver.staff") + text("1001")
 HASHED_PIN = variant(1, u(2) + bytes([3] * 16) + bytes([4] * 32))
 REVERSIBLE_PIN = variant(2, SEALED)
+FOREIGN_PIN = variant(3, bytes([3] * 16), SEALED)
 
 TOKEN = b"".join(
     [
@@ -267,6 +268,12 @@ FILES = {
         "signed_out": variant(24, text("ab12")),
         "password_hint": variant(25, text("ab12")),
         "last_backup": variant(26),
+        "migrated_token": variant(27, text("x")),
+        "migrated_admin": variant(28, text("x")),
+        "migrated_policy": variant(29, text("x")),
+        "learned_logins": variant(30, text("x")),
+        "invitation_job": variant(31, text("7")),
+        "invitation_recipients": variant(32, text("7/0")),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -314,6 +321,21 @@ FILES = {
         ),
         "password_hint": variant(25, option(b"abc"), many([b"def"]), option(None), option(u(200)), u(300)),
         "last_backup": variant(27, u(300)),
+        "migrated_token": variant(28, u(2), bytes([1] * 8), bytes([2] * 8), u(3), many([bytes([4] * 8)])),
+        "migrated_item": variant(29, u(2), bytes([1] * 8), bytes([2] * 8)),
+        "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),
+        "invitation_job": variant(
+            31,
+            u(7) + text("corp") + text("vpn"),
+            variant(1) + u(30) + u(14) + u(2) + u(4),
+            u(100) + text("root") + text("10.0.0.1") + flag(True) + SEALED,
+            variant(2) + flag(False) + u(3) + u(5) + u(1) + u(200) + u(300),
+            u(900) + u(800) + u(60) + u(40) + u(20),
+            option(text("x")) + option(None),
+        ),
+        "invitation_recipients": variant(
+            32, many([text("alice") + option(text("T1")) + u(2) + u(1) + option(variant(0))]), option(u(300))
+        ),
     },
     "entry_point": {
         name: variant(n) for n, name in enumerate(["validate", "radius", "portal", "userservice", "admin", "plugin"])
@@ -361,8 +383,18 @@ FILES = {
         )
     },
     "channel": {"sms": variant(0), "email": variant(1), "voice": variant(2), "push": variant(3)},
+    "job_phase": {
+        name: variant(index) for index, name in enumerate(["inviting", "waiting", "reminding", "revoking", "finished"])
+    },
+    "invitation_failure": {
+        "no_address": variant(0),
+        "no_account": variant(1),
+        "administrator": variant(2),
+        "enrollment": variant(3, text("x")),
+        "delivery": variant(4, text("x")),
+    },
     "challenge_attribute": CHALLENGE_ATTRIBUTES,
-    "pin": {"unset": variant(0), "hashed": HASHED_PIN, "reversible": REVERSIBLE_PIN},
+    "pin": {"unset": variant(0), "hashed": HASHED_PIN, "reversible": REVERSIBLE_PIN, "foreign": FOREIGN_PIN},
     "info_value": {
         "text": variant(0, text("x")),
         "integer": variant(1, i(-5)),

@@ -5,6 +5,7 @@
 //! changed: add a new variant instead.
 
 mod commands;
+mod invitations;
 mod level_5;
 
 use std::{collections::BTreeMap, fmt::Debug, path::Path, sync::Arc};
@@ -285,6 +286,12 @@ fn keys_match_golden_bytes() {
             ("signed_out", Key::SignedOut("ab12".into())),
             ("password_hint", Key::PasswordHint("ab12".into())),
             ("last_backup", Key::LastBackup),
+            ("migrated_token", Key::MigratedToken("x".into())),
+            ("migrated_admin", Key::MigratedAdmin("x".into())),
+            ("migrated_policy", Key::MigratedPolicy("x".into())),
+            ("learned_logins", Key::LearnedLogins("x".into())),
+            ("invitation_job", Key::InvitationJob("7".into())),
+            ("invitation_recipients", Key::InvitationRecipients("7/0".into())),
         ],
     );
     check_enum(
@@ -366,6 +373,11 @@ fn records_match_golden_bytes() {
             ("gateway_with_options", level_5::radius_client_with_options()),
             ("password_hint", level_5::password_hint()),
             ("last_backup", Record::LastBackup(UnixMillis(300))),
+            ("migrated_token", level_5::migrated_token()),
+            ("migrated_item", level_5::migrated_item()),
+            ("learned_logins", level_5::learned_logins()),
+            ("invitation_job", invitations::job()),
+            ("invitation_recipients", invitations::recipients()),
         ],
     );
     check_enum(
@@ -460,7 +472,12 @@ fn record_fields_match_golden_bytes() {
     );
     check_enum(
         "pin",
-        vec![("unset", Pin::Unset), ("hashed", hashed_pin()), ("reversible", Pin::Reversible(sealed()))],
+        vec![
+            ("unset", Pin::Unset),
+            ("hashed", hashed_pin()),
+            ("reversible", Pin::Reversible(sealed())),
+            ("foreign", level_5::foreign_pin()),
+        ],
     );
     check_enum(
         "info_value",

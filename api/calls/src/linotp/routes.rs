@@ -95,6 +95,7 @@ fn add_login_routes(table: RouteTable) -> RouteTable {
         Any "/validate/accept_transaction", Open => phone::{accept, ACCEPT_TRANSACTION};
         Any "/validate/reject_transaction", Open => phone::{reject, REJECT};
         Any "/ttype/push", Open => ttype::{push, PUSH};
+        Any "/ttype/edupush", Open => ttype::{push, PUSH};
         Any "/validate/initialize", Open => passkey::{initialize, INITIALIZE};
         Get "/.well-known/webauthn", Open => passkey::{related_origins, RELATED_ORIGINS};
         Get "/u2f/valid_facets", Open => facets::{facets, FACETS};

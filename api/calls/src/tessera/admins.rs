@@ -3,14 +3,16 @@
 //! Requires a session with permission to read or write the system configuration. API keys are not accepted.
 
 pub(crate) mod api_keys;
+pub(crate) mod roles;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Param, Secret, Text, required, value};
+use tessera_api_http::endpoint_doc::{Doc, Param, Secret, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::local_accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
+use tessera_core::decide::admins::roles::AddAdminWithRole;
 
 const USERNAME_PARAM: Param = required("username", Text, "username");
 const PASSWORD: Param = required("password", Secret, "new password, at least 8 characters");
@@ -28,12 +30,17 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(admins))
 }
 
-pub(crate) const ADD: Doc = Doc::new("Creates a local administrator.", &[value::<bool>()])
-    .with_params(&[&[USERNAME_PARAM, PASSWORD]]);
+pub(crate) const ADD: Doc = Doc::new("Creates a local administrator.", &[value::<bool>()]).with_params(&[&[
+    USERNAME_PARAM,
+    PASSWORD,
+    optional("role", roles::ROLE_NAMES, "the role; omit to rely on policies"),
+    roles::REALMS,
+]]);
 
 pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password");
-    call.run(AddAdmin { login: call.params.get_owned("username"), password }).await?;
+    let account = AddAdmin { login: call.params.get_owned("username"), password };
+    call.run(AddAdminWithRole { account, role: roles::role_params(&call.params) }).await?;
     Ok(reply::value(true))
 }
 

@@ -9,9 +9,9 @@ use tessera_api_http::language::Language;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_api_ops::doctor::{Description, count_serious, describe};
-use tessera_core::decide::system::doctor::Severity;
+use tessera_core::decide::system::doctor::{Finding, Severity};
 
-#[derive(Serialize, JsonSchema)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct DoctorFinding {
     /// A stable identifier for the check.
     code: &'static str,
@@ -21,8 +21,8 @@ struct DoctorFinding {
     description: Description,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct DoctorReport {
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct DoctorReport {
     /// True if there are no serious findings.
     ok: bool,
     /// The findings, with serious ones listed first.
@@ -34,13 +34,20 @@ pub(crate) const DOCTOR: Doc =
 
 pub(crate) async fn doctor(call: Call) -> Result<Reply, Failure> {
     let findings = call.shared.extension::<DoctorCache>().check(&call).await?;
-    let entries = findings.iter().map(|finding| DoctorFinding {
-        code: finding.code(),
-        severity: match finding.severity() {
-            Severity::Serious => "serious",
-            Severity::Warning => "warning",
-        },
-        description: describe(finding, Language::English),
-    });
-    Ok(reply::value(DoctorReport { ok: count_serious(&findings) == 0, findings: entries.collect() }))
+    Ok(reply::value(DoctorReport::new(&findings)))
+}
+
+impl DoctorReport {
+    #[must_use]
+    pub fn new(findings: &[Finding]) -> Self {
+        let entries = findings.iter().map(|finding| DoctorFinding {
+            code: finding.code(),
+            severity: match finding.severity() {
+                Severity::Serious => "serious",
+                Severity::Warning => "warning",
+            },
+            description: describe(finding, Language::English),
+        });
+        Self { ok: count_serious(findings) == 0, findings: entries.collect() }
+    }
 }

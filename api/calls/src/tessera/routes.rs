@@ -1,19 +1,34 @@
 //! The routes of Tessera's own API.
 
 use tessera_api_http::endpoint::Access::Open;
-use tessera_api_http::endpoint::{needs_local, requires_action};
+use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, needs_local, requires_action};
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::policy::catalogue::{access, cluster};
 
-use super::admins::{self, api_keys};
+use super::admins::{self, api_keys, roles};
 use super::cluster::{backup, join_token, remove, setup, snapshot, status, transfer_leader};
-use super::{consistency, doctor};
+use super::migration::{self, progress};
+use super::{consistency, doctor, invitations, login_stats, lost_rights, self_enrollment, user_status};
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
-    let table = admins(cluster(table));
+    let table = rollout(admins(cluster(migration(table))));
     routes! { table;
         Any "/system/doctor", requires_action(&access::READ) => doctor::{doctor, DOCTOR};
+        Get "/system/getSelfEnrollment", requires_action(&access::READ) => self_enrollment::{get, GET};
+        Post "/system/setSelfEnrollment", requires_action(&access::WRITE) => self_enrollment::{set, SET};
+        Get "/admin/loginstats", ADMIN_CHECKED_IN_HANDLER => login_stats::{show, SHOW};
+    }
+}
+
+fn rollout(table: RouteTable) -> RouteTable {
+    routes! { table;
+        Get "/admin/userstatus", ADMIN_CHECKED_IN_HANDLER => user_status::{list, LIST};
+        Get "/admin/invitations/list", ADMIN_CHECKED_IN_HANDLER => invitations::{list, LIST};
+        Get "/admin/invitations/show", ADMIN_CHECKED_IN_HANDLER => invitations::{show, SHOW};
+        Post "/admin/invitations/start", ADMIN_CHECKED_IN_HANDLER => invitations::{start, START};
+        Post "/admin/invitations/remind", ADMIN_CHECKED_IN_HANDLER => invitations::{remind, REMIND};
+        Post "/admin/invitations/cancel", ADMIN_CHECKED_IN_HANDLER => invitations::{cancel, CANCEL};
     }
 }
 
@@ -23,11 +38,29 @@ fn admins(table: RouteTable) -> RouteTable {
         Post "/admins/add", requires_action(&access::WRITE) => admins::{add, ADD};
         Post "/admins/password", requires_action(&access::WRITE) => admins::{set_password, SET_PASSWORD};
         Post "/admins/remove", requires_action(&access::WRITE) => admins::{remove, REMOVE};
+        Get "/admins/roles", requires_action(&access::READ) => roles::{list, LIST};
+        // Unlike `/admins/add`, this path fails at a node of an older version, which would ignore the role.
+        Post "/admins/roles/add", requires_action(&access::WRITE) => admins::{add, ADD};
+        Post "/admins/roles/set", requires_action(&access::WRITE) => roles::{set, SET};
+        Post "/admins/roles/remove", requires_action(&access::WRITE) => roles::{remove, REMOVE};
+        Post "/system/previewLostRights", requires_action(&access::WRITE) => lost_rights::{preview, PREVIEW};
         Get "/admins/keys", requires_action(&access::READ) => api_keys::{list, LIST};
         Post "/admins/keys/create", requires_action(&access::WRITE) => api_keys::{create, CREATE};
         Post "/admins/keys/revoke", requires_action(&access::WRITE) => api_keys::{revoke, REVOKE};
         // This route is deliberately outside `/cluster`, so that no API key scope grants access to it.
         Post "/admins/setup-token", requires_action(&access::WRITE) => setup::{token, TOKEN};
+    }
+}
+
+fn migration(table: RouteTable) -> RouteTable {
+    routes! { table;
+        Post "/migration/tokens", requires_action(&access::WRITE) => migration::{tokens, TOKENS};
+        Post "/migration/compare", requires_action(&access::WRITE) => migration::{compare, COMPARE};
+        Post "/migration/admins", requires_action(&access::WRITE) => migration::{admins, ADMINS};
+        Post "/migration/policies", requires_action(&access::WRITE) => migration::{policies, POLICIES};
+        Post "/migration/audit", requires_action(&access::WRITE) => migration::{audit, AUDIT};
+        Get "/migration/status", requires_action(&access::WRITE) => progress::{status, STATUS};
+        Get "/migration/changes", requires_action(&access::WRITE) => progress::{changes, CHANGES};
     }
 }
 

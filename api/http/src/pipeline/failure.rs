@@ -9,10 +9,11 @@ use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
 
+use crate::auth::session::Session;
 use crate::call::Call;
 use crate::endpoint::Endpoint;
 use crate::error::{self, Failure, HttpErrors};
-use crate::page_request::PageRequest;
+use crate::page_request::{PageRequest, SignedInAdmin};
 use crate::reply::Reply;
 use crate::state::SharedState;
 use crate::throttle::{LimitState, guarded};
@@ -79,11 +80,35 @@ impl FailureContext {
         shared: &SharedState,
         failure: Failure,
         page_request: &PageRequest,
+        session: Option<&Session>,
     ) -> Reply {
         match self.resolve_refusal(shared, failure).await {
-            Ok((refusal, ..)) => (shared.error_pages.render_refusal)(page_request, &refusal),
+            Ok((refusal, ..)) => {
+                let admin = self.signed_in_admin(shared, session).await;
+                (shared.error_pages.render_refusal)(
+                    &shared.node.configuration(),
+                    page_request,
+                    admin,
+                    &refusal,
+                )
+            }
             Err(reply) => reply,
         }
+    }
+
+    async fn signed_in_admin(
+        &self,
+        shared: &SharedState,
+        session: Option<&Session>,
+    ) -> Option<SignedInAdmin> {
+        let Requester::Session(requester) = &self.requester else { return None };
+        let (caller, ..) = &**requester;
+        Some(SignedInAdmin {
+            login: caller.administrator.as_ref()?.login.clone(),
+            csrf: session?.claims.csrf.clone(),
+            rights: shared.node.rights_of(caller).await.ok()?.ok()?,
+            now: shared.node.store().now(),
+        })
     }
 
     pub(super) async fn error_reply(

@@ -47,6 +47,24 @@ where
         .header(CONTENT_DISPOSITION, HeaderValue::from_static("attachment; filename=linotp-tokendata.csv"))
 }
 
+/// Streams an RFC 4180 file for download. The byte order mark makes Excel read the file as UTF-8.
+pub fn spreadsheet<const N: usize>(
+    file_name: &'static str,
+    rows: impl Iterator<Item = io::Result<[String; N]>> + Send + 'static,
+) -> Reply {
+    let write = move |out: &mut dyn io::Write| {
+        out.write_all("\u{feff}".as_bytes())?;
+        for row in rows {
+            let cells = row?.map(|text| format!("\"{}\"", escape_formulas(&text).replace('"', "\"\"")));
+            write!(out, "{}\r\n", cells.join(","))?;
+        }
+        Ok(())
+    };
+    let disposition = HeaderValue::try_from(format!("attachment; filename={file_name}"));
+    Reply::from_writer(HeaderValue::from_static("text/csv; charset=utf-8"), true, write)
+        .header(CONTENT_DISPOSITION, disposition.unwrap_or(HeaderValue::from_static("attachment")))
+}
+
 fn append_line<S: AsRef<str>>(text: &mut String, fields: impl IntoIterator<Item = S>) {
     for field in fields {
         text.push('\'');

@@ -1,16 +1,17 @@
 //! Audit log filters: free text, event type and date range. The audit page and `/audit/search` take the same
 //! parameters, so that the page can be exported.
 
-use tessera_api_http::endpoint_doc::{Flag, OneOf, Param, Text, optional};
+use tessera_api_http::endpoint_doc::{Flag, Number, OneOf, Param, Text, optional};
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_core::audit::CHALLENGE_CREATED;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::decision::Refusal;
 use tessera_core::time::{DateTime, UnixMillis};
-use tessera_core::time_zone::{WallTime, Zone};
+use tessera_core::time_zone::{self, WallTime, Zone};
 use tessera_node::Node;
 
 use super::labels::{actions_matching, reasons_matching};
+use super::login_filter::LoginFilter;
 use super::patterns;
 use super::search_form::{EventFilter, Search, TimeFilter};
 
@@ -34,11 +35,27 @@ pub const PARAMS: &[Param] = &[
         "Tessera extension: start date for `time=days`, in the site's time zone, such as `2026-11-21`",
     ),
     optional("to", Text, "Tessera extension: end date for `time=days`"),
+    optional(
+        "zone",
+        Text,
+        "Tessera extension: time zone of the dates instead of the site's, such as `Europe/Berlin`",
+    ),
     optional("looked", Flag, "Tessera extension: `false` omits read-only events"),
+    optional(
+        "logins",
+        Text,
+        "Tessera extension: logins that were `accepted`, `rejected`, or failed with this reason code",
+    ),
+    optional("logins_realms", Text, "Tessera extension: comma-separated realms for `logins`"),
+    optional("logins_since", Number, "Tessera extension: start for `logins`, in Unix seconds"),
+    optional("logins_before", Number, "Tessera extension: exclusive end for `logins`, in Unix seconds"),
 ];
 
 /// Actions that change nothing and reveal no secrets.
-const READ_ONLY_ACTIONS: [&str; 35] = [
+const READ_ONLY_ACTIONS: [&str; 40] = [
+    "admin/userstatus",
+    "admin/invitations/list",
+    "admin/invitations/show",
     "admin/show",
     "admin/userlist",
     "admin/check_serial",
@@ -59,12 +76,14 @@ const READ_ONLY_ACTIONS: [&str; 35] = [
     "system/getRealms",
     "system/getResolver*",
     "system/getReportedStatuses",
+    "system/getSelfEnrollment",
     "system/getSupportInfo",
     "system/isSupportValid",
     "system/policies_flexi",
     "system/checkPolicy",
     "system/explainPolicy",
     "admins/list",
+    "admins/roles",
     "admins/keys",
     "audit/search",
     "audit/key",
@@ -103,13 +122,27 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
         from,
         to,
         include_reads: params.flag("looked")?.unwrap_or(include_reads),
+        logins: LoginFilter::read(params)?,
     })
 }
 
-/// Adds the search's filters to the query.
-pub fn apply(query: Query, search: &Search, node: &Node) -> Query {
-    let written = time_range(search, &node.configuration().time_zone, node.store().now());
-    Query { filter: filter(search), time_range: written, ..query }
+/// Parses the `zone` parameter.
+pub fn read_zone(params: &Params) -> Result<Option<Zone>, Refusal> {
+    let parse = |name| {
+        Zone::parse(&time_zone::normalize(name))
+            .ok_or_else(|| invalid_param("zone", "expected a name such as Europe/Berlin"))
+    };
+    params.non_empty("zone").map(parse).transpose()
+}
+
+/// Adds the search's filters to the query. Days are those of `zone`, by default the cluster's zone.
+pub fn apply(query: Query, search: &Search, node: &Node, zone: Option<&Zone>) -> Query {
+    let written = time_range(search, zone.unwrap_or(&node.configuration().time_zone), node.store().now());
+    let query = Query { filter: filter(search), time_range: written, ..query };
+    match &search.logins {
+        Some(logins) => logins.narrow(query),
+        None => query,
+    }
 }
 
 fn filter(search: &Search) -> Filter {

@@ -3,6 +3,8 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::page_request::url_encode;
 
+use super::login_filter::LoginFilter;
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum EventFilter {
     #[default]
@@ -93,6 +95,7 @@ pub struct Search {
     pub to: String,
     /// Whether to include read-only events.
     pub include_reads: bool,
+    pub logins: Option<LoginFilter>,
 }
 
 impl Search {
@@ -108,6 +111,8 @@ impl Search {
             ("looked", include_reads),
         ];
         let non_empty = all.into_iter().filter(|(_, value)| !value.is_empty());
-        non_empty.map(|(name, value)| format!("{name}={}&", url_encode(value))).collect()
+        let logins = self.logins.iter().flat_map(LoginFilter::params);
+        let pairs = non_empty.map(|(name, value)| (name, value.to_owned())).chain(logins);
+        pairs.map(|(name, value)| format!("{name}={}&", url_encode(&value))).collect()
     }
 }

@@ -1,4 +1,4 @@
-//! Caches the number of serious findings, which every admin page shows.
+//! Caches the findings for the dashboard, and the number of serious ones for every admin page.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -20,13 +20,15 @@ const CACHE_TTL: Duration = Duration::from_secs(60);
 /// How long a page waits for the doctor checks before falling back to the cached number of findings.
 const WAIT_MAX: Duration = Duration::from_millis(250);
 
-/// The number of serious findings when the checks last ran on this node.
+/// The findings from the last run of the checks on this node.
 #[derive(Clone, Debug, Default)]
 pub struct DoctorCache(Arc<Mutex<LastRun>>);
 
 #[derive(Debug, Default)]
 struct LastRun {
-    serious_findings: usize,
+    findings: Vec<Finding>,
+    /// The configuration revision that the findings describe.
+    checked_revision: Option<Revision>,
     /// The time at which a page request last triggered the doctor checks, and the configuration revision at that time.
     started: Option<(Instant, Revision)>,
 }
@@ -47,12 +49,29 @@ impl DoctorCache {
             // On timeout the task keeps running, and a later page load picks up its result.
             let _ = tokio::time::timeout(WAIT_MAX, tokio::spawn(checks.instrument(request_span()))).await;
         }
-        self.lock_last_run().serious_findings
+        count_serious(&self.lock_last_run().findings)
     }
 
-    async fn refresh(&self, node: &Node, caller: &Caller) -> Result<Vec<Finding>, Failure> {
+    /// Returns the cached findings, or `None` if the checks have not finished for the node's current configuration.
+    pub fn findings(&self, node: &Node) -> Option<Vec<Finding>> {
+        let revision = node.configuration().revision;
+        let last = self.lock_last_run();
+        (last.checked_revision == Some(revision)).then(|| last.findings.clone())
+    }
+
+    /// Runs the checks now, without an audit row.
+    pub async fn refresh(&self, node: &Node, caller: &Caller) -> Result<Vec<Finding>, Failure> {
+        let revision = node.configuration().revision;
         let findings = node.doctor(caller).await?.map_err(Failure::Unaudited)?;
-        self.lock_last_run().serious_findings = count_serious(&findings);
+        let mut last = self.lock_last_run();
+        last.findings.clone_from(&findings);
+        last.checked_revision = Some(revision);
+        // The cache is shared with administrators who may not list tokens.
+        for finding in &mut last.findings {
+            if let Finding::UnlimitedPairing(tokens) | Finding::StaticTokens(tokens) = finding {
+                tokens.serials.clear();
+            }
+        }
         Ok(findings)
     }
 

@@ -183,7 +183,7 @@ pub(crate) async fn uploading_a_large_file_requires_a_session(server: &Server) {
     let file = "#\n".repeat(1_000_000);
     let parameters = [("type", "oathcsv")];
     let answer = upload(server, Some(&admin), &parameters, Some(file.as_bytes())).await;
-    assert!(answer.text().contains("<imported>0</imported>"), "{}", answer.text());
+    assert!(answer.text().contains("the file contains no tokens"), "{}", answer.text());
     let answer = upload(server, None, &parameters, Some(file.as_bytes())).await;
     assert_eq!(answer.status, StatusCode::PAYLOAD_TOO_LARGE);
     let answer = upload(server, None, &parameters, Some(b"A1,3132")).await;

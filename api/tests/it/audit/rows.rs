@@ -6,10 +6,11 @@ use tessera_core::audit::HistoryRow;
 use crate::server::Server;
 
 /// Path prefixes of audited endpoints.
-const AUDITED_PREFIXES: [&str; 13] = [
+const AUDITED_PREFIXES: [&str; 14] = [
     "/validate/",
     "/admin/",
     "/admins/",
+    "/migration/",
     "/system/",
     "/audit/",
     "/monitoring/",
@@ -54,7 +55,7 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
                 })
                 .collect();
             let audited = AUDITED_PREFIXES.iter().any(|prefix| path.starts_with(prefix))
-                && path != "/userservice/pre_context";
+                && !["/userservice/pre_context", "/system/previewLostRights"].contains(&path.as_str());
             let right = match rows.as_slice() {
                 [] => !audited,
                 [(action, success)] => *action == url[1..] && (audited || *success == Value::Bool(false)),

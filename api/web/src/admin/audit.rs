@@ -1,5 +1,6 @@
 //! `/manage/audit`: the audit log.
 
 pub(crate) mod handler;
+mod login_filter;
 pub(crate) mod recent_events;
 pub mod view;

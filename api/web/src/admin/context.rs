@@ -4,16 +4,20 @@ use maud::Markup;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
-use tessera_api_http::reply::{Reply, see_other, web_page};
+use tessera_api_http::page_request::{PageRequest, SignedInAdmin};
+use tessera_api_http::reply::{Reply, web_page};
 use tessera_api_ops::doctor::cache::DoctorCache;
+use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
+use tessera_core::time_zone::Zone;
 use tessera_core::user::RealmName;
 
 use super::flash::{self, Flash, session_csrf};
 use super::health_cache::HealthCache;
+use crate::brand::Brand;
 use crate::components::{Timestamp, Tone};
 use crate::layout::{AdminLayout, Health, Notice, Section};
 use crate::local_time;
@@ -24,9 +28,12 @@ pub(crate) struct AdminContext {
     pub(crate) rights: AdminView,
     /// Cluster time.
     pub(crate) now: UnixMillis,
-    section: Section,
-    administrator: String,
-    health: Option<Health>,
+    /// The reader's time zone.
+    pub(crate) zone: Zone,
+    brand: Brand,
+    section: Option<Section>,
+    pub(crate) administrator: String,
+    pub(crate) health: Option<Health>,
     serious_findings: usize,
 }
 
@@ -43,21 +50,34 @@ impl AdminContext {
             true => call.shared.extension::<DoctorCache>().serious_finding_count(call).await,
             false => 0,
         };
-        Ok(Self {
-            language: call.page_request.language,
+        let admin = SignedInAdmin {
+            login: call.caller.administrator.as_ref().map(|user| user.login.clone()).unwrap_or_default(),
             csrf: session_csrf(call).to_owned(),
             rights,
             now: call.shared.node.store().now(),
-            section,
-            administrator: call
-                .caller
-                .administrator
-                .as_ref()
-                .map(|user| user.login.clone())
-                .unwrap_or_default(),
-            health,
-            serious_findings,
-        })
+        };
+        let context = Self::new(&call.shared.node.configuration(), &call.page_request, admin);
+        Ok(Self { section: Some(section), health, serious_findings, ..context })
+    }
+
+    /// Creates the context of a page that belongs to no section and does not show the cluster's health.
+    pub(crate) fn new(
+        configuration: &Configuration,
+        page_request: &PageRequest,
+        admin: SignedInAdmin,
+    ) -> Self {
+        Self {
+            language: page_request.language,
+            csrf: admin.csrf,
+            rights: admin.rights,
+            now: admin.now,
+            zone: page_request.display_zone(configuration),
+            brand: Brand::load(configuration),
+            section: None,
+            administrator: admin.login,
+            health: None,
+            serious_findings: 0,
+        }
     }
 
     /// Returns true if the administrator has `right`, such as `admin/enable`, in any realm.
@@ -71,21 +91,32 @@ impl AdminContext {
         self.has_right(right).then_some(()).ok_or_else(refused)
     }
 
-    fn visible_sections(&self) -> Vec<Section> {
-        let required_right = |section: &Section| match section {
-            Section::Tokens => "admin/show",
-            Section::Users => "admin/userlist",
-            Section::Audit => "audit/view",
-            Section::Policies | Section::Resolvers | Section::Messages | Section::Settings => "system/read",
-            Section::Cluster => "cluster/read",
+    pub(crate) fn visible_sections(&self) -> Vec<Section> {
+        let is_visible = |section: &Section| match section {
+            Section::Dashboard => self.has_right("admin/show") || self.has_right("system/read"),
+            Section::Tokens => self.has_right("admin/show"),
+            Section::Users => self.has_right("admin/userlist"),
+            Section::Audit => self.has_right("audit/view"),
+            Section::Reports => {
+                self.has_right("monitoring/tokens") || self.has_right("reporting.access/period")
+            }
+            Section::Policies
+            | Section::Resolvers
+            | Section::Radius
+            | Section::SelfService
+            | Section::Messages
+            | Section::Administrators
+            | Section::Settings => self.has_right("system/read"),
+            Section::Cluster => self.has_right("cluster/read"),
         };
-        let all = Section::PRIMARY.into_iter().chain(Section::CONFIGURATION);
-        all.filter(|section| self.has_right(required_right(section))).collect()
+        Section::PRIMARY.into_iter().chain(Section::CONFIGURATION).filter(is_visible).collect()
     }
 
     pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {
         let layout = AdminLayout {
             language: self.language,
+            brand: &self.brand,
+            zone: &self.zone.label(self.now),
             section: self.section,
             visible_sections: &self.visible_sections(),
             administrator: &self.administrator,
@@ -119,15 +150,6 @@ impl AdminContext {
     }
 
     pub(crate) fn timestamp(&self, call: &Call, at: UnixMillis) -> Timestamp {
-        local_time::localize(&call.shared.node.configuration().time_zone, self.now, at)
-    }
-}
-
-/// `GET /manage/`: redirects to the first section that the administrator may view.
-pub(crate) async fn start(call: Call) -> Result<Reply, Failure> {
-    let ctx = AdminContext::open(&call, Section::Tokens).await?;
-    match ctx.visible_sections().first() {
-        Some(section) => Ok(see_other(section.url())),
-        None => Err(Refusal::NotAllowed("no policy grants you any permissions yet".to_owned()).into()),
+        local_time::localize(&call.page_request.display_zone(&call.shared.node.configuration()), self.now, at)
     }
 }

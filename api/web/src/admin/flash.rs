@@ -87,6 +87,8 @@ pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Opti
         "resync" => ("resynced", "synchronisiert", ""),
         "try" => ("generated a valid code", "hat einen gültigen Code erzeugt", ""),
         "password" => ("has a new password", "hat ein neues Passwort", ""),
+        "role" => ("has a new role", "hat eine neue Rolle", ""),
+        "no-role" => ("no longer has a role", "hat keine Rolle mehr", ""),
         "revoke" => ("revoked", "widerrufen", ""),
         "create" => ("created", "angelegt", ""),
         "save" => ("saved", "gespeichert", ""),

@@ -51,6 +51,7 @@ impl HealthCache {
         let has_warnings = |status| !tessera_node::warnings(status).is_empty();
         let health = Health {
             nodes: members.nodes.len(),
+            reachable_nodes: members.nodes.iter().filter(|(status, _)| status.is_live()).count(),
             failure_tolerance: members.failure_tolerance,
             has_warnings: members.nodes.iter().any(|(status, _)| has_warnings(status)),
         };

@@ -8,6 +8,7 @@ mod dry_run;
 mod editor;
 pub(crate) mod handler;
 pub(crate) mod import;
+mod lost_rights;
 mod model;
 mod templates;
 mod view;

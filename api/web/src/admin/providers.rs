@@ -4,4 +4,4 @@ mod fields;
 mod form;
 mod form_mapping;
 pub(crate) mod handler;
-mod view;
+pub(crate) mod view;

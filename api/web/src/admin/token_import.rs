@@ -1,4 +1,5 @@
 //! `/manage/tokens/import`: token file import.
 
 pub(crate) mod handler;
+mod problems;
 mod view;

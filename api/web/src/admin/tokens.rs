@@ -4,6 +4,7 @@ mod actions;
 mod bulk;
 mod detail;
 pub(crate) mod handler;
+pub(crate) mod link_page;
 pub(crate) mod row;
 mod search;
 pub(crate) mod view;

@@ -1,4 +1,4 @@
-//! `/manage/users`: user search and user details.
+//! `/manage/users/{realm}/{login}`: the page of one user.
 
 mod diagnosis;
 pub(crate) mod handler;

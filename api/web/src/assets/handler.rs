@@ -17,10 +17,13 @@ pub(crate) async fn scripts(call: Call) -> Result<Reply, Failure> {
     Ok(serve_asset(&call, &SCRIPTS))
 }
 
+/// Allows caching only if this node has the requested version. The page may come from a node with another one.
+pub(crate) fn cache_control(call: &Call, version: &str) -> HeaderValue {
+    let is_same_version = call.params.text("v") == Some(version);
+    HeaderValue::from_static(if is_same_version { "public, max-age=31536000, immutable" } else { "no-store" })
+}
+
 fn serve_asset(call: &Call, asset: &'static Asset) -> Reply {
-    // During an upgrade, the page may come from a node with a different version of this file.
-    let is_same_version = call.params.text("v") == Some(asset.version.as_str());
-    let cache_control = if is_same_version { "public, max-age=31536000, immutable" } else { "no-store" };
     let kind = HeaderValue::from_static(asset.media_type);
     let reply = if call.page_request.accepts_gzip && !asset.gzip.is_empty() {
         Reply::new(kind, asset.gzip.as_slice()).header(CONTENT_ENCODING, HeaderValue::from_static("gzip"))
@@ -29,5 +32,5 @@ fn serve_asset(call: &Call, asset: &'static Asset) -> Reply {
     };
     reply
         .header(VARY, HeaderValue::from_name(ACCEPT_ENCODING))
-        .header(CACHE_CONTROL, HeaderValue::from_static(cache_control))
+        .header(CACHE_CONTROL, cache_control(call, &asset.version))
 }

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
+use tessera_api_ops::audit::failure_labels::failure_label;
 use tessera_api_ops::audit::labels;
 use tessera_core::audit::reason::FailureReason;
 
@@ -59,9 +60,9 @@ impl EventKind {
             Self::Challenged => ("Code requested", "Code angefordert"),
             Self::Failed(reason) => return labels::reason_label(language, *reason).to_owned(),
             Self::Refused(detail) => return rejection(detail),
-            Self::Call { path, success, .. } => {
-                let label = labels::action_label(language, path).map_or_else(|| path.clone(), str::to_owned);
-                return if *success { label } else { rejection(&label) };
+            Self::Call { path, success: false, .. } => return failure_label(language, path),
+            Self::Call { path, success: true, .. } => {
+                return labels::action_label(language, path).unwrap_or(path).to_owned();
             }
         };
         language.say(english, german).to_owned()

@@ -2,6 +2,7 @@
 
 use maud::{Markup, Render, html};
 pub(crate) use tessera_api_http::page_request::url_encode;
+use tessera_core::decision::Refusal;
 
 use super::Icon;
 
@@ -50,6 +51,21 @@ pub(crate) fn field(
             @if let Some(problem) = problem { span.problem id={ (name) "-problem" } { (problem) } }
         }
     }
+}
+
+/// Describes a refusal for a form, without the API's error numbers and parameter syntax.
+pub(crate) fn problem_text(refusal: &Refusal) -> String {
+    let mut text = if let Refusal::InvalidParameter { name, problem } = refusal {
+        format!("{}: {problem}", name.replace('_', " "))
+    } else if let Refusal::MissingParameter(name) = refusal {
+        format!("{} is required", name.replace('_', " "))
+    } else {
+        return refusal.to_string();
+    };
+    if let Some(initial) = text.get_mut(..1) {
+        initial.make_ascii_uppercase();
+    }
+    text
 }
 
 /// Renders an `<input>` of type `kind`.

@@ -32,6 +32,9 @@ pub(crate) enum Icon {
     Key,
     Envelope,
     Cross,
+    Tiles,
+    Chart,
+    Router,
 }
 
 impl Icon {
@@ -82,6 +85,11 @@ impl Icon {
             Self::Key => r#"<circle cx="6.25" cy="10" r="3.25"/><path d="M9.5 10h7.75v2.75M13.75 10v2.25"/>"#,
             Self::Envelope => {
                 r#"<rect x="2.75" y="4.75" width="14.5" height="10.5" rx="1.5"/><path d="m3.25 6 6.75 5 6.75-5"/>"#
+            }
+            Self::Tiles => r#"<path d="M3 3h5.5v7H3zM11.5 3H17v4h-5.5zM3 13h5.5v4H3zM11.5 10H17v7h-5.5z"/>"#,
+            Self::Chart => r#"<path d="M3.5 3.5v13h13M7.5 13V10M11 13V5.5M14.5 13V8"/>"#,
+            Self::Router => {
+                r#"<rect x="2.5" y="11" width="15" height="5.5" rx="1.5"/><path d="M5.5 13.75h.01M10 11V7.5M6.5 5a5 5 0 0 1 7 0"/>"#
             }
             Self::Cross => r#"<path d="m5.5 5.5 9 9M14.5 5.5l-9 9"/>"#,
         }

@@ -1,8 +1,10 @@
-//! Renders timestamps in the configured time zone.
+//! Renders timestamps in the reader's time zone.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::time::UnixMillis;
+use tessera_core::time_zone::{WallTime, Zone};
 
 /// A date relative to today. Months and days start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,9 +39,21 @@ const MONTHS: [[&str; 2]; 12] = [
     ["Dec", "Dez."],
 ];
 
-fn format_month_day(language: Language, month: u8, day: u8) -> String {
+pub(crate) fn format_month_day(language: Language, month: u8, day: u8) -> String {
     let [english, german] = MONTHS.get(usize::from(month).saturating_sub(1)).copied().unwrap_or_default();
     say!(language, "{day} {english}", "{day}. {german}")
+}
+
+/// Names the time zone of a page's times.
+pub(crate) fn zone_note(language: Language, zone: &str) -> Markup {
+    html! { span.soft { (language.say("Time zone: ", "Zeitzone: ")) (zone) } }
+}
+
+/// Formats a time that stays unambiguous when it is passed on, such as `6 Jan 2027 23:59 (UTC)`.
+pub(crate) fn format_absolute(language: Language, zone: &Zone, at: UnixMillis) -> String {
+    let WallTime { year, month, day, hour, minute, .. } = zone.wall_time(at);
+    let [month, day] = [month, day].map(|number| u8::try_from(number).unwrap_or_default());
+    format!("{} {year} {hour:02}:{minute:02} ({})", format_month_day(language, month, day), zone.label(at))
 }
 
 impl Timestamp {

@@ -113,12 +113,22 @@ impl State {
 }
 
 /// Renders recovery codes, each split in two for readability.
-pub(crate) fn code_list(codes: &[String]) -> Markup {
+pub(crate) fn code_list(language: Language, codes: &[String]) -> Markup {
     let format_code = |code: &str| {
         let (first, second) = code.split_at_checked(code.len() / 2).unwrap_or((code, ""));
         format!("{first} {second}")
     };
-    html! { ol.card.codes data-secret { @for code in codes { li.code { (format_code(code)) } } } }
+    html! {
+        div.question data-secret {
+            ol.card.codes { @for code in codes { li.code { (format_code(code)) } } }
+            // A script reveals these buttons.
+            div.buttons {
+                button.button type="button" hidden data-codes="copy" data-done=(language.say("Copied", "Kopiert")) { (language.say("Copy", "Kopieren")) }
+                button.button type="button" hidden data-codes="download" { (language.say("Download", "Herunterladen")) }
+                button.button type="button" hidden data-codes="print" { (language.say("Print", "Drucken")) }
+            }
+        }
+    }
 }
 
 /// Extracts the secret from an `otpauth` URL and splits it into groups of four.

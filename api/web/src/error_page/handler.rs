@@ -2,17 +2,25 @@
 
 use http::StatusCode;
 use tessera_api_http::error::{self, GENERIC_ERROR_CODE};
-use tessera_api_http::page_request::{ErrorPages, PageRequest};
+use tessera_api_http::page_request::{ErrorPages, PageRequest, SignedInAdmin};
 use tessera_api_http::reply::{Reply, ReplyOutcome, web_page};
+use tessera_core::configuration::Configuration;
 use tessera_core::decision::Refusal;
 
 use super::view::{ErrorKind, ErrorPage};
+use crate::admin::context::AdminContext;
+use crate::brand::Brand;
 use crate::layout::MinimalLayout;
 
 pub const ERROR_PAGES: ErrorPages =
     ErrorPages { render_refusal: refusal_page, render_failure: server_error_page };
 
-pub(crate) fn refusal_page(page_request: &PageRequest, refusal: &Refusal) -> Reply {
+pub(crate) fn refusal_page(
+    configuration: &Configuration,
+    page_request: &PageRequest,
+    admin: Option<SignedInAdmin>,
+    refusal: &Refusal,
+) -> Reply {
     let (kind, status) = match refusal {
         Refusal::NoSession => return page_request.redirect_to_login().outcome(ReplyOutcome::Refused),
         Refusal::StaleFactor => return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused),
@@ -50,20 +58,33 @@ pub(crate) fn refusal_page(page_request: &PageRequest, refusal: &Refusal) -> Rep
     };
     let number =
         Some(error::code(refusal)).filter(|number| *number != GENERIC_ERROR_CODE).unwrap_or_default();
-    page(page_request, kind, &refusal.to_string(), number).status(status).outcome(ReplyOutcome::Refused)
+    page(configuration, page_request, admin, kind, &refusal.to_string(), number)
+        .status(status)
+        .outcome(ReplyOutcome::Refused)
 }
 
 /// Replaces a bare 500 or 503 response with an error page.
-pub(crate) fn server_error_page(page_request: &PageRequest, reply: Reply) -> Reply {
+pub(crate) fn server_error_page(
+    configuration: &Configuration,
+    page_request: &PageRequest,
+    reply: Reply,
+) -> Reply {
     let kind = match reply.status {
         StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Timeout,
         StatusCode::INTERNAL_SERVER_ERROR => ErrorKind::Internal,
         _ => return reply,
     };
-    page(page_request, kind, "", 0).status(reply.status).outcome(reply.outcome)
+    page(configuration, page_request, None, kind, "", 0).status(reply.status).outcome(reply.outcome)
 }
 
-fn page(page_request: &PageRequest, kind: ErrorKind, detail: &str, number: i32) -> Reply {
+fn page(
+    configuration: &Configuration,
+    page_request: &PageRequest,
+    admin: Option<SignedInAdmin>,
+    kind: ErrorKind,
+    detail: &str,
+    number: i32,
+) -> Reply {
     // Do not link back to a rejected GET request, because following the link would fail again.
     let back = if page_request.is_post || kind == ErrorKind::Timeout {
         page_request.safe_redirect_target(&page_request.address)
@@ -72,8 +93,13 @@ fn page(page_request: &PageRequest, kind: ErrorKind, detail: &str, number: i32) 
     };
     let error =
         ErrorPage { kind, detail, code: number, request_id: &page_request.request_id, return_url: back };
-    let layout =
-        MinimalLayout { language: page_request.language, site: "Tessera", home: page_request.home() };
-    let (title, _) = error.title_and_text(page_request.language);
-    web_page(layout.page(title, &error.render(page_request.language)))
+    let language = page_request.language;
+    let ((title, _), content) = (error.title_and_text(language), error.render(language));
+    if let Some(admin) = admin {
+        return AdminContext::new(configuration, page_request, admin).page(title, &content, None);
+    }
+    let brand = &Brand::load(configuration);
+    web_page(
+        MinimalLayout { language, brand, site: "Tessera", home: page_request.home() }.page(title, &content),
+    )
 }

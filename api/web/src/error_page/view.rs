@@ -63,8 +63,8 @@ impl ErrorPage<'_> {
             ErrorKind::Forbidden => (
                 language.say("Access denied", "Zugriff verweigert"),
                 language.say(
-                    "You need permission from a policy in the admin or system scope.",
-                    "Eine Richtlinie im Bereich „admin“ oder „system“ muss Ihnen diese Aktion erlauben.",
+                    "Your role or policies do not allow this action.",
+                    "Ihre Rolle oder Ihre Richtlinien erlauben diese Aktion nicht.",
                 ),
             ),
             ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your helpdesk.", "Ihr Helpdesk hilft weiter.")),

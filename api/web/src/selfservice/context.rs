@@ -11,6 +11,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::record::SessionStage;
 
 use super::layout::{FormError, HOME, PortalLayout, PortalPage, Viewer};
+use crate::brand::Brand;
 
 pub(crate) struct PortalContext {
     pub(super) account: Box<Account>,
@@ -82,7 +83,10 @@ pub(super) fn find_token<'t>(tokens: &'t [OwnToken], serial: &str) -> Result<&'t
 }
 
 fn portal_layout<'a>(call: &'a Call, login_page: &'a LoginPageInfo) -> PortalLayout<'a> {
+    let configuration = call.shared.node.configuration();
     PortalLayout {
+        brand: Brand::load(&configuration),
+        zone: call.page_request.display_zone(&configuration).label(call.shared.node.store().now()),
         site: login_page.site.as_deref().unwrap_or("Tessera"),
         flash: call.params.text("did").unwrap_or_default(),
         footer: login_page.footer.as_deref(),

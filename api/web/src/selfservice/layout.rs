@@ -4,8 +4,10 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_core::account::AccountRestriction;
 
+use crate::brand::Brand;
+use crate::components::timestamp::zone_note;
 use crate::components::{Form, Icon, hidden_input};
-use crate::layout::{document, logo};
+use crate::layout::document;
 
 pub(crate) const HOME: &str = "/selfservice/";
 
@@ -74,8 +76,11 @@ impl PortalPage {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct PortalLayout<'a> {
+    pub(crate) brand: Brand,
+    /// The name of the time zone that the page's times are in.
+    pub(crate) zone: String,
     pub(crate) site: &'a str,
     pub(crate) is_signed_in: bool,
     /// A keyword that selects one of the predefined flash messages.
@@ -91,11 +96,12 @@ impl PortalLayout<'_> {
     pub(crate) fn page(&self, viewer: Viewer<'_>, content: &PortalPage) -> String {
         let body = html! {
             header {
-                a.brand href=[(!self.is_standalone).then_some(HOME)] { (logo()) (self.site) }
+                a.brand href=[(!self.is_standalone).then_some(HOME)] { (self.brand.logo()) (self.site) }
                 @if !self.is_standalone { a.button.round href="/selfservice/help" aria-label=(viewer.say("Help", "Hilfe")) { (Icon::Question) } }
                 @if !viewer.csrf.is_empty() { (viewer.button("/selfservice/logout", "leave", "", viewer.say("Sign out", "Abmelden"))) }
             }
             main #main tabindex="-1" {
+                (self.brand.banner())
                 div.narrow[content.layout == Layout::Narrow] {
                     @if let Some(text) = flash_message(viewer, self.flash) { p.note.good.done role="status" { (Icon::Check) span { (text) } } }
                     @if self.is_signed_in && content.layout != Layout::Home {
@@ -108,7 +114,7 @@ impl PortalLayout<'_> {
             }
             @if !self.is_standalone { (self.footer(viewer)) }
         };
-        document(viewer.language, &content.title, self.site, "calm in-portal", &body)
+        document(viewer.language, &self.brand, &content.title, self.site, "calm in-portal", &body)
     }
 
     fn footer(&self, viewer: Viewer<'_>) -> Markup {
@@ -123,6 +129,7 @@ impl PortalLayout<'_> {
                     button.plain.link name="language" value=(other.code()) lang=(other.code()) { (other.name()) }
                 }
                 @for (address, name) in links { @if let Some(address) = address { a href=(address) { (name) } } }
+                @if self.is_signed_in { (zone_note(viewer.language, &self.zone)) }
                 @if let Some(text) = self.footer { span { (text) } }
             }
         }

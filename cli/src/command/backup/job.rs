@@ -46,21 +46,27 @@ impl Job {
 /// Returns `connection` configured with the first `--ca` value that allows a connection to a ready node, waiting up to
 /// `--connect-retry`.
 ///
-/// If none does, the first value is used, so that the request itself reports the cause.
+/// If no node is ready, returns a value with which a node replied, or else the first value. The request itself then
+/// reports the cause.
 pub(super) async fn select_ca(
     connection: Connection,
     ca_files: &[Option<PathBuf>],
 ) -> anyhow::Result<Connection> {
     let started = Instant::now();
     let with_ca = |ca: Option<PathBuf>| Connection { ca, connect_retry: 0, ..connection.clone() };
+    let mut fallback = with_ca(ca_files.first().cloned().flatten());
     loop {
         for candidate in ca_files.iter().cloned().map(with_ca) {
-            if candidate.anonymous()?.readyz().await.iter().any(|node| node.healthy) {
+            let nodes = candidate.anonymous()?.readyz().await;
+            if nodes.iter().any(|node| node.healthy) {
                 return Ok(candidate);
+            }
+            if nodes.iter().any(|node| node.error.is_none()) {
+                fallback = candidate;
             }
         }
         if started.elapsed().as_secs() >= connection.connect_retry {
-            return Ok(with_ca(ca_files.first().cloned().flatten()));
+            return Ok(fallback);
         }
         tokio::time::sleep(PROBE_INTERVAL).await;
     }

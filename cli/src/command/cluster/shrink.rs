@@ -29,6 +29,9 @@ pub(crate) struct Shrink {
     /// includes every address in that file's `cluster.join`
     #[arg(long, value_name = "FILE")]
     until_now: Option<PathBuf>,
+    /// Let running nodes leave only when they receive SIGTERM, so that a failed deployment does not remove them
+    #[arg(long)]
+    on_stop: bool,
     /// Seconds to wait for each removal
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECONDS)]
     wait: u64,
@@ -48,7 +51,7 @@ impl Shrink {
             }
             found => found?,
         };
-        let mut removed = Vec::new();
+        let (mut removed, mut deferred) = (Vec::new(), Vec::new());
         let to_remove = members_to_remove(&status, &self.keep)?;
         if !to_remove.is_empty() {
             let ids: Vec<&str> = to_remove.iter().map(|node| node.id.as_str()).collect();
@@ -57,24 +60,39 @@ impl Shrink {
         for node in to_remove {
             let id: u64 = node.id.parse()?;
             let session = admin.client.session();
-            if node.reachable && !node.api_url.is_empty() {
+            if !node.api_url.is_empty()
+                && (node.reachable || self.responds_directly(connection, &node).await?)
+            {
                 // Ask the node itself to leave, so that it drains its clients first.
                 let node_client = connection.with_session(&[node.api_url], session)?;
-                retry_until_leader(async || node_client.cluster_leave().await).await?;
+                if !self.on_stop {
+                    retry_until_leader(async || node_client.cluster_leave().await).await?;
+                } else if retry_until_leader(async || node_client.cluster_leave_on_stop().await).await? {
+                    deferred.push(id);
+                    continue;
+                }
             } else {
                 retry_until_leader(async || admin.client.cluster_remove(id).await).await?;
             }
             status = wait_for_removal(&admin.client, id, Duration::from_secs(self.wait)).await?;
             removed.push(id);
         }
-        let text = match removed.as_slice() {
-            [] => "no nodes to remove".to_owned(),
-            [one] => format!("node {one} removed"),
-            several => format!("{} nodes removed", several.len()),
-        };
-        let value = json!({ "removed": removed, "tolerates": status.tolerates });
+        let text = describe_result(&removed, &deferred);
+        let mut value = json!({ "removed": removed, "tolerates": status.tolerates });
+        if let (true, Some(fields)) = (self.on_stop, value.as_object_mut()) {
+            fields.insert("leaving_on_stop".to_owned(), json!(deferred));
+        }
         output::result(connection.format(), &format!("{text}; {}", quorum_summary(&status)), &value)?;
         admin.finish()
+    }
+
+    /// With `--on-stop`, checks a node that was reported as unreachable, because it may only have been slow to reply.
+    async fn responds_directly(&self, connection: &Connection, node: &NodeStatus) -> anyhow::Result<bool> {
+        if !self.on_stop {
+            return Ok(false);
+        }
+        let direct = Connection { url: vec![node.api_url.clone()], connect_retry: 0, ..connection.clone() };
+        Ok(direct.anonymous()?.readyz().await.iter().any(|health| health.error.is_none()))
     }
 
     /// Returns true if the cluster has not been installed yet.
@@ -132,6 +150,19 @@ impl Shrink {
             "the cluster is unreachable, but all previously configured nodes are kept; no nodes removed",
         )
     }
+}
+
+fn describe_result(removed: &[u64], deferred: &[u64]) -> String {
+    let describe = |ids: &[u64], outcome: &str| match ids {
+        [] => None,
+        [one] => Some(format!("node {one} {outcome}")),
+        several => Some(format!("{} nodes {outcome}", several.len())),
+    };
+    let parts: Vec<String> = describe(removed, "removed")
+        .into_iter()
+        .chain(describe(deferred, "will leave when stopped"))
+        .collect();
+    if parts.is_empty() { "no nodes to remove".to_owned() } else { parts.join(", ") }
 }
 
 /// Prints the command's result when the cluster could not be reached.

@@ -61,6 +61,9 @@ pub(super) struct DevDir {
 pub(super) struct DemoSeeds {
     pub(super) hotp_seed: String,
     pub(super) totp_seed: String,
+    /// Absent in directories from before the demo had a helpdesk account.
+    #[serde(default)]
+    pub(super) helpdesk_password: Option<String>,
 }
 
 pub(super) struct NodeLayout {
@@ -307,7 +310,7 @@ impl State {
     }
 }
 
-fn random_password() -> anyhow::Result<String> {
+pub(super) fn random_password() -> anyhow::Result<String> {
     let bytes: [u8; 16] = entropy::bytes()?;
     let to_char =
         |byte: &u8| PASSWORD_ALPHABET.get(usize::from(byte % 32)).map_or('a', |to_char| char::from(*to_char));

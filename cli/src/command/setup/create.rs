@@ -16,6 +16,7 @@ use tessera_node::{Node, NodeConfig, tls};
 
 use super::finish::{ADMIN, NewNode};
 use super::installation::{ClusterSettings, Installation};
+use super::interruption::Interruptions;
 use super::machine::{HOST_PROMPT, MachineOptions, RADIUS_PORT, parse_host};
 use super::token::Invitation;
 use crate::command::connection::{self, Connection};
@@ -66,16 +67,26 @@ impl Create {
             aliases: &self.alias,
             certificate_lifetime: self.certificate_lifetime,
         };
-        installation.prepare(&machine)?;
-        let config = installation.configure(&machine, &cluster)?;
+        let install = async {
+            let mut signals = Interruptions::catch()?;
+            installation.prepare(&machine)?;
+            let config = installation.configure(&machine, &cluster)?;
+            let invitations =
+                self.bootstrap(config.clone(), password.clone(), &ca.certificate_pem, &mut signals).await;
+            anyhow::Ok((config, invitations.context("failed to create the cluster")?))
+        };
         // The runtime is dropped before the service starts. This stops every task that still has the data directory
         // open.
-        let invitations = tokio::runtime::Runtime::new()?
-            .block_on(self.bootstrap(config.clone(), password.clone(), &ca.certificate_pem))
-            .context("failed to create the cluster")?;
-        let node =
-            NewNode { config_file: installation.commit()?, config, invitations, password: Some(password) };
-        connection::block_on(node.finish(&self.machine, connection))
+        let (config, invitations) = tokio::runtime::Runtime::new()?.block_on(install)?;
+        let node = NewNode {
+            config_file: installation.commit()?,
+            config,
+            invitations,
+            login: Some((ADMIN.to_owned(), password)),
+        };
+        connection::block_on(async {
+            Interruptions::catch()?.run(node.finish(&self.machine, connection)).await
+        })
     }
 
     fn password(&self) -> anyhow::Result<SecretText> {
@@ -105,13 +116,14 @@ impl Create {
         mut config: NodeConfig,
         password: SecretText,
         ca_pem: &str,
+        signals: &mut Interruptions,
     ) -> anyhow::Result<Vec<Invitation>> {
         config.cluster.bootstrap = true;
         config.cluster.listen = (Ipv4Addr::LOCALHOST, 0).into();
         config.admin.first = Some((ADMIN.to_owned(), password));
         let node = Node::start(config).await?;
         let result = tokio::select! {
-            invitations = self.invite(&node, ca_pem) => invitations,
+            invitations = signals.run(self.invite(&node, ca_pem)) => invitations,
             fatal = node.wait_for_fatal_error() => Err(fatal.into()),
             () = tokio::time::sleep(BOOTSTRAP_TIMEOUT) => Err(anyhow::anyhow!("the node did not become ready")),
         };

@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use serde_json::json;
-use tessera_client::DoctorReport;
 use tessera_core::secret::SecretText;
 use tessera_node::{NodeConfig, start_request};
 
@@ -16,7 +15,7 @@ use super::pinned_client::PinnedClient;
 use super::token::{Invitation, WARNING};
 use crate::command::connection::Connection;
 use crate::command::session_file::{self, SavedSession};
-use crate::command::{doctor, prompt};
+use crate::command::{doctor, doctor_file, prompt};
 use crate::exit;
 use crate::output::{self, Format};
 
@@ -29,8 +28,8 @@ pub(super) struct NewNode {
     pub(super) config_file: PathBuf,
     pub(super) config: NodeConfig,
     pub(super) invitations: Vec<Invitation>,
-    /// The administrator's password. Set only when setting up the first machine.
-    pub(super) password: Option<SecretText>,
+    /// The name and password of an administrator to log in, if known.
+    pub(super) login: Option<(String, SecretText)>,
 }
 
 impl NewNode {
@@ -43,6 +42,7 @@ impl NewNode {
         let has_service = options.dir.is_none() && Path::new("/run/systemd/system").exists();
         let should_start = has_service && !options.no_start;
         let status = if should_start {
+            output::note("The node is set up. Its files are kept if you interrupt this command now.");
             self.start().await.context("the node is set up but not ready (see `journalctl -u tessera`)")?;
             format!("Node {id} is ready at {url}")
         } else if has_service {
@@ -57,11 +57,18 @@ impl NewNode {
         if connection.format() == Format::Text {
             format!("{status}\n\n{}\n", self.next_steps()).lines().for_each(output::line);
         }
-        let report = if should_start { self.run_doctor(connection).await } else { Ok(None) };
-        let report = report.unwrap_or_else(|error| {
-            output::note(&format!("failed to run the doctor: {}", exit::explain_error(&error)));
-            None
-        });
+        let mut report = None;
+        if should_start {
+            if let Err(error) = self.log_in(connection).await {
+                output::note(&format!("failed to log in: {}", exit::explain_error(&error)));
+            }
+            match doctor_file::receive(&self.config.node.data_dir).await {
+                Ok(received) => report = Some(received),
+                Err(error) => {
+                    output::note(&format!("failed to run the doctor: {}", exit::explain_error(&error)));
+                }
+            }
+        }
         if connection.format() == Format::Json {
             return output::json(&json!({
                 "node": id, "url": url, "config": self.config_file.to_string_lossy(), "ready": should_start,
@@ -79,6 +86,7 @@ impl NewNode {
     }
 
     async fn start(&self) -> anyhow::Result<()> {
+        doctor_file::request(&self.config.node.data_dir)?;
         let status = Command::new("systemctl").args(["enable", "--now", "tessera"]).status();
         anyhow::ensure!(status.context("failed to run systemctl")?.success(), "systemctl failed");
         let NodeConfig { node, cluster, http, .. } = &self.config;
@@ -137,39 +145,17 @@ impl NewNode {
         lines.join("\n") + "\n"
     }
 
-    /// Runs the `doctor` checks. If this requires a login, the session is saved. Returns `None` if there are no
-    /// credentials.
-    async fn run_doctor(&self, options: &Connection) -> anyhow::Result<Option<DoctorReport>> {
-        let mut connection = Connection { url: vec![self.config.http.url.clone()], ..options.clone() };
+    /// Logs the administrator in and saves the session, if the password is known.
+    async fn log_in(&self, options: &Connection) -> anyhow::Result<()> {
+        let (Some((user, password)), Some(path)) = (&self.login, session_file::path()) else { return Ok(()) };
+        let mut connection =
+            Connection { url: vec![self.config.http.url.clone()], api_key: None, ..options.clone() };
         if self.has_generated_https_certificate() {
             connection.ca = Some(self.config.cluster.tls.ca.clone());
         }
-        let password = match &self.password {
-            Some(password) => {
-                (connection.user, connection.api_key) = (None, None);
-                Some(password.expose().into())
-            }
-            None => connection.password()?,
-        };
-        let client = connection.anonymous()?;
-        if connection.api_key.is_none() {
-            let user = connection.user.as_deref().unwrap_or(ADMIN);
-            let password = match password {
-                None if prompt::is_interactive() => Some(prompt::prompt_secret(&format!(
-                    "Password for {user}, to run the doctor (Enter skips it)"
-                ))?),
-                password => password,
-            };
-            let Some(password) = password.filter(|password| !password.is_empty()) else { return Ok(None) };
-            let session = client.login(user, password.expose()).await?;
-            if let Some(path) = session_file::path() {
-                let ca = connection.trusted_ca()?;
-                session_file::add(
-                    &path,
-                    SavedSession { urls: connection.url, nodes: Vec::new(), ca, session },
-                )?;
-            }
-        }
-        Ok(Some(client.doctor().await?))
+        let session = connection.anonymous()?.login(user, password.expose()).await?;
+        let ca = connection.trusted_ca()?;
+        session_file::add(&path, SavedSession { urls: connection.url, nodes: Vec::new(), ca, session })?;
+        Ok(())
     }
 }

@@ -119,6 +119,10 @@ impl Installation {
             // The service must not be able to change its own configuration.
             lchown(&config_file, Some(0), None)?;
             fs::set_permissions(&config_file, Permissions::from_mode(0o640))?;
+            if self.created.contains(&self.config_dir) {
+                lchown(&self.config_dir, Some(0), None)?;
+                fs::set_permissions(&self.config_dir, Permissions::from_mode(0o750))?;
+            }
         }
         for dir in [&self.config_dir, &self.data_dir] {
             fs::File::open(dir)?.sync_all()?;

@@ -12,8 +12,9 @@ use tessera_node::start_request::StartRequest;
 use tessera_node::tls::IssuedCertificate;
 use zeroize::Zeroizing;
 
-use super::finish::NewNode;
+use super::finish::{ADMIN, NewNode};
 use super::installation::{ClusterSettings, Installation};
+use super::interruption::Interruptions;
 use super::machine::{HOST_PROMPT, HTTP_PORT, MachineOptions, host_and_port, parse_host};
 use super::pinned_client::PinnedClient;
 use crate::command::connection::Connection;
@@ -65,9 +66,13 @@ impl Join {
             None => own_address.to_string(),
         };
         let machine = self.machine.resolve(&host, || Ok(info.radius_port))?;
+        let user = connection.user.as_deref().unwrap_or(ADMIN);
+        let login = connection.password()?.map(|password| (user.to_owned(), password.expose().into()));
+        let mut signals = Interruptions::catch()?;
         installation.prepare(&machine)?;
         let form = [("secret", token.secret.expose()), ("address", machine.advertise_address.as_str())];
-        let keys: Keys = client.post("/cluster/setup/redeem", &form).await.context("failed to join")?;
+        let keys: Keys =
+            signals.run(client.post("/cluster/setup/redeem", &form)).await.context("failed to join")?;
         let key = Zeroizing::new(keys.cluster_key);
         let cluster = ClusterSettings {
             id: &info.cluster,
@@ -79,9 +84,8 @@ impl Join {
         };
         let config = installation.configure(&machine, &cluster)?;
         StartRequest::Join { peers: keys.peers, token: token.secret }.write(&config.node.data_dir)?;
-        let node =
-            NewNode { config_file: installation.commit()?, config, invitations: Vec::new(), password: None };
-        node.finish(&self.machine, connection).await
+        let node = NewNode { config_file: installation.commit()?, config, invitations: Vec::new(), login };
+        signals.run(node.finish(&self.machine, connection)).await
     }
 
     fn token(&self) -> anyhow::Result<SetupToken> {

@@ -60,9 +60,10 @@ impl PinnedClient {
         token: &SetupToken,
     ) -> anyhow::Result<(Self, ClusterInfo)> {
         let unverified = builder().use_preconfigured_tls(tls_config(None, true)?).build()?;
-        let claimed: ClusterInfo = send(unverified.get(format!("https://{server}{INFO_PATH}")))
-            .await
-            .with_context(|| format!("failed to get the cluster's CA from {server}"))?;
+        let claimed: ClusterInfo =
+            send(unverified.get(format!("https://{server}{INFO_PATH}"))).await.with_context(|| {
+                format!("failed to get the cluster's CA from {server}, which is not verified yet")
+            })?;
         anyhow::ensure!(
             token.matches_ca(&claimed.ca),
             "the CA at {server} does not match the setup token: the token was altered, or this is another cluster"

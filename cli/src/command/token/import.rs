@@ -1,5 +1,7 @@
 //! `tessera token import`: imports a token file into the cluster and reports on every row.
 
+mod file_format;
+
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -9,12 +11,15 @@ use serde_json::json;
 use tessera_api::FILE_BYTES_MAX;
 use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken};
 
+use self::file_format::FileFormat;
 use super::export::line;
 use crate::command::prompt;
+use crate::exit::UsageError;
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
-  tessera token import tokens.csv --format oathcsv --realm demo --dry-run
+  tessera token import tokens.csv --realm demo --dry-run
+  tessera token import ~alice/.google_authenticator --owner alice
   tessera token import tokens.csv --format oathcsv --realm demo \\
     --report report.csv
   tessera token import keys.xml --format pskc \\
@@ -27,26 +32,6 @@ Existing tokens with the same seed are left unchanged, so you can safely rerun a
 const MAX_ATTEMPTS: usize = 5;
 /// Maximum number of failed rows to print; `--report` includes all of them.
 const LISTED_ROWS_MAX: usize = 50;
-
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum FileFormat {
-    #[value(name = "aladdin-xml", alias = "safenet", help = "SafeNet and Aladdin XML")]
-    SafeNet,
-    /// CSV: serial, key, type, digits or suite, time step, hash
-    #[value(name = "oathcsv", alias = "oath-csv")]
-    OathCsv,
-    /// CSV from Yubico's tools, in either of their two formats
-    #[value(name = "yubikeycsv", alias = "yubikey-csv")]
-    YubikeyCsv,
-    /// Feitian XML
-    Feitian,
-    /// PSKC, RFC 6030
-    Pskc,
-    /// Daily password tokens: serial and secret, separated by a space
-    Dpw,
-    #[value(name = "dat", alias = "etoken", help = "eToken and SafeWord DAT")]
-    Dat,
-}
 
 /// How to interpret the user names in a token file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -63,9 +48,9 @@ enum OwnerFormat {
 pub(crate) struct Import {
     /// Token file
     file: PathBuf,
-    /// File format
+    /// File format [default: detected]
     #[arg(long, value_name = "FORMAT")]
-    format: FileFormat,
+    format: Option<FileFormat>,
     /// Realm to import the tokens into [default: none]
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
@@ -102,6 +87,15 @@ pub(crate) struct Import {
     /// dat: start date of the devices' clocks, such as 2000-01-01
     #[arg(long, value_name = "DATE")]
     start_date: Option<String>,
+    /// google-authenticator: login of the user whom the file belongs to
+    #[arg(long, value_name = "LOGIN")]
+    owner: Option<String>,
+    /// duo-csv: token type [default: inferred from the third column]
+    #[arg(long = "type", value_name = "TYPE", value_parser = ["hotp", "totp"])]
+    token_type: Option<String>,
+    /// duo-csv: OTP length [default: 6]
+    #[arg(long, value_name = "NUMBER")]
+    digits: Option<u32>,
 }
 
 /// The results received from the server so far.
@@ -112,6 +106,8 @@ struct Progress {
     rows: Vec<ImportRow>,
     /// A preview of the first few parsed tokens. Only set in a dry run.
     preview: Vec<PreviewedToken>,
+    ignored: Vec<String>,
+    warnings: Vec<String>,
     stop_reason: Option<String>,
     is_retryable: bool,
 }
@@ -132,6 +128,7 @@ impl Progress {
             }
             ImportLine::First(first) => self.preview = first,
             ImportLine::Done { error } => self.stop_reason = error,
+            ImportLine::Notes { ignored, warnings } => (self.ignored, self.warnings) = (ignored, warnings),
             ImportLine::Retryable => self.is_retryable = true,
             // `ImportLine` is non-exhaustive; ignore unknown variants.
             _ => {}
@@ -150,7 +147,7 @@ impl Progress {
         }
         let (failed, skipped) = (self.count("failed"), self.count("skipped"));
         anyhow::ensure!(failed == 0, "{failed} rows were not imported");
-        anyhow::ensure!(skipped == 0 || skipped < self.rows.len(), "the file contains no importable tokens");
+        anyhow::ensure!(skipped < self.rows.len(), "the file contains no importable tokens");
         Ok(())
     }
 }
@@ -173,8 +170,9 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
 impl Import {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let content = read(&self.file)?;
+        let file_format = self.file_format(&content)?;
         let secret = self.secret()?;
-        let parameters = self.parameters(secret.as_deref());
+        let parameters = self.parameters(file_format, secret.as_deref());
         let name = self.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let mut progress = send(client, &parameters, &name, &content).await?;
         progress.rows.sort_by_key(|row| row.line);
@@ -185,6 +183,21 @@ impl Import {
         progress.ensure_complete()
     }
 
+    /// Returns the given or detected format. Fails if that format would ignore an option.
+    fn file_format(&self, content: &[u8]) -> anyhow::Result<FileFormat> {
+        let format = self.format.map_or_else(|| FileFormat::detect(content, self.encoding.as_deref()), Ok)?;
+        if self.owner.is_some() && format != FileFormat::GoogleAuthenticator {
+            return Err(UsageError("--owner requires --format google-authenticator".to_owned()).into());
+        }
+        if (self.token_type.is_some() || self.digits.is_some()) && format != FileFormat::DuoCsv {
+            return Err(UsageError("--type and --digits require --format duo-csv".to_owned()).into());
+        }
+        if let Some(value) = format.to_possible_value().filter(|_| self.format.is_none()) {
+            output::note(&format!("detected format: {}", value.get_name()));
+        }
+        Ok(format)
+    }
+
     /// The key or password for a PSKC file.
     fn secret(&self) -> anyhow::Result<Option<String>> {
         match self.preshared_key.as_deref().or(self.file_password.as_deref()) {
@@ -193,12 +206,12 @@ impl Import {
         }
     }
 
-    fn parameters(&self, secret: Option<&str>) -> Vec<(&'static str, String)> {
+    fn parameters(&self, file_format: FileFormat, secret: Option<&str>) -> Vec<(&'static str, String)> {
         let name_of =
             |value: Option<PossibleValue>| value.map(|value| value.get_name().to_owned()).unwrap_or_default();
         let flag = |is_set: bool| if is_set { "true" } else { "false" }.to_owned();
         let mut all = vec![
-            ("type", name_of(self.format.to_possible_value())),
+            ("type", name_of(file_format.to_possible_value())),
             ("owners", name_of(self.owners.to_possible_value())),
             ("strict", flag(self.strict)),
             ("dryrun", flag(self.dry_run)),
@@ -208,7 +221,10 @@ impl Import {
         all.extend(self.encoding.clone().map(|encoding| ("encoding", encoding)));
         all.extend(self.hashlib.clone().map(|hash| ("aladdin_hashlib", hash)));
         all.extend(self.start_date.clone().map(|date| ("startdate", date)));
-        if matches!(self.format, FileFormat::Pskc) {
+        all.extend(self.owner.clone().map(|login| ("user", login)));
+        all.extend(self.token_type.clone().map(|name| ("tokentype", name)));
+        all.extend(self.digits.map(|digits| ("otplen", digits.to_string())));
+        if file_format == FileFormat::Pskc {
             let (kind, key, password) = match (&self.preshared_key, &self.file_password) {
                 (Some(_), _) => ("key", secret, None),
                 (None, Some(_)) => ("password", None, secret),
@@ -223,8 +239,11 @@ impl Import {
     }
 
     fn show(&self, progress: &Progress, format: Format) -> anyhow::Result<()> {
-        if progress.rows.is_empty() && progress.stop_reason.is_none() {
-            output::note("The file contains no tokens.");
+        if !progress.ignored.is_empty() {
+            output::note(&format!("ignored: {}", progress.ignored.join(", ")));
+        }
+        for warning in &progress.warnings {
+            output::note(&format!("warning: {warning}"));
         }
         let outcomes = ["created", "replaced", "unchanged", "failed", "skipped"];
         let counts = outcomes.map(|outcome| (outcome, progress.count(outcome)));
@@ -232,6 +251,8 @@ impl Import {
             let rows: Vec<_> = progress.rows.iter().map(row_json).collect();
             let mut value = json!({ "dry_run": self.dry_run, "rows": rows });
             if let Some(fields) = value.as_object_mut() {
+                fields.insert("ignored".to_owned(), json!(progress.ignored));
+                fields.insert("warnings".to_owned(), json!(progress.warnings));
                 fields.extend(counts.map(|(outcome, count)| (outcome.to_owned(), count.into())));
                 if self.dry_run {
                     fields.insert("first".to_owned(), progress.preview.iter().map(token_json).collect());

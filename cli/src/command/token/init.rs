@@ -4,6 +4,7 @@ use clap::Args;
 use serde_json::{Map, Value, json};
 use tessera_client::{Client, InitRequest, Secret};
 use tessera_core::algo::otpauth::OtpParameters;
+use tessera_core::import::{Row, normalize_seed, otpauth};
 use tessera_core::policy::app_support::APP_WARNING;
 
 use super::list::show_request_for_serial;
@@ -39,13 +40,14 @@ pub(super) const EXAMPLES: &str = "Examples:
 
 #[derive(Args, Debug)]
 pub(crate) struct Init {
-    /// Token type; most authenticator apps use totp
-    #[arg(long = "type", value_name = "TYPE", value_parser = TYPES, default_value = "hmac")]
-    token_type: String,
+    /// Token type; most authenticator apps use totp [default: hmac, or the type of an otpauth:// URI]
+    #[arg(long = "type", value_name = "TYPE", value_parser = TYPES)]
+    token_type: Option<String>,
     /// Serial number [default: generated]
     #[arg(long)]
     serial: Option<String>,
-    /// Seed in hexadecimal; for `dpw` tokens, the secret text; for `pw` tokens, the password
+    /// Seed in hexadecimal or base32, or an otpauth:// URI; for `dpw` tokens, the secret text;
+    /// for `pw` tokens, the password
     #[arg(long, value_name = "SEED", conflicts_with = "genkey")]
     otpkey: Option<String>,
     /// Generate the seed on the server and show it once; required to replace an existing token's seed
@@ -140,7 +142,52 @@ impl TypeOptions {
     }
 }
 
+/// The length of an 80-bit key. Shorter text is more likely mistyped hexadecimal than base32.
+const BASE32_LEN_MIN: usize = 16;
+
+/// Sets an option to its value in a URI. Fails if the command line has another value.
+fn merge_option<T: PartialEq>(flag: &str, option: &mut Option<T>, in_uri: Option<T>) -> Result<(), String> {
+    if option.is_some() && *option != in_uri {
+        return Err(format!("the URI contradicts {flag}"));
+    }
+    *option = in_uri;
+    Ok(())
+}
+
 impl Init {
+    fn token_type(&self) -> &str {
+        self.token_type.as_deref().unwrap_or("hmac")
+    }
+
+    /// Converts a base32 key or an `otpauth://` URI into the hexadecimal key and the parameters that the API expects.
+    fn convert_otpkey(&mut self) -> Result<(), String> {
+        let is_oath =
+            ["hmac", "totp", "ocra2"].iter().any(|name| self.token_type().eq_ignore_ascii_case(name));
+        let Some(key) = self.otpkey.as_mut().filter(|key| is_oath && key.len() >= BASE32_LEN_MIN) else {
+            return Ok(());
+        };
+        if !otpauth::is_uri(key) {
+            *key = normalize_seed(key, false)?.expose().to_owned();
+            return Ok(());
+        }
+        let parsed = otpauth::parse(key).map_err(|error| error.problem.to_string())?;
+        let [Row { token, counter, .. }] = parsed.rows.as_slice() else {
+            return Err(parsed
+                .failures
+                .first()
+                .map_or_else(|| "expected one URI".to_owned(), |error| error.problem.to_string()));
+        };
+        *key = token.seed.expose().to_owned();
+        self.token_type.iter_mut().chain(&mut self.hashlib).for_each(|name| name.make_ascii_lowercase());
+        let time_step = token.time_step.map(|seconds| u32::try_from(seconds).unwrap_or(u32::MAX));
+        merge_option("--type", &mut self.token_type, Some(token.token_type.to_string()))?;
+        merge_option("--digits", &mut self.digits, token.otplen)?;
+        merge_option("--hashlib", &mut self.hashlib, token.hashlib.as_deref().map(str::to_owned))?;
+        merge_option("--time-step", &mut self.type_options.time_step, time_step)?;
+        self.param.extend(counter.map(|counter| ("counter".to_owned(), counter.to_string())));
+        Ok(())
+    }
+
     /// Returns true if the token type supports a random seed and no seed or activation code was given.
     fn lacks_seed(&self) -> bool {
         const RANDOM_SEED_TYPES: [&str; 3] = ["hmac", "totp", "ocra2"];
@@ -149,10 +196,11 @@ impl Init {
             || self.genkey
             || self.type_options.activation_code.is_some()
             || self.param.iter().any(|(name, _)| SEED_PARAMETERS.contains(&name.as_str()));
-        !has_seed && RANDOM_SEED_TYPES.iter().any(|name| self.token_type.eq_ignore_ascii_case(name))
+        !has_seed && RANDOM_SEED_TYPES.iter().any(|name| self.token_type().eq_ignore_ascii_case(name))
     }
 
     pub(super) async fn run(mut self, client: &Client, format: Format) -> anyhow::Result<()> {
+        self.convert_otpkey().map_err(|problem| UsageError(format!("--otpkey: {problem}")))?;
         if self.lacks_seed() {
             // A new seed invalidates the existing device, so it must be requested explicitly.
             if let Some(serial) = &self.serial
@@ -165,14 +213,15 @@ impl Init {
         }
         let verify = self.verify.then(|| ("verify".to_owned(), "1".to_owned()));
         // U2F enrollment has two phases; the second one carries the key's response.
-        let is_first_phase =
-            self.token_type.eq_ignore_ascii_case("u2f") && self.param.iter().all(|(name, _)| name != "phase");
+        let is_first_phase = self.token_type().eq_ignore_ascii_case("u2f")
+            && self.param.iter().all(|(name, _)| name != "phase");
         let phase = is_first_phase.then(|| ("phase".to_owned(), "registration1".to_owned()));
         let flags = verify.into_iter().chain(phase).collect();
-        let extra = [self.type_options.parameters(&self.token_type), flags, self.param].concat();
+        let token_type = self.token_type().to_owned();
+        let extra = [self.type_options.parameters(&token_type), flags, self.param].concat();
         let request = InitRequest {
             user: self.owner.user(),
-            token_type: self.token_type,
+            token_type,
             serial: self.serial,
             otpkey: self.otpkey.map(Secret::new),
             genkey: self.genkey,

@@ -74,6 +74,7 @@ class Phone:
         public = base64.b64encode(self.key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo))
         paired = self.post(enrollment_credential=pairing["enrollment_credential"], fbtoken="none", pubkey=public)
         assert paired["result"]["value"], paired
+        self.server_key = paired["detail"]["public_key"]
 
     def post(self, **fields):
         return send(self.url, urllib.parse.urlencode({"serial": self.serial, **fields}))[1]

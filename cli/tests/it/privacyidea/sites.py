@@ -66,7 +66,7 @@ class PrivacyIdeaSite(Site):
         self.admin(f"policy/{name}", scope=scope, action=action, user=user)
 
     def enroll(self, token_type, **fields):
-        return self.admin("token/init", type=token_type, **fields)["detail"]
+        return self.admin("token/init", type=token_type, **fields).get("detail")
 
     def pairing_url(self, serial, user):
         return self.enroll("push", serial=serial, user=user, pin=PIN, genkey=1)["pushurl"]["value"]

@@ -4,7 +4,9 @@
 //! limited by its scopes and by policies, which treat it as an administrator with the key's name. Creating keys
 //! requires an administrator session, so an API key cannot be used to create more keys.
 
+use super::roles;
 use crate::facts::{API_KEY_RESOLVER_SPEC, Administrator};
+use crate::policy::role::Holder;
 use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
@@ -104,6 +106,7 @@ impl Request for CreateApiKey {
         cx.view.put(Key::ApiKey(login), Record::ApiKey(Arc::new(record)));
         cx.audit.success = true;
         cx.note(&format!("API key with scopes {}", scopes.join(", ")));
+        roles::store::assign_to_new_key(cx, name, &scopes)?;
         Ok(NewApiKey { key: SecretText::new(format!("{PREFIX}.{name}.{secret}")), expires_at })
     }
 }
@@ -153,6 +156,7 @@ impl Request for RevokeApiKey {
         let found = cx.view.get(&key).is_some();
         if found {
             cx.view.delete(key);
+            roles::store::remove(cx, &Holder::ApiKey(name.to_owned()))?;
         }
         cx.audit.success = found;
         Ok(found)

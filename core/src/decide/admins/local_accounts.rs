@@ -1,9 +1,11 @@
 //! Local administrators. They can log in even when every resolver is down, so at least one must always exist.
 
+use super::roles;
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Administrator, Question};
 use crate::policy::catalogue::access::SystemRight;
+use crate::policy::role::Holder;
 use crate::record::{AdminV1, IndexKey, Key, Record};
 use crate::resolver_name::ADMIN_REALM;
 use crate::secret::{Purpose, SecretText};
@@ -54,7 +56,7 @@ pub(crate) fn validate_name<'a>(parameter: &'static str, input: Option<&'a str>)
 
 /// Validates an administrator's username. The name may look like an email address, but it is never split into user and
 /// realm.
-fn validate_admin_login(input: Option<&str>) -> Result<&str, Refusal> {
+pub(crate) fn validate_admin_login(input: Option<&str>) -> Result<&str, Refusal> {
     let login = input.ok_or(Refusal::MissingParameter("username"))?.trim();
     if login.len() <= LOGIN_LENGTH_MAX
         && let Some((name, domain)) = login.split_once('@')
@@ -154,6 +156,7 @@ impl Request for RemoveAdmin {
             return Err(Refusal::Other(problem).into());
         }
         cx.view.delete(key);
+        roles::store::remove(cx, &Holder::Local(login.to_owned()))?;
         cx.audit.success = true;
         Ok(())
     }

@@ -6,14 +6,18 @@ use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;
 
 use super::end_all_sessions::next_timestamp;
-use super::local_accounts::audit_name;
+use super::local_accounts::{audit_name, put_admin};
 use crate::context::{Context, Request};
 use crate::decide::directory::account_status::{BlockReason, reported_restriction};
 use crate::decide::directory::prefetch_login;
 use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
+use crate::decide::foreign_pin;
 use crate::decide::password::has_encoding_errors;
+use crate::decide::policy_lookup::PolicyTarget;
+use crate::decide::rights::grants::Grants;
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::facts::{Administrator, Question};
+use crate::foreign_hash::ForeignHash;
 use crate::record::{Key, Record, ResolverKind, RevocationV1};
 use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::{Keyring, Purpose, SealError, SecretText, hmac_sha256};
@@ -97,6 +101,10 @@ impl AdminLogin {
                 continue;
             };
             let administrator = &authenticated.administrator;
+            if lacks_role(cx, administrator)? {
+                cx.note("the user has no role");
+                continue;
+            }
             if administrator.login != self.login {
                 cx.note(&format!("login typed as '{}'", self.login));
                 cx.audit.user = administrator.login.as_str().into();
@@ -165,6 +173,15 @@ impl AdminLogin {
         }))
     }
 
+    /// Verifies the password of a migrated administrator. If it is right, replaces the old server's hash.
+    fn verify_and_replace(&self, cx: &mut Context<'_>, hash: ForeignHash) -> Result<bool, Stop> {
+        if foreign_pin::verify(cx, hash, self.password.expose())? != Some(true) {
+            return Ok(false);
+        }
+        put_admin(cx, &self.login, &self.password)?;
+        Ok(true)
+    }
+
     pub(crate) fn local_password_matches(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let key = Key::Admin(Login::from(self.login.as_str()));
         let Some(Record::Admin(admin)) = cx.view.get(&key) else {
@@ -177,8 +194,10 @@ impl AdminLogin {
             Ok(text) => SecretText::from(text),
             Err(_) => return Err(Stop::Defect(Defect::Seal(SealError::Corrupt(admin.password.key)))),
         };
-        let is_correct =
-            cx.ask_bool(Question::VerifyPasswordHash { hash, password: self.password.clone() })?;
+        let is_correct = match ForeignHash::from_stored(hash.expose().as_bytes()) {
+            Some(foreign) => self.verify_and_replace(cx, foreign)?,
+            None => cx.ask_bool(Question::VerifyPasswordHash { hash, password: self.password.clone() })?,
+        };
         if is_correct {
             let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
             cx.verified_subject =
@@ -314,6 +333,17 @@ pub fn cluster_secret(
     let Some(slot) = state.record(&Key::ClusterSecret(Arc::from(name))) else { return Ok(None) };
     let Record::ClusterSecret(secret) = slot.record else { return Ok(None) };
     keyring.open(Purpose::Cluster, name, &secret.secret).map(Some)
+}
+
+/// Returns true for a directory user without any permission, if roles are in use. A role for one group puts the whole
+/// resolver into the admin realm.
+fn lacks_role(cx: &mut Context<'_>, administrator: &Administrator) -> Result<bool, Stop> {
+    let configuration = cx.view.configuration();
+    if is_local_admin_resolver(&administrator.resolver) || !configuration.policies.has_roles() {
+        return Ok(false);
+    }
+    let account = PolicyTarget::administrator(administrator).user.unwrap_or_default();
+    Ok(Grants::at_most(cx, &configuration.policies, account)?.is_empty())
 }
 
 #[cfg(test)]

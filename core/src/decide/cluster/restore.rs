@@ -102,6 +102,10 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::Provider(..)
         | Key::ApiKey(_)
         | Key::RadiusClient(_)
+        | Key::MigratedToken(_)
+        | Key::MigratedAdmin(_)
+        | Key::MigratedPolicy(_)
+        | Key::LearnedLogins(_)
         | Key::Upgrades => true,
         // The new cluster has its own nodes and audit log.
         Key::Challenge(_)
@@ -110,6 +114,8 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::ChallengeOrigin(_)
         | Key::Quota(_)
         | Key::LastBackup
+        | Key::InvitationJob(_)
+        | Key::InvitationRecipients(_)
         | Key::PasswordHint(_)
         | Key::SignedOut(_)
         | Key::Revocation(_)

@@ -10,7 +10,7 @@ use super::node_registry::{
     InviteNode, NodeInvitation, TOKEN_LIFETIME_SECONDS, load, rejection, store, token_hash,
 };
 use crate::context::{Context, Request};
-use crate::decide::rights::require;
+use crate::decide::rights::{require, require_all_rights};
 use crate::decision::{Refusal, Stop};
 use crate::facts::is_api_key;
 use crate::policy::catalogue::{access, cluster};
@@ -51,6 +51,7 @@ impl Request for IssueSetupToken {
         for action in [&access::READ, &access::WRITE, &cluster::MEMBERS, &cluster::KEYS, &cluster::BACKUP] {
             require(cx, action)?;
         }
+        require_all_rights(cx, "create setup tokens")?;
         if self.0.lifetime_seconds.is_some_and(|seconds| !(1..=LIFETIME_SECONDS_MAX).contains(&seconds)) {
             let problem = format!("must be between 1 and {LIFETIME_SECONDS_MAX} seconds");
             return Err(Refusal::invalid("lifetime", problem).into());

@@ -16,7 +16,7 @@ use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decision::Stop;
 use crate::facts::Administrator;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
-use crate::record::EntryPoint;
+use crate::record::{EntryPoint, Key};
 use crate::secret::SecretText;
 use crate::user::Owner;
 
@@ -86,6 +86,9 @@ impl Request for SecondFactor {
         cx.audit.user = self.administrator.login.as_str().into();
         cx.audit.realm = self.administrator.realm.as_str().into();
         cx.audit.administrator = audit_name(&self.administrator).into();
+        // The session is bound to the password hash, which the first step may have replaced. This read conflicts until a
+        // follower has applied that change.
+        cx.view.read(&Key::Admin(self.administrator.login.as_str().into()));
         if !cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name) {
             return Ok(second_factor_not_required(cx));
         }
@@ -118,6 +121,8 @@ impl Request for SecondFactor {
 }
 
 fn second_factor_not_required(cx: &mut Context<'_>) -> SecondFactorResult {
+    // The password check has already recorded this sign-in.
+    cx.skip_commit();
     cx.audit.success = true;
     SecondFactorResult::NotNeeded
 }

@@ -18,6 +18,7 @@
 //!
 //! `Deferred` is temporary: the token needs a remote server, which [`upstream`] queries after the local tokens have
 //! been checked. A repeat of the last accepted OTP is rejected without counting as a failure; see [`replay`].
+//! A migrated PIN with a slow hash also defers its token; see [`slow_pin`].
 //! If the PIN is the resolver password, [`password`] determines the order of the checks.
 //! A wrong OTP also counts if the request triggers a challenge or polls for a push; see [`guesses`].
 
@@ -30,6 +31,7 @@ mod password;
 mod push;
 mod replay;
 mod response;
+mod slow_pin;
 mod state;
 mod upstream;
 
@@ -106,7 +108,7 @@ pub(crate) fn check_tokens(
         }
         checker.check_upstream_tokens(cx)?;
     }
-    checker.combine_results(cx)
+    checker.finish(cx)
 }
 
 /// Handles a request with a serial but no `pass`. Triggers a challenge if the token type allows that without a PIN.
@@ -159,7 +161,7 @@ struct TokenChecker<'a> {
     candidates: Vec<CheckedToken>,
     /// The most recent reason for skipping a token.
     skip_reason: Option<FailureReason>,
-    /// Whether upstream OTP servers may be queried yet.
+    /// Whether upstream OTP servers may be queried, and slow PIN hashes computed for all tokens.
     may_query_upstream: bool,
     /// `Some` while the entire input must not be tried as the password. The set collects the tokens that requested such
     /// a password check.
@@ -307,7 +309,7 @@ impl<'a> TokenChecker<'a> {
             return Ok(false);
         }
         let submitted = self.login.submitted.expose();
-        Ok(self.pin_check.accepts(cx, subject.serial, subject.token, submitted)?)
+        self.check_pin(cx, subject, submitted)
     }
 
     fn is_challenge_response(
@@ -355,7 +357,7 @@ impl<'a> TokenChecker<'a> {
         let split = self.split(subject);
         let otp_first = self.uses_password();
         if !otp_first && !self.accepts_pin(cx, subject, &split)? {
-            return Ok(CheckResult::Invalid);
+            return Ok(self.rejected_pin_result(cx, subject));
         }
         let verification = match self.verify(cx, subject, split.otp, None) {
             // Report the outage only if the PIN was correct; otherwise the request may be a guess.
@@ -477,7 +479,7 @@ impl<'a> TokenChecker<'a> {
             return Ok(self.login.form.allows_password(split.pin)
                 && self.pin_check.accepts_exact_password(cx, split.pin)?);
         }
-        if self.pin_check.accepts(cx, subject.serial, subject.token, split.pin)? {
+        if self.check_pin(cx, subject, split.pin)? {
             return Ok(true);
         }
         // A space before the OTP may or may not be part of the PIN, so try both. Directory passwords are tried only
@@ -487,7 +489,7 @@ impl<'a> TokenChecker<'a> {
                 if subject.rules().profile().ignores_whitespace
                     && self.pin_check.mode() == OtpPinMode::TokenPin =>
             {
-                Ok(self.pin_check.accepts(cx, subject.serial, subject.token, pin)?)
+                self.check_pin(cx, subject, pin)
             }
             _ => Ok(false),
         }

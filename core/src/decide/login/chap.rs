@@ -130,6 +130,7 @@ fn candidates_for(
     let has_empty_pin = match &token.pin {
         _ if mode == OtpPinMode::OnlyOtp => true,
         Pin::Unset => true,
+        Pin::Foreign(_) => false,
         Pin::Hashed(hash) => cx.facts.keyring.verify_pin(hash, "")?,
         Pin::Reversible(sealed) => {
             let pin = cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?;

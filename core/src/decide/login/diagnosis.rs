@@ -168,6 +168,8 @@ pub struct Diagnosis {
     pub tokens: Vec<DiagnosedToken>,
     /// Whether the caller may view the audit log, and therefore the last login.
     pub can_view_audit_log: bool,
+    /// False if a policy replaces or ignores the token PIN.
+    pub uses_token_pin: bool,
 }
 
 impl Request for Diagnose {
@@ -218,9 +220,11 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
     let mut rules = Vec::new();
     let mut tokens = Vec::new();
     let mut password_problem = None;
+    let mut pin_mode = OtpPinMode::TokenPin;
     let reason = match &login_user.resolution {
         UserResolution::Known(user) => {
             password_problem = find_password_problem(user);
+            pin_mode = find_pin_mode(cx, user)?;
             tokens = diagnose_tokens(cx, login_user, user)?;
             let best_reason = tokens.iter().map(|token| token.reason).min();
             if let Some(block_reason) = BlockReason::check_user(cx, user)? {
@@ -231,7 +235,7 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
                 DiagnosisReason::Forwarded
             } else if let Some(best_reason) = best_reason {
                 match password_problem {
-                    Some(problem) if uses_password_as_pin(cx, user)? => problem,
+                    Some(problem) if pin_mode == OtpPinMode::Password => problem,
                     Some(_) | None => best_reason,
                 }
             } else if cx.resolver_unavailable {
@@ -258,7 +262,16 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
             DiagnosisReason::UnknownUser
         }
     };
-    Ok(Diagnosis { login, realm, reason, password_problem, rules, tokens, can_view_audit_log: false })
+    Ok(Diagnosis {
+        login,
+        realm,
+        reason,
+        password_problem,
+        rules,
+        tokens,
+        can_view_audit_log: false,
+        uses_token_pin: pin_mode == OtpPinMode::TokenPin,
+    })
 }
 
 fn find_password_problem(user: &KnownUser) -> Option<DiagnosisReason> {
@@ -273,12 +286,12 @@ fn find_password_problem(user: &KnownUser) -> Option<DiagnosisReason> {
     }
 }
 
-fn uses_password_as_pin(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+fn find_pin_mode(cx: &mut Context<'_>, user: &KnownUser) -> Result<OtpPinMode, Stop> {
     let auth = AuthContext::direct(cx, EntryPoint::Validate, Some(user));
     match otp_pin_mode(cx, auth, &[]) {
-        Ok(mode) => Ok(mode == OtpPinMode::Password),
+        Ok(mode) => Ok(mode),
         // Without a client address, policies for different clients can conflict.
-        Err(Stop::Refuse(_)) => Ok(false),
+        Err(Stop::Refuse(_)) => Ok(OtpPinMode::TokenPin),
         Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
     }
 }

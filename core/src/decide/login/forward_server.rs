@@ -12,7 +12,7 @@ use crate::decide::password::has_encoding_errors;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, value};
 use crate::decision::Stop;
 use crate::facts::{ForwardedLogin, Question, RemoteReply, RemoteServer};
-use crate::policy::catalogue::authentication::{FORWARD_ON_NO_TOKEN, FORWARD_SERVER};
+use crate::policy::catalogue::authentication::{FORWARD_ON_NO_TOKEN, FORWARD_SERVER, FORWARD_TIMEOUT};
 use crate::policy::forward_server::{SEAL_CONTEXT, Server, servers};
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
 use crate::url_password::UrlParts;
@@ -65,8 +65,10 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
         pass: pass.clone(),
         transaction: check.transaction_id.clone(),
         parameters: parameters(user, check),
+        timeout_seconds: value(cx, &FORWARD_TIMEOUT, PolicyTarget::user(user))?
+            .and_then(|seconds| seconds.try_into().ok()),
     };
-    let reply = match cx.ask(Question::ForwardLogin { servers, login })?.remote()? {
+    let reply = match cx.ask(Question::ForwardLogin { servers, login: Box::new(login) })?.remote()? {
         Ok(reply) => reply.clone(),
         Err(problem) => {
             let problem = problem.to_owned();

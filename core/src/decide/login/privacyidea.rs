@@ -155,6 +155,7 @@ impl Request for TriggerChallenge {
         let params = &self.0.user;
         let login_user = LoginUser::find(cx, params)?;
         require_user(cx, &TRIGGER_CHALLENGE, params, &login_user.resolution)?;
+        login_user.record_login(cx);
         let user = login_user.as_known_user().ok_or_else(|| match params.user.as_str() {
             "" => Refusal::MissingParameter("user"),
             login => Refusal::UnknownUser(login.to_owned()),

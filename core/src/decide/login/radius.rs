@@ -7,6 +7,7 @@ use super::idempotency::with_idempotency;
 use super::radius_attributes::attributes;
 use super::verdict::{LoginDetail, Verdict};
 use crate::algo::chap::{ChapResponse, MsChapSession};
+use crate::audit::AuditRowV1;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -51,6 +52,13 @@ pub(crate) fn find_radius_client<'c>(
 ) -> Result<&'c RadiusClientEntry, Refusal> {
     let found = configuration.radius_clients.iter().find(|client| client.name.as_str() == name);
     found.ok_or_else(|| Refusal::Other(format!("RADIUS client {name} not found")))
+}
+
+/// Returns the name of the RADIUS client that sent an audited login. The row format has no column for the name, so a
+/// login records it as its first note.
+#[must_use]
+pub fn audited_client_name(row: &AuditRowV1) -> Option<&str> {
+    row.info.strip_prefix("gateway ").filter(|_| row.action == ACTION)?.split([',', ';', '/']).next()
 }
 
 impl Request for RadiusLogin {

@@ -18,10 +18,8 @@ use crate::policy::value::ActionValue;
 use crate::record::{IndexKey, Key, TokenV1};
 use crate::resolver_name::is_local_admin_resolver;
 use crate::token::phone::WAS_PAIRED_KEY;
+use crate::user::UNIQUE_ID_LENGTH;
 use crate::user::{Owner, Serial};
-
-/// Minimum length of a globally unique id, such as a GUID or DN. Shorter ids can collide across resolvers.
-const UNIQUE_ID_LENGTH: usize = 16;
 
 /// The realms in which a person has tokens. Variants are ordered from least to most restrictive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -220,6 +218,11 @@ fn tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
     keys.into_iter().filter_map(read).collect()
 }
 
-fn has_completed_enrollment(token: &TokenV1) -> bool {
+/// Returns true if the user has, or might have, a fully enrolled token in the user's current realm.
+pub(crate) fn has_factor_in_realm(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    Ok(Enrollment::of(cx, user)?.completed >= TokenOwnership::Unknown)
+}
+
+pub(crate) fn has_completed_enrollment(token: &TokenV1) -> bool {
     token.token_type.rules().pending_state(&token.info).is_none() || token.info.contains_key(WAS_PAIRED_KEY)
 }

@@ -21,7 +21,7 @@ use super::forward_server::try_forward;
 use super::idempotency::with_idempotency;
 use super::token_ownership::{Enrollment, TokenOwnership};
 pub use super::verdict::{UsedToken, Verdict};
-use super::{autoassign, credential, tokenless_user, unknown_user};
+use super::{autoassign, credential, forward_learn, tokenless_user, unknown_user};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, CallingStation};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
@@ -199,6 +199,7 @@ impl Check {
         }
         if let Some(user) = user {
             if let Some(verdict) = try_forward(cx, user, self)? {
+                forward_learn::learn(cx, user, self, &verdict)?;
                 return Ok(verdict);
             }
             if let Some(verdict) = autoassign::try_with_otp(cx, user, self)? {

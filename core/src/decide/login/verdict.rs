@@ -61,6 +61,13 @@ impl Verdict {
         self.challenges().iter().find(is_one_tap)
     }
 
+    /// Returns the serial of the token that was used, if an upstream server handled the login and reported it.
+    pub(super) fn remote_serial(&self) -> Option<Serial> {
+        let Some(LoginDetail::Remote(text)) = &self.detail else { return None };
+        let detail: serde_json::Value = serde_json::from_str(text).ok()?;
+        detail.get("serial")?.as_str().filter(|serial| !serial.is_empty()).map(Serial::from)
+    }
+
     /// Removes a challenge whose message could not be delivered.
     #[must_use]
     pub(crate) fn without_challenge(mut self, challenge: &TransactionId) -> Self {

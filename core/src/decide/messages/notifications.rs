@@ -2,6 +2,7 @@
 
 use super::compose::{Recipient, providers};
 use super::outbox::{DeliveryMode, PreparedMessage, enqueue};
+use crate::branding::mail::{MailKind, MailTemplate};
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
@@ -38,18 +39,13 @@ pub(crate) fn notify_owner(
         TokenEvent::Enabled => ("A login method was re-enabled", "Eine Anmeldemethode wurde reaktiviert"),
         TokenEvent::PinChanged => ("Your PIN was changed", "Ihre PIN wurde geändert"),
     };
-    let (login, realm, client) = (&user.login, &user.realm, &cx.facts.caller.client);
-    let text = if is_german(cx) {
-        let help =
-            "Wenn Sie das nicht waren, ändern Sie Ihr Passwort und wenden Sie sich sofort an Ihren Helpdesk.";
-        (german, format!("{german}.\n\nKonto: {login}@{realm}\nToken: <serial>\nVon: {client}\n\n{help}\n"))
-    } else {
-        let help = "If this was not you, change your password and contact your helpdesk immediately.";
-        (
-            english,
-            format!("{english}.\n\nAccount: {login}@{realm}\nToken: <serial>\nFrom: {client}\n\n{help}\n"),
-        )
-    };
+    let template = load_template(cx, MailKind::Notice);
+    let text = template.with_values(&[
+        ("event", template.translate([english, german])),
+        ("username", &user.login),
+        ("realm", user.realm.as_str()),
+        ("client", &cx.facts.caller.client),
+    ]);
     let id = fresh_id(cx, 0)?;
     match build_email(cx, user, (serial, &id), text, SecretText::default())? {
         Some(email) if Quota::for_owner(&user.owner).consume(cx, QuotaKind::Notice).is_ok() => {
@@ -67,32 +63,46 @@ pub(crate) fn compose_link_email(
     link: &SecretText,
     hours: u64,
 ) -> Result<Option<PreparedMessage>, Stop> {
-    let login = &user.login;
-    let content = if is_german(cx) {
-        let text = format!(
-            "Richten Sie hier den zweiten Faktor für {login} ein. Das dauert etwa eine Minute.\n\n<otp>\n\n\
-             Der Link ist {hours} Stunden gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter.\n"
-        );
-        ("Richten Sie Ihren zweiten Faktor ein", text)
-    } else {
-        let text = format!(
-            "Use this link to set up a second factor for {login}. It takes about a minute.\n\n<otp>\n\n\
-             The link can be used once and expires in {hours} hours. Do not share it.\n"
-        );
-        ("Set up your second factor", text)
-    };
-    build_email(cx, user, challenge_ref, content, link.clone())
+    let text = link_text(cx, MailKind::Invitation, user, hours);
+    build_email(cx, user, challenge_ref, text, link.clone())
 }
 
-fn is_german(cx: &mut Context<'_>) -> bool {
-    cx.view.configuration().settings.text("selfservice.language").is_some_and(|code| code.trim() == "de")
+/// Like [`compose_link_email`], for a user who has not used the link yet. `hours` is the link's remaining lifetime.
+pub(crate) fn compose_reminder_email(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    challenge_ref: (&Serial, &TransactionId),
+    link: &SecretText,
+    hours: u64,
+) -> Result<Option<PreparedMessage>, Stop> {
+    let text = link_text(cx, MailKind::Reminder, user, hours);
+    build_email(cx, user, challenge_ref, text, link.clone())
+}
+
+fn link_text(cx: &mut Context<'_>, kind: MailKind, user: &KnownUser, hours: u64) -> MailText {
+    let (template, recipient) = (load_template(cx, kind), Recipient::user(user));
+    let names: Vec<&str> =
+        ["givenname", "surname"].into_iter().filter_map(|name| recipient.attribute(name)).collect();
+    let name = if names.is_empty() { user.login.clone() } else { names.join(" ") };
+    template.with_values(&[
+        ("name", &name),
+        ("givenname", recipient.attribute("givenname").unwrap_or(&name)),
+        ("username", &user.login),
+        ("realm", user.realm.as_str()),
+        ("validity", &template.validity(hours)),
+    ])
+}
+
+fn load_template(cx: &mut Context<'_>, kind: MailKind) -> MailTemplate {
+    let configuration = cx.view.configuration();
+    MailTemplate::load(kind, |key| configuration.settings.text(key))
 }
 
 fn build_email(
     cx: &mut Context<'_>,
     user: &KnownUser,
     (serial, id): (&Serial, &TransactionId),
-    (subject, body): (&str, String),
+    text: MailText,
     secret: SecretText,
 ) -> Result<Option<PreparedMessage>, Stop> {
     let recipient = Recipient::user(user);
@@ -101,7 +111,6 @@ fn build_email(
         Err(Stop::Refuse(_)) => return Ok(None),
         found => found?,
     };
-    let text = MailText { subject: Some(subject.into()), body: Some(body.into()), ..MailText::default() };
     let content = Content {
         to: to.to_owned(),
         otp: secret,

@@ -173,7 +173,11 @@ pub(crate) fn send_pin_email(
     Ok(())
 }
 
-fn existing_providers(cx: &mut Context<'_>, channel: Channel, names: &[ProviderName]) -> Vec<ProviderRef> {
+pub(crate) fn existing_providers(
+    cx: &mut Context<'_>,
+    channel: Channel,
+    names: &[ProviderName],
+) -> Vec<ProviderRef> {
     let configuration = cx.view.configuration();
     let known = names.iter().filter_map(|name| {
         let definition = configuration.providers.get(&(channel, name.clone()))?.clone();

@@ -12,7 +12,7 @@ use crate::decide::directory::user::KnownUser;
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::policy_lookup::{named_value, value};
 use crate::decide::selfservice::login_page::LoginPageInfo;
-use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin};
+use crate::decide::selfservice::pin_rule::{PinRule, can_choose_pin, passkeys_need_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream};
 use crate::decide::tokens::pending::is_pending;
 use crate::decide::tokens::show::{TokenRow, row_without_owner};
@@ -60,6 +60,8 @@ pub struct Account {
     pub types: Vec<TokenType>,
     /// The PIN requirements. `None` if the user may not set a PIN or logins do not use one.
     pub pin_rule: Option<PinRule>,
+    /// Whether a new passkey needs a token PIN, if other tokens do.
+    pub passkeys_need_pin: bool,
     /// Whether the user must verify a second factor before changing login methods.
     pub needs_step_up: bool,
     /// Whether another server checks the user's codes.
@@ -197,6 +199,7 @@ impl SelfServiceAction for ShowAccount {
             values,
             tokens_max: value(cx, &MAXTOKEN, target)?.filter(|limit| *limit >= 0),
             type_limits,
+            passkeys_need_pin: passkeys_need_pin(cx, session)?,
             pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::of(cx, target)?) } else { None },
             needs_step_up: session.needs_step_up(cx)?,
             is_verified_upstream: is_verified_upstream(cx, &session.user)?,

@@ -4,19 +4,20 @@ use std::collections::BTreeSet;
 
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
+use crate::decide::foreign_pin;
 use crate::decide::pin::store_pin;
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::session::Session;
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, PinStorage, stored_pin};
 use crate::decision::{Refusal, Stop};
-use crate::policy::catalogue::authentication::OTPPIN;
+use crate::policy::catalogue::authentication::{FIDO2_USER_VERIFICATION, OTPPIN};
 use crate::policy::catalogue::selfservice::{
     OTP_PIN_CONTENTS, OTP_PIN_MAX_LENGTH, OTP_PIN_MIN_LENGTH, SET_OTP_PIN,
 };
 use crate::policy::condition::pattern::UnanchoredRegex;
-use crate::policy::value::OtpPinMode;
-use crate::record::{Pin, TokenV1};
+use crate::policy::value::{OtpPinMode, WordList};
+use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText};
 use crate::settings::Settings;
 use crate::user::Serial;
@@ -115,6 +116,16 @@ pub(super) fn can_choose_pin(cx: &mut Context<'_>, session: &Session) -> Result<
         && value(cx, &OTPPIN, session.policy_subject())?.unwrap_or_default() == OtpPinMode::TokenPin)
 }
 
+/// Returns false if logins require the passkey to verify its user. Otherwise, without a token PIN, whoever finds a
+/// security key could log in with it.
+pub(super) fn passkeys_need_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
+    let requirement = match value(cx, &FIDO2_USER_VERIFICATION, session.policy_subject()) {
+        Err(Stop::Refuse(_)) => None,
+        found => found?.and_then(|WordList(words)| words.into_iter().next()),
+    };
+    Ok(requirement.as_deref() != Some("required"))
+}
+
 /// Sets a user-chosen PIN after checking the permission and the PIN rules.
 pub(super) fn set_pin(
     cx: &mut Context<'_>,
@@ -141,6 +152,9 @@ pub(super) fn set_first_pin(
         return Ok(());
     }
     let pin = pin.filter(|pin| !pin.expose().is_empty());
+    if pin.is_none() && token.token_type == TokenType::Fido2 && !passkeys_need_pin(cx, session)? {
+        return Ok(());
+    }
     set_pin(cx, session, serial, pin.ok_or_else(|| Refusal::InvalidPin("a PIN is required".to_owned()))?)
 }
 
@@ -155,6 +169,7 @@ pub(super) fn inherit_pin(
             store_pin(cx, to, &String::from_utf8_lossy(&plaintext), true)?
         }
         Pin::Unset | Pin::Hashed(_) => token.pin.clone(),
+        Pin::Foreign(foreign) => foreign_pin::copy(cx, foreign, from, to)?,
     };
     change_token(cx, to, |token| token.pin = pin);
     Ok(())

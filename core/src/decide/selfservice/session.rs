@@ -8,12 +8,12 @@ use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, identify_user, tokens_of};
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::forward_server::is_forwarded;
-use crate::decide::login::token_ownership::{Enrollment, TokenOwnership};
+use crate::decide::login::token_ownership::{Enrollment, TokenOwnership, has_factor_in_realm};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::rights::allows;
 use crate::decide::stored::sessions;
 use crate::decide::stored::sessions::{IssuedSession, SessionKind};
-use crate::decide::tokens::pending::{EnrollmentOrigin, is_pending};
+use crate::decide::tokens::pending::{EnrollmentOrigin, is_first_factor_only, is_pending};
 use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
@@ -120,6 +120,13 @@ impl Session {
             return Err(if cx.resolver_unavailable { unavailable } else { Refusal::NoSession }.into());
         };
         if !account_status::account_status_allows(cx, &user)? {
+            return Err(Refusal::NoSession.into());
+        }
+        if record.stage == SessionStage::Invited
+            && let Some(token) = record.setting_up.as_ref().and_then(|serial| cx.view.token(serial))
+            && is_first_factor_only(&token)
+            && has_factor_in_realm(cx, &user)?
+        {
             return Err(Refusal::NoSession.into());
         }
         cx.session = Some(key.clone());

@@ -6,11 +6,11 @@
 mod administrators;
 mod cluster;
 mod finding;
-mod policies;
+pub(super) mod policies;
 mod providers;
 #[cfg(test)]
 mod tests;
-mod tokens;
+pub(super) mod tokens;
 
 pub use self::cluster::{
     BACKUP_AGE_DAYS_MAX, CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, NodeFacts, check_cluster,

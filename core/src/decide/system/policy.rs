@@ -8,6 +8,7 @@ mod conditional_update;
 mod effective;
 mod explain;
 mod field_errors;
+mod lost_rights;
 mod preview;
 mod query;
 mod write_access;
@@ -30,6 +31,7 @@ pub use conditional_update::{PolicyUpdateOutcome, UpdatePolicy};
 pub use effective::{EffectiveRule, GetEffectiveRules};
 pub use explain::{ExplainPolicy, PolicyExplanation};
 pub use field_errors::{PolicyField, PolicyFieldError};
+pub use lost_rights::{LostRights, PreviewLostRights};
 pub use preview::{ActionEffect, PolicyImpact, PolicyPreview, PreviewPolicy};
 pub use query::{CheckPolicy, GetPolicy, GetPolicyDef, ListPolicies, PolicyCheckResult, SortBy};
 pub use write_access::PolicyWriters;
@@ -91,14 +93,19 @@ impl ImportedPolicies {
 }
 
 /// Writes policies, checking each one against the earlier changes in the same request.
-struct PolicyWriter {
+pub(crate) struct PolicyWriter {
     configuration: Arc<Configuration>,
     changed: PolicyChanges,
 }
 
 impl PolicyWriter {
-    fn new(cx: &mut Context<'_>) -> Self {
+    pub(crate) fn new(cx: &mut Context<'_>) -> Self {
         Self { configuration: cx.view.configuration(), changed: PolicyChanges::new() }
+    }
+
+    /// Returns the configuration with the changes so far.
+    pub(crate) fn resulting_configuration(&self) -> Configuration {
+        self.configuration.with_policy_changes(&self.changed)
     }
 
     fn get(&self, name: &PolicyName) -> Option<&Arc<Policy>> {
@@ -120,7 +127,7 @@ impl PolicyWriter {
         unchanged.chain(changed).filter(move |policy| policy.name != *name)
     }
 
-    fn write(
+    pub(crate) fn write(
         &mut self,
         cx: &mut Context<'_>,
         name: &str,
@@ -350,7 +357,7 @@ impl Request for ImportPolicy {
 }
 
 /// Replaces legacy action names with the current ones.
-fn rename_legacy_actions(record: PolicyV1) -> PolicyV1 {
+pub(crate) fn rename_legacy_actions(record: PolicyV1) -> PolicyV1 {
     if &*record.scope != Scope::Selfservice.name() {
         return record;
     }

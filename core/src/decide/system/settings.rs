@@ -3,6 +3,7 @@
 mod conditional_update;
 mod flat_table;
 
+use crate::branding;
 use crate::decide::stored::settings::{mark_modified, remove_setting};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +12,7 @@ pub use self::conditional_update::{ChangeSettings, ListSettings, SettingChange, 
 pub(crate) use self::flat_table::{ciphertext, flat_config};
 use self::flat_table::{display_value, value};
 use super::provider::LegacyProviderKey;
-use crate::context::{Context, Request};
+use crate::context::{Context, Request, format_level};
 use crate::decide::users::resolver::ResolverField;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
@@ -48,6 +49,8 @@ const RESERVED_PREFIXES: [(&[&str], &str); 5] = [
 ];
 
 const TIME_ZONE_KEY: &str = "policy_time_zone";
+/// Nodes below this format level would read an IANA name as UTC.
+const IANA_ZONES_LEVEL: u32 = 5;
 
 /// The settings that `system/setDefault` can change.
 const DEFAULTS: [&str; 5] = [
@@ -129,7 +132,13 @@ impl Entry<'_> {
 
     /// Returns the value, masked if it is a secret.
     fn display_value(&self) -> &str {
-        if self.is_secret() { MASK } else { self.value }
+        if self.is_secret() {
+            MASK
+        } else if stored_key(self.key) == branding::LOGO_KEY {
+            "(image)"
+        } else {
+            self.value
+        }
     }
 
     /// Returns true if the new value of a secret is empty or is the masked value. Forms submit these when the field was
@@ -151,6 +160,14 @@ impl Entry<'_> {
         let key = writable_key(self.key)?;
         let value = stored_value(key, self.value);
         check(key, &value).map_err(|rule| Refusal::invalid(self.key, format!("expected {rule}")))?;
+        branding::check(key, &value).map_err(|problem| Refusal::invalid(self.key, problem))?;
+        let is_iana_zone =
+            key == TIME_ZONE_KEY && Zone::parse(&value).is_some_and(|zone| zone.iana_name().is_some());
+        if is_iana_zone && format_level(cx) < IANA_ZONES_LEVEL {
+            return Err(
+                Refusal::invalid(self.key, "zone names can be used once all nodes run this version").into()
+            );
+        }
         if self.is_unchanged_secret() {
             return Ok(());
         }
@@ -461,7 +478,7 @@ mod tests {
         );
         let refusal =
             state.run(&set_entry_request("policy_time_zone", "UTC+25", "")).unwrap_err().to_string();
-        assert!(refusal.contains("a time zone such as UTC, UTC+1"), "{refusal}");
+        assert!(refusal.contains("a time zone such as Europe/Berlin"), "{refusal}");
     }
 
     #[test]

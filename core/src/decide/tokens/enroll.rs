@@ -89,7 +89,7 @@ impl Init {
         self.enroll(cx, (&serial, token_type), Some(user), &GrantedRealms::Everywhere)
     }
 
-    fn supported_type(&self, cx: &mut Context<'_>) -> Result<TokenType, Refusal> {
+    pub(crate) fn supported_type(&self, cx: &mut Context<'_>) -> Result<TokenType, Refusal> {
         let token_type = self.requested_type()?;
         if format_level(cx) < token_type.rules().profile().format_level {
             let text =
@@ -116,7 +116,14 @@ impl Init {
             self.set_up(cx, &mut draft, user, (granted, existing.as_deref()))?;
         }
         cx.audit.success = true;
-        finish_enrollment(cx, draft)
+        let enrolled = finish_enrollment(cx, draft)?;
+        if let Some(next_counter) =
+            self.counter.filter(|_| token_type == TokenType::Hmac && !self.seed.generate)
+        {
+            let usage = Arc::unwrap_or_clone(cx.view.usage(serial));
+            cx.view.put_usage(serial, UsageV1 { next_counter, ..usage });
+        }
+        Ok(enrolled)
     }
 
     /// Sets the owner, realms, PIN and type-specific data.

@@ -117,7 +117,7 @@ pub(crate) fn check_owner_limits(
     let mut all = incoming.clone();
     for key in cx.view.index(&IndexKey::TokensOfOwner(user.owner.clone())) {
         let Key::Token(serial) = key else { continue };
-        if let Some(token) = cx.view.token(&serial) {
+        if let Some(token) = cx.view.token(&serial).filter(|token| token.owner.is_some()) {
             all.insert(serial, token.token_type);
         }
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::context::{Context, Request};
 use crate::decide::directory::{UserLookup, user_by_id};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{require_permission_for_tokens, require_realm};
+use crate::decide::rights::{has_all_rights, protected_owners, require_permission_for_tokens, require_realm};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::record::{Key, Record, TokenType, TokenV1, UsageV1};
@@ -62,6 +62,11 @@ impl Request for SerialByOtp {
         let mut hits = self.matching_tokens(cx, otp.expose(), requested, realm.as_ref());
         // Ignore tokens that the caller cannot access. An error would reveal their existence and serials.
         hits.retain(|(_, token)| granted.covers_token(token));
+        if !has_all_rights(cx)? {
+            let owners = hits.iter().filter_map(|(_, token)| token.owner.clone()).collect();
+            let protected = protected_owners(cx, cx.facts.caller.administrator.as_ref(), &owners)?;
+            hits.retain(|(_, token)| token.owner.as_ref().is_none_or(|owner| !protected.contains(owner)));
+        }
         let serials: Vec<Serial> = hits.iter().map(|(serial, _)| serial.clone()).collect();
         audit_tokens(cx, &serials)?;
         let (serial, token) = match hits.as_slice() {

@@ -11,7 +11,9 @@ use std::sync::Arc;
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::rights::token_selection::{Selection, audit_tokens};
-use crate::decide::rights::{require_permission_for_selection, require_permission_for_tokens};
+use crate::decide::rights::{
+    require_permission_for_selection, require_permission_for_tokens, require_unprotected_tokens,
+};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
 use crate::record::{Pin, TokenV1};
@@ -61,6 +63,7 @@ impl Request for GetOtp {
             _ => return Ok(GetOtpReply::NotUnique(serials)),
         };
         let Some(token) = cx.view.token(&serial) else { return Ok(GetOtpReply::NotUnique(Vec::new())) };
+        require_unprotected_tokens(cx, std::slice::from_ref(&serial))?;
         if otp_limit(cx, &token)? <= 0 {
             cx.note("no policy in scope gettoken allows it");
             return Ok(GetOtpReply::NotAllowed);
@@ -72,7 +75,7 @@ impl Request for GetOtp {
                 let opened = cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?;
                 Some(SecretText::new(String::from_utf8_lossy(&opened).into_owned()))
             }
-            Pin::Unset | Pin::Hashed(_) => None,
+            Pin::Unset | Pin::Hashed(_) | Pin::Foreign(_) => None,
         };
         let pin_text = pin.as_ref().map_or("", SecretText::expose);
         let pass = if cx.view.configuration().settings.prepends_pin() {

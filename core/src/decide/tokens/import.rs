@@ -1,16 +1,18 @@
 //! `admin/loadtokens`: imports tokens from a file, one batch per transaction.
 //!
-//! Batches are idempotent: a token that already has the file's seed keeps its counter, owner and PIN. An interrupted
-//! import can therefore be rerun in full without making any OTP valid again.
+//! Batches are idempotent: a token that already has the file's seed keeps its owner and PIN, and its counter never
+//! decreases. An interrupted import can therefore be rerun in full without making any OTP valid again.
 
 mod limits;
 mod owners;
+mod used_otps;
 mod yubikey_serials;
 
 use std::sync::Arc;
 
 use super::enroll::store;
 use super::enrollment_policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
+use crate::algo::hotp::DIGITS;
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
@@ -23,13 +25,16 @@ use crate::record::{Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText, constant_time_eq};
 use crate::seed::key_bytes;
 use crate::serial;
-use crate::token::TokenDraft;
 use crate::token::init::Init;
+use crate::token::{TokenDraft, tan};
 use crate::user::{Owner, RealmName, Serial};
 
 pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
 use owners::{ResolvedOwners, Rights};
+
+/// The plausible time steps in seconds. A smaller number is more likely an OTP length in the wrong column.
+const TIME_STEPS: std::ops::RangeInclusive<u64> = 10..=86_400;
 
 /// Token rows in file order.
 pub type Rows = Arc<[Row]>;
@@ -165,8 +170,8 @@ impl ImportBatch {
         (row, serial): (&Row, &str),
         limits: &mut Limits<'_>,
     ) -> Result<ImportOutcome, Stop> {
-        let init = Init { enable: Some(self.enable), ..row.token.enrollment() };
-        let token_type = init.requested_type()?;
+        let init = Init { enable: Some(self.enable && !row.token.is_disabled), ..row.token.enrollment() };
+        let token_type = init.supported_type(cx)?;
         let serial = serial::parse(serial)?;
         let configuration = cx.view.configuration();
         let stored = cx.view.token(&serial);
@@ -175,12 +180,24 @@ impl ImportBatch {
         }
         let mut draft = init.draft(cx, token_type, &serial, &configuration.settings)?;
         init.set_common_fields(&mut draft.token)?;
-        token_type.rules().enroll(cx, &init, &mut draft)?;
-        check_seed(token_type, &draft)?;
+        if token_type == TokenType::Tan {
+            if let Some(stored) = &stored {
+                // Never replace the codes: the owner may have used them or generated new ones.
+                tan::sync_used_codes(cx.facts.keyring, &serial, stored, &row.token.seed, &mut draft.usage);
+                cx.view.put_usage(&serial, draft.usage);
+                return Ok(ImportOutcome::Unchanged);
+            }
+            draft.token.digits = init.otplen.unwrap_or(draft.token.digits);
+            tan::adopt_codes(cx, &mut draft, &row.token.seed)?;
+        } else {
+            token_type.rules().enroll(cx, &init, &mut draft)?;
+        }
+        check_parameters(&init, &draft)?;
         crate::size_limits::check_token(&draft.token, stored.as_deref())?;
         if let (Some(stored), Some(seed)) = (&stored, &draft.seed)
             && has_seed(cx, &serial, stored, seed)?
         {
+            used_otps::advance_counter(cx, &serial, stored, row);
             return Ok(ImportOutcome::Unchanged);
         }
         let user = target.owners.for_row(row)?;
@@ -193,7 +210,7 @@ impl ImportBatch {
         let policy_scope = EnrollmentScope::of(cx, user, &params);
         let owner = user.map(|user| &user.owner);
         let active_realm =
-            realm.filter(|realm| self.enable && !counts_toward_realm_limit(stored.as_deref(), realm));
+            realm.filter(|realm| draft.token.active && !counts_toward_realm_limit(stored.as_deref(), realm));
         limits.add(
             cx,
             &IncomingToken { serial: &serial, token_type, policy_scope: &policy_scope, owner, active_realm },
@@ -202,8 +219,8 @@ impl ImportBatch {
         if let Some(owner) = owner {
             draft.token.owner = Some(owner.clone());
         }
-        store(cx, draft)?;
-        set_initial_counter(cx, &serial, token_type, row.counter);
+        let token = store(cx, draft)?;
+        used_otps::advance_counter(cx, &serial, &token, row);
         Ok(if stored.is_some() { ImportOutcome::Replaced } else { ImportOutcome::Created })
     }
 }
@@ -258,11 +275,25 @@ fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditR
     }
 }
 
-/// Rejects an unusable seed. When a single token is enrolled, the same check runs while the QR code is built.
-fn check_seed(token_type: TokenType, draft: &TokenDraft) -> Result<(), Refusal> {
+/// Rejects an unusable seed, OTP length or time step. `admin/init` has narrower ranges, because its QR code must suit
+/// authenticator apps, whereas hardware tokens may have seven digits or a time step of 90 seconds.
+pub(crate) fn check_parameters(init: &Init, draft: &TokenDraft) -> Result<(), Refusal> {
+    let token_type = draft.token.token_type;
     let Some(seed) = &draft.seed else { return Ok(()) };
     if !matches!(token_type, TokenType::Hmac | TokenType::Totp | TokenType::Ocra2) {
         return Ok(());
+    }
+    if token_type != TokenType::Ocra2 && !DIGITS.contains(&draft.token.digits) {
+        return Err(Refusal::invalid(
+            "otplen",
+            format!("an OTP must have {} to {} digits", DIGITS.start(), DIGITS.end()),
+        ));
+    }
+    if token_type == TokenType::Totp && init.time_step.is_some_and(|seconds| !TIME_STEPS.contains(&seconds)) {
+        return Err(Refusal::invalid(
+            "timeStep",
+            format!("a time step must be {} to {} seconds", TIME_STEPS.start(), TIME_STEPS.end()),
+        ));
     }
     key_bytes(seed.expose().as_bytes()).map(drop).map_err(Refusal::InvalidSeed)
 }
@@ -272,14 +303,4 @@ fn has_seed(cx: &Context<'_>, serial: &Serial, stored: &TokenV1, seed: &SecretTe
     let Some(sealed) = &stored.seed else { return Ok(false) };
     let opened = cx.facts.keyring.open(Purpose::Seed, serial.as_str(), sealed)?;
     Ok(constant_time_eq(&opened, seed.expose().as_bytes()))
-}
-
-/// Sets the initial counter of an HOTP token. LinOTP parses this counter but ignores it.
-fn set_initial_counter(cx: &mut Context<'_>, serial: &Serial, token_type: TokenType, counter: Option<u64>) {
-    let Some(counter) = counter.filter(|counter| *counter > 0 && token_type == TokenType::Hmac) else {
-        return;
-    };
-    let mut usage = Arc::unwrap_or_clone(cx.view.usage(serial));
-    usage.next_counter = counter;
-    cx.view.put_usage(serial, usage);
 }

@@ -1,6 +1,7 @@
 //! One-time links that let users set up a token prepared for them.
 
 use super::pending;
+use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{KnownUser, identify_user};
 use crate::decide::messages::notifications::compose_link_email;
@@ -20,7 +21,7 @@ use crate::user::{Serial, TransactionId};
 /// Lifetime of an enrollment link created by an administrator, long enough to span a weekend.
 const LIFETIME_HOURS: u64 = 72;
 /// Token types that users can set up themselves.
-const INVITABLE_TYPES: [TokenType; 5] =
+pub(crate) const INVITABLE_TYPES: [TokenType; 5] =
     [TokenType::Totp, TokenType::Hmac, TokenType::Fido2, TokenType::Push, TokenType::Qr];
 
 /// `admin/invite`: prepares a token like `admin/init`, but returns a link instead of the seed.
@@ -63,13 +64,7 @@ impl Request for Invite {
             return Err(Refusal::Unsupported { operation: "invite", token_type: token_type.name() }.into());
         }
         let user = identified.new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
-        pending::discard(
-            cx,
-            &user,
-            &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login],
-        )?;
-        let serial = token.enroll_for_user(cx, &user)?.serial;
-        pending::mark_pending(cx, &serial, EnrollmentOrigin::Administrator, None);
+        let serial = prepare_token(cx, &token, &user)?;
         let mut invitation = create_link(cx, &user, serial, LIFETIME_HOURS)?;
         let id = fresh_id(cx, 0)?;
         if self.send_email
@@ -83,7 +78,30 @@ impl Request for Invite {
     }
 }
 
-/// Creates a link to a pending token. The base URL comes from a setting, because the request's host is untrusted.
+/// Creates a pending token, which replaces the user's unfinished enrollments.
+pub(crate) fn prepare_token(cx: &mut Context<'_>, token: &Init, user: &KnownUser) -> Result<Serial, Stop> {
+    pending::discard(
+        cx,
+        user,
+        &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login],
+    )?;
+    let serial = token.enroll_for_user(cx, user)?.serial;
+    pending::mark_pending(cx, &serial, EnrollmentOrigin::Administrator, None);
+    Ok(serial)
+}
+
+/// Returns the base URL for links. It comes from a setting, because the request's host is untrusted.
+pub(crate) fn link_base_url(configuration: &Configuration) -> Result<&str, Refusal> {
+    let text =
+        "to use links, set selfservice.url to this cluster's public URL, such as https://otp.example.com";
+    configuration.settings.selfservice_base_url().ok_or_else(|| Refusal::Other(text.to_owned()))
+}
+
+pub(crate) fn link_url(configuration: &Configuration, secret: &SecretText) -> Result<SecretText, Refusal> {
+    Ok(SecretText::new(format!("{}/selfservice/link?key={}", link_base_url(configuration)?, secret.expose())))
+}
+
+/// Creates a link to a pending token.
 pub(crate) fn create_link(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -91,16 +109,12 @@ pub(crate) fn create_link(
     hours: u64,
 ) -> Result<Invitation, Refusal> {
     let configuration = cx.view.configuration();
-    let Some(site) = configuration.settings.selfservice_base_url() else {
-        let text =
-            "to use links, set selfservice.url to this cluster's public URL, such as https://otp.example.com";
-        return Err(Refusal::Other(text.to_owned()));
-    };
+    link_base_url(&configuration)?;
     let session = SessionV1 {
         setting_up: Some(serial.clone()),
         ..sessions::new(cx, user, SessionStage::Invited, hours * 3600)
     };
     let IssuedSession { secret, expires_at } = sessions::issue(cx, SessionKind::Link, session)?;
-    let link = SecretText::new(format!("{site}/selfservice/link?key={}", secret.expose()));
+    let link = link_url(&configuration, &secret)?;
     Ok(Invitation { serial, link, expires_at, sent_to: None })
 }

@@ -1,5 +1,6 @@
 //! `admin/losttoken`: issues a temporary replacement for a lost token.
 
+use crate::decide::foreign_pin;
 use crate::decide::messages::compose::{Recipient, providers};
 use crate::record::{Channel, InfoValue, Pin, TokenType, TokenV1};
 use std::sync::Arc;
@@ -45,6 +46,8 @@ pub struct Replacement {
     pub password: SecretText,
     /// The last valid minute, as `DD/MM/YY HH:MM` in UTC.
     pub end_date: String,
+    /// The same time as a timestamp.
+    pub valid_until: UnixMillis,
     pub copies_pin: bool,
 }
 
@@ -114,7 +117,7 @@ impl Request for LostToken {
         change_token(cx, &lost_serial, |token| token.active = false);
         cx.audit.success = true;
         let token_type = token_type.stored_name();
-        Ok(Replacement { serial, token_type, password: display_text, end_date, copies_pin })
+        Ok(Replacement { serial, token_type, password: display_text, end_date, valid_until: end, copies_pin })
     }
 }
 
@@ -167,6 +170,7 @@ pub(crate) fn copy_pin(
 ) -> Result<Pin, Stop> {
     Ok(match &token.pin {
         Pin::Unset => Pin::Unset,
+        Pin::Foreign(foreign) => foreign_pin::copy(cx, foreign, from, to)?,
         Pin::Hashed(hash) => Pin::Hashed(hash.clone()),
         Pin::Reversible(sealed) => {
             let pin = cx.facts.keyring.open(Purpose::UserPin, from.as_str(), sealed)?;

@@ -23,6 +23,8 @@ use crate::{seed, token_info};
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
 const ORIGIN_KEY: &str = "begun_by";
 const REPLACES_KEY: &str = "replaces";
+/// Marks a pending token that cannot be set up once its owner has another token.
+const FIRST_FACTOR_KEY: &str = "first_factor_only";
 /// LinOTP's token info key for the challenge lifetime.
 const VALIDITY_KEY: &str = "challenge_validity_time";
 /// Time allowed for setting up a token, long enough to install an app.
@@ -95,6 +97,18 @@ pub(crate) fn mark_pending(
     });
 }
 
+/// Allows a pending token only as its owner's first token. A bulk invitation stays in a mailbox for weeks, and must not
+/// bypass a token that the user has obtained in the meantime.
+pub(crate) fn restrict_to_first_factor(cx: &mut Context<'_>, serial: &Serial) {
+    change_token(cx, serial, |token| {
+        token.info.insert(FIRST_FACTOR_KEY.into(), InfoValue::Integer(1));
+    });
+}
+
+pub(crate) fn is_first_factor_only(token: &TokenV1) -> bool {
+    is_pending(token) && token.info.contains_key(FIRST_FACTOR_KEY)
+}
+
 /// Activates a token whose device has been verified, and removes the token that it replaces.
 pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> Result<(), Stop> {
     let Some(token) = cx.view.token(serial) else { return Ok(()) };
@@ -109,7 +123,9 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
     check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     change_token(cx, serial, |token| {
         if is_pending(token) {
-            token.info.retain(|key, _| ![ORIGIN_KEY, REPLACES_KEY, VALIDITY_KEY].contains(&&**key));
+            token.info.retain(|key, _| {
+                ![ORIGIN_KEY, REPLACES_KEY, FIRST_FACTOR_KEY, VALIDITY_KEY].contains(&&**key)
+            });
         }
         verify_enrollment::activate(token);
     });

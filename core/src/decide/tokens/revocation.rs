@@ -19,8 +19,8 @@ use super::verify_enrollment;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::record::{IndexKey, InfoValue, Key, PAIRING_STATE_KEY, Record, TokenType, TokenV1};
-use crate::token::forward::FORWARD_SERIAL;
 use crate::token_info;
+use crate::token_info::FORWARD_SERIAL;
 use crate::user::{Owner, Serial};
 use crate::view::TokenChange;
 

@@ -14,7 +14,7 @@ use crate::user::Serial;
 use crate::validity_date::parse_validity;
 
 /// Maximum look-ahead and resync window. LinOTP has no limit, but each step costs one HMAC per wrong OTP.
-const WINDOW_MAX: u32 = 100_000;
+pub(crate) const WINDOW_MAX: u32 = 100_000;
 
 const DIGITS_MAX: u32 = 64;
 

@@ -23,7 +23,7 @@ use crate::decide::directory::user::UserParams;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question, SerialPage};
-use crate::record::{Key, OwnerHead, RawStr, TokenHead, UsageV1};
+use crate::record::{Key, OwnerHead, RawStr, TokenHead, TokenType, UsageV1};
 use crate::resolver_name::name_from_spec;
 use crate::state::ReadUsage;
 use crate::time::UnixMillis;
@@ -62,6 +62,8 @@ pub struct ShowTokens {
     pub owner_id: Option<String>,
     /// Restricts the list to tokens whose owner is in this resolver.
     pub resolver_name: Option<String>,
+    /// Restricts the list to tokens of this type.
+    pub token_type: Option<TokenType>,
     /// Rejects a realm that the administrator cannot access, instead of ignoring it.
     pub strict: bool,
     /// Returns an empty page instead of an error if `page` is past the end.
@@ -157,6 +159,7 @@ impl ShowTokens {
                     realms.matches_token(token)
                         && owners.may_match(token)
                         && self.matches_owner(token)
+                        && self.token_type.is_none_or(|requested| requested == token.token_type)
                         && (text.matches_token(serial, token)
                             || token.owner.is_some_and(|owner| owner_hits.contains(&owner)))
                         && granted.covers_token_head(token)

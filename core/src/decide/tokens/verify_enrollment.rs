@@ -13,12 +13,10 @@ use crate::decide::rights::{granted_realms, permission_denied};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
-use crate::record::{InfoValue, TokenInfo, TokenV1};
+use crate::record::{InfoValue, TokenInfo, TokenV1, UNVERIFIED_KEY};
 use crate::secret::SecretText;
 use crate::token::{Attempt, Verification};
 use crate::user::Serial;
-
-const UNVERIFIED_KEY: &str = "first_code";
 
 /// Returns true if the token is disabled pending its first valid OTP.
 #[must_use]

@@ -90,6 +90,14 @@ pub fn find_unusable_reason(
     find_exceeded_limit(token, usage, context.now)
 }
 
+/// Checks that all limits in the token info can be read. A token with an invalid limit is unusable.
+pub(crate) fn check_limits(info: &TokenInfo) -> Result<(), InvalidTokenInfo> {
+    UsageLimits::of(info)?;
+    read_date(info, "validity_period_start")?;
+    read_date(info, "validity_period_end")?;
+    is_in_scope(info, "").map(drop)
+}
+
 fn find_exceeded_limit(
     token: &TokenV1,
     usage: &UsageV1,

@@ -1,23 +1,21 @@
 //! Free-text user search across all realms that the administrator can access.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
+use crate::decide::directory::roster_search::{SearchWords, check_length, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
 use crate::decide::rights::{granted_realms, permission_denied};
 use crate::decision::Stop;
-use crate::facts::SearchTerm;
 use crate::policy::catalogue::admin;
 use crate::resolver_name::{ADMIN_REALM, name_of};
+use crate::roster::{Freshness, RosterUser};
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
-
-/// The pseudo-field that matches any searchable field.
-const ANY_FIELD: &str = "searchTerm";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FindUsers {
-    /// Words that must each occur in the login, name or address.
+    /// Words that must each occur in the login, name or address. Accents are ignored, and `login@realm` is accepted.
     pub text: String,
     /// Restricts the search to this realm. `None` searches all realms.
     pub realm: Option<String>,
@@ -47,6 +45,7 @@ impl Request for FindUsers {
         if granted.is_empty() {
             return Err(permission_denied(admin::USERLIST.name, "any realm"));
         }
+        check_length("q", &self.text)?;
         cx.note(&format!("search: {}", self.text));
         let configuration = cx.view.configuration();
         let requested = self.realm.as_deref().map(|name| configuration.canonical_realm(name));
@@ -56,21 +55,22 @@ impl Request for FindUsers {
             let is_selected =
                 requested.as_ref().map_or(name.as_str() != ADMIN_REALM, |requested| requested == name);
             if is_selected && granted.has_realm(name) {
+                let is_named = SearchWords::new(&configuration, &self.text, name).names_realm;
                 for spec in &realm.resolvers {
-                    resolver_realms.entry(spec).or_insert(name);
+                    if is_named || !resolver_realms.contains_key(spec) {
+                        resolver_realms.insert(spec, name);
+                    }
                 }
             }
         }
-        let words = self.text.split_whitespace();
-        let terms: Vec<SearchTerm> = words
-            .map(|word| SearchTerm {
-                field: ANY_FIELD.to_owned(),
-                pattern: format!("*{}*", word.replace('*', "")),
-            })
-            .collect();
+        if !self.text.is_empty() {
+            prefetch_rosters(cx, resolver_realms.keys().copied(), Freshness::BestEffort)?;
+        }
         let mut result = UserSearchResult::default();
         for (spec, realm) in resolver_realms {
-            let Some(entries) = list_users(cx, spec, &terms)? else {
+            let Some(entries) =
+                find_in_resolver(cx, spec, &SearchWords::new(&configuration, &self.text, realm))?
+            else {
                 result.unavailable_resolvers.push(name_of(spec).to_owned());
                 continue;
             };
@@ -84,6 +84,26 @@ impl Request for FindUsers {
         cx.audit.success = true;
         Ok(result)
     }
+}
+
+/// Searches the resolver, which is always current, and its roster, which also matches names typed without accents.
+fn find_in_resolver(
+    cx: &mut Context<'_>,
+    spec: &ResolverSpec,
+    words: &SearchWords,
+) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
+    let Some(mut entries) = list_users(cx, spec, &words.terms)? else { return Ok(None) };
+    if !words.folded.is_empty()
+        && let Some(roster) = roster(cx, spec, Freshness::BestEffort)?
+    {
+        let found: BTreeSet<_> = entries.iter().map(|entry| entry.user_id.clone()).collect();
+        let others = roster
+            .users()
+            .iter()
+            .filter(|user| user.matches(&words.folded) && !found.contains(&user.user_id));
+        entries.extend(others.map(RosterUser::to_entry).map(Arc::new));
+    }
+    Ok(Some(entries))
 }
 
 #[cfg(test)]

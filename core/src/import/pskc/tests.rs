@@ -227,7 +227,7 @@ fn parses_ocra_suite() {
 fn errors_name_the_unsupported_feature() {
     let changed = |from: &str, to: &str| key_protected_file().replace(from, to);
     for (text, expected) in [
-        (changed("#hmac-sha1", "#hmac-sha256"), "not hmac-sha1"),
+        (changed("#hmac-sha1", "#hmac-md5"), "not HMAC with SHA-1 or SHA-2"),
         (changed("xmlenc#aes128-cbc", "xmlenc#tripledes-cbc"), "not encrypted with AES"),
         (changed("Su+NvtQf", "AAAAAAAA"), "does not fit"),
         (changed("<pskc:ValueMAC>Su+NvtQfmvfJzF6bmQiJqoLRExc=</pskc:ValueMAC>", ""), "does not fit"),

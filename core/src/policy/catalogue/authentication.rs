@@ -32,6 +32,10 @@ actions! { DEFINITIONS in Authentication;
     FORWARD_SERVER: Text = "forward_server";
     /// Logins are forwarded only for users without a token.
     FORWARD_ON_NO_TOKEN: bool = "forward_on_no_token";
+    /// When `forward_server` accepts a login, the user's token in Tessera follows, so that it can take over later.
+    FORWARD_LEARN: bool = "forward_learn";
+    /// How many seconds to wait for `forward_server`. The default is 3.6.
+    FORWARD_TIMEOUT: i64 = "forward_timeout", Range(1, 15);
     /// The URL that receives responses from OCRA2 apps. Add more URLs as `qrtanurl.<id>`.
     QRTANURL: Text = "qrtanurl";
     /// The URL that receives rollout confirmations from OCRA2 apps. Add more URLs as `qrtanurl_init.<id>`.

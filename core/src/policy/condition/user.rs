@@ -307,6 +307,10 @@ impl UserCondition {
         })
     }
 
+    pub(crate) const fn has_one_entry(&self) -> bool {
+        self.entries.len() == 1
+    }
+
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
         self.entries.iter().filter_map(|entry| match &entry.form {
             Matcher::Attribute { attribute, .. } => Some(&**attribute),

@@ -23,7 +23,7 @@ use crate::time::UnixMillis;
 use crate::token::init::EnrollmentDetail;
 use crate::token::phone::endpoint::{self, PRIVACYIDEA_PAIRING};
 use crate::token::phone::{Callback, KEY_RECEIVED, set_state, state};
-use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError};
+use crate::token::{Attempt, PhoneStatus, TokenDraft, TokenError, seed_text};
 use crate::token_info;
 use crate::token_info::set_text;
 use crate::user::Serial;
@@ -209,6 +209,8 @@ impl PhoneEnrollment<'_> {
         if is_retry {
             return Ok(Some((token, server)));
         }
+        // The new phone pins the cluster's key, not the one that a migrated token brought along.
+        token.seed = None;
         token.info.remove(CREDENTIAL);
         if format_level(cx) >= GUARDS_LEVEL {
             set_text(&mut token.info, USED_CREDENTIAL, &credential_hash);
@@ -228,6 +230,27 @@ pub(crate) struct Phone<'a> {
 }
 
 impl Phone<'_> {
+    /// Returns the URL to which the phone responds. A migrated token has none, because privacyIDEA keeps it in a policy.
+    fn callback_url(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
+        if let Some(url) = token_info::text(&self.token.info, URL) {
+            return Ok(url.to_owned());
+        }
+        let callback = Callback::from_policies(cx, self.token, &PUSHTOKEN_PAIRING_URL, None)?;
+        normalize_url(&callback.url.unwrap_or_default())
+    }
+
+    /// Returns the server key that the phone trusts. privacyIDEA has one per token, which is migrated as the seed.
+    fn pinned_key(&self, cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
+        if self.token.seed.is_none() {
+            return signing_key(cx);
+        }
+        let encoded = seed_text(cx.facts.keyring, self.serial, self.token)?;
+        let der = data_encoding::BASE64.decode(&encoded).ok().map(zeroize::Zeroizing::new);
+        Ok(der
+            .and_then(|der| SigningKey::read(&der))
+            .ok_or(TokenError::Unusable("the token's signing key is corrupt"))?)
+    }
+
     /// Verifies the phone's signature on `text`.
     pub(crate) fn verify_signature(&self, text: &str, signature: &str) -> bool {
         let is_free =
@@ -352,12 +375,12 @@ pub(crate) fn poll_entry(
     let Some(question) = data.question.as_ref().filter(|question| !question.is_accepted) else {
         return Ok(None);
     };
-    let url = token_info::text(&phone.token.info, URL).unwrap_or_default();
+    let url = phone.callback_url(cx)?;
     let (nonce, serial) = (&question.nonce, phone.serial);
     let mut signed = format!("{nonce}|{url}|{serial}|{}|{}|1", question.question, question.title);
     let mut members = BTreeMap::from([
         ("nonce", nonce.clone()),
-        ("url", url.to_owned()),
+        ("url", url),
         ("serial", serial.to_string()),
         ("question", question.question.clone()),
         ("title", question.title.clone()),
@@ -369,7 +392,7 @@ pub(crate) fn poll_entry(
         signed = format!("{signed}|{buttons}");
         members.extend([("require_presence", buttons), ("version", "2".to_owned())]);
     }
-    let key = signing_key(cx)?;
+    let key = phone.pinned_key(cx)?;
     // The JSON must be in canonical form (RFC 8785).
     let capabilities = format!(r#"{{"capabilities":{{"decline_reason":true}},"nonce":"{nonce}"}}"#);
     members.insert("signature", key.sign(&signed).unwrap_or_default());

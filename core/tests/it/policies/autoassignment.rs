@@ -57,9 +57,8 @@ cases! {
                 user: "eva".to_owned(),
                 pass: pass.into(),
                 transaction: None,
-                parameters: vec![("realm".to_owned(), "theirs".to_owned())],
-            };
-            Question::ForwardLogin { servers: vec![RemoteServer::Http { url, verify_tls: true }], login }
+                parameters: vec![("realm".to_owned(), "theirs".to_owned())], timeout_seconds: None };
+            Question::ForwardLogin { servers: vec![RemoteServer::Http { url, verify_tls: true }], login: Box::new(login) }
         };
         let yes = || Answer::Remote(RemoteReply::Http(r#"{"result": {"status": true, "value": true}}"#.to_owned()));
         site.state.answers.push((question("one", "pw-eva123456"), yes()));

@@ -18,12 +18,18 @@ const ACCEPTED: &str = r#"{"result":{"status":true,"value":true}}"#;
 /// Builds the forwarded login of a user in realm r1.
 fn login(user: &str, pass: &str) -> ForwardedLogin {
     let parameters = vec![("realm".to_owned(), "r1".to_owned())];
-    ForwardedLogin { user: user.to_owned(), pass: pass.into(), transaction: None, parameters }
+    ForwardedLogin {
+        user: user.to_owned(),
+        pass: pass.into(),
+        transaction: None,
+        parameters,
+        timeout_seconds: None,
+    }
 }
 
 fn http_forward_question(url: &str, login: ForwardedLogin) -> Question {
     let servers = vec![RemoteServer::Http { url: url.to_owned(), verify_tls: true }];
-    Question::ForwardLogin { servers, login }
+    Question::ForwardLogin { servers, login: Box::new(login) }
 }
 
 fn radius_forward_question(host: &str, secret: &str, login: ForwardedLogin) -> Question {
@@ -34,7 +40,7 @@ fn radius_forward_question(host: &str, secret: &str, login: ForwardedLogin) -> Q
         nas_identifier: "LinOTP".to_owned(),
         require_message_authenticator: false,
     };
-    Question::ForwardLogin { servers: vec![server], login }
+    Question::ForwardLogin { servers: vec![server], login: Box::new(login) }
 }
 
 fn http_reply(body: &str) -> Answer {
@@ -256,7 +262,7 @@ cases! {
         for (url, verifies) in [("https://one/", true), ("https://one/?verify_ssl_certificate=false", false)] {
             site.policy(policy_with_action(&format!("forward_server={url}")));
             let server = RemoteServer::Http { url: "https://one/".to_owned(), verify_tls: verifies };
-            let question = Question::ForwardLogin { servers: vec![server], login: login("hans", "x") };
+            let question = Question::ForwardLogin { servers: vec![server], login: login("hans", "x").into() };
             site.check("hans", "x", false);
             assert_eq!(site.state.questions.last(), Some(&question), "the query itself is not sent");
         }

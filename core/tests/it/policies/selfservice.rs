@@ -131,8 +131,8 @@ impl Site {
         self.state.deliver_unclaimed_messages();
         let subject = |message: tessera_core::message::OutgoingMessage| {
             assert_eq!(message.content.to, "hans@example.org");
-            let MessageBody::Notice(text) = message.content.wording else { panic!("not a notice") };
-            text.subject.unwrap().into()
+            let MessageBody::Notice(text) = &message.content.wording else { panic!("not a notice") };
+            text.fill(message.content.placeholder_values(), None).subject.expose().to_owned()
         };
         let mut all: Vec<String> = self.state.messages.drain(..).map(subject).collect();
         all.sort();

@@ -49,10 +49,16 @@ fn http_forward_question(path: &str, user: &str, pass: &str, parameters: &[(&str
     let state = |(name, text): &(String, String)| (name == "state").then(|| text.clone());
     let parameters: Vec<(String, String)> = parameters;
     let transaction = parameters.iter().find_map(state);
-    let login = ForwardedLogin { user: user.to_owned(), pass: pass.into(), transaction, parameters };
+    let login = ForwardedLogin {
+        user: user.to_owned(),
+        pass: pass.into(),
+        transaction,
+        parameters,
+        timeout_seconds: None,
+    };
     Question::ForwardLogin {
         servers: vec![server("https://one.example"), server("https://two.example")],
-        login,
+        login: Box::new(login),
     }
 }
 
@@ -204,9 +210,14 @@ fn radius_question(pass: &str, state: Option<&str>) -> Question {
         require_message_authenticator: false,
     };
     let transaction = state.map(str::to_owned);
-    let login =
-        ForwardedLogin { user: "al".to_owned(), pass: pass.into(), transaction, parameters: Vec::new() };
-    Question::ForwardLogin { servers: vec![server], login }
+    let login = ForwardedLogin {
+        user: "al".to_owned(),
+        pass: pass.into(),
+        transaction,
+        parameters: Vec::new(),
+        timeout_seconds: None,
+    };
+    Question::ForwardLogin { servers: vec![server], login: Box::new(login) }
 }
 
 #[test]

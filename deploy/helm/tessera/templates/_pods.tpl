@@ -25,9 +25,9 @@ spec:
   automountServiceAccountToken: false
   enableServiceLinks: false
   # On SIGTERM the server transfers leadership and drains its clients. The last requests may take as long as the commit
-  # timeout.
+  # timeout. During a scale-down, the server then needs up to 120 s to leave the cluster.
   {{- $commit := divf (dig "cluster" "commit_timeout_ms" 5000 .Values.config) 1000 | ceil }}
-  terminationGracePeriodSeconds: {{ add (dig "http" "drain_seconds" .Values.http.drainSeconds .Values.config) $commit 15 }}
+  terminationGracePeriodSeconds: {{ add (dig "http" "drain_seconds" .Values.http.drainSeconds .Values.config) $commit 120 15 }}
   {{- with .Values.priorityClassName }}
   priorityClassName: {{ . }}
   {{- end }}

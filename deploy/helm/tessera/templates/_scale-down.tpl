@@ -1,6 +1,6 @@
 {{/*
-The scale-down job removes nodes before Helm applies anything, and nothing brings them back if the upgrade then fails. These
-checks stop such an upgrade before the job runs.
+The scale-down job runs before Helm applies anything. It immediately removes nodes that are unreachable, or too old to defer their
+removal. These checks therefore stop an upgrade that is bound to fail before the job runs.
 */}}
 
 {{/*

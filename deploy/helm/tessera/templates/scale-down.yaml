@@ -1,5 +1,6 @@
 {{- /*
-Removes nodes from the cluster before Kubernetes deletes their pods, because a dead member still counts towards the quorum.
+Tells surplus nodes to leave the cluster when their pods are deleted, because a dead member still counts towards the quorum.
+If Helm fails after this job, no pod is deleted, so the running nodes keep voting.
 A rollback runs the job of the target revision, which could not know whether the job would be needed. So if no node
 responds, the job itself decides what to do from the previous configuration, which is still in place.
 */ -}}
@@ -43,7 +44,7 @@ spec:
         {{- include "tessera.selector" . | nindent 8 }}
         app.kubernetes.io/component: scale-down
     spec:
-      {{- $command := list "cluster" "shrink" (printf "--keep=%s" (include "tessera.peers" .)) "--until-now=/etc/tessera/node.toml" }}
+      {{- $command := list "cluster" "shrink" "--on-stop" (printf "--keep=%s" (include "tessera.peers" .)) "--until-now=/etc/tessera/node.toml" }}
       {{- $mounts := list (dict "name" "config" "mountPath" "/etc/tessera" "readOnly" true) }}
       {{- $volumes := list (dict "name" "config" "configMap" (dict "name" $name "optional" true)) }}
       {{- /* GitOps tools also run this job before the first install, when cert-manager has not issued the CA yet. */ -}}

@@ -86,6 +86,7 @@ const SEED_PARAMS: &[Param] = &[
 ];
 /// Parameters specific to a token type.
 const TYPE_PARAMS: &[Param] = &[
+    optional("counter", Number, "`hmac` with `otpkey`: the device's next counter (default: 0)"),
     optional("onetime", Text, "`pw` and `spass`: if present, valid for a single login"),
     optional("otppin", Secret, "`motp`: the PIN typed into the device"),
     optional("ocrapin", Secret, "`ocra2`: the PIN typed into the device"),
@@ -135,7 +136,8 @@ pub(crate) const INIT: Doc = Doc::new(
 .with_params(&[COMMON_PARAMS, USER, SEED_PARAMS, TYPE_PARAMS, UPSTREAM_PARAMS, QR_PARAMS]);
 
 pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
-    let request = read(&mut call)?;
+    let mut request = read(&mut call)?;
+    request.counter = call.params.number("counter")?;
     let form = ReplyFormat::read(&call.params)?;
     Ok(form.reply(&call.run(request).await?))
 }

@@ -5,7 +5,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    Content, Doc, File, Flag, OneOf, Secret, Text, optional, required, value,
+    Content, Doc, File, Flag, Number, OneOf, Secret, Text, optional, required, value,
 };
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::Params;
@@ -27,13 +27,29 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
 )
 .notes(
     "File uploads get an XML reply. With `report=lines`, the reply is one JSON line per batch. If a retry \
-     may succeed, the last line has a `stop_code`: `unavailable`, `outcome_unknown` or `busy`.",
+     may succeed, the last line has a `stop_code`: `unavailable`, `outcome_unknown` or `busy`. \
+     `ignored` names the columns and elements that were not read, and `warnings` lists assumptions. A file \
+     without tokens is an error.",
 )
 .with_params(&[&[
     required("file", File, "the token file to import"),
     required(
         "type",
-        OneOf(&["aladdin-xml", "oathcsv", "yubikeycsv", "feitian", "pskc", "dpw", "dat"]),
+        OneOf(&[
+            "aladdin-xml",
+            "oathcsv",
+            "yubikeycsv",
+            "feitian",
+            "pskc",
+            "dpw",
+            "dat",
+            "privacyidea-csv",
+            "duo-csv",
+            "otpauth",
+            "pam-oath",
+            "google-authenticator",
+            "keycloak",
+        ]),
         "file format",
     ),
     optional("realm", Text, "realm to import the tokens into"),
@@ -54,6 +70,9 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional("pskc_preshared", Secret, "pre-shared key for the `pskc` file, in hex"),
     optional("pskc_checkserial", Text, "if present, verify the serial number checksums"),
     optional("startdate", Text, "start date for the counters in a `dat` file"),
+    optional("user", Text, "owner of a `google-authenticator` file"),
+    optional("tokentype", OneOf(&["hotp", "totp"]), "token type for `duo-csv` (default: inferred)"),
+    optional("otplen", Number, "OTP length for `duo-csv` (default: 6)"),
     optional("transportkey", Secret, "ignored"),
 ]])
 .upload();
@@ -77,9 +96,9 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     if matches!(form, ImportReplyFormat::Lines) {
         return Ok(stream_progress(&call, parsed_file, dry_run, permit));
     }
-    let ParsedFile { job, failed, .. } = parsed_file;
+    let ParsedFile { job, failed, notes, .. } = parsed_file;
     let first = if dry_run { preview::first_rows(&job.rows) } else { Vec::new() };
-    let mut summary = Summary { preview: first, failed_rows: failed, ..Summary::default() };
+    let mut summary = Summary { preview: first, failed_rows: failed, notes, ..Summary::default() };
     let import = Import { node: call.shared.node.clone(), job, dry_run, caller: call.caller.clone(), permit };
     // Spawn a task so that the import continues if the client disconnects.
     let task = tokio::spawn(async move {

@@ -41,7 +41,7 @@ pub(crate) async fn losttoken(call: Call) -> Result<Reply, Failure> {
         email: params.get_owned("email"),
         mobile: params.get_owned("mobile"),
     };
-    let Replacement { serial, token_type, password, end_date, copies_pin } = call.run(request).await?;
+    let Replacement { serial, token_type, password, end_date, copies_pin, .. } = call.run(request).await?;
     Ok(reply::value(LostTokenValue {
         serial: serial.as_str(),
         init: true,

@@ -75,7 +75,7 @@ pub(crate) const WHY: Doc =
 
 pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
     let request = Diagnose { user: call.user(), client: call.params.get_owned("client") };
-    let Diagnosis { login, realm, reason, password_problem, rules, tokens, can_view_audit_log } =
+    let Diagnosis { login, realm, reason, password_problem, rules, tokens, can_view_audit_log, .. } =
         call.run(request).await?;
     let last_login = match &realm {
         Some(realm) if can_view_audit_log => last_login::find(&call, &login, realm).await?,

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, value};
+use tessera_api_http::endpoint_doc::{Doc, Flag, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::cluster::{leave_cluster, node_param, remove_node};
+use tessera_api_ops::cluster::{leave_cluster, leave_cluster_on_stop, node_param, remove_node};
 
 use super::NODE;
 
@@ -14,7 +14,7 @@ use super::NODE;
 #[schemars(rename = "Leaving")]
 struct RemovalStatus {
     node: u64,
-    /// False if the node was already removed.
+    /// False if the node was already removed, or if it leaves only when it is stopped.
     begun: bool,
 }
 
@@ -28,11 +28,17 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(RemovalStatus { node, begun: started }))
 }
 
-pub(crate) const LEAVE: Doc = Doc::new("Removes this node from the cluster.", &[value::<RemovalStatus>()]);
+pub(crate) const LEAVE: Doc = Doc::new("Removes this node from the cluster.", &[value::<RemovalStatus>()])
+    .with_params(&[&[optional("on_stop", Flag, "remain a member until the node receives SIGTERM")]]);
 
 /// Drains this node's clients, then removes and stops the node.
 pub(crate) async fn leave(call: Call) -> Result<Reply, Failure> {
     let node = call.shared.node.config().node.id;
-    leave_cluster(&call).await?;
-    Ok(reply::value(RemovalStatus { node, begun: true }))
+    let on_stop = call.params.flag("on_stop")?.unwrap_or(false);
+    if on_stop {
+        leave_cluster_on_stop(&call).await?;
+    } else {
+        leave_cluster(&call).await?;
+    }
+    Ok(reply::value(RemovalStatus { node, begun: !on_stop }))
 }

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use tessera_api_http::auth::session;
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::admins::local_accounts::{AddAdmin, ListAdmins, RemoveAdmin, SetAdminPassword};
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 use tessera_core::decide::admins::own_permissions::AdminView;
+use tessera_core::decide::admins::roles::{AddAdminWithRole, ListRoles, RemoveRole, SetRole};
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::users::realm::GetRealms;
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
@@ -19,11 +20,14 @@ use tessera_core::policy::catalogue::definitions;
 use tessera_core::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use tessera_core::user::{RealmName, ResolverSpec};
 
+use super::role_form::RoleForm;
 use super::view::{AdminResolver, AdminRights, AdministratorsPage, Dialog, LocalAdmin, TokenAccess};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::row::full_name;
+use crate::components::form::problem_text;
+use crate::components::role::holder_label;
 use crate::layout::Section;
 
 const PAGE: &str = Tab::Administrators.url();
@@ -44,7 +48,7 @@ pub(crate) async fn administrators(mut call: Call) -> Result<Reply, Failure> {
     match run_action(&mut call, &action, &username).await {
         Ok(reply) => Ok(reply),
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, Dialog::parse(&action), &username, Some(message(&refusal))).await
+            render_page(&call, Dialog::parse(&action), &username, Some(problem_text(&refusal))).await
         }
         Err(other) => Err(other),
     }
@@ -59,9 +63,16 @@ fn local_admin_username(call: &Call) -> Option<&str> {
 async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Reply, Failure> {
     let login = Some(username.to_owned()).filter(|login| !login.is_empty());
     let password = call.params.take_secret("password");
+    let form = RoleForm::read(&call.params, &call.shared.node.configuration());
     let flash_action = match action {
+        "role" | "directory" | "remove-role" => return change_role(call, action, form).await,
         "add" => {
-            call.run_as_action("admins/add", AddAdmin { login, password }).await?;
+            let role = form.selection(call.page_request.language)?;
+            call.run_as_action(
+                "admins/add",
+                AddAdminWithRole { account: AddAdmin { login, password }, role },
+            )
+            .await?;
             "create"
         }
         "password" if local_admin_username(call) == Some(username) => {
@@ -94,6 +105,20 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
     Ok(Flash { action: flash_action, subject: username, count: 1 }.redirect_to(call, PAGE))
 }
 
+async fn change_role(call: &Call, action: &str, form: RoleForm) -> Result<Reply, Failure> {
+    let language = call.page_request.language;
+    let subject = holder_label(language, &form.holder.parse()?);
+    let action = if action == "remove-role" {
+        call.run_as_action("admins/roles/remove", RemoveRole(form.holder)).await?;
+        "no-role"
+    } else {
+        let role = form.selection(language)?;
+        call.run_as_action("admins/roles/set", SetRole { holder: form.holder, role }).await?;
+        "role"
+    };
+    Ok(Flash { action, subject: &subject, count: 1 }.redirect_to(call, PAGE))
+}
+
 /// Starts a new session, because changing the password ended the current one.
 async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failure> {
     let Some(admin) = call.run_as_action("admin/login", request).await? else {
@@ -117,7 +142,7 @@ async fn render_page(
     username: &str,
     problem: Option<String>,
 ) -> Result<Reply, Failure> {
-    let ctx = AdminContext::open(call, Section::Settings).await?;
+    let ctx = AdminContext::open(call, Section::Administrators).await?;
     // Any administrator may change their own password.
     let show_lists = dialog != Dialog::ChangeOwnPassword || ctx.has_right("system/read");
     let (locals, resolvers) = match show_lists {
@@ -128,7 +153,16 @@ async fn render_page(
     let is_unknown = matches!(dialog, Dialog::Password | Dialog::Remove)
         && problem.is_none()
         && locals.iter().all(|local| local.login != username);
+    let roles = if show_lists { call.run_as_action("admins/roles", ListRoles).await? } else { Vec::new() };
+    let mut form = RoleForm::read(&call.params, &call.shared.node.configuration());
+    let holder = form.holder.parse().ok().filter(|_| problem.is_none());
+    if let Some(entry) = roles.iter().find(|entry| Some(&entry.holder) == holder.as_ref()) {
+        form.preselect(entry);
+    }
     let page = AdministratorsPage {
+        roles: &roles,
+        form: &form,
+        caller_resolver: call.caller.administrator.as_ref().map_or("", |caller| name_of(&caller.resolver)),
         local_admins: &locals,
         resolvers: &resolvers,
         dialog: if is_unknown { Dialog::Closed } else { dialog },
@@ -205,7 +239,8 @@ fn summarize_rights(rights: &AdminView) -> AdminRights {
 async fn admin_resolvers(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
     let specs: Vec<ResolverSpec> =
         resolvers(call).await?.into_iter().filter(|spec| !is_local_admin_resolver(spec)).collect();
-    if specs.is_empty() {
+    // With roles, being a user of these resolvers does not make anyone an administrator.
+    if specs.is_empty() || call.shared.node.configuration().policies.has_roles() {
         return Ok(Vec::new());
     }
     let may_view = ctx.rights.has_right_in_realms("admin/userlist", &[RealmName::from(ADMIN_REALM)]);

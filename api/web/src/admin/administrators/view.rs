@@ -3,14 +3,18 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::admins::roles::RoleEntry;
+use tessera_core::policy::role::{Holder, Role};
 
+use super::role_form::RoleForm;
+use super::role_view::{change_role_button, role_summary};
 use crate::admin::resolvers::view::user_count;
 use crate::admin::settings::view::Tab;
 use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, button, field, hidden_input};
 
-const PAGE: &str = "/manage/administrators";
+pub(super) const PAGE: &str = "/manage/administrators";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
@@ -21,10 +25,15 @@ pub(crate) enum Dialog {
     /// Change the caller's own password.
     ChangeOwnPassword,
     Remove,
+    ChangeRole,
+    /// Assign a role to a directory group or user.
+    DirectoryRole,
 }
 
 impl Dialog {
-    const ALL: [(Self, &'static str); 4] = [
+    const ALL: [(Self, &'static str); 6] = [
+        (Self::ChangeRole, "role"),
+        (Self::DirectoryRole, "directory"),
         (Self::Add, "add"),
         (Self::Password, "password"),
         (Self::ChangeOwnPassword, "own"),
@@ -127,6 +136,9 @@ pub(crate) struct AdminResolver {
 pub(crate) struct AdministratorsPage<'a> {
     pub(crate) local_admins: &'a [LocalAdmin],
     pub(crate) resolvers: &'a [AdminResolver],
+    pub(crate) roles: &'a [RoleEntry],
+    pub(crate) form: &'a RoleForm,
+    pub(crate) caller_resolver: &'a str,
     pub(crate) dialog: Dialog,
     pub(crate) username: &'a str,
     pub(crate) problem: Option<&'a str>,
@@ -151,7 +163,8 @@ impl AdministratorsPage<'_> {
                     (self.render_dialog(language))
                 }
                 (self.local_section(language))
-                (self.resolver_section(language))
+                (self.role_sections(language))
+                @if !self.resolvers.is_empty() { (self.resolver_section(language)) }
             }
         }
     }
@@ -166,25 +179,28 @@ impl AdministratorsPage<'_> {
                 p.soft.small {
                     (language.say("Local administrators can sign in even when all resolvers are down, so the last one cannot be removed.",
                         "Lokale Administratoren können sich auch anmelden, wenn kein Resolver erreichbar ist. Der \
-                         letzte lässt sich daher nicht entfernen.")) " "
-                    (language.say("Their permissions are set by ", "Ihre Berechtigungen ergeben sich aus ")) (policy_links(language)) "."
+                         letzte lässt sich daher nicht entfernen."))
                 }
             }
         }
     }
 
     fn local_row(&self, language: Language, local: &LocalAdmin) -> Markup {
+        let holder = Holder::Local(local.login.clone());
+        let role = self.role_of(&holder).filter(|entry| entry.role != Role::Custom);
         let ask = |class: &str, ask: &str, text: &str| {
             button(class, &format!("{PAGE}?ask={ask}&about={}", url_encode(&local.login)), None, text)
         };
         html! {
             li {
                 (Icon::People)
-                div {
+                div.holder {
                     h3 { (local.login) @if local.is_caller { " " span.soft { (language.say("that’s you", "das sind Sie")) } } }
-                    p.soft { (local.rights.summary_sentence(language)) }
+                    @if let Some(entry) = role { (role_summary(language, entry)) }
+                    @else { p.soft { (local.rights.summary_sentence(language)) } }
                 }
                 div.buttons {
+                    @if self.may_write { (change_role_button(language, &holder)) }
                     @if local.is_caller {
                         (ask("", "own", language.say("Change password…", "Passwort ändern…")))
                     } @else if self.may_write {
@@ -203,19 +219,11 @@ impl AdministratorsPage<'_> {
                     h2 { (language.say("From resolvers", "Aus Resolvern")) }
                     a href="/manage/stores" { (language.say("Resolvers", "Resolver")) }
                 }
-                @if self.resolvers.is_empty() {
-                    p.soft {
-                        (language.say("None. To make all users of a resolver administrators, add it to the realm ",
-                            "Keine. Alle Benutzer eines Resolvers werden Administratoren, wenn Sie ihn diesem Realm \
-                             hinzufügen: "))
-                        span.code { "linotp_admins" } "."
-                    }
-                } @else {
-                    ul.card.items.lines { @for resolver in self.resolvers { (resolver.render(language)) } }
-                    p.soft.small {
-                        (language.say("The resolver checks their passwords. Their permissions are set by ",
-                            "Der Resolver prüft ihre Passwörter. Ihre Berechtigungen ergeben sich aus ")) (policy_links(language)) "."
-                    }
+                ul.card.items.lines { @for resolver in self.resolvers { (resolver.render(language)) } }
+                p.soft.small {
+                    (language.say("The resolver checks their passwords. Their permissions are set by ",
+                        "Der Resolver prüft ihre Passwörter. Ihre Berechtigungen ergeben sich aus "))
+                    (policy_links(language)) "."
                 }
             }
         }
@@ -225,13 +233,15 @@ impl AdministratorsPage<'_> {
         let username = self.username;
         let (title, text, fields, class, action, verb) = match self.dialog {
             Dialog::Closed => return html! {},
+            Dialog::ChangeRole => return self.change_role_dialog(language),
+            Dialog::DirectoryRole => return self.directory_dialog(language),
             Dialog::Add => (
                 language.say("New administrator", "Neuer Administrator").to_owned(),
                 language.say(
-                    "Without policies, every administrator has full access.",
-                    "Ohne Richtlinien hat jeder Administrator Vollzugriff.",
+                    "The other administrators keep their permissions.",
+                    "Die anderen Administratoren behalten ihre Berechtigungen.",
                 ),
-                html! { (username_field(language, username)) (new_password_field(language, false)) },
+                html! { (username_field(language, username)) (new_password_field(language, false)) (self.form.role_fields(language)) },
                 "main",
                 "add",
                 language.say("Add", "Hinzufügen"),

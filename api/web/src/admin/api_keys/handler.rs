@@ -1,7 +1,7 @@
 //! `/manage/keys`: API keys.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::{patterns, search_failure};
@@ -14,6 +14,7 @@ use super::view::{ApiKeysPage, Dialog, Draft, Expiry, Key, new_key_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
+use crate::components::form::problem_text;
 use crate::layout::Section;
 
 const PAGE: &str = Tab::Keys.url();
@@ -38,7 +39,7 @@ pub(crate) async fn keys(call: Call) -> Result<Reply, Failure> {
     match run_action(&call, &dialog).await {
         Ok(reply) => Ok(reply),
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, &dialog, Some(message(&refusal))).await
+            render_page(&call, &dialog, Some(problem_text(&refusal))).await
         }
         Err(other) => Err(other),
     }
@@ -65,7 +66,7 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
                 lifetime: days.map(|days| days.saturating_mul(DAY)),
             };
             let new = call.run_as_action("admins/keys/create", request).await?;
-            let ctx = AdminContext::open(call, Section::Settings).await?;
+            let ctx = AdminContext::open(call, Section::Administrators).await?;
             let page = new_key_page(ctx.language, &draft.name, new.key.expose());
             Ok(ctx.page(Tab::Keys.name(ctx.language), &page, None))
         }
@@ -80,7 +81,7 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
 }
 
 async fn render_page(call: &Call, dialog: &Dialog, problem: Option<String>) -> Result<Reply, Failure> {
-    let ctx = AdminContext::open(call, Section::Settings).await?;
+    let ctx = AdminContext::open(call, Section::Administrators).await?;
     let may_view = ctx.has_right("audit/view");
     let mut keys = Vec::new();
     for (name, record) in call.run_as_action("admins/keys", ListApiKeys).await? {

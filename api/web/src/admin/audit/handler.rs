@@ -9,8 +9,8 @@ use tessera_core::audit::search::Query;
 use tessera_core::time::UnixMillis;
 use tessera_node::audit::AuditLogRow;
 
-use super::recent_events;
 use super::view::{AuditPage, Row};
+use super::{login_filter, recent_events};
 use crate::admin::context::AdminContext;
 use crate::components::audit_event::EventKind;
 use crate::components::pager::{Pager, page_number};
@@ -28,7 +28,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
         descending: true,
         skip: (page - 1).saturating_mul(ROWS_PER_PAGE),
         take: ROWS_PER_PAGE,
-        ..filter::apply(Query::default(), &search, &call.shared.node)
+        ..filter::apply(Query::default(), &search, &call.shared.node, Some(&ctx.zone))
     };
     // Viewing the audit log itself appends an entry. Later pages therefore use the first page's timestamp as their
     // cutoff, so that rows do not shift between pages.
@@ -40,6 +40,11 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let rows: Vec<Row> = rows.into_iter().map(|row| to_row(&call, row)).collect();
     let content = AuditPage {
         search: &search,
+        login_filter: search
+            .logins
+            .as_ref()
+            .map(|filter| login_filter::render(ctx.language, filter, |at| ctx.timestamp(&call, at))),
+        zone: call.page_request.zone.as_ref().map(|zone| zone.label(ctx.now)),
         rows: &rows,
         pager: Pager { page, size: ROWS_PER_PAGE, total: found.total },
         until: until.unwrap_or(newest),
@@ -67,6 +72,9 @@ fn to_row(call: &Call, AuditLogRow { number, row, integrity_verified: proven }: 
 
 /// Returns the actor and the target of an entry.
 fn actor_and_target(row: &AuditRowV1, kind: &EventKind) -> (String, String) {
+    if &*row.action == "admin/login" {
+        return (row.user.to_string(), row.serial.to_string());
+    }
     let user = match &*row.realm {
         "" => row.user.to_string(),
         realm if row.user.is_empty() => realm.to_owned(),

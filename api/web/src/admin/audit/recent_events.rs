@@ -5,7 +5,8 @@ use tessera_api_http::error::Failure;
 use tessera_api_ops::audit::last_login::LOGIN_ACTIONS;
 use tessera_api_ops::audit::{patterns, search_failure};
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
-use tessera_core::audit::{CHALLENGE_CREATED, HistoryRow, LoginLabels};
+use tessera_core::audit::{AuditRowV1, CHALLENGE_CREATED, HistoryRow, LoginLabels};
+use tessera_core::decide::login::radius;
 use tessera_core::decide::selfservice::sign_in::SECOND_FACTOR_NEEDED;
 use tessera_node::audit::AuditLogRow;
 
@@ -49,11 +50,16 @@ pub(crate) fn event(call: &Call, row: AuditLogRow) -> Event {
     let AuditLogRow { row, .. } = row;
     Event {
         timestamp: local_time::format_timestamp(call, row.at),
-        client: row.client.to_string(),
+        client: client_label(&row),
         serial: row.serial.to_string(),
         node: row.server.to_string(),
         kind: classify(HistoryRow::Audit(row)),
     }
+}
+
+fn client_label(row: &AuditRowV1) -> String {
+    radius::audited_client_name(row)
+        .map_or_else(|| row.client.to_string(), |name| format!("{name} ({})", row.client))
 }
 
 /// Endpoints under `validate/` that are not login attempts.
@@ -71,7 +77,7 @@ fn classify(row: HistoryRow) -> EventKind {
     let login = LoginLabels::from_history(std::slice::from_ref(&row)).filter(|_| is_login);
     let HistoryRow::Audit(row) = row else { return EventKind::Refused(String::new()) };
     if matches!(&*row.action_detail, SECOND_FACTOR_NEEDED | CHALLENGE_CREATED)
-        && row.action.starts_with("userservice/")
+        && (row.action.starts_with("userservice/") || row.action == "admin/login")
     {
         return EventKind::Challenged;
     }

@@ -39,7 +39,8 @@ impl Row {
     fn is_repeat_of(&self, earlier: &Self) -> bool {
         let english = Language::English;
         // A bulk action on many tokens is shown as one line.
-        let same_target = self.target == earlier.target || self.is_successful_call();
+        let same_target =
+            self.target == earlier.target || (self.is_token_action() && earlier.is_token_action());
         same_target
             && self.at.saturating_sub(earlier.at) <= MAX_GAP_SECONDS
             && (&self.actor, &self.client, self.is_verified)
@@ -47,8 +48,8 @@ impl Row {
             && self.kind.label(english) == earlier.kind.label(english)
     }
 
-    const fn is_successful_call(&self) -> bool {
-        matches!(self.kind, EventKind::Call { success: true, .. })
+    fn is_token_action(&self) -> bool {
+        matches!(self.kind, EventKind::Call { success: true, .. }) && !self.stored.serial.is_empty()
     }
 
     /// Renders the local time of day. Seconds are taken from the UTC time, as they are the same in every time zone.
@@ -62,6 +63,10 @@ impl Row {
 #[derive(Clone, Debug)]
 pub(crate) struct AuditPage<'a> {
     pub(crate) search: &'a Search,
+    /// Describes the filter that a link from the dashboard has set.
+    pub(crate) login_filter: Option<Markup>,
+    /// The browser's time zone, so that the export covers the same days as the page.
+    pub(crate) zone: Option<String>,
     pub(crate) rows: &'a [Row],
     pub(crate) pager: Pager,
     /// Upper time bound, fixed on the first page so that new entries do not shift later pages.
@@ -80,11 +85,12 @@ impl AuditPage<'_> {
                 (self.form(language))
                 div #found {
                     input type="hidden" form="seek" name="show" value=(self.search.events.code());
+                    @if let Some(filter) = &self.login_filter { (filter) }
                     div.tools {
                         (self.chips(language))
                         (self.buttons(language))
                     }
-                    @if self.rows.is_empty() { (self.empty_state(language)) }
+                    @if self.rows.is_empty() { (self.empty_state(language)) } @else { (column_heads(language)) }
                     @for day in self.rows.chunk_by(|row, next| row.timestamp.day == next.timestamp.day) { (day_section(language, day)) }
                     footer.under.soft.small {
                         (self.pager.links(language, &format!("{}until={}&page=", self.url(self.search.events), self.until)))
@@ -141,8 +147,9 @@ impl AuditPage<'_> {
     fn buttons(&self, language: Language) -> Markup {
         // The endpoint includes read-only events by default.
         let reads_param = if self.search.include_reads { "" } else { "looked=false&" };
+        let zone = self.zone.as_deref().map(|zone| format!("&zone={}", url_encode(zone))).unwrap_or_default();
         let export = format!(
-            "/audit/search?{}{reads_param}outform=csv&headers=true&sortorder=desc",
+            "/audit/search?{}{reads_param}outform=csv&headers=true&sortorder=desc{zone}",
             self.search.query(self.search.events)
         );
         html! {
@@ -169,6 +176,19 @@ impl AuditPage<'_> {
                     }
                 }
             }
+        }
+    }
+}
+
+/// Hidden from screen readers, which read each entry as one line.
+fn column_heads(language: Language) -> Markup {
+    html! {
+        div.columns.soft.small aria-hidden="true" {
+            span { (language.say("Time", "Zeit")) }
+            span { (language.say("User", "Benutzer")) }
+            span { (language.say("Event", "Ereignis")) }
+            span { "Details" }
+            span.from { "Client" }
         }
     }
 }
@@ -208,7 +228,7 @@ fn line(language: Language, row: &Row, repeat_note: Option<&str>) -> Markup {
                 @if let Some(repeat_note) = repeat_note { " " span.soft { (repeat_note) } }
                 @if !row.is_verified { " " (StatusStyle::Error.badge(&language.say("not signed", "nicht signiert"))) }
             }
-            span.about.soft { @if repeat_note.is_none() || !row.is_successful_call() { (row.target) } }
+            span.about.soft { @if repeat_note.is_none() || !row.is_token_action() { (row.target) } }
             span.from.soft { (row.client) }
         }
     }
@@ -316,7 +336,9 @@ mod tests {
     fn page(rows: &[Row], language: Language) -> String {
         let search = Search { text: "a b".to_owned(), events: EventFilter::Logins, ..Search::default() };
         let pager = Pager { page: 1, size: 50, total: 3 };
-        AuditPage { search: &search, rows, pager, until: 7 }.render(language).0
+        AuditPage { search: &search, login_filter: None, zone: None, rows, pager, until: 7 }
+            .render(language)
+            .0
     }
 
     #[test]
@@ -351,7 +373,7 @@ mod tests {
         let both = page(&[disabled(2, one, true), disabled(2, other, true)], Language::English);
         assert!(both.contains("2 times in one second"), "{both}");
         let refused = page(&[disabled(2, one, false), disabled(2, other, false)], Language::English);
-        assert!(refused.contains("Rejected: Token disabled") && !refused.contains("times in"));
+        assert!(refused.contains("Token not disabled") && !refused.contains("times in"));
     }
 
     #[test]

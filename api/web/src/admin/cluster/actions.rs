@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
 use tessera_api_ops::cluster::{self, leave_cluster, node_param, remove_node};
@@ -14,6 +14,7 @@ use tessera_node::RunError;
 use super::handler::render_page;
 use super::page::PAGE;
 use crate::admin::flash::Flash;
+use crate::components::form::problem_text;
 
 const COMPARE_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -85,7 +86,7 @@ async fn report_result(
             Ok(Flash { action, subject: &target, count: 1 }.redirect_to(call, PAGE))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(call, Some(&message(&refusal))).await
+            render_page(call, Some(&problem_text(&refusal))).await
         }
         Err(other) => Err(other),
     }

@@ -39,7 +39,7 @@ fn url(ctx: &AdminContext, description: &Description) -> Option<String> {
         AffectedObject::Policy => Some(format!("{}/{name}", Section::Policies.url())),
         AffectedObject::Administrator => Some(Tab::Administrators.url().to_owned()),
         AffectedObject::Resolver => Some(format!("{}/{name}", Section::Resolvers.url())),
-        AffectedObject::RadiusClient => Some(Tab::Radius.url().to_owned()),
+        AffectedObject::RadiusClient => Some(Section::Radius.url().to_owned()),
         AffectedObject::Provider => Some(Section::Messages.url().to_owned()),
         AffectedObject::Token => {
             (!description.names.is_empty()).then(|| format!("{}/{name}", Section::Tokens.url()))

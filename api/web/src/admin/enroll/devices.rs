@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use crate::components::token::{code_list, passkey_errors};
-use crate::components::{Icon, Timestamp, authenticator, hidden_input};
+use crate::components::{Icon, authenticator, hidden_input};
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pairing<'a> {
@@ -102,33 +102,7 @@ pub(crate) fn recovery_codes_page(language: Language, serial: &str, codes: &[Str
         div.work.person {
             header.head { h1 { (language.say("Recovery codes", "Notfallcodes")) } }
             p.soft { (say!(language, "Each code can be used once if the phone is unavailable. Print them or write them down now: they will not be shown again. Serial: {0}", "Jeder Code gilt einmal, falls das Handy nicht verfügbar ist. Drucken oder notieren Sie die Codes jetzt, sie werden nicht erneut angezeigt. Seriennummer: {0}", serial)) }
-            (code_list(codes))
-            p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
-        }
-    }
-}
-
-/// Shows where an enrollment link was sent, or the link itself if it was not sent.
-pub(crate) fn link_page(
-    language: Language,
-    link: &str,
-    sent_to: Option<&str>,
-    until: &Timestamp,
-    back: &str,
-) -> Markup {
-    html! {
-        div.work.person {
-            @if let Some(address) = sent_to {
-                header.head { h1 { (say!(language, "Link sent to {address}", "Link an {address} gesendet")) } }
-            } @else {
-                header.head { h1 { (language.say("Share this link with the user", "Geben Sie diesen Link selbst weiter")) } }
-                p.soft { (language.say("The link was not sent. Sending requires the user’s email address and a working email provider.",
-                    "Der Link wurde nicht gesendet. Dafür sind die E-Mail-Adresse des Benutzers und ein \
-                     funktionierender E-Mail-Anbieter nötig.")) }
-                p.code.secret data-secret { (link) }
-            }
-            p { (language.say("The link can be used once and is valid until ", "Der Einmal-Link ist gültig bis ")) (until.render_long(language)) ". "
-                (language.say("To revoke it, delete the token.", "Um ihn zu widerrufen, löschen Sie das Token.")) }
+            (code_list(language, codes))
             p { a.button.main href=(back) { (Icon::Check) (language.say("Done", "Fertig")) } }
         }
     }

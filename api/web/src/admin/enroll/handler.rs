@@ -2,7 +2,7 @@
 
 use maud::Markup;
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, svg_uri};
 use tessera_api_ops::enroll_params;
@@ -22,11 +22,13 @@ use tessera_core::secret::SecretText;
 use tessera_core::serial::NextSerial;
 use tessera_core::token::init::{EnrollmentDetail, Init};
 
-use super::devices::{Pairing, Passkey, link_page, recovery_codes_page};
+use super::devices::{Pairing, Passkey, recovery_codes_page};
 use super::view::{EnrollForm, EnrollMethod, FirstCodeForm, ScanPage, one_time_secrets_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::admin::tokens::link_page::link_page;
 use crate::admin::tokens::row::{full_name, user_url};
+use crate::components::form::problem_text;
 use crate::components::token::{format_secret, token_url};
 use crate::layout::Section;
 
@@ -48,7 +50,7 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     match result {
         Ok(reply) => Ok(reply),
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            form(&call, Some(&message(&refusal))).await
+            form(&call, Some(&problem_text(&refusal))).await
         }
         Err(other) => Err(other),
     }
@@ -92,6 +94,8 @@ async fn form(call: &Call, problem: Option<&str>) -> Result<Reply, Failure> {
         target: if method == EnrollMethod::Email { &contact.email } else { &contact.mobile },
         unassigned_serials: &unassigned,
         problem,
+        needs_public_url: call.params.text("action") == Some("invite")
+            && call.shared.node.configuration().settings.selfservice_base_url().is_none(),
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(call, ctx.language.say("New token", "Neues Token"), &content.render(ctx.language)))
@@ -261,7 +265,7 @@ async fn register(call: &mut Call) -> Result<Reply, Failure> {
             let back = return_url(&login, &realm, serial);
             return Ok(Flash { action: "create", subject: serial, count: 1 }.redirect_to(call, &back));
         }
-        Err(Failure::Refused { refusal, .. }) => message(&refusal),
+        Err(Failure::Refused { refusal, .. }) => problem_text(&refusal),
         Err(other) => return Err(other),
     };
     let enrolled = call.run_as_action("admin/init", retry).await?;

@@ -132,6 +132,8 @@ pub(crate) struct EnrollForm<'a> {
     pub(crate) target: &'a str,
     pub(crate) unassigned_serials: &'a [String],
     pub(crate) problem: Option<&'a str>,
+    /// Whether a link was requested although the public URL is not set.
+    pub(crate) needs_public_url: bool,
     pub(crate) csrf: &'a str,
 }
 
@@ -191,7 +193,12 @@ impl EnrollForm<'_> {
         };
         let has_pin = !matches!(self.method, EnrollMethod::Hardware);
         html! {
-            @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+            @if self.needs_public_url {
+                p.problem role="alert" {
+                    (language.say("Links need the cluster’s public URL. ", "Links brauchen die öffentliche URL des Clusters. "))
+                    a href="/manage/self-service" { (language.say("Set the public URL", "Öffentliche URL festlegen")) }
+                }
+            } @else if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
             (hidden_input("type", self.method.code()))
             (self.owner(language))
             (self.type_specific_fields(language))

@@ -13,6 +13,7 @@ use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin, Revo
 use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
 
 use super::view::{LoginPage, Problem, SecondFactorPage};
+use crate::brand::Brand;
 use crate::layout::MinimalLayout;
 
 /// `ANY /manage/login`.
@@ -26,7 +27,11 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let Some(password) = password else {
         // Mention the expired session only if the user was redirected here.
         let has_expired = call.page_request.was_signed_in && call.params.has("next");
-        let problem = has_expired.then_some(Problem::SessionExpired);
+        let problem = if call.params.has("unsaved") {
+            Some(Problem::FormLost)
+        } else {
+            has_expired.then_some(Problem::SessionExpired)
+        };
         return Ok(page(&call, &LoginPage { login: &login, next: &next, problem }));
     };
     let admin =
@@ -99,13 +104,15 @@ async fn second_step(call: &mut Call, proof: &str, next: &str) -> Result<Reply, 
 
 fn page(call: &Call, login: &LoginPage<'_>) -> Reply {
     let language = call.page_request.language;
-    let layout = MinimalLayout { language, site: "Tessera", home: "/manage/" };
+    let brand = &Brand::load(&call.shared.node.configuration());
+    let layout = MinimalLayout { language, brand, site: "Tessera", home: "/manage/" };
     web_page(layout.page(language.say("Sign in", "Anmelden"), &login.render(language)))
 }
 
 fn second_factor_page(call: &Call, step: &SecondFactorPage<'_>) -> Reply {
     let language = call.page_request.language;
-    let layout = MinimalLayout { language, site: "Tessera", home: "/manage/" };
+    let brand = &Brand::load(&call.shared.node.configuration());
+    let layout = MinimalLayout { language, brand, site: "Tessera", home: "/manage/" };
     web_page(layout.page(language.say("Sign in", "Anmelden"), &step.render(language)))
 }
 

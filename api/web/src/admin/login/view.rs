@@ -18,6 +18,8 @@ pub(crate) enum Problem {
     WrongCredentials,
     WrongCode,
     SessionExpired,
+    /// A form was submitted after the session had ended.
+    FormLost,
 }
 
 impl Problem {
@@ -30,6 +32,10 @@ impl Problem {
             Self::WrongCode => language.say(
                 "Incorrect code. Wait for the next one and try again.",
                 "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
+            ),
+            Self::FormLost => language.say(
+                "You have been signed out, so nothing was saved. Sign in and try again.",
+                "Sie wurden abgemeldet, daher wurde nichts gespeichert. Melden Sie sich an und versuchen Sie es erneut.",
             ),
             Self::SessionExpired => language.say(
                 "You have been signed out. Sign in to continue.",

@@ -115,6 +115,12 @@ const PHRASES: &[Phrase] = &[
         &[],
     ),
     phrase(
+        AUTHENTICATION,
+        "forward_timeout",
+        ["Forwarded logins wait up to {} seconds", "Weitergeleitete Anmeldungen warten bis zu {} Sekunden"],
+        &[],
+    ),
+    phrase(
         AUTHORIZATION,
         "authorize",
         [

@@ -4,6 +4,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::model::Policy;
+use crate::components::role::holder_label;
 
 /// The sentence fragments displayed around the condition inputs. `None` means that the scope ignores the condition.
 #[derive(Clone, Copy, Debug)]
@@ -88,7 +89,9 @@ pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
         (true, false) => language.say("all users", "alle Benutzer").to_owned(),
         (true, true) => language.say("every administrator", "alle Administratoren").to_owned(),
         (false, _) if user.is_empty() => language.say("no users", "keine Benutzer").to_owned(),
-        (false, _) => user.clone(),
+        (false, _) => {
+            policy.role.as_ref().map_or_else(|| user.clone(), |role| holder_label(language, &role.holder))
+        }
     };
     let show_realm = !is_wildcard(realm) && (!is_for_admins || scope == "admin");
     if show_realm {

@@ -14,6 +14,7 @@ pub(crate) fn policy(policy: &Policy) -> model::Policy {
     model::Policy {
         name: policy.name.to_string(),
         active: *active,
+        role: policy.role.clone(),
         scope: scope.to_string(),
         actions: actions.collect(),
         user: user.to_string(),

@@ -3,12 +3,14 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::system::policy::LostRights;
 use tessera_core::decide::system::policy::PolicyField;
 use tessera_core::policy::app_support::nondefault_otp_actions;
 
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{self, condition_labels, is_wildcard, time_window_presets};
 use super::dry_run::DryRun;
+use super::lost_rights;
 use super::model::{FieldError, Policy};
 use super::view::{self, status_badge, url};
 use crate::components::form::{dropdown, text, url_encode};
@@ -61,6 +63,7 @@ pub(crate) struct Editor<'a> {
     pub(crate) errors: &'a [FieldError],
     pub(crate) problem: Option<&'a str>,
     pub(crate) conflict: Option<&'a EditConflict>,
+    pub(crate) lost_rights: &'a LostRights,
     pub(crate) dry_run: &'a DryRun<'a>,
     /// Index of the action that was just added.
     pub(crate) added_index: Option<usize>,
@@ -81,6 +84,7 @@ impl Editor<'_> {
                 (hidden_input("seen", self.original_policy))
                 (self.header(language))
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                (lost_rights::confirmation(language, self.lost_rights))
                 @if let Some(version) = self.conflict { (self.conflict_note(language, version)) }
                 div {
                     (self.condition_inputs(language))
@@ -158,10 +162,23 @@ impl Editor<'_> {
                 @if let Some(before) = labels.client { (before) (inline_input("from", client, labels.client_placeholder, addresses)) }
                 (labels.time) (self.time(language)) (labels.end)
             }
+            p.soft.small {
+                @if self.policy.role.is_some() {
+                    (language.say("This policy is part of a role. ", "Diese Richtlinie gehört zu einer Rolle. "))
+                    a href="/manage/administrators" { (language.say("Manage roles", "Rollen verwalten")) }
+                } @else {
+                    (language.say("Enter usernames, or a directory group: ", "Geben Sie Benutzernamen oder eine Gruppe ein: "))
+                    span.code { "#memberOf == cn=vpn,dc=example" }
+                }
+            }
             (self.field_errors(&PolicyField::User, users))
             (self.field_errors(&PolicyField::Realm, "Realm"))
             (self.field_errors(&PolicyField::Client, addresses))
             (self.field_errors(&PolicyField::Time, language.say("Time", "Zeit")))
+            p.soft.small {
+                (language.say("Times in policies use the ", "Für Zeiten in Richtlinien gilt die "))
+                a href="/manage/settings#policy_time_zone" { (language.say("cluster’s time zone", "Zeitzone des Clusters")) } "."
+            }
         }
     }
 

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use maud::Markup;
 use tessera_api_http::call::Call;
 use tessera_api_http::csrf::has_valid_token;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
-use tessera_core::decide::system::policy::{GetPolicy, PolicyFieldError, PolicyUpdateOutcome, UpdatePolicy};
+use tessera_core::decide::system::policy::{
+    GetPolicy, LostRights, PolicyFieldError, PolicyUpdateOutcome, PreviewLostRights, UpdatePolicy,
+};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::definitions;
 use tessera_core::policy::import_export::export;
@@ -21,10 +23,11 @@ use super::editor::{EditConflict, Editor};
 use super::model::{self, FieldError};
 use super::templates::template_picker;
 use super::view::{self, Policies, confirm_removal, read_only_view, render_undo, url};
-use super::{convert, templates};
+use super::{convert, lost_rights, templates};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::Tone;
+use crate::components::form::problem_text;
 use crate::layout::{Notice, Section};
 
 pub(super) const WRITE: &str = "system/write";
@@ -58,7 +61,7 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         (Some(policy), _) => Draft::copy(&policy.fields, &search.unused_name(policy.name.as_str())),
         (None, Some(scope)) => {
             let action = call.params.text("do").unwrap_or_default();
-            Draft::from_template(scope, action, &search.unused_name(action))
+            Draft::from_template(scope, action, &search.unused_name(templates::policy_name(scope, action)))
         }
         (None, None) => {
             let picker = template_picker(ctx.language, &scopes(), true);
@@ -99,7 +102,11 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     }
     let description = convert::policy(policy);
     let content = match ctx.has_right(WRITE) {
-        true => confirm_removal(ctx.language, &description, &export([policy]), &ctx.csrf),
+        true => {
+            let request = PreviewLostRights { deleted: vec![name.clone()], ..PreviewLostRights::default() };
+            let lost = call.run_as_action("system/previewLostRights", request).await?;
+            confirm_removal(ctx.language, &description, &export([policy]), &ctx.csrf, &lost)
+        }
         false => read_only_view(ctx.language, &description),
     };
     let content = search.index(&url(&name), &name).render_sidebar(ctx.language, &content);
@@ -143,7 +150,7 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
             redisplay_form(
                 call,
                 draft,
-                SaveError { problem: Some(message(&refusal)), ..SaveError::default() },
+                SaveError { problem: Some(problem_text(&refusal)), ..SaveError::default() },
             )
             .await
         }
@@ -155,6 +162,7 @@ async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {
 struct SaveError {
     problem: Option<String>,
     conflict: Option<EditConflict>,
+    lost_rights: LostRights,
 }
 
 async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
@@ -178,6 +186,14 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
             SaveError { problem: Some(problem.to_owned()), ..SaveError::default() },
         )
         .await;
+    }
+    let request = PreviewLostRights { saved: Some(draft.policy.clone()), ..PreviewLostRights::default() };
+    let lost = call.run_as_action("system/previewLostRights", request).await?;
+    // Saving fails if no administrator could change policies afterwards, so there is nothing to confirm.
+    let locks_out = dry_run.writers.as_ref().is_some_and(|writers| writers.is_empty());
+    let is_accepted = call.params.text(lost_rights::ACCEPTED_FIELD) == Some(&lost_rights::summary(&lost));
+    if !lost.is_empty() && !is_accepted && !locks_out {
+        return redisplay_form(call, draft, SaveError { lost_rights: lost, ..SaveError::default() }).await;
     }
     let name = draft.name();
     let new_policy = Some(draft.policy.clone());
@@ -203,7 +219,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
             redisplay_form(
                 call,
                 draft,
-                SaveError { problem: Some(message(&refusal)), ..SaveError::default() },
+                SaveError { problem: Some(problem_text(&refusal)), ..SaveError::default() },
             )
             .await
         }
@@ -255,6 +271,7 @@ async fn form(
         errors: &errors,
         problem: save_error.problem.as_deref(),
         conflict: save_error.conflict.as_ref(),
+        lost_rights: &save_error.lost_rights,
         dry_run: &DryRun { user: &draft.user, client: &draft.client, result: &dry_run },
         added_index: draft.has_new_action.then(|| actions.len().saturating_sub(1)),
         csrf: &ctx.csrf,

@@ -1,6 +1,7 @@
 //! View models for a policy and its validation errors.
 
 use tessera_core::decide::system::policy::PolicyField;
+use tessera_core::policy::role::Assignment;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FieldError {
@@ -13,6 +14,7 @@ pub(crate) struct FieldError {
 pub(crate) struct Policy {
     pub(crate) name: String,
     pub(crate) active: bool,
+    pub(crate) role: Option<Assignment>,
     pub(crate) scope: String,
     pub(crate) actions: Vec<(String, String)>,
     pub(crate) user: String,

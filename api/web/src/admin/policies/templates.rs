@@ -4,11 +4,13 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 
 use super::action_labels::action_sentence;
+use super::model::Policy;
 use super::view::NEW_POLICY_PATH;
 use crate::components::form::url_encode;
 
-/// Scope, actions, and an optional label that replaces the generated sentence.
-type Template = (&'static str, &'static str, Option<[&'static str; 2]>);
+/// Scope, actions, and optionally a policy name with the English and German title. Without those, the actions provide
+/// the name and title.
+type Template = (&'static str, &'static str, Option<[&'static str; 3]>);
 
 /// A policy scope that the administrator can pick when no template fits.
 #[derive(Clone, Copy, Debug)]
@@ -29,6 +31,7 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
                 "authentication",
                 "challenge_response=*",
                 Some([
+                    "two_step_login",
                     "First the PIN, then the code in a second step",
                     "Erst die PIN, dann der Code in einem zweiten Schritt",
                 ]),
@@ -41,13 +44,18 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
             (
                 "authorization",
                 "authorize",
-                Some(["Only certain users may log in", "Nur bestimmte Benutzer dürfen sich anmelden"]),
+                Some([
+                    "allowed_users",
+                    "Only certain users may log in",
+                    "Nur bestimmte Benutzer dürfen sich anmelden",
+                ]),
             ),
             ("authentication", "passthru", None),
             (
                 "authentication",
                 "lock_ends=15m",
                 Some([
+                    "automatic_unlock",
                     "Unlock tokens automatically after a delay",
                     "Token nach einer Wartezeit automatisch entsperren",
                 ]),
@@ -57,27 +65,26 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
     (
         ["Tokens and PINs", "Token und PINs"],
         &[
-            ("enrollment", "maxtoken=3", Some(["Limit tokens per user", "Token pro Benutzer begrenzen"])),
             (
-                "selfservice",
-                "otp_pin_minlength=6, otp_pin_contents=n",
-                Some(["Set PIN requirements", "PIN-Regeln festlegen"]),
+                "enrollment",
+                "maxtoken=3",
+                Some(["token_limit", "Limit tokens per user", "Token pro Benutzer begrenzen"]),
             ),
             (
                 "selfservice",
-                "enrollTOTP, enrollFIDO2, enrollTAN, setOTPPIN, setDescription, verify, resync, reset, disable, delete, history, \
-                 fresh_factor=5m",
-                Some(["Let users set up their own tokens", "Benutzer richten ihre Token selbst ein"]),
+                "otp_pin_minlength=6, otp_pin_contents=n",
+                Some(["pin_requirements", "Set PIN requirements", "PIN-Regeln festlegen"]),
             ),
             (
                 "enrollment",
                 "tokenlabel=<u>@<r>, tokenissuer=Tessera",
-                Some(["Set the token label in the app", "Token-Namen in der App festlegen"]),
+                Some(["token_label", "Set the token label in the app", "Token-Namen in der App festlegen"]),
             ),
             (
                 "enrollment",
                 "autoassignment",
                 Some([
+                    "automatic_assignment",
                     "Assign tokens automatically on first use",
                     "Token bei der ersten Nutzung automatisch zuweisen",
                 ]),
@@ -89,31 +96,57 @@ const TOPICS: [([&str; 2], &[Template]); 4] = [
         &[
             (
                 "admin",
-                "show, userlist, reset, losttoken, setOTPPIN, resync, enable, disable",
-                Some([
-                    "Let the helpdesk unlock and replace tokens",
-                    "Der Helpdesk entsperrt und ersetzt Token",
-                ]),
+                "*",
+                Some(["token_access", "Grant full access to tokens", "Vollzugriff auf Token gewähren"]),
             ),
-            ("admin", "*", Some(["Grant full access to tokens", "Vollzugriff auf Token gewähren"])),
             (
                 "system",
                 "read, write",
                 Some([
+                    "settings_access",
                     "Grant write access to settings and policies",
                     "Ändern von Einstellungen und Richtlinien erlauben",
                 ]),
             ),
-            ("audit", "view", Some(["Grant access to the audit log", "Zugriff auf das Audit-Log gewähren"])),
+            (
+                "audit",
+                "view",
+                Some([
+                    "audit_log_access",
+                    "Grant access to the audit log",
+                    "Zugriff auf das Audit-Log gewähren",
+                ]),
+            ),
         ],
     ),
 ];
+
+fn templates_in(scope: &str) -> impl Iterator<Item = (&'static str, [&'static str; 3])> {
+    let all = TOPICS.into_iter().flat_map(|(_, templates)| templates);
+    all.filter(move |template| template.0 == scope)
+        .filter_map(|(_, actions, names)| Some((*actions, (*names)?)))
+}
+
+/// Returns the text from which the name of a new policy is derived.
+pub(super) fn policy_name<'a>(scope: &str, actions: &'a str) -> &'a str {
+    templates_in(scope).find(|(known, _)| *known == actions).map_or(actions, |(_, [name, ..])| name)
+}
+
+/// Returns the title of the template whose name and actions a policy still has.
+pub(super) fn title(language: Language, policy: &Policy) -> Option<&'static str> {
+    let enabled = || policy.actions.iter().filter(|(_, value)| value != "false").map(|(key, _)| key.as_str());
+    let (_, [_, english, german]) = templates_in(&policy.scope).find(|(actions, [name, ..])| {
+        policy.name.starts_with(name)
+            && actions.split(", ").filter_map(|item| item.split('=').next()).eq(enabled())
+    })?;
+    Some(language.say(english, german))
+}
 
 pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: bool) -> Markup {
     let title = language.say("Choose a template", "Vorlage wählen");
     let say = |[english, german]: [&'static str; 2]| language.say(english, german);
     let label = |(scope, action, label): &Template| match label {
-        Some(label) => say(*label).to_owned(),
+        Some([_, english, german]) => say([english, german]).to_owned(),
         None => {
             let (name, value) = action.split_once('=').unwrap_or((action, "true"));
             action_sentence(language, scope, name, value)
@@ -122,6 +155,10 @@ pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: boo
     html! {
         div.rule.start {
             @if is_page { h1 { (title) } } @else { h2 { (title) } }
+            ul.card.lines {
+                li { a href="/manage/administrators?ask=add" { (say(["Add a help desk or another administrator", "Helpdesk oder weiteren Administrator anlegen"])) } }
+                li { a href="/manage/self-service" { (say(["Let users set up their own tokens", "Benutzer richten ihre Token selbst ein"])) } }
+            }
             div.halves {
                 @for (topic, templates) in TOPICS {
                     section {

@@ -3,12 +3,17 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::system::policy::LostRights;
+use tessera_core::policy::Scope;
 
 use super::action_labels::{self, action_sentence};
 use super::condition_labels;
+use super::lost_rights::{self, scope_label};
 use super::model::Policy;
+use super::templates;
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
+use crate::components::role::role_label;
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Tone, button, hidden_input};
 
@@ -27,16 +32,25 @@ enum Topic {
     Administrators,
     Selfservice,
     Others,
+    Roles,
     Off,
 }
 
 impl Topic {
-    const ALL: [Self; 6] =
-        [Self::Login, Self::Tokens, Self::Administrators, Self::Selfservice, Self::Others, Self::Off];
+    const ALL: [Self; 7] = [
+        Self::Login,
+        Self::Tokens,
+        Self::Administrators,
+        Self::Selfservice,
+        Self::Others,
+        Self::Roles,
+        Self::Off,
+    ];
 
     fn of(policy: &Policy) -> Self {
         match policy.scope.as_str() {
             _ if !policy.active => Self::Off,
+            _ if policy.role.is_some() => Self::Roles,
             "authentication" | "authorization" => Self::Login,
             "enrollment" | "gettoken" | "notification" => Self::Tokens,
             "selfservice" => Self::Selfservice,
@@ -52,6 +66,7 @@ impl Topic {
             Self::Administrators => language.say("Administrators", "Administratoren"),
             Self::Selfservice => language.say("Self-service", "Self-Service"),
             Self::Others => language.say("Other", "Andere"),
+            Self::Roles => language.say("Roles", "Rollen"),
             Self::Off => language.say("Disabled", "Deaktiviert"),
         }
     }
@@ -68,6 +83,12 @@ pub(crate) fn url(name: &str) -> String {
 
 impl Policy {
     pub(crate) fn title(&self, language: Language) -> String {
+        if let Some((assignment, scope)) = self.role.as_ref().zip(Scope::find(&self.scope)) {
+            return format!("{}: {}", role_label(language, assignment.role), scope_label(language, scope));
+        }
+        if let Some(title) = templates::title(language, self) {
+            return title.to_owned();
+        }
         let Some(((action, value), others)) = self.actions.split_first() else { return self.name.clone() };
         let rights: Vec<String> = self
             .actions
@@ -107,7 +128,7 @@ impl Policy {
         let texts = [&self.name, &self.scope, &self.user, &self.realm, &self.client].map(Clone::clone);
         let text = actions
             .chain(texts)
-            .chain([self.conditions_summary(language)])
+            .chain([self.conditions_summary(language), self.title(language)])
             .collect::<Vec<_>>()
             .join(" ")
             .to_lowercase();
@@ -151,6 +172,7 @@ impl Policies<'_> {
                     }
                 }
                 (search(language, self.current_url, (self.query, !has_title), language.say("Name, action, user or realm", "Name, Aktion, Benutzer oder Realm")))
+                @if !has_title { h2.hidden { (language.say("By topic", "Nach Thema")) } }
                 div.groups #found { (self.groups(language)) }
                 footer.soft.small {
                     @if self.may_write { a href=(IMPORT_PATH) { (language.say("Import…", "Importieren…")) } }
@@ -186,7 +208,7 @@ impl Policies<'_> {
         html! {
             a href=(url(&policy.name)) aria-current=[(policy.name == self.selected).then_some("true")] {
                 b { (policy.title(language)) }
-                span.soft { (policy.conditions_summary(language)) " · " span.code { (policy.name) } }
+                span.soft { (policy.conditions_summary(language)) @if policy.role.is_none() { " · " span.code { (policy.name) } } }
             }
         }
     }
@@ -215,7 +237,13 @@ pub(crate) fn read_only_view(language: Language, policy: &Policy) -> Markup {
 
 /// Renders the delete confirmation. `version` is the policy version being displayed, and is used to detect concurrent
 /// edits.
-pub(crate) fn confirm_removal(language: Language, policy: &Policy, version: &str, csrf: &str) -> Markup {
+pub(crate) fn confirm_removal(
+    language: Language,
+    policy: &Policy,
+    version: &str,
+    csrf: &str,
+    lost: &LostRights,
+) -> Markup {
     let address = url(&policy.name);
     let conditions = policy.conditions_summary(language);
     let buttons = html! {
@@ -237,7 +265,7 @@ pub(crate) fn confirm_removal(language: Language, policy: &Policy, version: &str
         ),
         buttons: Some(buttons),
     };
-    html! { div.rule { (note.banner()) } }
+    html! { div.rule { (lost_rights::warning(language, lost)) (note.banner()) } }
 }
 
 /// Renders the button that undoes enabling or disabling a policy. The button has no effect if the policy no longer

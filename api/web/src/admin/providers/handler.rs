@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::provider::{
@@ -21,6 +21,7 @@ use super::form_mapping::{self, Draft};
 use super::view::{ProvidersPage, Row, url};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::{Flash, session_csrf};
+use crate::components::form::problem_text;
 use crate::layout::Section;
 
 /// Default provider timeout in seconds.
@@ -135,7 +136,7 @@ impl ProviderContext {
             Ok(ActionOutcome::Tested(test_result)) => (None, Some(test_result)),
             Ok(ActionOutcome::Failed(problem)) => (Some(problem), None),
             Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-                (Some(Problem::Refused(message(&refusal))), None)
+                (Some(Problem::Refused(problem_text(&refusal))), None)
             }
             Err(other) => return Err(other),
         };

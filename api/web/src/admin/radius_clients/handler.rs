@@ -1,20 +1,21 @@
 //! `/manage/radius`: RADIUS clients.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::radius_clients::{RadiusTestResult, read, run_test};
 use tessera_core::decide::system::radius_clients::{ListRadiusClients, RemoveRadiusClient, SetRadiusClient};
 use tessera_core::decision::Refusal;
+use tessera_core::resolver_name::ADMIN_REALM;
 
 use super::view::{Dialog, RadiusClientRow, RadiusClientsPage, TestResult, new_secret_page};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
-use crate::admin::settings::view::Tab;
+use crate::components::form::problem_text;
 use crate::layout::Section;
 
-const PAGE: &str = Tab::Radius.url();
+const PAGE: &str = Section::Radius.url();
 
 pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     let Some(action) = call.params.get_owned("action") else {
@@ -22,7 +23,7 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     };
     match run_action(&mut call, &action).await {
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, TestResult::default(), Some(&message(&refusal))).await
+            render_page(&call, TestResult::default(), Some(&problem_text(&refusal))).await
         }
         other => other,
     }
@@ -40,9 +41,9 @@ async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
             let records_accounting = Some(records_accounting);
             let request = SetRadiusClient { is_new, secret, allows_unsigned, records_accounting, ..form };
             if let Some(secret) = call.run_as_action("system/setRadiusClient", request).await? {
-                let ctx = AdminContext::open(call, Section::Settings).await?;
+                let ctx = AdminContext::open(call, Section::Radius).await?;
                 return Ok(ctx.page(
-                    Tab::Radius.name(ctx.language),
+                    Section::Radius.name(ctx.language),
                     &new_secret_page(ctx.language, &name, secret.expose()),
                     None,
                 ));
@@ -74,7 +75,7 @@ fn read_form(params: &Params) -> RadiusClientRow {
 }
 
 async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>) -> Result<Reply, Failure> {
-    let ctx = AdminContext::open(call, Section::Settings).await?;
+    let ctx = AdminContext::open(call, Section::Radius).await?;
     let rows =
         call.run_as_action("system/getRadiusClients", ListRadiusClients).await?.into_iter().map(|client| {
             RadiusClientRow {
@@ -100,7 +101,13 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
     let dropped = call.shared.metrics.drop_tracker.recent(ctx.now).into_iter();
     let page = RadiusClientsPage {
         clients,
-        realms: node.configuration().realms.keys().map(ToString::to_string).collect(),
+        realms: node
+            .configuration()
+            .realms
+            .keys()
+            .map(ToString::to_string)
+            .filter(|realm| realm != ADMIN_REALM)
+            .collect(),
         node: node.name(),
         listeners: node.config().radius.describe_listeners(),
         dropped: dropped
@@ -111,5 +118,5 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
         may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
     };
-    Ok(ctx.page_with_flash(call, Tab::Radius.name(ctx.language), &page.render(ctx.language)))
+    Ok(ctx.page_with_flash(call, Section::Radius.name(ctx.language), &page.render(ctx.language)))
 }

@@ -5,12 +5,12 @@ use tessera_api_http::language::Language;
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::say;
 
-use crate::admin::settings::view::Tab;
 use crate::components::form::{checkbox, dropdown, url_encode};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
+use crate::layout::Section;
 
-const PAGE: &str = Tab::Radius.url();
+const PAGE: &str = Section::Radius.url();
 
 /// A stored or submitted RADIUS client. Unset fields are empty.
 #[derive(Clone, Debug, Default)]
@@ -65,12 +65,11 @@ impl RadiusClientsPage<'_> {
         html! {
             div.work.person.settings {
                 div.head {
-                    h1 { (Tab::Radius.name(language)) }
+                    h1 { (Section::Radius.name(language)) }
                     @if self.may_write && !has_dialog {
                         (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say("New RADIUS client", "Neuer RADIUS-Client")))
                     }
                 }
-                (Tab::Radius.links(language))
                 (self.render_dialog(language))
                 @for (reason, from, when) in &self.dropped {
                     p.problem {
@@ -183,7 +182,7 @@ impl RadiusClientsPage<'_> {
         };
         html! {
             @if is_new {
-                (text_field("name", &client.name, "Name", language.say("Shown in the audit log.", "Erscheint im Audit-Log.")))
+                (text_field("name", &client.name, "Name", language.say("Without spaces, such as office-vpn. Shown in the audit log.", "Ohne Leerzeichen, etwa buero-vpn. Erscheint im Audit-Log.")))
             } @else {
                 (hidden_input("name", &client.name))
             }

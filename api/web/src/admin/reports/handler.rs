@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::reporting::trend::{TrendPeriod, delete_old_reports, trends};
@@ -18,6 +18,7 @@ use super::view::{RealmCounts, Reports, TrendChart, TrendSection};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::Timestamp;
+use crate::components::form::problem_text;
 use crate::components::timestamp::RelativeDay;
 use crate::layout::Section;
 
@@ -36,17 +37,19 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
             Ok((date, _)) => {
                 return Ok(Flash { action: "forget", subject: &date, count: 1 }.redirect_to(&call, PAGE));
             }
-            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => Some(message(&refusal)),
+            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+                Some(problem_text(&refusal))
+            }
             Err(other) => return Err(other),
         },
         Some(other) => return Err(invalid_param("action", &format!("unknown action '{other}'")).into()),
     };
-    let ctx = AdminContext::open(&call, Section::Settings).await?;
+    let ctx = AdminContext::open(&call, Section::Reports).await?;
     let (rows, all) = current_counts(&call, &ctx).await?.unzip();
     let has_dialog = problem.is_some() || call.params.text("ask") == Some("forget");
     let (period, period_error) = match TrendPeriod::read(&call.params, ctx.now) {
         Ok(period) => (period, None),
-        Err(refusal) => (TrendPeriod::last_30_days(ctx.now), Some(message(&refusal))),
+        Err(refusal) => (TrendPeriod::last_30_days(ctx.now), Some(problem_text(&refusal))),
     };
     let history = match ctx.has_right("reporting.access/period") {
         true => Some(TrendData::find(&call, &ctx, period).await?),

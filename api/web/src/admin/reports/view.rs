@@ -4,7 +4,6 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
-use crate::admin::settings::view::Tab;
 use crate::components::form::{dropdown, text, url_encode};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field};
 
@@ -90,7 +89,6 @@ impl Reports<'_> {
                         (button("", &format!("/reporting/show?outform=csv&status=*&date={}", url_encode(past.from)), None, language.say("Export CSV", "CSV exportieren")))
                     }
                 }
-                (Tab::Reports.links(language))
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
                 @if let Some(rows) = self.today { (self.current_counts_section(language, rows)) }
                 @if let Some(past) = self.history { (past.render(language, self.csrf)) }

@@ -58,7 +58,7 @@ impl ResolverPage<'_> {
                     (self.kind.name(language)) " · "
                     @if let Some(count) = self.count { (user_count(language, count)) " · " }
                     @if self.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
-                    @else { (language.say("in ", "in ")) (links(self.realms, realm_url)) }
+                    @else { (language.say("in ", "in ")) (links(language, self.realms, realm_url)) }
                     " · " (reachability_badge(language, self.is_reachable))
                 }
                 @if let Some(problem) = &self.problem { (problem) }
@@ -119,7 +119,7 @@ impl ResolverPage<'_> {
             return html! {
                 div.card.question.boxed {
                     h2 { (say!(language, "{name} is still in use", "{name} wird noch verwendet")) }
-                    p { (language.say("Remove it from these realms first: ", "Entfernen Sie den Resolver zuerst aus diesen Realms: ")) (links(self.realms, realm_url)) }
+                    p { (language.say("Remove it from these realms first: ", "Entfernen Sie den Resolver zuerst aus diesen Realms: ")) (links(language, self.realms, realm_url)) }
                     div.buttons { (self.cancel_button(language)) }
                 }
             };

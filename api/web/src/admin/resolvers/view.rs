@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{checkbox, text, url_encode};
@@ -127,11 +128,20 @@ pub(crate) fn realm_url(name: &str) -> String {
     format!("/manage/realms/{}", url_encode(name))
 }
 
-pub(super) fn links(names: &[String], address: fn(&str) -> String) -> Markup {
+/// Returns a label for the built-in realm and resolver, whose stored names come from LinOTP.
+fn display_name(language: Language, name: &str) -> &str {
+    match name {
+        ADMIN_REALM => language.say("Administrators (built-in)", "Administratoren (integriert)"),
+        LOCAL_ADMIN_RESOLVER => language.say("Local accounts", "Lokale Konten"),
+        _ => name,
+    }
+}
+
+pub(super) fn links(language: Language, names: &[String], address: fn(&str) -> String) -> Markup {
     html! {
         @for (index, name) in names.iter().enumerate() {
             @if index > 0 { ", " }
-            a href=(address(name)) { (name) }
+            a href=(address(name)) { (display_name(language, name)) }
         }
     }
 }
@@ -215,12 +225,12 @@ impl ResolversPage<'_> {
                         li {
                             (resolver.kind.icon())
                             div {
-                                h2 { a href=(resolver_url(&resolver.name)) { (resolver.name) } }
+                                h2 { a href=(resolver_url(&resolver.name)) { (display_name(language, &resolver.name)) } }
                                 p.soft.small { (resolver.kind.name(language)) @if !resolver.location.is_empty() { " · " (resolver.location) } }
                             }
                             p.small.soft.users-of {
                                 @if resolver.realms.is_empty() { (language.say("not in any realm", "in keinem Realm")) }
-                                @else { (language.say("in ", "in ")) (links(&resolver.realms, realm_url)) }
+                                @else { (language.say("in ", "in ")) (links(language, &resolver.realms, realm_url)) }
                             }
                             (reachability_badge(language, resolver.is_reachable))
                         }
@@ -244,12 +254,12 @@ impl ResolversPage<'_> {
                         li {
                             (if realm.is_admin { Icon::Key } else { Icon::People })
                             div {
-                                h3 { a href=(realm_url(&realm.name)) { (realm.name) } }
+                                h3 { a href=(realm_url(&realm.name)) { (display_name(language, &realm.name)) } }
                                 @if realm.is_admin {
                                     p.soft.small { (language.say("Users in this realm are administrators", "Benutzer dieses Realms sind Administratoren")) }
                                 }
                             }
-                            p.small.soft.users-of { (links(&realm.resolvers, resolver_url)) }
+                            p.small.soft.users-of { (links(language, &realm.resolvers, resolver_url)) }
                             @if realm.is_default { span.state { (language.say("Default", "Standard")) } } @else { span {} }
                         }
                     }

@@ -1,8 +1,13 @@
 //! Known settings, with their labels and types. Keys match LinOTP's because scripts and support tickets refer to them.
 
+mod authentication;
+mod challenges;
+mod integrations;
 mod linotp_compat;
 mod security;
+mod system;
 pub(crate) mod table;
+mod tokens;
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
@@ -118,8 +123,8 @@ impl SettingSpec {
                 .to_owned(),
             SettingType::Zone => language
                 .say(
-                    "Unknown time zone. Use a format such as UTC+1 or CET-1CEST,M3.5.0,M10.5.0/3.",
-                    "Unbekannte Zeitzone. Verwenden Sie ein Format wie UTC+1 oder CET-1CEST,M3.5.0,M10.5.0/3.",
+                    "Unknown time zone. Choose a name such as Europe/Berlin, or enter an offset such as UTC+1.",
+                    "Unbekannte Zeitzone. Wählen Sie einen Namen wie Europe/Berlin oder eine Angabe wie UTC+1.",
                 )
                 .to_owned(),
             SettingType::Switch

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::cluster::bootstrap::initial_setting;
 use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
@@ -16,6 +16,7 @@ use super::value;
 use super::view::{CustomSetting, Row, SettingsPage, Tab};
 use crate::admin::context::AdminContext;
 use crate::components::Tone;
+use crate::components::form::problem_text;
 use crate::components::form::url_encode;
 use crate::layout::{Notice, Section};
 
@@ -147,7 +148,7 @@ async fn apply_changes(
             Ok(Err(submission))
         }
         Err(Failure::Refused { refusal, .. }) if !matches!(refusal, Refusal::NotAllowed(_)) => {
-            submission.new_setting_error = Some(message(&refusal));
+            submission.new_setting_error = Some(problem_text(&refusal));
             Ok(Err(submission))
         }
         Err(other) => Err(other),
@@ -234,9 +235,12 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submis
     let has_secret = stored.is_some_and(|entry| entry.value.is_none());
     let before = value::field_value(spec, if original.is_empty() { spec.fallback } else { &original });
     let default = value::field_value(spec, initial_setting(spec.key).unwrap_or(spec.fallback));
+    // A new cluster derives its issuer name from its host name.
+    let has_default = spec.key != "site_name";
     Row {
         spec,
-        is_changed: has_secret || before != default,
+        has_default,
+        is_changed: has_secret || (has_default && before != default),
         value: submission.values.get(&key).cloned().unwrap_or(before),
         problem: submission.problems.get(&key).cloned(),
         key,

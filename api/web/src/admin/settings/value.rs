@@ -105,7 +105,7 @@ mod tests {
             ("totp.timeShift", "-30", true),
             ("DefaultLockEnds", "soon", false),
             ("client.FORWARDED_PROXY", "proxy.example", false),
-            ("policy_time_zone", "Europe/Berlin", false),
+            ("policy_time_zone", "Europe/Atlantis", false),
             ("site_name", "anything", true),
         ] {
             assert_eq!(is_valid(find(key).unwrap(), input), expected, "{key} {input}");

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::time_zone::Zone;
 
 use super::catalogue::{self, Group, SettingSpec, SettingType};
 use crate::admin::tokens::view::search;
@@ -12,33 +13,24 @@ use crate::components::{Form, Note, Tone, hidden_input};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tab {
     Settings,
+    Branding,
     Administrators,
     Keys,
-    Radius,
     Subscription,
-    Reports,
     Doctor,
 }
 
 impl Tab {
-    const ALL: [Self; 7] = [
-        Self::Settings,
-        Self::Administrators,
-        Self::Keys,
-        Self::Radius,
-        Self::Subscription,
-        Self::Reports,
-        Self::Doctor,
-    ];
+    const ACCESS_TABS: &[Self] = &[Self::Administrators, Self::Keys];
+    const SETTINGS_TABS: &[Self] = &[Self::Settings, Self::Branding, Self::Doctor];
 
     pub(crate) const fn url(self) -> &'static str {
         match self {
             Self::Settings => "/manage/settings",
+            Self::Branding => "/manage/branding",
             Self::Administrators => "/manage/administrators",
             Self::Keys => "/manage/keys",
-            Self::Radius => "/manage/radius",
             Self::Subscription => "/manage/subscription",
-            Self::Reports => "/manage/reports",
             Self::Doctor => "/manage/doctor",
         }
     }
@@ -46,19 +38,22 @@ impl Tab {
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
             Self::Settings => language.say("Settings", "Einstellungen"),
+            Self::Branding => "Branding",
             Self::Administrators => language.say("Administrators", "Administratoren"),
             Self::Keys => language.say("API keys", "API-Schlüssel"),
-            Self::Radius => "RADIUS",
             Self::Subscription => language.say("Subscription", "Subskription"),
-            Self::Reports => language.say("Reports", "Berichte"),
             Self::Doctor => language.say("Doctor", "Diagnose"),
         }
     }
 
     pub(crate) fn links(self, language: Language) -> Markup {
+        let (first, tabs) = match Self::ACCESS_TABS.contains(&self) {
+            true => (Self::Administrators, Self::ACCESS_TABS),
+            false => (Self::Settings, Self::SETTINGS_TABS),
+        };
         html! {
-            nav.chips.tabs aria-label=(Self::Settings.name(language)) {
-                @for tab in Self::ALL {
+            nav.chips.tabs aria-label=(first.name(language)) {
+                @for &tab in tabs {
                     a.chip href=(tab.url()) aria-current=[(tab == self).then_some("page")] { (tab.name(language)) }
                 }
             }
@@ -77,6 +72,8 @@ pub(crate) struct Row {
     pub(crate) default: String,
     /// Whether the value differs from the default.
     pub(crate) is_changed: bool,
+    /// False if each new cluster starts with its own value.
+    pub(crate) has_default: bool,
     pub(crate) has_secret: bool,
     pub(crate) problem: Option<String>,
 }
@@ -124,6 +121,9 @@ impl SettingsPage<'_> {
                 div.with-contents {
                     (Form { action: Tab::Settings.url(), csrf: self.csrf }.wrap("", &self.fields(language)))
                     (self.table_of_contents(language))
+                }
+                p.small {
+                    a href=(Tab::Subscription.url()) { (language.say("Subscription from a LinOTP installation", "Subskription aus einer LinOTP-Installation")) }
                 }
             }
         }
@@ -293,7 +293,7 @@ impl Row {
                     (self.input(language, &name))
                     @if self.has_secret {
                         (removal_checkbox(language, &self.key))
-                    } @else if spec.kind != SettingType::Secret {
+                    } @else if spec.kind != SettingType::Secret && self.has_default {
                         span.soft.small {
                             @if self.is_changed { b { (language.say("Changed.", "Geändert.")) } " " }
                             (language.say("Default: ", "Standard: ")) (default)
@@ -311,6 +311,7 @@ impl Row {
         let line = |kind: &str, mode: Option<&str>, hint: Option<&str>| {
             html! {
                 input.input type=(kind) id=(name) name=(name) value=(self.value) inputmode=[mode] placeholder=[hint]
+                    list=[(self.spec.kind == SettingType::Zone).then_some("zones")]
                     autocomplete=(if kind == "password" { "new-password" } else { "off" }) spellcheck="false"
                     aria-describedby=[description_ids.as_deref()] aria-invalid=[invalid];
             }
@@ -331,11 +332,14 @@ impl Row {
                 }
             },
             SettingType::Number(0.., _) => line("text", Some("numeric"), None),
-            SettingType::Number(..)
-            | SettingType::Duration
-            | SettingType::Text
-            | SettingType::Networks
-            | SettingType::Zone => line("text", None, None),
+            SettingType::Number(..) | SettingType::Duration | SettingType::Text | SettingType::Networks => {
+                line("text", None, None)
+            }
+            SettingType::Zone => html! {
+                (line("text", None, None))
+                // The signs of the `Etc/GMT+1` names are the opposite of what people expect.
+                datalist #zones { @for name in Zone::iana_names().filter(|name| !name.starts_with("Etc/")) { option value=(name) {} } }
+            },
             SettingType::Secret if self.has_secret => line(
                 "password",
                 None,

@@ -1,17 +1,20 @@
 //! `/manage/subscription`: installs or removes the optional LinOTP subscription file.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::license_upload::read_license;
 use tessera_core::decide::system::settings::DelConfig;
 use tessera_core::decide::system::subscription::{SetSupport, ShowSubscription};
+use tessera_core::time_zone::Zone;
 
 use super::view::{Subscription, SubscriptionPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
+use crate::components::form::problem_text;
 use crate::layout::Section;
+use crate::local_time::localize;
 
 pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
     if call.params.has("action") {
@@ -31,7 +34,7 @@ pub(crate) async fn subscription(call: Call) -> Result<Reply, Failure> {
             Ok(Flash { action, subject: target, count: 1 }.redirect_to(&call, Tab::Subscription.url()))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, Some(message(&refusal))).await
+            render_page(&call, Some(problem_text(&refusal))).await
         }
         Err(other) => Err(other),
     }
@@ -47,7 +50,7 @@ async fn render_page(call: &Call, problem: Option<String>) -> Result<Reply, Fail
     let subscription = stored.as_ref().map(|stored| Subscription {
         licensee: stored.license.get("licensee").unwrap_or("–"),
         usage: stored.volume_usage,
-        expires_at: stored.last_day.map(|day| ctx.timestamp(call, day)),
+        expires_at: stored.last_day.map(|day| localize(&Zone::default(), ctx.now, day)),
         problem: stored.problem.as_deref(),
         entries: &stored.license.entries,
     });

@@ -11,7 +11,7 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::token_import::{self, ImportOptions, ParsedFile, ReadError, Summary, preview};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
-use tessera_core::import::detect::detect_format;
+use tessera_core::import::detect::{detect_format, unsupported_export};
 use tessera_core::import::format::Format;
 use tessera_core::import::{ImportError, ImportProblem, SkippedRow};
 use tessera_core::secret::SecretText;
@@ -19,6 +19,7 @@ use tessera_core::user::RealmName;
 use tessera_node::{ImportJobError, Node, RunError};
 use tokio::sync::OwnedSemaphorePermit;
 
+use super::problems::file_error;
 use super::view::{Import, ImportResult, Preview, SampleToken, UploadOptions};
 use crate::admin::context::AdminContext;
 use crate::layout::Section;
@@ -99,6 +100,9 @@ impl Upload {
             format: text("type"),
             realm,
             owners: text("owners"),
+            user: text("user"),
+            token_type: text("tokentype"),
+            digits: text("otplen"),
             enable: params.text("enable") != Some("false"),
         };
         Self { choices, file: String::new(), fingerprint: String::new() }
@@ -124,7 +128,7 @@ impl Upload {
                     "The file format was not recognized. Select the format specified by your vendor.",
                     "Das Dateiformat wurde nicht erkannt. Wählen Sie das Format, das Ihr Lieferant angibt.",
                 );
-                language.say(english, german).to_owned()
+                unsupported_export(text.expose()).unwrap_or(language.say(english, german)).to_owned()
             })?;
         format.name().clone_into(&mut self.choices.format);
         let mut options = token_import::options(&mut call.params, format).map_err(ReadError::into_text)?;
@@ -132,7 +136,7 @@ impl Upload {
             Some(self.choices.realm.as_str()).filter(|realm| !realm.is_empty()).map(RealmName::normalized);
         let node = &call.shared.node;
         self.fingerprint = fingerprint(node, &text, &options).ok_or("this node has no active cluster key")?;
-        token_import::parse_file(node, options, text).await.map_err(|problem| problem.to_string())
+        token_import::parse_file(node, options, text).await.map_err(|error| file_error(language, &error))
     }
 
     fn render_page(
@@ -162,7 +166,13 @@ fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Optio
     let ImportOptions { format, options, realm, owner_mode: owners, enable } = options;
     let realm = realm.as_ref().map_or("", |realm| realm.as_str());
     let (hash, start) = (&options.hashlib, &options.start_date);
-    let all = format!("{file} {} {} {enable} {realm} {hash} {start}", format.name(), owners.name());
+    let all = format!(
+        "{file} {} {} {enable} {realm} {hash} {start} {:?} {}",
+        format.name(),
+        owners.name(),
+        options.model,
+        options.owner
+    );
     keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))
 }
 
@@ -206,7 +216,7 @@ async fn preview_import(
     parsed: ParsedFile,
     file_fingerprint: &str,
 ) -> Result<Preview, ImportJobError> {
-    let ParsedFile { job, skipped, failed, has_owners } = parsed;
+    let ParsedFile { job, skipped, failed, has_owners, notes } = parsed;
     let mut summary = Summary { failed_rows: failed, ..Summary::default() };
     call.shared.node.dry_run_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
     let Summary { imported, unchanged, replaced, failed_rows: failed, .. } = summary;
@@ -217,6 +227,7 @@ async fn preview_import(
         line_errors: skipped_lines(&skipped, &failed),
         sample: preview::first_rows(&job.rows).iter().map(sample).collect(),
         has_owners,
+        notes,
         fingerprint: file_fingerprint.to_owned(),
     })
 }

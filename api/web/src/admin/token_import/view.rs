@@ -4,15 +4,15 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::import::ImportProblem;
+use tessera_core::import::notes::ImportNotes;
 
+use super::problems::{line_errors, notes};
 use crate::components::form::{dropdown, text};
 use crate::components::token::TokenTypeLabel;
 use crate::components::{Icon, Note, Tone, button, field, hidden_input};
 
-const MAX_LISTED_ERRORS: usize = 50;
-
 /// File formats, keyed by request parameter value.
-const FORMATS: [(&str, [&str; 2]); 7] = [
+const FORMATS: [(&str, [&str; 2]); 13] = [
     ("oathcsv", ["OATH (CSV)", "OATH (CSV)"]),
     ("pskc", ["PSKC", "PSKC"]),
     ("yubikeycsv", ["YubiKeys (CSV)", "YubiKeys (CSV)"]),
@@ -20,6 +20,12 @@ const FORMATS: [(&str, [&str; 2]); 7] = [
     ("feitian", ["Feitian (XML)", "Feitian (XML)"]),
     ("dat", ["eToken or SafeWord (DAT)", "eToken oder SafeWord (DAT)"]),
     ("dpw", ["Daily passwords", "Tagespasswörter"]),
+    ("privacyidea-csv", ["privacyIDEA (CSV)", "privacyIDEA (CSV)"]),
+    ("duo-csv", ["Vendor file for Duo (CSV)", "Herstellerdatei für Duo (CSV)"]),
+    ("otpauth", ["otpauth:// URIs", "otpauth://-URIs"]),
+    ("pam-oath", ["pam_oath (users.oath)", "pam_oath (users.oath)"]),
+    ("google-authenticator", [".google_authenticator", ".google_authenticator"]),
+    ("keycloak", ["Keycloak realm export", "Realm-Export von Keycloak"]),
 ];
 
 #[derive(Clone, Debug, Default)]
@@ -30,6 +36,11 @@ pub(crate) struct UploadOptions {
     /// `as-written`, `without-domain` or `ignored`.
     pub(crate) owners: String,
     pub(crate) enable: bool,
+    /// The owner of a `.google_authenticator` file.
+    pub(crate) user: String,
+    /// The type and OTP length of the tokens in a file for Duo.
+    pub(crate) token_type: String,
+    pub(crate) digits: String,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -54,6 +65,7 @@ pub(crate) struct Preview {
     pub(crate) line_errors: Vec<(usize, ImportProblem)>,
     pub(crate) sample: Vec<SampleToken>,
     pub(crate) has_owners: bool,
+    pub(crate) notes: ImportNotes,
     /// Fingerprint of the file and options, which ensures that the import matches the preview.
     pub(crate) fingerprint: String,
 }
@@ -102,7 +114,7 @@ impl Import<'_> {
                 p { (language.say("Select the same file again to continue.",
                     "Wählen Sie dieselbe Datei erneut aus, um fortzufahren.")) }
             }
-            @if let Some(preview) = self.preview { (self.summary(language, preview)) }
+            @if let Some(preview) = self.preview { (self.summary(language, preview)) (notes(language, &preview.notes)) }
             @if self.file.is_empty() {
                 button.button.main name="action" value="preview" { (language.say("Preview", "Vorschau")) }
             } @else {
@@ -158,7 +170,7 @@ impl Import<'_> {
     }
 
     fn upload_option_fields(&self, language: Language) -> Markup {
-        let UploadOptions { format, realm, owners, enable } = self.upload_options;
+        let UploadOptions { format, realm, owners, enable, user, token_type, digits } = self.upload_options;
         let mut formats: Vec<(&str, &str)> =
             FORMATS.iter().map(|(code, [english, german])| (*code, language.say(english, german))).collect();
         if format.is_empty() {
@@ -176,6 +188,14 @@ impl Import<'_> {
                 (field("type", language.say("Format", "Format"), "", None, &dropdown("type", &formats, format)))
                 (field("realm", "Realm", "", None, &dropdown("realm", &realms, realm)))
                 (field("enable", language.say("Initial status", "Status nach dem Import"), "", None, &dropdown("enable", &states, if *enable { "true" } else { "false" })))
+                @if format == "google-authenticator" {
+                    (field("user", language.say("Owner's username", "Benutzername des Besitzers"), "", None, &text("user", "text", user)))
+                }
+                @if format == "duo-csv" {
+                    @let unknown = ("", language.say("Not specified", "Nicht angegeben"));
+                    (field("tokentype", language.say("Token type", "Token-Typ"), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], token_type)))
+                    (field("otplen", language.say("Digits", "Ziffern"), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], digits)))
+                }
                 @if has_owners {
                     (field("owners", language.say("Users in the file", "Benutzer in der Datei"), "", None, &dropdown("owners", &[
                         ("as-written", language.say("Assign tokens", "Token zuweisen")),
@@ -203,8 +223,8 @@ fn drop_zone(language: Language) -> Markup {
                 b { (language.say("Choose the file that came with your tokens", "Wählen Sie die mit Ihren Token gelieferte Datei")) }
                 " " span.soft { (language.say("or drop it anywhere on this page", "oder legen Sie sie irgendwo auf dieser Seite ab")) }
             }
-            p.soft.small { (language.say("CSV, PSKC, XML (SafeNet, Aladdin, Feitian), DAT or daily passwords",
-                "CSV, PSKC, XML von SafeNet, Aladdin oder Feitian, DAT, Tagespasswörter")) }
+            p.soft.small { (language.say("CSV, PSKC, XML, DAT, otpauth:// URIs, or a file from privacyIDEA, Keycloak or a PAM module",
+                "CSV, PSKC, XML, DAT, otpauth://-URIs oder eine Datei von privacyIDEA, Keycloak oder einem PAM-Modul")) }
             input type="file" name="file" id="file" required;
         }
     }
@@ -258,46 +278,6 @@ fn advanced_options(language: Language) -> Markup {
                 (field("encoding", language.say("File encoding", "Kodierung der Datei"), "", None, &dropdown("encoding", &encodings, "")))
                 (field("startdate", language.say("Counter start date", "Startdatum der Zähler"), "eToken, SafeWord", None, &text("startdate", "date", "")))
                 (field("aladdin_hashlib", language.say("Hash algorithm", "Hash-Algorithmus"), "SafeNet, Aladdin", None, &dropdown("aladdin_hashlib", &hashes, "")))
-            }
-        }
-    }
-}
-
-/// Translates a parser error, falling back to English.
-fn reason(language: Language, problem: &ImportProblem) -> Markup {
-    if language == Language::English {
-        return html! { (problem) };
-    }
-    let german = match problem {
-        ImportProblem::NoKey => "kein Schlüssel",
-        ImportProblem::NoSerial => "keine Seriennummer",
-        ImportProblem::NoSerialOrSeed => "keine Seriennummer oder kein Schlüssel",
-        ImportProblem::TooFewColumns => "weniger als sechs Spalten",
-        ImportProblem::StaticPassword => "ein statisches Passwort ist kein Token",
-        ImportProblem::InvalidOtpLength => "die Code-Länge ist keine Zahl",
-        ImportProblem::InvalidTimeStep => "der Zeitschritt ist keine Zahl",
-        ImportProblem::UnknownTokenType => "unbekannter Token-Typ; erwartet wird hotp, totp oder ocra2",
-        ImportProblem::UnknownHash => "unbekannter Hash-Algorithmus; erwartet wird sha1, sha256 oder sha512",
-        ImportProblem::SeedNotHex => "der Schlüssel besteht nicht aus Hexadezimalziffern",
-        ImportProblem::SlotOverwritten => "eine spätere Zeile überschreibt denselben Slot",
-        ImportProblem::TooManyColumns => "die Zeile hat mehr Spalten als die Kopfzeile",
-        ImportProblem::Other(text) => return html! { span lang="en" { (text) } },
-    };
-    html! { (german) }
-}
-
-fn line_errors(language: Language, errors: &[(usize, ImportProblem)]) -> Markup {
-    let more = errors.len().saturating_sub(MAX_LISTED_ERRORS);
-    html! {
-        @if !errors.is_empty() {
-            section {
-                h2 { (language.say("Invalid lines", "Ungültige Zeilen")) }
-                ul.lines.card {
-                    @for (line, problem) in errors.iter().take(MAX_LISTED_ERRORS) {
-                        li { (say!(language, "Line {line}: ", "Zeile {line}: ")) (reason(language, problem)) }
-                    }
-                    @if more > 0 { li.soft { (say!(language, "and {more} more", "und {more} weitere")) } }
-                }
             }
         }
     }

@@ -78,27 +78,28 @@ pub(crate) struct TokenDetail<'a> {
     pub(crate) problem: Option<&'a str>,
     pub(crate) realms: &'a [String],
     pub(crate) permissions: TokenPermissions,
+    pub(crate) has_public_url: bool,
     /// The return URL; empty for the token list.
     pub(crate) return_url: &'a str,
     pub(crate) csrf: &'a str,
 }
 
-fn replacement_options(language: Language) -> Markup {
-    field(
-        "type",
-        language.say("Temporary replacement", "Vorläufiger Ersatz"),
-        "",
-        None,
-        &dropdown(
-            "type",
-            &[
-                ("password", language.say("Temporary password", "Vorläufiges Passwort")),
-                ("sms", language.say("Codes by SMS", "Codes per SMS")),
-                ("email", language.say("Codes by email", "Codes per E-Mail")),
-            ],
-            "password",
+fn replacement_options(language: Language, may_enroll: bool, has_public_url: bool) -> Markup {
+    let link = ("link", language.say("Send an enrollment link", "Einrichtungslink senden"));
+    let mut options = Vec::from_iter((may_enroll && has_public_url).then_some(link));
+    options.extend([
+        ("password", language.say("Temporary password", "Vorläufiges Passwort")),
+        ("sms", language.say("Temporary codes by SMS", "Vorläufig Codes per SMS")),
+        ("email", language.say("Temporary codes by email", "Vorläufig Codes per E-Mail")),
+    ]);
+    let help = match has_public_url {
+        true => "",
+        false => language.say(
+            "Enrollment links need a public URL, which an Owner sets under Self-service.",
+            "Einrichtungslinks brauchen eine öffentliche URL. Ein Inhaber legt sie unter Self-Service fest.",
         ),
-    )
+    };
+    field("type", language.say("Replacement", "Ersatz"), help, None, &dropdown("type", &options, ""))
 }
 
 impl TokenDetail<'_> {
@@ -187,7 +188,7 @@ impl TokenDetail<'_> {
                 html! { @if self.permissions.edit { (self.dialog_link("main", "edit", language.say("Edit limits…", "Limits ändern…"))) } },
             ),
             State::Unpaired => (
-                html! { (language.say("The phone or security key was never paired. Enroll a new token.", "Das Handy oder der Schlüssel wurde nie gekoppelt. Rollen Sie ein neues Token aus.")) },
+                html! { (language.say("The user has not finished setting up this token. If the link or QR code is lost, enroll a new token.", "Die Einrichtung ist noch nicht abgeschlossen. Falls der Link oder QR-Code verloren ist, rollen Sie ein neues Token aus.")) },
                 html! {},
             ),
             State::Ready | State::NeverUsed | State::Forbidden => return html! {},
@@ -249,7 +250,7 @@ impl TokenDetail<'_> {
                     (property(language.say("Realms", "Realms"), realms))
                     (property(language.say("Codes", "Codes"), &codes))
                     @if let Some((_, target)) = target { (property(language.say("Sent to", "Gesendet an"), target)) }
-                    (property(language.say("Valid until", "Gültig bis"), &valid_until.replace('T', " ")))
+                    (property(language.say("Valid until (UTC)", "Gültig bis (UTC)"), &valid_until.replace('T', " ")))
                     (property(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
                     dt { (language.say("Created", "Angelegt")) } dd { (self.created.render_long(language)) }
                 }
@@ -314,10 +315,10 @@ impl TokenDetail<'_> {
             Dialog::Lost => dialog_form(
                 language.say("Replace the lost token", "Das verlorene Token ersetzen"),
                 language.say(
-                    "The lost token is disabled immediately. The user gets a temporary replacement for a few days.",
-                    "Das verlorene Token wird sofort deaktiviert. Der Benutzer erhält für einige Tage einen Ersatz.",
+                    "The lost token is disabled immediately. A temporary replacement works for a few days.",
+                    "Das verlorene Token wird sofort deaktiviert. Ein vorläufiger Ersatz gilt einige Tage.",
                 ),
-                &replacement_options(language),
+                &replacement_options(language, self.permissions.enroll, self.has_public_url),
                 ("main", "lost", language.say("Replace", "Ersetzen")),
             ),
             Dialog::TestCode => dialog_form(
@@ -414,14 +415,14 @@ pub(crate) fn replacement_page(
         text: &if password.is_empty() {
             say!(
                 language,
-                "Codes will be sent to the user until {until} ({serial}).",
+                "Codes will be sent to the user until {until}, with token {serial}.",
                 "Bis {until} werden stattdessen Codes gesendet ({serial})."
             )
         } else {
             say!(
                 language,
-                "This password replaces the code until {until} ({serial}). It will not be shown again.",
-                "Dieses Passwort ersetzt den Code bis {until} ({serial}). Es wird nur einmal angezeigt."
+                "This password replaces the code until {until}, as token {serial}. It will not be shown again.",
+                "Dieses Passwort ersetzt den Code bis {until}, als Token {serial}. Es wird nur einmal angezeigt."
             )
         },
         buttons: None,

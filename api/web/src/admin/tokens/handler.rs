@@ -2,10 +2,11 @@
 
 use maud::Markup;
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::audit::search::Column;
+use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
 use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenRow};
 use tessera_core::decide::users::search::UserSearchHit;
 use tessera_core::decision::Refusal;
@@ -13,6 +14,7 @@ use tessera_core::settings::LastAccess;
 use tessera_core::user::RealmName;
 
 use super::detail::{Dialog, TokenDetail, replacement_page};
+use super::link_page::link_page;
 use super::row::{self, full_name, user_url};
 use super::search::Search;
 use super::view::{Filter, TokenPermissions, TokensPage, UserMatch};
@@ -20,7 +22,9 @@ use super::{actions, bulk};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::components::form::problem_text;
 use crate::components::pager::{Pager, page_number};
+use crate::components::timestamp::format_absolute;
 use crate::components::token::token_url;
 use crate::layout::Section;
 
@@ -49,7 +53,7 @@ pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     match run_action(&mut call, &serial, &action, &back).await {
         Ok(reply) => Ok(reply),
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, &serial, &back, Some((Dialog::parse(&action), message(&refusal)))).await
+            render_page(&call, &serial, &back, Some((Dialog::parse(&action), problem_text(&refusal)))).await
         }
         Err(other) => Err(other),
     }
@@ -69,12 +73,19 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
             }
         }
         "try" => actions::try_code(call, serial).await?,
+        "lost" if call.params.text("type") == Some("link") => {
+            let sent = call.run_as_action("admin/losttoken", ReplaceByLink(serial.into())).await?;
+            let ctx = AdminContext::open(call, Section::Tokens).await?;
+            let until = ctx.timestamp(call, sent.expires_at);
+            let page = link_page(ctx.language, sent.link.expose(), sent.sent_to.as_deref(), &until, page);
+            return Ok(ctx.page(ctx.language.say("Lost token", "Verlorenes Token"), &page, None));
+        }
         "lost" => {
             let replaced = actions::replace_lost_token(call, serial).await?;
             let ctx = AdminContext::open(call, Section::Tokens).await?;
+            let until = format_absolute(ctx.language, &ctx.zone, replaced.valid_until);
             let password = if replaced.token_type == "pw" { replaced.password.expose() } else { "" };
-            let page =
-                replacement_page(ctx.language, replaced.serial.as_str(), password, &replaced.end_date, page);
+            let page = replacement_page(ctx.language, replaced.serial.as_str(), password, &until, page);
             return Ok(ctx.page(ctx.language.say("Lost token", "Verlorenes Token"), &page, None));
         }
         "edit" => {
@@ -131,6 +142,7 @@ async fn render_page(
         realms: &realms,
         permissions: token_permissions(&ctx, Some(&token.realms)),
         return_url: back,
+        has_public_url: call.shared.node.configuration().settings.selfservice_base_url().is_some(),
         csrf: &ctx.csrf,
     }
     .pane(ctx.language);
@@ -169,7 +181,12 @@ impl Search {
         if let Some(serial) = &self.otp_match {
             return Some(token_url(serial.as_str()));
         }
-        let is_exact_match = |user: &&UserSearchHit| user.entry.login.eq_ignore_ascii_case(&self.query);
+        let is_exact_match = |user: &&UserSearchHit| {
+            let login = &user.entry.login;
+            [login, &format!("{login}@{}", user.realm)]
+                .iter()
+                .any(|name| name.eq_ignore_ascii_case(&self.query))
+        };
         let user = match self.users.users.as_slice() {
             [only] => Some(only),
             several => Some(several.iter().filter(is_exact_match).collect::<Vec<_>>())

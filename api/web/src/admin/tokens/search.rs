@@ -7,6 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenPage};
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
+use tessera_core::record::TokenType;
 use tessera_core::secret::SecretText;
 use tessera_core::user::Serial;
 
@@ -41,8 +42,11 @@ impl Search {
         // Forms on a token's page do not always include the search fields.
         let query = params.text("q").unwrap_or_default().trim().to_owned();
         let filter = Filter::parse(params.text("show"));
+        let token_type = query.strip_prefix("type:").and_then(TokenType::find);
         let by_code = find_by_code(call, ctx, &query).await?;
-        let include_users = query.chars().count() >= MIN_USER_QUERY_LEN && ctx.has_right("admin/userlist");
+        let include_users = token_type.is_none()
+            && query.chars().count() >= MIN_USER_QUERY_LEN
+            && ctx.has_right("admin/userlist");
         let user_search = async {
             match include_users {
                 true => {
@@ -58,7 +62,8 @@ impl Search {
         let (users_pending, users) = (found.is_none(), found.unwrap_or_default());
         let show = ShowTokens {
             serial: by_code.as_ref().map(ToString::to_string),
-            filter: Some(query.clone()).filter(|_| by_code.is_none()),
+            filter: Some(query.clone()).filter(|_| by_code.is_none() && token_type.is_none()),
+            token_type,
             matching_owners: users.users.iter().map(|user| user.owner.clone()).collect(),
             groups: Some(filter.group.into_iter().collect()),
             sort_by: Some("State".to_owned()),

@@ -235,6 +235,13 @@ impl TokensPage<'_> {
                         p.soft { (language.say("Import your vendor’s token file, or enroll your first token.",
                             "Importieren Sie die Token-Datei Ihres Lieferanten oder rollen Sie das erste Token aus.")) }
                     }
+                    p.soft {
+                        (language.say("Coming from LinOTP, privacyIDEA or eduMFA? Keep your tokens and PINs with ",
+                            "Sie wechseln von LinOTP, privacyIDEA oder eduMFA? Übernehmen Sie Token und PINs mit "))
+                        code { "tessera migrate" }
+                        (language.say(". The guide is in ", ". Die Anleitung steht in "))
+                        code { "docs/migration.md" } "."
+                    }
                 } @else {
                     h2 { (language.say("No matching tokens", "Keine Treffer")) }
                     @if !self.query.is_empty() {

@@ -7,6 +7,7 @@ use tessera_core::decide::login::diagnosis::DiagnosisReason;
 
 use super::view::{LastLogin, UserPage};
 use crate::admin::tokens::view::TokenPermissions;
+use crate::components::token::State;
 use crate::components::{Note, Tone, button};
 
 impl UserPage<'_> {
@@ -14,7 +15,10 @@ impl UserPage<'_> {
         let user_name = self.short_name;
         let (tone, title) = match self.reason {
             DiagnosisReason::Ready => {
-                let last_login_failed = matches!(self.last_login, LastLogin::WrongCode | LastLogin::WrongPin);
+                let last_login_failed = matches!(
+                    self.last_login,
+                    LastLogin::WrongCode | LastLogin::WrongPin | LastLogin::WrongCodeOrPassword
+                );
                 let title = say!(language, "{user_name} can log in", "{user_name} kann sich anmelden");
                 (
                     if last_login_failed || self.password_problem.is_some() {
@@ -195,8 +199,13 @@ impl UserPage<'_> {
                 "Der letzte Code war jedoch ungültig. Er war vertippt oder schon benutzt, oder das Token ist nicht synchron.",
             ),
             LastLogin::WrongPin => (
-                "However, the last PIN or password was wrong.",
-                "Zuletzt war jedoch die PIN oder das Passwort falsch.",
+                "However, the last PIN or code was wrong.",
+                "Zuletzt war jedoch die PIN oder der Code falsch.",
+            ),
+            LastLogin::WrongCodeOrPassword => (
+                "However, the last code or password was wrong. Test a code first: the token may be out of sync.",
+                "Zuletzt war jedoch der Code oder das Passwort falsch. Testen Sie zuerst einen Code: Das Token ist \
+                 möglicherweise nicht synchron.",
             ),
             LastLogin::Other => (
                 "However, the last login was rejected or not completed. See below.",
@@ -219,9 +228,9 @@ impl UserPage<'_> {
                 }
                 DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed | DiagnosisReason::Unpaired => { @if enroll { (self.new_token_button("main", language)) } }
                 DiagnosisReason::Ready => {
-                    @if let Some(item) = first_token {
+                    @if let Some(item) = self.tokens.iter().find(|item| item.kind.shows_codes && item.state == State::Ready).or(first_token) {
                         @if try_code && item.kind.shows_codes { (self.dialog_link("", item, "try", language.say("Test a code…", "Code testen…"))) }
-                        @if self.last_login == LastLogin::WrongCode && resync { (self.dialog_link("", item, "resync", language.say("Resync…", "Synchronisieren…"))) }
+                        @if self.last_login != LastLogin::Accepted && resync && item.kind.shows_codes { (self.dialog_link("", item, "resync", language.say("Resync…", "Synchronisieren…"))) }
                         @if self.last_login == LastLogin::WrongPin && set_pin { (self.dialog_link("", item, "pin", language.say("Set PIN…", "PIN setzen…"))) }
                     }
                 }

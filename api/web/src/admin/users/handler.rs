@@ -1,9 +1,9 @@
-//! `/manage/users`: user search, and the user page with its login diagnosis.
+//! Handles the user page with its login diagnosis.
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
-use tessera_api_http::reply::{self, Reply};
+use tessera_api_http::reply::Reply;
 use tessera_api_ops::user_paging::paginate;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::Column;
@@ -14,65 +14,21 @@ use tessera_core::decide::system::policy::{self, GetEffectiveRules};
 use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
 use tessera_core::decide::tokens::revocation::user::EndSessions;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
-use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
 use tessera_core::decide::users::userlist::UserList;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::SearchTerm;
 use tessera_core::user::{RealmName, UserEntry};
 
-use super::view::{LastLogin, Rule, UserPage, UserToken, UsersPage};
+use super::view::{LastLogin, Rule, UserPage, UserToken};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::policies::action_labels::action_sentence;
-use crate::admin::tokens::handler::{needs_resolver, token_permissions, user_match};
+use crate::admin::tokens::handler::token_permissions;
 use crate::admin::tokens::row::{self, full_name, user_url};
-use crate::admin::tokens::view::UserMatch;
 use crate::components::audit_event::{Event, EventKind};
-use crate::components::pager::{Pager, page_number};
 use crate::components::token::{State, TokenTypeLabel, token_url};
 use crate::layout::Section;
-
-const ROWS: u64 = 20;
-
-pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
-    let ctx = AdminContext::open(&call, Section::Users).await?;
-    let params = &call.params;
-    let query = params.text("q").unwrap_or_default().trim().to_owned();
-    // With a single realm there is nothing to choose.
-    let sole_realm = || ctx.realms().next().filter(|_| ctx.realms().count() == 1).map(ToString::to_string);
-    let realm = params.get_owned("realm").or_else(sole_realm);
-    let results = match query.is_empty() && realm.is_none() {
-        true => UserSearchResult::default(),
-        false => {
-            call.run_as_action("admin/userlist", FindUsers { text: query.clone(), realm: realm.clone() })
-                .await?
-        }
-    };
-    if let ([sole_realm], false, false) =
-        (results.users.as_slice(), call.page_request.is_fragment, query.is_empty())
-    {
-        return Ok(reply::see_other(&user_url(sole_realm.realm.as_str(), &sole_realm.entry.login)));
-    }
-    let page = page_number(params);
-    let total = u64::try_from(results.users.len()).unwrap_or(u64::MAX);
-    let mut all: Vec<UserMatch> = results.users.iter().map(user_match).collect();
-    all.sort_by_cached_key(|user| user.name.to_lowercase());
-    let first = usize::try_from((page - 1).saturating_mul(ROWS)).unwrap_or(usize::MAX);
-    let visible: Vec<UserMatch> =
-        all.into_iter().skip(first).take(usize::try_from(ROWS).unwrap_or_default()).collect();
-    let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
-    let content = UsersPage {
-        query: &query,
-        realm: realm.as_deref().unwrap_or_default(),
-        realms: &realms,
-        users: &visible,
-        unreachable_resolvers: &results.unavailable_resolvers,
-        needs_resolver: needs_resolver(&ctx),
-        pager: Pager { page, size: ROWS, total },
-    };
-    Ok(ctx.page_with_flash(&call, ctx.language.say("Users", "Benutzer"), &content.render(ctx.language)))
-}
 
 /// `ANY /manage/users/{realm}/{login}`.
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
@@ -113,7 +69,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         |text: &String| contact_lines.iter().any(|other| other != text && text.contains(other.as_str()));
     let contact_lines: Vec<String> =
         contact_lines.iter().filter(|text| !is_redundant(text)).cloned().collect();
-    let realms = [RealmName::normalized(&realm)];
+    let mut permissions = token_permissions(&ctx, Some(&[RealmName::normalized(&realm)]));
+    permissions.set_pin &= diagnosis.uses_token_pin;
     let content = UserPage {
         name: &name,
         short_name: Some(field("givenname").trim()).filter(|given| !given.is_empty()).unwrap_or(&name),
@@ -127,7 +84,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         tokens: &to_user_tokens(&ctx, &rows, &diagnosis),
         rules: rules.as_deref(),
         events: recent_events.as_deref(),
-        permissions: token_permissions(&ctx, Some(&realms)),
+        permissions,
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(&call, &name, &content.render(ctx.language)))
@@ -218,9 +175,8 @@ fn last_login(events: Option<&[Event]>) -> LastLogin {
         None | Some(EventKind::Call { .. }) => LastLogin::Unknown,
         Some(EventKind::LoggedIn) => LastLogin::Accepted,
         Some(EventKind::Failed(FailureReason::WrongOtp)) => LastLogin::WrongCode,
-        Some(EventKind::Failed(FailureReason::WrongPin | FailureReason::WrongPassword)) => {
-            LastLogin::WrongPin
-        }
+        Some(EventKind::Failed(FailureReason::WrongPin)) => LastLogin::WrongPin,
+        Some(EventKind::Failed(FailureReason::WrongPassword)) => LastLogin::WrongCodeOrPassword,
         Some(EventKind::Challenged | EventKind::Failed(_) | EventKind::Refused(_)) => LastLogin::Other,
     }
 }

@@ -1,85 +1,18 @@
-//! Renders the user list and the user page.
+//! Renders the user page.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::import::DEFAULT_DESCRIPTION;
 
-use crate::admin::tokens::view::{
-    TokenPermissions, UserMatch, add_resolver_prompt, search, unreachable_note,
-};
+use crate::admin::tokens::view::TokenPermissions;
 use crate::components::audit_event::{self, Event};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::url_encode;
-use crate::components::pager::Pager;
 use crate::components::token::{State, TokenTypeLabel};
 use crate::components::{Form, Icon, button, hidden_input};
 use crate::layout::Section;
-
-#[derive(Clone, Debug)]
-pub(crate) struct UsersPage<'a> {
-    pub(crate) query: &'a str,
-    /// Empty for all realms.
-    pub(crate) realm: &'a str,
-    pub(crate) realms: &'a [String],
-    pub(crate) users: &'a [UserMatch],
-    pub(crate) unreachable_resolvers: &'a [String],
-    pub(crate) needs_resolver: bool,
-    pub(crate) pager: Pager,
-}
-
-impl UsersPage<'_> {
-    pub(crate) fn render(&self, language: Language) -> Markup {
-        let address =
-            |realm: &str| format!("/manage/users?q={}&realm={}", url_encode(self.query), url_encode(realm));
-        let has_query = !self.query.is_empty() || !self.realm.is_empty();
-        html! {
-            div.work {
-                div.head { h1 { (language.say("Users", "Benutzer")) } }
-                (search(language, "/manage/users", (self.query, true), language.say("Name, username or email", "Name, Benutzername oder E-Mail")))
-                div #found {
-                    @if self.realms.len() > 1 {
-                        nav.chips aria-label=(language.say("Realms", "Realms")) {
-                            a.chip href=(address("")) aria-current=[self.realm.is_empty().then_some("true")] data-part="found" {
-                                (language.say("All realms", "Alle Realms"))
-                            }
-                            @for realm in self.realms {
-                                a.chip href=(address(realm)) aria-current=[(realm == self.realm).then_some("true")] data-part="found" { (realm) }
-                            }
-                        }
-                    }
-                    @if self.needs_resolver {
-                        div.empty { h2 { (language.say("No users yet", "Noch keine Benutzer")) } (add_resolver_prompt(language)) }
-                    } @else if !has_query {
-                        p.soft { (language.say("Enter part of a name, or choose a realm.", "Geben Sie einen Teil des Namens ein, oder wählen Sie einen Realm.")) }
-                    } @else if self.users.is_empty() {
-                        div.empty { h2 { (language.say("No matching users", "Keine Treffer")) } }
-                    } @else {
-                        (self.table(language))
-                    }
-                    (unreachable_note(language, self.unreachable_resolvers))
-                    footer.under.soft.small { (self.pager.links(language, &format!("{}&page=", address(self.realm)))) }
-                }
-            }
-        }
-    }
-
-    fn table(&self, language: Language) -> Markup {
-        html! {
-            table.table.roll {
-                thead { tr { th { (language.say("Name", "Name")) } th { (language.say("Username", "Benutzername")) } } }
-                tbody {
-                    @for user in self.users {
-                        tr {
-                            td { a.whole href=(user.address) { (user.name) } }
-                            td.soft { (user.login) }
-                        }
-                    }
-                }
-            }
-        }
-    }
-}
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum LastLogin {
@@ -89,6 +22,8 @@ pub(crate) enum LastLogin {
     Accepted,
     WrongCode,
     WrongPin,
+    /// The code is checked first, so the password may not have been checked at all.
+    WrongCodeOrPassword,
     /// Rejected for another reason, or still pending.
     Other,
 }
@@ -235,7 +170,8 @@ impl UserPage<'_> {
     }
 
     fn token(&self, language: Language, item: &UserToken) -> Markup {
-        let name = if item.description.is_empty() { item.kind.name(language) } else { &item.description };
+        let is_unnamed = item.description.is_empty() || item.description == DEFAULT_DESCRIPTION;
+        let name = if is_unnamed { item.kind.name(language) } else { &item.description };
         let back = url_encode(&self.url());
         html! {
             li {

@@ -243,7 +243,7 @@ pub(crate) fn recovery_codes(viewer: Viewer<'_>, codes: &[String]) -> PortalPage
         "Drucken oder notieren Sie diese Codes und bewahren Sie sie getrennt vom Handy auf. Jeder Code gilt einmal. Die Codes werden nur jetzt angezeigt.",
     );
     let body = html! {
-        div.block data-address=(HOME) { (token::code_list(codes)) }
+        div.block data-address=(HOME) { (token::code_list(viewer.language, codes)) }
         p.after { a.button.main href=(HOME) { (Icon::Check) (viewer.say("I have saved them", "Ich habe sie notiert")) } }
     };
     PortalPage::new(Layout::Task, viewer.say("Your recovery codes", "Ihre Notfallcodes"), lead, body)

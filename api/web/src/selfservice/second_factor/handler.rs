@@ -193,7 +193,8 @@ impl PortalContext {
                 .account
                 .pin_rule
                 .clone()
-                .filter(|_| token.is_pending && !token.has_pin && !needs_challenge),
+                .filter(|_| token.is_pending && !token.has_pin && !needs_challenge)
+                .filter(|_| token.token_type != TokenType::Fido2 || self.account.passkeys_need_pin),
             error,
             completes_enrollment: !token.is_finished(),
         }

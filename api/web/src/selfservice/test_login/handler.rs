@@ -13,6 +13,7 @@ use tessera_core::secret::{SecretText, constant_time_eq};
 use tessera_core::state::StateRead as _;
 
 use super::view::TestLoginPage;
+use crate::brand::Brand;
 use crate::selfservice::layout::{PortalLayout, Viewer};
 
 /// LinOTP's test pages. All but the first three ask for the PIN and issue a challenge.
@@ -85,8 +86,13 @@ pub(crate) async fn page(mut call: Call) -> Result<Reply, Failure> {
     };
     let viewer = Viewer { language: call.page_request.language, csrf: "" };
     Ok(web_page(
-        PortalLayout { site: "Tessera", is_standalone: true, ..PortalLayout::default() }
-            .page(viewer, &page.render(viewer)),
+        PortalLayout {
+            brand: Brand::load(&call.shared.node.configuration()),
+            site: "Tessera",
+            is_standalone: true,
+            ..PortalLayout::default()
+        }
+        .page(viewer, &page.render(viewer)),
     )
     .outcome(outcome))
 }

@@ -141,6 +141,7 @@ fn refill_hash(token: &TokenV1, counter: u64, refill_token: &str) -> String {
     let pin: &[u8] = match &token.pin {
         Pin::Unset => &[],
         Pin::Hashed(hash) => &hash.salt,
+        Pin::Foreign(foreign) => &foreign.salt,
         Pin::Reversible(sealed) => &sealed.nonce,
     };
     let context = json!([token.owner, pin, counter]).to_string();

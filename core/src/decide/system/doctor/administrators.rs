@@ -1,19 +1,24 @@
 //! Checks that MFA is required for every administrator, and that each of them has a token.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::finding::{Administrators, Finding};
 use super::policies::{is_unconditional, unused_name, value};
 use super::tokens::is_second_factor;
 use crate::context::Context;
+use crate::decide::directory::roster_search::roster;
 use crate::decide::directory::search_users;
+use crate::decide::directory::user::KnownUser;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::policy::query::{Lookup, Match, Precedence};
+use crate::policy::radius_reply::short_name;
+use crate::policy::role::{Holder, PERMISSION_SCOPES};
 use crate::policy::{Directory, Identity, PolicySet, Subject};
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::roster::Freshness;
 use crate::user::{Owner, PolicyName, RealmName, ResolverSpec, UserEntry};
 
 /// The reason an administrator can sign in with only a password.
@@ -33,13 +38,48 @@ impl Directory for OwnResolverOnly {
     }
 }
 
-/// Checks every user in the admin realm, since all of them can sign in.
+/// Lists the users of a resolver who can sign in as administrators. Returns `None` if the resolver is unavailable.
+fn administrators(
+    cx: &mut Context<'_>,
+    resolver: &ResolverSpec,
+) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
+    let configuration = cx.view.configuration();
+    let policies = &configuration.policies;
+    let Some(mut users) = search_users(cx, resolver, &[])? else { return Ok(None) };
+    if is_local_admin_resolver(resolver) || !policies.has_roles() {
+        return Ok(Some(users));
+    }
+    // User listings do not include groups, but the roster does.
+    let mut members = BTreeSet::new();
+    for role in policies.iter().filter_map(|policy| policy.role.as_ref()) {
+        if let Holder::Group { resolver: name, group } = &role.holder
+            && name == name_of(resolver)
+        {
+            let Some(roster) = roster(cx, resolver, Freshness::Cached)? else { return Ok(None) };
+            let found =
+                roster.members(&short_name(group)).iter().filter_map(|index| roster.users().get(*index));
+            members.extend(found.map(|user| user.user_id.clone()));
+        }
+    }
+    users.retain(|entry| {
+        let owner = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+        let user = KnownUser::new(entry.clone(), owner, ADMIN_REALM.into(), "");
+        let subject = Subject { user: Some(user.identity()), ..Subject::default() };
+        members.contains(&entry.user_id)
+            || PERMISSION_SCOPES.into_iter().any(|scope| {
+                let lookup = Lookup { action: None, ..Lookup::strict(scope, "") };
+                !policies.select(&lookup, &subject, &mut OwnResolverOnly).is_ok_and(|found| found.is_empty())
+            })
+    });
+    Ok(Some(users))
+}
+
 pub(super) fn check_second_factor(cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
     let configuration = cx.view.configuration();
     let Some(realm) = configuration.realms.get(&RealmName::from(ADMIN_REALM)) else { return Ok(Vec::new()) };
     let mut findings = Vec::new();
     for resolver in &realm.resolvers {
-        let Some(users) = search_users(cx, resolver, &[])? else {
+        let Some(users) = administrators(cx, resolver)? else {
             findings.push(Finding::AdminListingFailed(name_of(resolver).into()));
             continue;
         };

@@ -22,7 +22,7 @@ const STATIC_TOKEN_ENROLL_ACTIONS: [&str; 2] = ["enrollPW", "enrollSPASS"];
 type RiskyActions<'a> = (PolicyRisk, Vec<&'a str>);
 
 /// Returns the value that a policy sets explicitly for an action.
-pub(super) fn value<T: ActionValue>(policy: &Policy, action: &Action<T>) -> Option<T> {
+pub(crate) fn value<T: ActionValue>(policy: &Policy, action: &Action<T>) -> Option<T> {
     let items = policy.parsed_actions().ok().filter(|_| policy.scope == Some(action.scope))?;
     T::read(items.get(action.name)?)
 }
@@ -31,7 +31,7 @@ fn is_action_enabled(policy: &Policy, action: &Action<bool>) -> bool {
     value(policy, action) == Some(true)
 }
 
-fn active(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
+pub(crate) fn active(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
     policies.iter().map(|policy| &**policy).filter(|policy| policy.fields.active)
 }
 
@@ -44,12 +44,12 @@ fn applies_at_all_times(policy: &Policy) -> bool {
 }
 
 /// Returns true if a policy applies to every client address at all times.
-pub(super) fn is_unconditional(policy: &Policy) -> bool {
+pub(crate) fn is_unconditional(policy: &Policy) -> bool {
     applies_to_all_clients(policy) && applies_at_all_times(policy)
 }
 
 /// Returns an unused policy name, because `policy set` would overwrite an existing policy.
-pub(super) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
+pub(crate) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
     let mut name = PolicyName::from(stem);
     let mut number = 1_usize;
     while policies.get(&name).is_some() {

@@ -18,7 +18,7 @@ const fn is_static(token_type: TokenType) -> bool {
 }
 
 /// Returns true if a token is enabled, fully enrolled and not a static password.
-pub(super) fn is_second_factor(token: &TokenV1) -> bool {
+pub(crate) fn is_second_factor(token: &TokenV1) -> bool {
     token.active
         && !is_static(token.token_type)
         && !is_unverified(&token.info)
@@ -46,7 +46,11 @@ pub fn check_tokens(state: &dyn StateRead, include_serials: bool) -> Vec<Finding
     };
     state.tokens("", &mut |serial, _, head, _| {
         // Skip static passwords that expire, such as the temporary replacements for lost tokens.
-        if is_static(head.token_type) && head.active && head.owner.is_some() && head.validity_end.is_none() {
+        if is_static(head.token_type)
+            && head.active
+            && head.owner.is_some()
+            && head.info.validity_end.is_none()
+        {
             add(&mut passwords, serial);
         }
         if matches!(head.token_type, TokenType::Qr | TokenType::Push)

@@ -64,7 +64,10 @@ pub(super) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     if has_others {
         let is_local = |name: &str| logins.iter().any(|login| login.as_str() == name.trim());
         let write_policies = configuration.policies.iter().filter(|policy| {
-            policy.fields.active && policy.scope == Some(Scope::System) && policy.grants(WRITE.name)
+            policy.role.as_ref().is_none_or(|role| role.holder.directory().is_some())
+                && policy.fields.active
+                && policy.scope == Some(Scope::System)
+                && policy.grants(WRITE.name)
         });
         let columns = write_policies.map(|policy| &policy.fields.user);
         writers.external_patterns =

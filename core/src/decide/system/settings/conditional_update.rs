@@ -1,6 +1,7 @@
 //! Settings for the admin UI. Changes are atomic and fail if a value has changed since the form was loaded.
 
 use super::{Entry, LegacyProviderKey, remove, writable_key};
+use crate::branding::is_branding_key;
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{MODIFIED_KEY, mark_modified};
 use crate::decision::{Refusal, Stop};
@@ -12,7 +13,7 @@ use crate::settings::Settings;
 const MANAGED_KEYS: [&str; 4] = [MODIFIED_KEY, "DefaultRealm", "license", "license_duration"];
 const DEFAULT_PROVIDER_PREFIX: &str = "Provider.Default.";
 
-/// Lists the stored settings, excluding resolvers, realms, providers, policies and the subscription.
+/// Lists the stored settings, excluding resolvers, realms, providers, policies, branding and the subscription.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ListSettings;
 
@@ -56,6 +57,7 @@ impl Request for ListSettings {
             writable_key(key).is_ok()
                 && LegacyProviderKey::of(key).is_none()
                 && !MANAGED_KEYS.contains(&key)
+                && !is_branding_key(key)
                 && !key.starts_with(DEFAULT_PROVIDER_PREFIX)
         };
         let entries = configuration.settings.iter().filter(|(key, _)| is_setting(key.as_str()));

@@ -85,12 +85,5 @@ fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>)
         return Err(Refusal::Other(text).into());
     }
     let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
-    if !params.user.contains('@') {
-        return Err(Refusal::UnknownOwner { login, realm }.into());
-    }
-    let text = format!(
-        "user {login} not found in realm {realm}; if users log in without the domain part, use \
-         owners=without-domain (--owners without-domain)"
-    );
-    Err(Refusal::Other(text).into())
+    Err(Refusal::UnknownOwner { login, realm }.into())
 }

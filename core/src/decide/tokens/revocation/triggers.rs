@@ -5,7 +5,8 @@ use crate::context::Context;
 use crate::decide::directory::user::realms_of;
 use crate::record::{CREDENTIAL_ID, TokenV1};
 use crate::secret::{Purpose, Sealed, constant_time_eq};
-use crate::token::forward::FORWARD_SERIAL;
+use crate::token::pw::password_salt;
+use crate::token_info::FORWARD_SERIAL;
 use crate::user::{RealmName, Serial};
 
 /// Token info keys that, like the seed, determine who can authenticate with the token.
@@ -54,11 +55,15 @@ pub(super) fn revocation_kind(
     (before.owner != after.owner || leaves_realm(cx, before, after)).then_some(RevocationKind::Ownership)
 }
 
-/// Compares the decrypted seeds, because key rotation changes the ciphertext.
+/// Compares the decrypted seeds, because key rotation changes the ciphertext. Replacing the foreign hash of a
+/// password does not count as a new seed.
 fn has_new_seed(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &TokenV1) -> bool {
     let Some(old) = before.seed.as_ref().filter(|_| before.seed != after.seed) else { return false };
     let open = |seed: &Sealed| cx.facts.keyring.open(Purpose::Seed, serial.as_str(), seed).ok();
-    !open(old).zip(after.seed.as_ref().and_then(open)).is_some_and(|(old, new)| constant_time_eq(&old, &new))
+    !open(old).zip(after.seed.as_ref().and_then(open)).is_some_and(|(old, new)| {
+        constant_time_eq(&old, &new)
+            || password_salt(&old).is_some_and(|salt| password_salt(&new) == Some(salt))
+    })
 }
 
 /// Returns true if the token stops working in some realm. A token without realms works in all of its owner's realms.

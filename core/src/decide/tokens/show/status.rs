@@ -35,6 +35,7 @@ impl TokenGroup {
             return Self::Disabled;
         }
         if token
+            .info
             .validity_end
             .and_then(|end| parse_validity(end.as_str()))
             .is_some_and(|end| end < now.plus_seconds(EXPIRY_WARNING_SECONDS))

@@ -7,6 +7,7 @@ use super::migrate_tokens::{map_user_ids, move_tokens};
 use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, reseal_for_rename};
 use super::{is_valid_name, required};
 use crate::context::{Context, Request};
+use crate::decide::admins::roles;
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Defect, Refusal, Stop};
 use crate::facts::{Answer, Question, ResolverRef};
@@ -68,6 +69,7 @@ impl Request for SetResolver {
             }
             if old_name != name {
                 rewrite_realms(cx, &old_spec, &spec);
+                roles::store::rename_resolver(cx, old_name.as_str(), name.as_str());
                 cx.view.delete(Key::Resolver(old_name));
             }
         }

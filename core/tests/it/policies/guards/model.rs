@@ -44,6 +44,7 @@ fn password_alone_never_grants_access() {
     }
     // Guard against a vacuous pass in which every request is rejected.
     let expected = [
+        "the old server is fooled",
         "the other hans logs in to the partners realm",
         "the owner logs in with CHAP",
         "the owner logs in with a separate OTP",

@@ -1,7 +1,7 @@
 //! Issues the join token for a new node and tracks its progress.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::cluster::node_registry::InviteNode;
 use tessera_core::record::NodeEntry;
@@ -10,6 +10,7 @@ use super::view::{HostForm, JoinStatus, NewNode, Progress};
 use crate::admin::cluster::nodes::handler::{ClusterView, Rights};
 use crate::admin::cluster::nodes::view::JoiningNode;
 use crate::admin::context::AdminContext;
+use crate::components::form::problem_text;
 use crate::layout::Section;
 
 /// Maximum length of a hostname (RFC 1035, 2.3.4).
@@ -46,7 +47,9 @@ pub(crate) async fn invite(call: Call) -> Result<Reply, Failure> {
         .await
     {
         Ok(invitation) => invitation,
-        Err(Failure::Refused { refusal, .. }) => return host_form(&call, &ctx, Some(&message(&refusal))),
+        Err(Failure::Refused { refusal, .. }) => {
+            return host_form(&call, &ctx, Some(&problem_text(&refusal)));
+        }
         Err(other) => return Err(other),
     };
     let config = call.shared.node.config();

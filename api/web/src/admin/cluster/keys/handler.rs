@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_http::say;
 use tessera_api_ops::cluster::rotate_key;
@@ -13,6 +13,7 @@ use tessera_node::KeyStatus;
 use super::view::{ClusterKeysPage, RotationStep, Row};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
+use crate::components::form::problem_text;
 use crate::layout::Section;
 
 /// `GET /manage/cluster/keys`.
@@ -30,7 +31,7 @@ pub(crate) async fn rotate(call: Call) -> Result<Reply, Failure> {
                 .redirect_to(&call, "/manage/cluster/keys"))
         }
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            render_page(&call, Some(&message(&refusal))).await
+            render_page(&call, Some(&problem_text(&refusal))).await
         }
         Err(other) => Err(other),
     }

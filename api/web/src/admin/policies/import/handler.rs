@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use tessera_api_http::call::Call;
-use tessera_api_http::error::{Failure, message};
+use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
-use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
+use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies, PreviewLostRights};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::{Policy, import_export};
 use tessera_core::text_encoding::decode_text;
@@ -17,6 +17,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::policies::handler::{PolicySearch, page_with_flash};
 use crate::admin::policies::{self, convert};
+use crate::components::form::problem_text;
 use crate::layout::Section;
 
 pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
@@ -41,7 +42,7 @@ pub(crate) async fn import(call: Call) -> Result<Reply, Failure> {
     let (preview, problem) = match outcome {
         Ok(preview) => (preview, None),
         Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
-            (None, Some(message(&refusal)))
+            (None, Some(problem_text(&refusal)))
         }
         Err(other) => return Err(other),
     };
@@ -72,6 +73,8 @@ async fn preview(
     let imported =
         call.run_as_action("system/importPolicy", ImportPolicy { file: Some(file?), dry_run: true }).await?;
     let ImportedPolicies { created, changed, unchanged, stored, writers } = imported;
+    let request = PreviewLostRights { imported: Some(stored.clone()), ..PreviewLostRights::default() };
+    let lost = call.run_as_action("system/previewLostRights", request).await?;
     let policies: Vec<Policy> = import_export::import(&stored)
         .map_err(|problem| Refusal::Other(problem.to_string()))?
         .into_iter()
@@ -89,6 +92,7 @@ async fn preview(
         unchanged: unchanged.len(),
         writers,
         file: stored,
+        lost,
     })
 }
 

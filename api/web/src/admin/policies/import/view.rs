@@ -3,9 +3,10 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
-use tessera_core::decide::system::policy::PolicyWriters;
+use tessera_core::decide::system::policy::{LostRights, PolicyWriters};
 
 use crate::admin::policies::dry_run::policy_editors_note;
+use crate::admin::policies::lost_rights;
 use crate::admin::policies::model::Policy;
 use crate::admin::policies::view::{IMPORT_PATH, POLICIES_PATH};
 use crate::components::{Form, button, hidden_input};
@@ -22,6 +23,7 @@ pub(crate) struct Preview {
     pub(crate) created: Vec<Change>,
     pub(crate) changed: Vec<Change>,
     pub(crate) unchanged: usize,
+    pub(crate) lost: LostRights,
     /// The administrators who could edit policies after the import.
     pub(crate) writers: Option<PolicyWriters>,
     /// The file, with its secrets encrypted.
@@ -64,7 +66,7 @@ impl Import<'_> {
     }
 
     fn preview(&self, language: Language, preview: &Preview) -> Markup {
-        let Preview { created, changed, unchanged, writers, file } = preview;
+        let Preview { created, changed, unchanged, writers, file, lost } = preview;
         let count = created.len() + changed.len();
         let form = Form { action: IMPORT_PATH, csrf: self.csrf };
         let send = html! {
@@ -79,6 +81,7 @@ impl Import<'_> {
                 "{0} neu · {1} geändert · {unchanged} unverändert", created.len(), changed.len())) }
             (list(language, language.say("New", "Neu"), created))
             (list(language, language.say("Changed", "Geändert"), changed))
+            (lost_rights::warning(language, lost))
             @if let Some(writers) = writers.as_ref().filter(|writers| !writers.includes_caller) { (policy_editors_note(language, writers)) }
             div.buttons {
                 @if count > 0 && !writers.as_ref().is_some_and(PolicyWriters::is_empty) { (form.wrap("", &send)) }

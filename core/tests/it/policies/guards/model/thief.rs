@@ -1,9 +1,11 @@
 //! Simulates an attacker who collects transaction IDs, sessions and seeds, and tries them at every entry point.
 
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
+use tessera_core::facts::RemoteReply;
 
 use super::world::{REALMS, SAME_NAME_USER_PIN, World};
 use crate::policies::guards::*;
+use crate::policies::migration::FORWARD_AND_LEARN;
 use crate::policies::site::{answer, request};
 use crate::tokens::OTPS;
 
@@ -19,13 +21,14 @@ pub(super) struct Thief {
 
 impl Thief {
     pub(super) fn act(&mut self, world: &mut World) {
-        match world.random_below(13) {
+        match world.random_below(14) {
             0..3 => self.begin(world),
             3..7 if !self.transactions.is_empty() => self.continue_login(world),
             7 | 8 if !self.sessions.is_empty() => self.use_session(world),
             9 => self.admin_sign_in(world),
             10 => self.use_same_name_account(world),
             11 => self.log_in_with_chap(world),
+            12 => self.log_in_while_forwarded(world),
             _ => self.sign_in(world),
         }
     }
@@ -71,6 +74,21 @@ impl Thief {
         let accepted = world.site.log_in_with_chap(&format!("hans@{realm}"), &guess);
         let may_own_token = world.autoenroll_realms.contains(&&*world.site.state.last_audit().realm);
         world.require(!accepted || may_own_token, "the thief logs in with CHAP");
+    }
+
+    /// Logs in under `forward_learn`. Even if the old server is fooled, Tessera must not learn the thief's credential.
+    fn log_in_while_forwarded(&mut self, world: &mut World) {
+        let (realm, guess) = (world.home_realm, self.guess(world));
+        let reply = world.pick(&[RemoteReply::Accepted, RemoteReply::Rejected]);
+        world.log(format!("thief sends {guess:?}, and the old server says {reply:?}"));
+        world.site.policy(policy_with_action(FORWARD_AND_LEARN).named("old_server"));
+        world.site.old_server_replies(("hans", realm), &guess, reply.clone());
+        let check = request(&format!("hans@{realm}"), &guess);
+        let accepted = world.site.log_in_at(EntryPoint::Validate, check.clone()).accepted;
+        world.require(!accepted || reply == RemoteReply::Accepted, "Tessera overrules the old server");
+        world.success_kinds.extend(accepted.then(|| "the old server is fooled".to_owned()));
+        world.site.state.delete(Key::Policy("old_server".into()));
+        self.send(world, EntryPoint::Validate, &check);
     }
 
     fn continue_login(&mut self, world: &mut World) {

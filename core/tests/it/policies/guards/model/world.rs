@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::json;
 use tessera_core::facts::Random;
 
 use crate::policies::guards::*;
+use crate::policies::migration::slow_pin;
 use crate::tokens::{SEED, init};
 
 /// The realms in which hans exists. The first is the default realm.
@@ -79,6 +81,7 @@ impl World {
             .to_vec();
         for serial in self.tokens.clone() {
             match serial {
+                "H1" if self.random_below(3) == 0 => self.migrate_key_fob(),
                 "H1" => self.site.enroll("H1", PIN, "hans", self.home_realm),
                 "P1" => self.site.add_phone(self.home_realm),
                 _ => drop(self.site.init(&device_init_request("sms", "S1", self.home_realm)).unwrap()),
@@ -89,6 +92,18 @@ impl World {
         self.site.init(&init("N1", SEED, SAME_NAME_USER_PIN, "hans@partners")).unwrap();
         self.site.wait(1);
         self.log(format!("tokens {:?} in {}", self.tokens, self.home_realm));
+    }
+
+    /// Creates H1 by a migration, so that its PIN has a foreign hash.
+    fn migrate_key_fob(&mut self) {
+        self.site.enroll("H1", PIN, "hans", self.home_realm);
+        let owner = self.site.state.token("H1").owner.clone().unwrap();
+        let owner = json!({ "resolver": owner.resolver.resolver(), "user_id": owner.user_id });
+        self.site.state.delete(Key::Token("H1".into()));
+        self.site.migrate(
+            json!({ "serial": "H1", "owner": owner, "realms": [self.home_realm], "pin": slow_pin(PIN) }),
+        );
+        self.log("H1 is migrated".to_owned());
     }
 
     fn generate_policies(&mut self) {

@@ -1,0 +1,94 @@
+//! `/admins/roles`: the roles of administrators, directory groups and API keys.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, List, OneOf, Param, ParamType, Text, optional, required, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::role_params::holder;
+use tessera_core::decide::admins::roles::{
+    HolderParams, ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole,
+};
+
+pub(super) const ROLE_NAMES: ParamType = OneOf(&["owner", "administrator", "helpdesk", "auditor"]);
+pub(super) const REALMS: Param =
+    optional("realms", List, "the realms that the role is limited to; omit for all");
+const HOLDER: &[Param] = &[
+    optional(
+        "username",
+        Text,
+        "a local administrator; with `resolver`, one of its users, or `*` for all of them",
+    ),
+    optional("group", Text, "the DN of a directory group; requires `resolver`"),
+    optional("resolver", Text, "the resolver of the user or group"),
+    optional("api_key", Text, "the name of an API key"),
+];
+
+#[derive(Serialize, JsonSchema)]
+struct RoleAssignment {
+    username: Option<String>,
+    group: Option<String>,
+    resolver: Option<String>,
+    api_key: Option<String>,
+    /// `owner`, `administrator`, `helpdesk`, `auditor` or `custom`.
+    role: &'static str,
+    /// Empty for all realms.
+    realms: Vec<String>,
+    /// Whether the role's policies have been edited by hand.
+    modified: bool,
+    /// Other policies that grant permissions to the same holder.
+    other_policies: Vec<String>,
+}
+
+impl From<RoleEntry> for RoleAssignment {
+    fn from(entry: RoleEntry) -> Self {
+        let HolderParams { username, group, resolver, api_key } = HolderParams::from(&entry.holder);
+        Self {
+            username,
+            group,
+            resolver,
+            api_key,
+            role: entry.role.name(),
+            realms: entry.realms.iter().map(ToString::to_string).collect(),
+            modified: entry.is_modified,
+            other_policies: entry.other_policies.iter().map(ToString::to_string).collect(),
+        }
+    }
+}
+
+/// Keeps empty parameters, so that a script with an unset variable gets an error instead of granting everything.
+pub(super) fn role_params(params: &Params) -> RoleParams {
+    RoleParams {
+        name: params.has("role").then(|| params.text("role").unwrap_or_default().to_owned()),
+        realms: params.has("realms").then(|| params.list("realms")),
+    }
+}
+
+pub(crate) const LIST: Doc = Doc::new("Lists the assigned roles.", &[value::<Vec<RoleAssignment>>()]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let entries = call.run(ListRoles).await?;
+    Ok(reply::value(entries.into_iter().map(RoleAssignment::from).collect::<Vec<_>>()))
+}
+
+pub(crate) const SET: Doc = Doc::new(
+    "Assigns a role, replacing the holder's previous role.",
+    &[value::<RoleAssignment>()],
+)
+.with_params(&[HOLDER, &[required("role", ROLE_NAMES, "the role"), REALMS]])
+.notes("Other administrators keep their permissions. The resolver is added to the admin realm if necessary.");
+
+pub(crate) async fn set(call: Call) -> Result<Reply, Failure> {
+    let entry = call.run(SetRole { holder: holder(&call.params), role: role_params(&call.params) }).await?;
+    Ok(reply::value(RoleAssignment::from(entry)))
+}
+
+pub(crate) const REMOVE: Doc =
+    Doc::new("Removes a role. Returns false if the holder had none.", &[value::<bool>()])
+        .with_params(&[HOLDER]);
+
+pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::value(call.run(RemoveRole(holder(&call.params))).await?))
+}

@@ -1,0 +1,107 @@
+//! `GET /admin/userstatus`: lists users with their enrollment status.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Number, OneOf, Param, Text, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid_param;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::user_status::{export, methods, read_request};
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::rollout::status::UserStatus;
+use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
+
+const DEFAULT_LIMIT: usize = 100;
+const LIMIT_MAX: usize = 10_000;
+
+#[derive(Serialize, JsonSchema)]
+struct UserStatusList<'a> {
+    users: Vec<UserWithStatus<'a>>,
+    /// The number of matching users on all pages.
+    total: u64,
+    /// The number of users with each status, before the `status` filter is applied.
+    counts: BTreeMap<&'static str, u64>,
+    /// The number of matching users who have no email address.
+    without_email: u64,
+    /// The possible values of the `group` parameter.
+    groups: Vec<&'a str>,
+    unavailable_resolvers: &'a BTreeSet<String>,
+    /// The resolvers whose directory returned only some of its users.
+    truncated_resolvers: &'a BTreeSet<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct UserWithStatus<'a> {
+    username: &'a str,
+    realm: &'a str,
+    name: String,
+    email: &'a str,
+    /// Null without the `show` permission in the user's realm.
+    status: Option<&'static str>,
+    /// The types of the user's tokens.
+    methods: Vec<&'static str>,
+    /// Recorded only while the `token.last_access` setting is on.
+    last_login: Option<String>,
+}
+
+pub(super) const FILTER: &[Param] = &[
+    optional("group", Text, "only members of this directory group"),
+    optional(
+        "q",
+        Text,
+        "words to find in the name, username, email address or phone number; ignores accents",
+    ),
+];
+
+pub(crate) const LIST: Doc =
+    Doc::new("Lists users with their enrollment status.", &[value::<UserStatusList<'_>>(), Content::Other("text/csv")])
+        .notes("Statuses are current, but the users come from a cached listing unless `refresh` is set. Tessera extension.")
+        .with_params(&[
+            FILTER,
+            &[
+                optional("realm", Text, "omit for all permitted realms"),
+                optional("status", OneOf(&["not_enrolled", "invited", "enrolled", "locked", "disabled"]), "only users with this status"),
+                optional("offset", Number, "number of users to skip"),
+                optional("limit", Number, "number of users to return (default: 100, at most 10,000)"),
+                optional("refresh", Flag, "list the resolvers again first"),
+                optional("outform", OneOf(&["json", "csv"]), "`csv` exports all matching users"),
+            ],
+        ])
+        .listing();
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let request = read_request(&call.params)?;
+    if call.params.text("outform") == Some("csv") {
+        return export(call, request).await;
+    }
+    let offset = call.params.number("offset")?.unwrap_or(0);
+    let limit = call.params.number("limit")?.unwrap_or(DEFAULT_LIMIT);
+    if limit > LIMIT_MAX {
+        return Err(invalid_param("limit", &format!("must be at most {LIMIT_MAX}")).into());
+    }
+    let page = call.run(ListUserStatus { offset, limit, ..request }).await?;
+    Ok(reply::value(UserStatusList {
+        users: page.rows.iter().map(user).collect(),
+        total: page.total,
+        counts: UserStatus::ALL.map(|status| (status.name(), page.counts.of(Some(status)))).into(),
+        without_email: page.without_email,
+        groups: page.groups.iter().map(|name| &**name).collect(),
+        unavailable_resolvers: &page.unavailable_resolvers,
+        truncated_resolvers: &page.truncated_resolvers,
+    }))
+}
+
+fn user(row: &UserRow) -> UserWithStatus<'_> {
+    UserWithStatus {
+        username: &row.user.login,
+        realm: row.realm.as_str(),
+        name: row.user.full_name(),
+        email: &row.user.email,
+        status: row.status.map(UserStatus::name),
+        methods: methods(row),
+        last_login: row.last_login.map(timestamp),
+    }
+}

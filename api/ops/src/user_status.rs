@@ -1,0 +1,76 @@
+//! The user list with enrollment status: its parameters, its CSV export and the coverage per realm.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid_param};
+use tessera_api_http::reply::{Reply, spreadsheet};
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::rollout::status::UserStatus;
+use tessera_core::decide::rollout::user_list::{
+    CountCoverage, ListUserStatus, RealmCoverage, UserFilter, UserRow,
+};
+use tessera_core::decision::Refusal;
+
+pub const AUDIT_ACTION: &str = "admin/userstatus";
+
+/// Counts the users by status in each realm that the caller may see.
+pub async fn coverage(call: &Call) -> Result<Vec<RealmCoverage>, Failure> {
+    call.run_as_action(AUDIT_ACTION, CountCoverage).await
+}
+
+#[must_use]
+pub fn read_filter(params: &Params) -> UserFilter {
+    let text = |name| params.text(name).unwrap_or_default().trim().to_owned();
+    UserFilter { realm: text("realm"), group: text("group"), search: text("q") }
+}
+
+/// Reads a request for all matching users. The caller adds the pagination.
+pub fn read_request(params: &Params) -> Result<ListUserStatus, Refusal> {
+    let parse = |name: &str| {
+        let expected = || format!("expected one of {}", UserStatus::ALL.map(UserStatus::name).join(", "));
+        UserStatus::ALL
+            .into_iter()
+            .find(|status| status.name() == name)
+            .ok_or_else(|| invalid_param("status", &expected()))
+    };
+    Ok(ListUserStatus {
+        filter: read_filter(params),
+        status: params.non_empty("status").map(parse).transpose()?,
+        offset: 0,
+        limit: usize::MAX,
+        refresh: params.flag("refresh")?.unwrap_or(false),
+    })
+}
+
+/// Returns the distinct types of a user's tokens.
+#[must_use]
+pub fn methods(row: &UserRow) -> Vec<&'static str> {
+    let mut names: Vec<_> = row.tokens.iter().map(|(token_type, _)| token_type.name()).collect();
+    names.sort_unstable();
+    names.dedup();
+    names
+}
+
+/// Exports the matching users as CSV. Fails if users are missing, because a file cannot show a warning.
+pub async fn export(call: Call, request: ListUserStatus) -> Result<Reply, Failure> {
+    let (page, pinned) = call.audited_as(AUDIT_ACTION).run_list(request).await?;
+    if let Some(name) = page.unavailable_resolvers.union(&page.truncated_resolvers).next() {
+        return Err(Refusal::Other(format!("failed to list all users of resolver {name}")).into());
+    }
+    let header = ["username", "realm", "name", "email", "status", "methods", "last_login"].map(str::to_owned);
+    let rows = page.rows.into_iter().map(|row| {
+        [
+            row.user.login.to_string(),
+            row.realm.to_string(),
+            row.user.full_name(),
+            row.user.email.to_string(),
+            row.status.map_or("", UserStatus::name).to_owned(),
+            methods(&row).join(" "),
+            row.last_login.map(timestamp).unwrap_or_default(),
+        ]
+    });
+    Ok(spreadsheet(
+        "users.csv",
+        pinned.into_permits().hold_while_iterating(std::iter::once(header).chain(rows)),
+    ))
+}

@@ -1,0 +1,116 @@
+//! The dashboard, its login statistics and its checklist.
+
+use serde_json::json;
+
+use crate::server::{Admin, OTPS, Server};
+use crate::test_cluster::TestCluster;
+
+/// Returns the HTML of a card, or an empty string if the dashboard does not show the card.
+async fn card(admin: &Admin<'_>, id: &str) -> String {
+    let page = admin.get("/manage/?wait=true").await;
+    assert_eq!(page.status, 200);
+    let text = page.text();
+    let rest = text.split_once(&format!("id=\"{id}\"")).unwrap_or_default().1;
+    rest.split("</section>").next().unwrap().to_owned()
+}
+
+/// Returns the number of audit rows that the first link in a card lists.
+async fn linked_rows(admin: &Admin<'_>, id: &str) -> u64 {
+    let card = card(admin, id).await;
+    let query = card.split_once("/manage/audit?").unwrap().1.split('"').next().unwrap().replace("&amp;", "&");
+    admin.get(&format!("/audit/search?{query}")).await.json()["total"].as_u64().unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_node_counts_all_logins_in_the_viewers_realms() {
+    let cluster = TestCluster::start().await;
+    let admin = cluster.leader().await.admin_with_realm().await;
+    admin
+        .post("/system/setRealm", "realm=lab&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres")
+        .await
+        .value();
+    admin.enroll("A1", "user=alice&realm=myrealm").await;
+    admin.enroll("B1", "user=bob&realm=lab").await;
+    for (server, otp) in cluster.servers.iter().zip(OTPS) {
+        for is_accepted in [true, false] {
+            assert_eq!(
+                server.post("/validate/check", &format!("user=alice&pass={otp}")).await.value(),
+                is_accepted
+            );
+        }
+    }
+    let login = format!("user=bob&realm=lab&pass={}", OTPS[0]);
+    assert_eq!(cluster.servers[0].post("/validate/check", &login).await.value(), true);
+    for server in &cluster.servers {
+        let stats = admin.at(server).get("/admin/loginstats").await.value();
+        assert_eq!([&stats["accepted"], &stats["rejected"]], [4, 3]);
+        assert_eq!(stats["reasons"], json!([{ "reason": "wrong_otp", "count": 3 }]));
+        assert_eq!(stats["hours"].as_array().unwrap().len(), 24);
+    }
+    for (id, rows) in [("accepted", 4), ("rejected", 3), ("reasons", 3)] {
+        assert_eq!(linked_rows(&admin, id).await, rows, "{id}");
+    }
+    for hours in ["0", "745", "many"] {
+        assert!(admin.get(&format!("/admin/loginstats?hours={hours}")).await.error().1.contains("hours"));
+    }
+
+    admin
+        .post("/system/setPolicy", "name=lab&scope=admin&action=*&realm=lab&user=*&enforce=true")
+        .await
+        .value();
+    assert!(
+        card(&admin, "accepted").await.contains(">1</a>")
+            && card(&admin, "rejected").await.contains(">0</a>")
+    );
+    assert_eq!(linked_rows(&admin, "accepted").await, 1);
+    assert!(card(&admin, "token-types").await.contains("<b>1</b>"));
+    let coverage = card(&admin, "coverage").await;
+    assert!(coverage.contains("realm=lab") && !coverage.contains("myrealm"), "{coverage}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_checklist_disappears_after_the_last_step() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    assert!(card(&admin, "checklist").await.contains("0 of 8 done"));
+    server.realm(&admin).await;
+    admin.enroll("A1", "user=alice").await;
+    admin.enroll("OWN", "user=admin&realm=linotp_admins").await;
+    let mail = r#"name=mail&type=email&class=SMTPEmailProvider&timeout=5&config={"SMTP_SERVER":"127.0.0.1"}"#;
+    for (path, form, done) in [
+        ("/system/setSelfEnrollment", "enabled=false&url=https://otp.example.com", 2),
+        ("/system/setProvider", mail, 3),
+        ("/system/setSelfEnrollment", "enabled=true", 4),
+        ("/manage/checklist", &format!("action=require-mfa&csrf_token={}", admin.csrf), 5),
+        ("/system/setRadiusClient", "name=vpn&address=192.0.2.1", 6),
+        ("/validate/check", "user=alice&pass=000000", 6),
+        ("/validate/check", &format!("user=alice&pass={}", OTPS[0]), 7),
+    ] {
+        let reply = admin.post(path, form).await.text();
+        assert!(card(&admin, "checklist").await.contains(&format!("{done} of 8 done")), "{path}: {reply}");
+    }
+    admin.post("/cluster/backup/verified", "").await.value();
+    assert_eq!(card(&admin, "checklist").await, "");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn provider_health_reflects_the_last_delivery() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    for (user, file, state) in
+        [("alice", "messages", "Delivering"), ("bob", "missing/messages", "Last delivery failed")]
+    {
+        admin.post("/admin/init", &format!("type=sms&user={user}&phone=123&pin=1234")).await.value();
+        let config = json!({ "file": server.dir.path().join(file) });
+        admin
+            .post(
+                "/system/setProvider",
+                &format!("name=sms&type=sms&class=FileSMSProvider&timeout=60&config={config}"),
+            )
+            .await
+            .value();
+        assert!(card(&admin, "health").await.contains("Not used here yet"));
+        server.post("/validate/check", &format!("user={user}&pass=1234")).await;
+        assert!(card(&admin, "health").await.contains(state), "{state}");
+    }
+}

@@ -1,0 +1,146 @@
+//! Renders assigned roles, and the dialogs that change them.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::admins::roles::{HolderParams, RoleEntry};
+use tessera_core::policy::role::Holder;
+
+use super::view::{AdministratorsPage, PAGE};
+use crate::components::form::url_encode;
+use crate::components::role::{holder_label, role_label};
+use crate::components::status::StatusStyle;
+use crate::components::{Form, Icon, button, hidden_input};
+
+fn parameters(holder: &Holder) -> impl Iterator<Item = (&'static str, String)> {
+    let HolderParams { username, group, resolver, api_key } = holder.into();
+    let all = [("username", username), ("group", group), ("resolver", resolver), ("api_key", api_key)];
+    all.into_iter().filter_map(|(name, value)| Some((name, value?)))
+}
+
+pub(super) fn change_role_button(language: Language, holder: &Holder) -> Markup {
+    let query: Vec<String> =
+        parameters(holder).map(|(name, value)| format!("{name}={}", url_encode(&value))).collect();
+    button(
+        "",
+        &format!("{PAGE}?ask=role&{}", query.join("&")),
+        None,
+        language.say("Change role…", "Rolle ändern…"),
+    )
+}
+
+pub(super) fn role_summary(language: Language, entry: &RoleEntry) -> Markup {
+    let realms: Vec<&str> = entry.realms.iter().map(|realm| realm.as_str()).collect();
+    html! {
+        p {
+            (role_label(language, entry.role))
+            span.soft { " · " @if realms.is_empty() { (language.say("all realms", "alle Realms")) } @else { (realms.join(", ")) } }
+        }
+        @if entry.is_modified { p { (StatusStyle::Warn.badge(&language.say("Policies edited", "Richtlinien bearbeitet"))) } }
+        @if !entry.other_policies.is_empty() {
+            p { (StatusStyle::Warn.badge(&language.say("Has more permissions", "Hat weitere Rechte"))) }
+            @for name in &entry.other_policies {
+                p.tick { a.code href={ "/manage/policies?q=" (url_encode(name.as_str())) } { (name) } }
+            }
+        }
+    }
+}
+
+impl AdministratorsPage<'_> {
+    pub(super) fn role_of(&self, holder: &Holder) -> Option<&RoleEntry> {
+        self.roles.iter().find(|entry| entry.holder == *holder)
+    }
+
+    /// Lists the roles of directory groups, directory users and API keys.
+    pub(super) fn role_sections(&self, language: Language) -> Markup {
+        let directory: Vec<_> =
+            self.roles.iter().filter(|entry| entry.holder.directory().is_some()).collect();
+        let keys: Vec<_> =
+            self.roles.iter().filter(|entry| matches!(entry.holder, Holder::ApiKey(_))).collect();
+        html! {
+            section {
+                div.head {
+                    h2 { (language.say("Directory groups and users", "Gruppen und Benutzer aus Verzeichnissen")) }
+                    @if self.may_write && !self.form.available_resolvers.is_empty() {
+                        (button("", &format!("{PAGE}?ask=directory"), None, language.say("Assign a role…", "Rolle vergeben…")))
+                    }
+                }
+                @if directory.is_empty() {
+                    p.soft { (language.say("None yet. Members of a group with a role sign in here with their directory password.",
+                        "Noch keine. Mitglieder einer Gruppe mit Rolle melden sich hier mit ihrem Verzeichnis-Passwort an.")) }
+                } @else { (self.role_list(language, Icon::Database, &directory)) }
+            }
+            @if !keys.is_empty() {
+                section {
+                    div.head { h2 { (language.say("Roles of API keys", "Rollen der API-Schlüssel")) } }
+                    (self.role_list(language, Icon::Lock, &keys))
+                }
+            }
+        }
+    }
+
+    fn role_list(&self, language: Language, icon: Icon, entries: &[&RoleEntry]) -> Markup {
+        html! {
+            ul.card.items.lines {
+                @for entry in entries {
+                    li {
+                        (icon)
+                        div.holder { h3 { (holder_label(language, &entry.holder)) } (role_summary(language, entry)) }
+                        div.buttons { @if self.may_write { (change_role_button(language, &entry.holder)) } }
+                    }
+                }
+            }
+        }
+    }
+
+    pub(super) fn directory_dialog(&self, language: Language) -> Markup {
+        let title =
+            language.say("Role for a directory group or user", "Rolle für eine Gruppe oder einen Benutzer");
+        self.role_dialog(language, title, &self.form.directory_fields(language), "directory", false)
+    }
+
+    pub(super) fn change_role_dialog(&self, language: Language) -> Markup {
+        let holder = self.form.holder.parse().ok();
+        let local = self.local_admins.iter().find(|local| holder == Some(Holder::Local(local.login.clone())));
+        // A crafted link must not be able to prefill the dialog with a holder of its own.
+        let Some(holder) = holder.filter(|holder| local.is_some() || self.role_of(holder).is_some()) else {
+            return html! { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } };
+        };
+        let fields = html! {
+            @for (name, value) in parameters(&holder) { (hidden_input(name, &value)) }
+            @if local.is_some_and(|local| local.is_caller) {
+                p.problem { (language.say("This is your own account. With any role but Owner, you cannot undo the change.",
+                    "Das ist Ihr eigenes Konto. Nur als Inhaber können Sie die Änderung rückgängig machen.")) }
+            } @else if holder.directory() == Some(self.caller_resolver) {
+                p.problem { (language.say("You signed in through this resolver. If this role is yours, you may lose permissions.",
+                    "Sie sind über diesen Resolver angemeldet. Wenn das Ihre Rolle ist, können Sie Berechtigungen verlieren.")) }
+            }
+        };
+        let title = say!(language, "Change role: {0}", "Rolle ändern: {0}", holder_label(language, &holder));
+        self.role_dialog(language, &title, &fields, "role", self.role_of(&holder).is_some())
+    }
+
+    fn role_dialog(
+        &self,
+        language: Language,
+        title: &str,
+        fields: &Markup,
+        action: &str,
+        has_role: bool,
+    ) -> Markup {
+        let content = html! {
+            h2 { (title) }
+            @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+            (fields)
+            (self.form.role_fields(language))
+            div.buttons {
+                button.button.main name="action" value=(action) { (language.say("Save", "Speichern")) }
+                a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
+                @if has_role {
+                    button.button.stop name="action" value="remove-role" formnovalidate { (language.say("Remove role", "Rolle entziehen")) }
+                }
+            }
+        };
+        Form { action: PAGE, csrf: self.csrf }.wrap("question card ask holder", &content)
+    }
+}

@@ -1,0 +1,33 @@
+//! Renders the filter that a link from the dashboard applies to the audit log.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_ops::audit::labels::reason_label;
+use tessera_api_ops::audit::login_filter::LoginFilter;
+use tessera_core::audit::login_outcome::LoginOutcome;
+use tessera_core::time::UnixMillis;
+
+use crate::components::Timestamp;
+
+/// Describes the filter, and adds its parameters to the search form so that a search narrows it further.
+pub(super) fn render(
+    language: Language,
+    filter: &LoginFilter,
+    localize: impl Fn(UnixMillis) -> Timestamp,
+) -> Markup {
+    let outcome = match filter.outcome {
+        LoginOutcome::Accepted => language.say("Accepted logins", "Erfolgreiche Anmeldungen"),
+        LoginOutcome::Rejected(None) => language.say("Rejected logins", "Abgelehnte Anmeldungen"),
+        LoginOutcome::Rejected(Some(reason)) => reason_label(language, reason),
+    };
+    html! {
+        p.login-filter {
+            @for (name, value) in filter.params() { input type="hidden" form="seek" name=(name) value=(value); }
+            b { (outcome) }
+            @if !filter.realms.is_empty() { " · " (filter.realms.join(", ")) }
+            @if let Some(since) = filter.since { " · " (localize(since).render_long(language)) }
+            @if let Some(before) = filter.before { " – " (localize(before).render_long(language)) }
+            " · " a href="/manage/audit" { (language.say("Clear filter", "Filter entfernen")) }
+        }
+    }
+}

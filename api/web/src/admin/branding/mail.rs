@@ -1,0 +1,4 @@
+//! The editor for email templates.
+
+pub(crate) mod handler;
+pub(super) mod view;

@@ -1,0 +1,81 @@
+//! A form field that edits one setting.
+
+use maud::{Markup, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_core::decide::system::settings::{ChangeSettings, SettingChange};
+use tessera_core::decision::Refusal;
+
+use crate::components::hidden_input;
+
+#[derive(Clone, Debug)]
+pub(super) struct SettingField {
+    /// The setting's key, which is also the field's name.
+    pub(super) key: String,
+    /// The stored value when the form was opened, for detecting concurrent changes.
+    original: String,
+    pub(super) value: String,
+    pub(super) problem: Option<String>,
+}
+
+impl SettingField {
+    /// Reads the submitted value, or else the stored one. Values in a link are ignored.
+    pub(super) fn read(call: &Call, key: &str) -> Self {
+        let stored = stored_value(call, key);
+        let submitted = |name: &str| {
+            let text = call.params.text(name).filter(|_| call.page_request.is_post);
+            text.unwrap_or(&stored).replace("\r\n", "\n")
+        };
+        let (original, value) = (submitted(&format!("was:{key}")), submitted(key).trim().to_owned());
+        Self { key: key.to_owned(), original, value, problem: None }
+    }
+
+    /// Returns the change to save, if any. The default is not stored.
+    pub(super) fn change(&self, default: &str) -> Option<SettingChange> {
+        let value = Some(self.value.clone()).filter(|value| !value.is_empty() && value != default);
+        (value.as_deref().unwrap_or_default() != self.original).then(|| SettingChange {
+            key: self.key.clone(),
+            expected: self.original.clone(),
+            value,
+        })
+    }
+
+    pub(super) fn original_input(&self) -> Markup {
+        hidden_input(&format!("was:{}", self.key), &self.original)
+    }
+
+    pub(super) fn text_input(&self) -> Markup {
+        html! {
+            input.input id=(self.key) name=(self.key) value=(self.value) autocomplete="off"
+                aria-invalid=[self.problem.as_ref().map(|_| "true")];
+            (self.original_input())
+        }
+    }
+}
+
+pub(super) fn stored_value(call: &Call, key: &str) -> String {
+    call.shared.node.configuration().settings.text(key).unwrap_or_default().to_owned()
+}
+
+/// Saves the changes in one transaction. Returns false, with the problem in its field, if a value is rejected.
+pub(super) async fn save(
+    call: &Call,
+    changes: Vec<SettingChange>,
+    fields: &mut [SettingField],
+) -> Result<bool, Failure> {
+    if fields.iter().any(|field| field.problem.is_some()) {
+        return Ok(false);
+    }
+    let Err(failure) = call.run_as_action("system/setConfig", ChangeSettings { changes }).await else {
+        return Ok(true);
+    };
+    if let Failure::Refused { refusal: Refusal::InvalidParameter { name, problem }, .. } = &failure
+        && let Some(field) = fields.iter_mut().find(|field| field.key == *name)
+    {
+        field.problem = Some(problem.clone());
+        // The administrator has now been told of any concurrent change, so saving again may overwrite it.
+        field.original = stored_value(call, name);
+        return Ok(false);
+    }
+    Err(failure)
+}

@@ -1,0 +1,153 @@
+//! Renders the setup checklist.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::system::setup_progress::SetupProgress;
+use tessera_core::resolver_name::ADMIN_REALM;
+
+use super::card::share_bar;
+use crate::components::form::url_encode;
+use crate::components::{Form, Icon};
+use crate::layout::Section;
+
+pub(super) struct Checklist<'a> {
+    pub(super) progress: SetupProgress,
+    /// `None` if the login statistics are unavailable, in which case the step is left out.
+    pub(super) has_login: Option<bool>,
+    pub(super) administrator: &'a str,
+    pub(super) csrf: &'a str,
+}
+
+struct Step {
+    is_done: bool,
+    /// The link or button that starts the step.
+    control: Markup,
+    hint: &'static str,
+}
+
+impl Step {
+    fn link(is_done: bool, url: &str, title: &str, hint: &'static str) -> Self {
+        Self { is_done, control: html! { a href=(url) { (title) } }, hint }
+    }
+}
+
+impl Checklist<'_> {
+    /// Renders nothing once all steps are done.
+    pub(super) fn render(&self, language: Language) -> Markup {
+        let steps = self.steps(language);
+        let (done, total) =
+            steps.iter().fold((0, 0), |(done, total), step| (done + u64::from(step.is_done), total + 1));
+        html! {
+            @if done < total {
+                section.card #checklist {
+                    div.entry {
+                        h2 { (language.say("Finish setting up", "Einrichtung abschließen")) }
+                        span.soft { (say!(language, "{done} of {total} done", "{done} von {total} erledigt")) }
+                        (self.form().button("bare", "action", "hide-checklist", language.say("Hide", "Ausblenden")))
+                    }
+                    (share_bar(done, total))
+                    ol {
+                        @for (number, step) in (1..).zip(&steps) {
+                            li.complete[step.is_done] {
+                                span.marker {
+                                    @if step.is_done { (Icon::Check) span.hidden { (language.say("Done", "Erledigt")) } } @else { (number) }
+                                }
+                                div { (step.control) p.soft.small { (step.hint) } }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    const fn form(&self) -> Form<'_> {
+        Form { action: "/manage/checklist", csrf: self.csrf }
+    }
+
+    fn steps(&self, language: Language) -> Vec<Step> {
+        let progress = self.progress;
+        let mut steps = vec![
+            Step::link(
+                progress.has_user_realm,
+                Section::Resolvers.url(),
+                language.say("Add a resolver", "Resolver hinzufügen"),
+                language.say("Connect your user directory.", "Binden Sie Ihr Benutzerverzeichnis an."),
+            ),
+            Step::link(
+                progress.has_public_url,
+                Section::SelfService.url(),
+                language.say("Set the public URL", "Öffentliche URL festlegen"),
+                language.say("Invitations and passkeys need it.", "Nötig für Einladungen und Passkeys."),
+            ),
+            Step::link(
+                progress.has_mail_provider,
+                "/manage/messages/email/new",
+                language.say("Add a mail server", "Mailserver hinzufügen"),
+                language.say(
+                    "Send invitations and security notices.",
+                    "Für Einladungen und Sicherheitshinweise.",
+                ),
+            ),
+            Step::link(
+                progress.has_self_service,
+                Section::SelfService.url(),
+                language.say("Turn on self-service", "Self-Service einschalten"),
+                language.say(
+                    "Users set up their own app or passkey.",
+                    "Benutzer richten App oder Passkey selbst ein.",
+                ),
+            ),
+            self.admin_mfa_step(language),
+            Step::link(
+                progress.has_radius_client,
+                "/manage/radius?ask=create",
+                language.say("Add a RADIUS client", "RADIUS-Client hinzufügen"),
+                language.say("Connect your VPN or firewall.", "Binden Sie VPN oder Firewall an."),
+            ),
+        ];
+        steps.extend(self.has_login.map(|has_login| {
+            Step::link(
+                has_login,
+                "/auth/index",
+                language.say("Try a first login", "Erste Anmeldung testen"),
+                language
+                    .say("Log in as a user who has a token.", "Melden Sie sich als Benutzer mit Token an."),
+            )
+        }));
+        steps.push(Step::link(
+            progress.has_backup,
+            Section::Cluster.url(),
+            language.say("Create a backup", "Sicherung erstellen"),
+            language.say(
+                "Run “tessera backup create”, which also verifies it.",
+                "„tessera backup create“ erstellt und prüft sie.",
+            ),
+        ));
+        steps
+    }
+
+    fn admin_mfa_step(&self, language: Language) -> Step {
+        let SetupProgress { has_admin_token, requires_admin_mfa, .. } = self.progress;
+        if has_admin_token && !requires_admin_mfa {
+            let title = language.say("Require the second factor", "Zweiten Faktor verlangen");
+            return Step {
+                is_done: false,
+                control: self
+                    .form()
+                    .wrap("", &html! { button.plain name="action" value="require-mfa" { (title) } }),
+                hint: language.say(
+                    "Administrators who have a token then need its PIN and code to sign in.",
+                    "Administratoren mit Token brauchen dann dessen PIN und Code zur Anmeldung.",
+                ),
+            };
+        }
+        Step::link(
+            has_admin_token,
+            &format!("/manage/tokens/new?user={}@{ADMIN_REALM}", url_encode(self.administrator)),
+            language.say("Protect your account", "Eigenes Konto schützen"),
+            language.say("Enroll a second factor for yourself.", "Richten Sie Ihren zweiten Faktor ein."),
+        )
+    }
+}

@@ -1,0 +1,106 @@
+//! Renders enrollment coverage, locked users and tokens by type.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::rollout::status::StatusCounts;
+use tessera_core::decide::rollout::user_list::RealmCoverage;
+use tessera_core::record::TokenType;
+
+use super::card::{Loaded, card, empty_note, key_figure, percent, ranking_item, share_bar};
+use crate::components::form::url_encode;
+use crate::components::status::StatusStyle;
+use crate::components::token::TokenTypeLabel;
+
+pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Markup {
+    let realms = coverage.ready().map_or(&[][..], Vec::as_slice);
+    let sum = |count: fn(StatusCounts) -> u64| realms.iter().map(|realm| count(realm.counts)).sum::<u64>();
+    let figure = |url, figure: &str, caption: &str| {
+        let is_complete = realms.iter().all(|realm| realm.is_complete);
+        let caption = if is_complete { caption } else { incomplete_label(language) };
+        coverage.render(language, |_| key_figure(Some(url), figure, caption))
+    };
+    let (enrolled, total) = (sum(|counts| counts.with_token()), sum(|counts| counts.total()));
+    let (part, whole) = (language.number(enrolled), language.number(total));
+    let caption = say!(language, "{part} of {whole} users", "{part} von {whole} Benutzern");
+    let enrolled = figure("/manage/users", &percent(language, enrolled, total), &caption);
+    let caption = language.say("After too many failed logins", "Nach zu vielen Fehlversuchen");
+    let locked =
+        figure("/manage/users?status=locked", &language.number(sum(|counts| counts.locked)), caption);
+    html! {
+        (card("enrolled", language.say("Users with a token", "Benutzer mit Token"), &enrolled))
+        (card("locked", language.say("Locked users", "Gesperrte Benutzer"), &locked))
+    }
+}
+
+const fn incomplete_label(language: Language) -> &'static str {
+    language.say("User list incomplete", "Liste unvollständig")
+}
+
+pub(super) fn coverage_card(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Markup {
+    let content = coverage.render(language, |realms| match realms.is_empty() {
+        true => empty_note(language.say("No realms yet.", "Noch keine Realms.")),
+        false => html! { ul.ranking { @for realm in realms { (realm_item(language, realm)) } } },
+    });
+    card("coverage", language.say("Enrollment by realm", "Rollout nach Realm"), &content)
+}
+
+fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: &RealmCoverage) -> Markup {
+    let url = format!("/manage/users?realm={}", url_encode(realm.as_str()));
+    let statuses = [
+        ("enrolled", counts.enrolled, language.say("enrolled", "eingerichtet")),
+        ("invited", counts.invited, language.say("invited", "eingeladen")),
+        ("not_enrolled", counts.not_enrolled, language.say("not enrolled", "ohne Token")),
+        ("locked", counts.locked, language.say("locked", "gesperrt")),
+        ("disabled", counts.disabled, language.say("disabled", "deaktiviert")),
+    ];
+    html! {
+        li {
+            a.entry href=(url) {
+                span { (realm) } " "
+                b { (language.number(counts.with_token())) (language.say(" of ", " von ")) (language.number(counts.total())) }
+            }
+            (share_bar(counts.with_token(), counts.total()))
+            p.breakdown.small.soft {
+                @for (status, count, label) in statuses {
+                    @if count > 0 { a href={ (url) "&status=" (status) } { (language.number(count)) " " (label) } }
+                }
+                @if !is_complete { (StatusStyle::Warn.badge(&incomplete_label(language))) }
+            }
+        }
+    }
+}
+
+pub(super) fn token_types_card(language: Language, counts: &BTreeMap<TokenType, u64>) -> Markup {
+    let total = counts.values().sum();
+    let mut ranking: Vec<_> = counts.iter().collect();
+    ranking.sort_by_key(|(_, count)| Reverse(**count));
+    let content = html! {
+        @if ranking.is_empty() { (empty_note(language.say("No tokens yet.", "Noch keine Token."))) } @else {
+            ol.ranking {
+                @for (token_type, count) in ranking {
+                    @let url = format!("/manage/tokens?q=type:{}", token_type.name());
+                    (ranking_item(language, type_label(language, *token_type), Some(&url), *count, total))
+                }
+            }
+        }
+    };
+    card("token-types", language.say("Tokens by type", "Token nach Typ"), &content)
+}
+
+/// Returns a distinct label for each type. The token list uses one label for several related types.
+fn type_label(language: Language, token_type: TokenType) -> &'static str {
+    let labels = [
+        (TokenType::Totp, language.say("Time-based (TOTP)", "Zeitbasiert (TOTP)")),
+        (TokenType::Hmac, language.say("Counter-based (HOTP)", "Zählerbasiert (HOTP)")),
+        (TokenType::Push, language.say("Push notification", "Push-Benachrichtigung")),
+        (TokenType::Qr, language.say("QR code login", "Anmeldung per QR-Code")),
+        (TokenType::U2f, language.say("Security key (U2F)", "Sicherheitsschlüssel (U2F)")),
+        (TokenType::Yubico, "YubiCloud"),
+    ];
+    let specific = labels.into_iter().find_map(|(known, label)| (known == token_type).then_some(label));
+    specific.unwrap_or_else(|| TokenTypeLabel::of(token_type.name(), "").name(language))
+}

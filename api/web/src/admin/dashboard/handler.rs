@@ -1,0 +1,150 @@
+//! `/manage/`: collects the data for the dashboard.
+
+use std::time::Duration;
+
+use futures::future::OptionFuture;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid_param;
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_api_ops::doctor::cache::DoctorCache;
+use tessera_api_ops::login_stats::{self, LoginStats};
+use tessera_api_ops::user_status;
+use tessera_core::decide::reports::token_types::CountTokenTypes;
+use tessera_core::decide::system::doctor::Finding;
+use tessera_core::decide::system::settings::SetConfig;
+use tessera_core::decide::system::setup_progress::{SetupProgress, admin_mfa_policy};
+use tessera_core::decision::Refusal;
+
+use super::card::Loaded;
+use super::checklist::Checklist;
+use super::health::{ProviderHealth, Services};
+use super::logins::Logins;
+use super::period::Period;
+use super::resolver_probes::ResolverProbes;
+use super::view::Dashboard;
+use crate::admin::context::AdminContext;
+use crate::layout::Section;
+
+/// How long the page waits for a slow source. The browser then requests the missing cards with `wait=true`.
+const FIRST_TIMEOUT: Duration = Duration::from_millis(150);
+/// How long a request with `wait=true` waits.
+const FULL_TIMEOUT: Duration = Duration::from_secs(60);
+/// The checklist is hidden while this setting is `True`.
+const HIDE_CHECKLIST_KEY: &str = "dashboard.hide_checklist";
+
+pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Dashboard).await?;
+    match ctx.visible_sections().first() {
+        Some(Section::Dashboard) => {}
+        Some(section) => return Ok(see_other(section.url())),
+        None => return Err(Refusal::NotAllowed("no policy grants you any permissions yet".to_owned()).into()),
+    }
+    let timeout = if call.params.is_set("wait") { FULL_TIMEOUT } else { FIRST_TIMEOUT };
+    call.extend_timeout(timeout);
+    let may_list_tokens = ctx.has_right(login_stats::REQUIRED_RIGHT);
+    let (logins, coverage, token_types, services, findings) = tokio::join!(
+        only_if(may_list_tokens, logins(&call, &ctx, timeout)),
+        only_if(ctx.has_right("admin/userlist"), load(timeout, Box::pin(user_status::coverage(&call)))),
+        only_if(may_list_tokens, Box::pin(call.run_as_action("admin/show", CountTokenTypes))),
+        services(&call, &ctx, timeout),
+        only_if(ctx.has_right("system/read"), findings(&call)),
+    );
+    let page = Dashboard {
+        checklist: checklist(&call, &ctx, logins.as_ref()),
+        logins,
+        coverage,
+        token_types: token_types.transpose()?,
+        services,
+        findings,
+        may_import: ctx.has_right("admin/import"),
+        may_enroll: ctx.may_enroll(),
+    };
+    Ok(ctx.page_with_flash(&call, Section::Dashboard.name(ctx.language), &page.render(ctx.language)))
+}
+
+/// `POST /manage/checklist`: handles the checklist's buttons.
+pub(crate) async fn checklist_action(call: Call) -> Result<Reply, Failure> {
+    match call.params.required("action")? {
+        "hide-checklist" => {
+            let request = SetConfig::Bulk([(HIDE_CHECKLIST_KEY.to_owned(), "True".to_owned())].into());
+            call.run_as_action("system/setConfig", request).await?;
+        }
+        "require-mfa" => {
+            call.run_as_action("system/setPolicy", admin_mfa_policy(&call.shared.node.configuration()))
+                .await?;
+        }
+        _ => return Err(invalid_param("action", "unknown action").into()),
+    }
+    Ok(see_other(Section::Dashboard.url()))
+}
+
+fn only_if<F: Future>(is_allowed: bool, future: F) -> OptionFuture<F> {
+    is_allowed.then_some(future).into()
+}
+
+/// Waits for one source. A failure affects only the cards that depend on that source.
+async fn load<T>(timeout: Duration, source: impl Future<Output = Result<T, Failure>>) -> Loaded<T> {
+    match tokio::time::timeout(timeout, source).await {
+        Ok(Ok(data)) => Loaded::Ready(data),
+        Ok(Err(failure)) => {
+            tracing::warn!(?failure, "failed to load a dashboard card");
+            Loaded::Failed
+        }
+        Err(_) => Loaded::Pending,
+    }
+}
+
+async fn logins(call: &Call, ctx: &AdminContext, timeout: Duration) -> Logins {
+    let period = Period::parse(call.params.text("period"));
+    Logins {
+        period,
+        intervals: period.intervals(ctx.language, &ctx.zone, ctx.now),
+        stats: load(timeout, Box::pin(LoginStats::load(&call.shared.node, &ctx.rights, ctx.now))).await,
+        may_view_audit: ctx.has_right("audit/view"),
+    }
+}
+
+async fn services(call: &Call, ctx: &AdminContext, timeout: Duration) -> Services {
+    if !ctx.has_right("system/read") {
+        return Services { cluster: ctx.health, resolvers: Vec::new(), providers: Vec::new() };
+    }
+    let resolvers = call.shared.extension::<ResolverProbes>().results(call, timeout).await;
+    let node = &call.shared.node;
+    let (configuration, deliveries) = (node.configuration(), node.connector_status().last_deliveries);
+    let providers = configuration.providers.iter().map(|(key @ (channel, name), definition)| {
+        let last = deliveries.get(key).filter(|last| last.definition == *definition);
+        ProviderHealth {
+            channel: *channel,
+            name: name.to_string(),
+            last_delivery_succeeded: last.map(|last| last.succeeded),
+        }
+    });
+    Services { cluster: ctx.health, resolvers, providers: providers.collect() }
+}
+
+async fn findings(call: &Call) -> Loaded<Vec<Finding>> {
+    let cache = call.shared.extension::<DoctorCache>();
+    match cache.findings(&call.shared.node) {
+        Some(findings) => Loaded::Ready(findings),
+        None if call.params.is_set("wait") => {
+            load(FULL_TIMEOUT, Box::pin(cache.refresh(&call.shared.node, &call.caller))).await
+        }
+        None => Loaded::Pending,
+    }
+}
+
+fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) -> Option<Checklist<'a>> {
+    let node = &call.shared.node;
+    let configuration = node.configuration();
+    let is_hidden = configuration
+        .settings
+        .text(HIDE_CHECKLIST_KEY)
+        .is_some_and(|value| value.eq_ignore_ascii_case("true"));
+    (ctx.has_right("system/write") && !is_hidden).then(|| Checklist {
+        progress: SetupProgress::of(&*node.store().view(), &configuration),
+        has_login: logins.and_then(|logins| logins.stats.ready()).map(LoginStats::has_accepted_login),
+        administrator: &ctx.administrator,
+        csrf: &ctx.csrf,
+    })
+}

@@ -1,0 +1,91 @@
+//! The time spans that the login chart offers.
+
+use std::ops::Range;
+
+use tessera_api_http::language::Language;
+use tessera_api_ops::login_stats::recent_hours;
+use tessera_core::time::UnixMillis;
+use tessera_core::time_zone::Zone;
+
+use crate::components::timestamp::format_month_day;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Period {
+    Day,
+    Week,
+    Month,
+}
+
+/// The time span of one bar.
+pub(super) struct Interval {
+    pub(super) label: String,
+    pub(super) time: Range<UnixMillis>,
+}
+
+impl Period {
+    pub(super) const ALL: [Self; 3] = [Self::Day, Self::Week, Self::Month];
+
+    pub(super) fn parse(code: Option<&str>) -> Self {
+        Self::ALL.into_iter().find(|period| Some(period.code()) == code).unwrap_or(Self::Day)
+    }
+
+    pub(super) const fn code(self) -> &'static str {
+        match self {
+            Self::Day => "24h",
+            Self::Week => "7d",
+            Self::Month => "30d",
+        }
+    }
+
+    pub(super) const fn label(self, language: Language) -> &'static str {
+        match self {
+            Self::Day => language.say("24 hours", "24 Stunden"),
+            Self::Week => language.say("7 days", "7 Tage"),
+            Self::Month => language.say("30 days", "30 Tage"),
+        }
+    }
+
+    /// Splits the period into hours or local calendar days, oldest first. The last interval contains `now`.
+    pub(super) fn intervals(self, language: Language, zone: &Zone, now: UnixMillis) -> Vec<Interval> {
+        let count = match self {
+            Self::Day => 24,
+            Self::Week => 7,
+            Self::Month => 30,
+        };
+        let hours: Vec<_> = recent_hours(now).map(|hour| (zone.wall_time(hour.start), hour)).collect();
+        let groups = hours.chunk_by(|(later, _), (earlier, _)| self != Self::Day && later.day == earlier.day);
+        let intervals = groups.take(count).filter_map(|group| {
+            let ((_, newest), (local, oldest)) = (group.first()?, group.last()?);
+            let label = match self {
+                Self::Day => format!("{:02}:{:02}", local.hour, local.minute),
+                Self::Week | Self::Month => {
+                    format_month_day(language, local.month.try_into().ok()?, local.day.try_into().ok()?)
+                }
+            };
+            Some(Interval { label, time: oldest.start..newest.end })
+        });
+        let mut intervals: Vec<_> = intervals.collect();
+        intervals.reverse();
+        intervals
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Expected values are from `TZ=Europe/Berlin date -d DAY +%s`. 25 October 2026 has 25 hours.
+    #[test]
+    fn days_follow_the_local_calendar() {
+        let zone = Zone::parse("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        let now = UnixMillis::from_seconds(1_792_969_200 + 1800);
+        let [day, week, month] = Period::ALL.map(|period| period.intervals(Language::English, &zone, now));
+        assert_eq!((day.len(), week.len(), month.len()), (24, 7, 30));
+        assert_eq!([&day[23].label, &week[5].label, &month[0].label], ["00:00", "25 Oct", "27 Sep"]);
+        assert_eq!(
+            (week[5].time.start.seconds(), week[5].time.end.seconds()),
+            (1_792_879_200, 1_792_969_200)
+        );
+        assert!(month.windows(2).all(|pair| pair[0].time.end == pair[1].time.start));
+    }
+}

@@ -1,0 +1,122 @@
+//! Handles the pages that start, list and show invitation jobs.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid_param;
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_api_ops::{invitations, user_status};
+use tessera_core::decide::rollout::invitations::{JobChange, ListInvitationJobs, ShowInvitationJob};
+use tessera_core::decide::rollout::status::UserStatus;
+use tessera_core::decide::rollout::user_list::ListUserStatus;
+use tessera_core::decision::Refusal;
+use tessera_core::policy::catalogue::admin::init_action_name;
+use tessera_core::record::{Channel, TokenType};
+use tessera_core::user::RealmName;
+
+use super::form::{InvitationForm, OFFERED_TYPES};
+use super::view::{JobPage, job_list, job_url, title};
+use crate::admin::context::AdminContext;
+use crate::admin::user_list::handler::LISTING_TIMEOUT;
+use crate::components::form::problem_text;
+use crate::layout::Section;
+
+fn may_invite(ctx: &AdminContext, realm: &RealmName, token_type: TokenType) -> bool {
+    let right = format!("admin/{}", init_action_name(token_type.name()));
+    ctx.rights.has_right_in_realms(&right, std::slice::from_ref(realm))
+}
+
+fn permitted_types(ctx: &AdminContext, realm: &RealmName) -> Vec<TokenType> {
+    OFFERED_TYPES.into_iter().filter(|token_type| may_invite(ctx, realm, *token_type)).collect()
+}
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Users).await?;
+    let jobs = call.run_as_action("admin/invitations/list", ListInvitationJobs).await?;
+    let may_start = ctx.realms().any(|realm| !permitted_types(&ctx, realm).is_empty());
+    let content = job_list(ctx.language, &jobs, may_start, &|at| ctx.timestamp(&call, at));
+    Ok(ctx.page(title(ctx.language), &content, None))
+}
+
+/// `ANY /manage/invitations/new`.
+pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
+    call.extend_timeout(LISTING_TIMEOUT);
+    let mut problem = None;
+    if call.params.has("action") {
+        match invitations::start(&call).await {
+            Ok(job) => return Ok(see_other(&job_url(job.id))),
+            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal))
+                if !matches!(refusal, Refusal::NotAllowed(_)) =>
+            {
+                problem = Some(problem_text(&refusal));
+            }
+            Err(other) => return Err(other),
+        }
+    }
+    let ctx = AdminContext::open(&call, Section::Users).await?;
+    let configuration = call.shared.node.configuration();
+    let realms: Vec<&RealmName> =
+        ctx.realms().filter(|realm| !permitted_types(&ctx, realm).is_empty()).collect();
+    let mut filter = user_status::read_filter(&call.params);
+    let realm = if filter.realm.is_empty() {
+        configuration
+            .settings
+            .default_realm()
+            .filter(|realm| realms.contains(&realm))
+            .or_else(|| realms.first().copied().cloned())
+    } else {
+        Some(configuration.canonical_realm(&filter.realm)).filter(|realm| realms.contains(&realm))
+    };
+    let realm =
+        realm.ok_or_else(|| Refusal::NotAllowed("you may not enroll tokens in this realm".to_owned()))?;
+    filter.realm = realm.to_string();
+    // The job reads the directory again, so the number that the administrator confirms must not come from the cache.
+    let request = ListUserStatus {
+        filter: filter.clone(),
+        status: Some(UserStatus::NotEnrolled),
+        offset: 0,
+        limit: 0,
+        refresh: true,
+    };
+    let recipients = call.run_as_action(user_status::AUDIT_ACTION, request).await?;
+    let form = InvitationForm {
+        filter: &filter,
+        realms: &realms,
+        recipients: &recipients,
+        token_types: &permitted_types(&ctx, &realm),
+        options: invitations::read_options(&call.params).unwrap_or_default(),
+        has_public_url: configuration.settings.selfservice_base_url().is_some(),
+        has_email_provider: !configuration.providers_of(Channel::Email).names.is_empty(),
+        may_configure: ctx.has_right("system/write"),
+        problem: problem.as_deref(),
+        csrf: &ctx.csrf,
+    };
+    Ok(ctx.page(ctx.language.say("Invite users", "Benutzer einladen"), &form.render(ctx.language), None))
+}
+
+/// `ANY /manage/invitations/{id}`.
+pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
+    let id =
+        call.path_param("id").parse().map_err(|_| invalid_param("id", "expected the number of a job"))?;
+    if let Some(action) = call.params.text("action") {
+        let change = match action {
+            "remind" => JobChange::Remind,
+            "cancel" => JobChange::Cancel,
+            "revoke" => JobChange::Revoke,
+            _ => return Err(invalid_param("action", "expected remind, cancel or revoke").into()),
+        };
+        invitations::change(&call, id, change).await?;
+        return Ok(see_other(&job_url(id)));
+    }
+    let ctx = AdminContext::open(&call, Section::Users).await?;
+    let details = call.run_as_action("admin/invitations/show", ShowInvitationJob { id }).await?;
+    let page = JobPage {
+        job: &details.job,
+        failures: &details.failures,
+        now: ctx.now,
+        localize: &|at| ctx.timestamp(&call, at),
+        may_change: may_invite(&ctx, &details.job.realm, details.job.options.token_type),
+        confirms_revocation: call.params.text("ask") == Some("revoke"),
+        csrf: &ctx.csrf,
+    };
+    Ok(ctx.page(title(ctx.language), &page.render(ctx.language), None))
+}

@@ -1,0 +1,67 @@
+//! The warning that a policy change would take permissions from the administrator who makes it.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::system::policy::LostRights;
+use tessera_core::policy::Scope;
+
+use crate::components::{Icon, hidden_input};
+
+const LISTED_ACTIONS_MAX: usize = 5;
+/// The form field that records which losses the administrator has been shown.
+pub(super) const ACCEPTED_FIELD: &str = "accepted_loss";
+
+/// Returns the value of [`ACCEPTED_FIELD`], so that a different loss gets a new warning.
+pub(super) fn summary(lost: &LostRights) -> String {
+    lost.iter().map(|(scope, actions)| format!("{scope}:{}", actions.join(","))).collect::<Vec<_>>().join(";")
+}
+
+pub(super) fn scope_label(language: Language, scope: Scope) -> &'static str {
+    let labels = [
+        (Scope::Admin, "Tokens and users", "Token und Benutzer"),
+        (Scope::Audit, "Audit log", "Audit-Log"),
+        (Scope::Cluster, "Cluster", "Cluster"),
+        (Scope::Monitoring, "Monitoring", "Monitoring"),
+        (Scope::ReportingAccess, "Reports", "Berichte"),
+        (Scope::System, "Settings and policies", "Einstellungen und Richtlinien"),
+        (Scope::Tools, "User import", "Benutzerimport"),
+    ];
+    let label = labels.into_iter().find(|(known, ..)| *known == scope);
+    label.map_or(scope.name(), |(_, english, german)| language.say(english, german))
+}
+
+/// Renders the warning with a button that saves the enclosing form.
+pub(super) fn confirmation(language: Language, lost: &LostRights) -> Markup {
+    let button = html! {
+        (hidden_input(ACCEPTED_FIELD, &summary(lost)))
+        button.button.stop name="action" value="save" { (language.say("Save anyway", "Trotzdem speichern")) }
+    };
+    render(language, lost, &button)
+}
+
+/// Renders the warning, or nothing if no permission is lost.
+pub(super) fn warning(language: Language, lost: &LostRights) -> Markup {
+    render(language, lost, &Markup::default())
+}
+
+fn render(language: Language, lost: &LostRights, button: &Markup) -> Markup {
+    html! {
+        @if !lost.is_empty() {
+            div.note.warn role="alert" {
+                (Icon::Warning)
+                h2 { (language.say("You would lose permissions", "Sie würden Berechtigungen verlieren")) }
+                @for (scope, actions) in lost {
+                    p {
+                        b { (scope_label(language, *scope)) ": " }
+                        @if actions.len() <= LISTED_ACTIONS_MAX { (actions.join(", ")) }
+                        @else { (say!(language, "{0} permissions", "{0} Berechtigungen", actions.len())) }
+                    }
+                }
+                p { (language.say("Nothing has been changed yet. To limit another administrator and keep your own access, assign a role instead.",
+                    "Noch wurde nichts geändert. Um andere Administratoren einzuschränken und Ihren Zugriff zu behalten, vergeben Sie eine Rolle.")) }
+                div.buttons { (button) a.button href="/manage/administrators" { (language.say("Manage roles", "Rollen verwalten")) } }
+            }
+        }
+    }
+}

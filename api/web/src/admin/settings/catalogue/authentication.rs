@@ -1,0 +1,127 @@
+//! Settings for logins and the self-service portal.
+
+use super::{Group, POSITIVE, SettingType, setting};
+
+pub(super) const LOGINS: Group = Group {
+    id: "logins",
+    names: ["Authentication", "Anmeldung"],
+    description: ["", ""],
+    settings: &[
+        setting(
+            "PrependPin",
+            SettingType::Switch,
+            "True",
+            ["PIN before code", "PIN vor dem Code"],
+            ["If off, the PIN is entered after the code.", "Sonst wird die PIN nach dem Code eingegeben."],
+        ),
+        setting(
+            "splitAtSign",
+            SettingType::Switch,
+            "True",
+            ["Split usernames at @", "Benutzernamen am @ trennen"],
+            [
+                "Treats alice@office as user “alice” in realm “office”. Other usernames use the default realm.",
+                "alice@office steht für „alice“ im Realm „office“. Für andere Namen gilt der Standard-Realm.",
+            ],
+        ),
+        setting(
+            "AutoResync",
+            SettingType::Switch,
+            "False",
+            ["Resync tokens automatically", "Token automatisch synchronisieren"],
+            [
+                "If a token is too far ahead, entering two consecutive codes resyncs it and logs the user in.",
+                "Zwei aufeinanderfolgende Codes synchronisieren ein Token, das zu weit voraus ist, und melden \
+                 den Benutzer an.",
+            ],
+        ),
+        setting(
+            "AutoResyncTimeout",
+            POSITIVE,
+            "300",
+            ["Automatic resync timeout (seconds)", "Timeout für das Synchronisieren (Sekunden)"],
+            ["Maximum time between the two codes.", "Maximale Zeit zwischen den beiden Codes."],
+        ),
+        setting(
+            "token.last_access",
+            SettingType::Choice(&[
+                ("False", ["no", "nein"]),
+                ("True", ["date and time", "Datum und Uhrzeit"]),
+                ("%Y-%m-%d", ["date only", "nur Datum"]),
+            ]),
+            "False",
+            ["Record each token’s last login", "Letzte Anmeldung je Token speichern"],
+            ["Adds a column to the token list.", "Fügt der Token-Liste eine Spalte hinzu."],
+        ),
+        setting(
+            "PassOnUserNoToken",
+            SettingType::Switch,
+            "False",
+            ["Accept users without a token", "Benutzer ohne Token zulassen"],
+            [
+                "Any input is accepted. To limit this to certain users, use a policy instead.",
+                "Jede Eingabe wird akzeptiert. Um das auf bestimmte Benutzer zu beschränken, verwenden Sie eine \
+                 Richtlinie.",
+            ],
+        ),
+        setting(
+            "PassOnUserNotFound",
+            SettingType::Switch,
+            "False",
+            ["Accept unknown users", "Unbekannte Benutzer zulassen"],
+            [
+                "Any input is accepted for a username that is not in any resolver.",
+                "Für Benutzernamen, die in keinem Resolver stehen, wird jede Eingabe akzeptiert.",
+            ],
+        ),
+        setting(
+            "allowSamlAttributes",
+            SettingType::Switch,
+            "False",
+            ["Return SAML attributes", "SAML-Attribute zurückgeben"],
+            [
+                "SAML servers receive the user’s name, email address and phone numbers at login.",
+                "SAML-Server erhalten bei der Anmeldung Name, E-Mail-Adresse und Telefonnummern.",
+            ],
+        ),
+    ],
+};
+
+pub(super) const SELF_SERVICE: Group = Group {
+    id: "selfservice",
+    names: ["Self-service", "Self-Service"],
+    description: [
+        "Policies control what users can do in the portal.",
+        "Richtlinien regeln, was Benutzer im Portal tun dürfen.",
+    ],
+    settings: &[
+        setting(
+            "selfservice.url",
+            SettingType::Text,
+            "",
+            ["Base URL for links", "Basis-URL für Links"],
+            ["For example https://otp.example.com", "Zum Beispiel https://otp.example.com"],
+        ),
+        setting(
+            "selfservice.language",
+            SettingType::Choice(&[("en", ["English", "Englisch"]), ("de", ["German", "Deutsch"])]),
+            "en",
+            ["Email language", "Sprache der E-Mails"],
+            ["", ""],
+        ),
+        setting(
+            "selfservice.auth_expiry",
+            SettingType::Duration,
+            "1h",
+            ["Session lifetime", "Sitzungsdauer"],
+            ["", ""],
+        ),
+        setting(
+            "selfservice.realmbox",
+            SettingType::Switch,
+            "False",
+            ["Show a realm selector at sign-in", "Realm-Auswahl bei der Anmeldung anzeigen"],
+            ["", ""],
+        ),
+    ],
+};

@@ -1,0 +1,133 @@
+//! Settings for proxies, resolvers and external validation servers.
+
+use super::{Group, SettingType, setting};
+
+pub(super) const CLIENT_ADDRESSES: Group = Group {
+    id: "clients",
+    names: ["Client IP addresses", "Client-Adressen"],
+    description: [
+        "Policies and the audit log use the client’s IP address. If Tessera is behind a proxy, the proxy must \
+         forward it.",
+        "Richtlinien und Audit-Log verwenden die IP-Adresse des Clients. Ein vorgeschalteter Proxy muss sie \
+         weitergeben.",
+    ],
+    settings: &[
+        setting(
+            "client.FORWARDED_PROXY",
+            SettingType::Networks,
+            "",
+            ["Trusted proxies", "Zugelassene Proxys"],
+            ["Comma-separated IP addresses and networks.", "IP-Adressen und Netze, durch Kommas getrennt."],
+        ),
+        setting(
+            "client.X_FORWARDED_FOR",
+            SettingType::Switch,
+            "False",
+            ["Use the X-Forwarded-For header", "Header X-Forwarded-For auswerten"],
+            ["", ""],
+        ),
+        setting(
+            "client.FORWARDED",
+            SettingType::Switch,
+            "False",
+            ["Use the Forwarded header", "Header Forwarded auswerten"],
+            ["The newer header (RFC 7239).", "Der neuere Header (RFC 7239)."],
+        ),
+        setting(
+            "mayOverwriteClient",
+            SettingType::Text,
+            "",
+            ["Hosts that may override the client IP", "Hosts, die die Client-IP setzen dürfen"],
+            [
+                "Comma-separated IP addresses of hosts, such as RADIUS servers, that may send the “client” \
+                 parameter.",
+                "IP-Adressen, etwa von RADIUS-Servern, die den Parameter „client“ senden dürfen, durch Kommas \
+                 getrennt.",
+            ],
+        ),
+    ],
+};
+
+pub(super) const RESOLVERS: Group = Group {
+    id: "stores",
+    names: ["Resolvers", "Resolver"],
+    description: ["", ""],
+    settings: &[
+        setting(
+            "user_lookup_cache.enabled",
+            SettingType::Switch,
+            "False",
+            ["Cache user lookups", "Benutzer-Cache"],
+            [
+                "Speeds up token lists. Logins always query the resolver.",
+                "Beschleunigt Token-Listen. Anmeldungen fragen immer den Resolver ab.",
+            ],
+        ),
+        setting(
+            "user_lookup_cache.expiration",
+            SettingType::Duration,
+            "36h",
+            ["User cache lifetime", "Gültigkeit des Benutzer-Caches"],
+            ["", ""],
+        ),
+    ],
+};
+
+pub(super) const VALIDATION_SERVERS: Group = Group {
+    id: "servers",
+    names: ["External validation servers", "Externe Prüfserver"],
+    description: ["", ""],
+    settings: &[
+        setting(
+            "yubico.id",
+            SettingType::Text,
+            "",
+            ["YubiCloud client ID", "Client-ID bei YubiCloud"],
+            [
+                "Required to validate YubiKeys with YubiCloud. Get one at upgrade.yubico.com/getapikey.",
+                "Nötig, um YubiKeys über YubiCloud zu prüfen. Erhältlich unter upgrade.yubico.com/getapikey.",
+            ],
+        ),
+        setting(
+            "yubico.secret",
+            SettingType::Secret,
+            "",
+            ["YubiCloud secret key", "Geheimer Schlüssel bei YubiCloud"],
+            ["Issued with the client ID.", "Wird mit der Client-ID ausgestellt."],
+        ),
+        setting(
+            "yubico.url",
+            SettingType::Text,
+            "",
+            ["YubiCloud URLs", "YubiCloud-URLs"],
+            [
+                "Comma-separated. Leave empty to use api.yubico.com.",
+                "Durch Kommas getrennt. Leer lassen für api.yubico.com.",
+            ],
+        ),
+        setting(
+            "remote.verify_ssl_certificate",
+            SettingType::Switch,
+            "True",
+            ["Verify remote server certificates", "Zertifikate von Remote-Servern prüfen"],
+            ["These servers receive PINs and codes.", "Diese Server erhalten PINs und Codes."],
+        ),
+        setting(
+            "RADIUS_NAS_IDENTIFIER",
+            SettingType::Text,
+            "LinOTP",
+            ["RADIUS NAS identifier", "NAS-Identifier für RADIUS"],
+            ["", ""],
+        ),
+        setting(
+            "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR",
+            SettingType::Choice(&[
+                ("auto", ["from servers that have signed before", "von Servern, die schon signiert haben"]),
+                ("yes", ["from all servers", "von allen Servern"]),
+            ]),
+            "auto",
+            ["Require signed RADIUS responses", "Signierte RADIUS-Antworten verlangen"],
+            ["Checks the Message-Authenticator attribute.", "Prüft das Attribut Message-Authenticator."],
+        ),
+    ],
+};

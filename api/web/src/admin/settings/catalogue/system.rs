@@ -1,0 +1,141 @@
+//! Settings for the audit log, time, the API and the cluster.
+
+use super::{COUNT, Group, POSITIVE, SettingType, setting};
+
+pub(super) const AUDIT_LOG: Group = Group {
+    id: "trail",
+    names: ["Audit log", "Audit-Log"],
+    description: ["", ""],
+    settings: &[
+        setting(
+            "audit.retention_days",
+            COUNT,
+            "0",
+            ["Retention (days)", "Aufbewahrung (Tage)"],
+            ["Use 0 to keep events indefinitely.", "0 bedeutet unbegrenzt."],
+        ),
+        setting(
+            "audit.retention_rows",
+            COUNT,
+            "0",
+            ["Maximum number of events", "Maximale Anzahl der Ereignisse"],
+            [
+                "Use 0 for no limit. Ten million events take about 3 GB.",
+                "0 bedeutet unbegrenzt. Zehn Millionen Ereignisse belegen etwa 3 GB.",
+            ],
+        ),
+    ],
+};
+
+pub(super) const TIME: Group = Group {
+    id: "time",
+    names: ["Time and language", "Zeit und Sprache"],
+    description: [
+        "Administrators choose their own language at the bottom of the sidebar.",
+        "Die Sprache wählen Sie unten in der Navigation.",
+    ],
+    settings: &[setting(
+        "policy_time_zone",
+        SettingType::Zone,
+        "UTC",
+        ["Time zone", "Zeitzone"],
+        [
+            "Used for times in policies. Pages use the browser’s zone if it is known.",
+            "Gilt für Zeiten in Richtlinien. Die Seiten verwenden die Zone des Browsers, sofern sie bekannt ist.",
+        ],
+    )],
+};
+
+pub(super) const POLICIES_AND_API: Group = Group {
+    id: "programs",
+    names: ["Policies and API", "Richtlinien und API"],
+    description: ["", ""],
+    settings: &[
+        setting(
+            "policy_action_validation",
+            SettingType::Switch,
+            "False",
+            ["Reject policies with unknown actions", "Richtlinien mit unbekannten Aktionen ablehnen"],
+            ["Helps catch typos.", "Hilft, Tippfehler zu erkennen."],
+        ),
+        setting(
+            "linotpGetotp.active",
+            SettingType::Switch,
+            "False",
+            ["Allow retrieving future codes", "Abruf künftiger Codes erlauben"],
+            [
+                "For printed lists. Administrators also need permission from a policy.",
+                "Für gedruckte Listen. Administratoren brauchen zudem eine Berechtigung per Richtlinie.",
+            ],
+        ),
+        setting(
+            "pagesize",
+            POSITIVE,
+            "50",
+            ["API page size", "Seitengröße der API"],
+            [
+                "Tokens per page, unless the request specifies a size.",
+                "Token pro Seite, sofern die Anfrage nichts anderes angibt.",
+            ],
+        ),
+        setting(
+            "errors",
+            SettingType::Text,
+            "",
+            ["Errors returned as HTTP status codes", "Fehler als HTTP-Status"],
+            [
+                "Comma-separated error numbers, for requests that set httperror. Leave empty for all.",
+                "Fehlernummern für Anfragen mit httperror, durch Kommas getrennt. Leer lassen für alle.",
+            ],
+        ),
+        setting(
+            "license.public_key",
+            SettingType::Lines,
+            "",
+            ["Subscription public key", "Öffentlicher Schlüssel für Subskriptionen"],
+            ["PEM format. Used to verify subscription files.", "PEM-Format. Dient zur Prüfung der Signatur."],
+        ),
+    ],
+};
+
+pub(super) const CLUSTER: Group = Group {
+    id: "cluster",
+    names: ["Cluster", "Cluster"],
+    description: [
+        "Automatic promotion and removal of nodes.",
+        "Knoten automatisch hochstufen und entfernen.",
+    ],
+    settings: &[
+        setting(
+            "autopilot.leader_zone",
+            SettingType::Text,
+            "",
+            ["Preferred leader zone", "Bevorzugte Zone des Leaders"],
+            [
+                "Leadership moves to a healthy voter with this node.zone. Leave empty for any zone.",
+                "Ein fehlerfreier Knoten mit dieser node.zone wird Leader. Leer: keine Vorgabe.",
+            ],
+        ),
+        setting(
+            "autopilot.promote_after",
+            SettingType::Duration,
+            "2",
+            ["Promote new nodes to voters after", "Stimmrecht für neue Knoten nach"],
+            ["How long a node must be in sync first.", "So lange muss ein Knoten zuvor synchron sein."],
+        ),
+        setting(
+            "autopilot.remove_dead_after",
+            SettingType::Duration,
+            "0",
+            ["Remove dead nodes after", "Ausgefallene Knoten entfernen nach"],
+            ["Removal is permanent. Use 0 to disable it.", "Das Entfernen ist endgültig. 0 bedeutet nie."],
+        ),
+        setting(
+            "autopilot.voters_min",
+            POSITIVE,
+            "3",
+            ["Minimum voters after removal", "Mindestzahl verbleibender Knoten"],
+            ["", ""],
+        ),
+    ],
+};

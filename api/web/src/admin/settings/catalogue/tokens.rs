@@ -1,0 +1,117 @@
+//! Settings for new tokens, lockout and resync.
+
+use super::{COUNT, Group, HASHES, POSITIVE, SettingType, setting};
+
+pub(super) const NEW_TOKENS: Group = Group {
+    id: "new",
+    names: ["New tokens", "Neue Token"],
+    description: ["Existing tokens are not affected.", "Vorhandene Token bleiben unverändert."],
+    settings: &[
+        setting(
+            "DefaultOtpLen",
+            SettingType::Choice(&[("6", ["6", "6"]), ("8", ["8", "8"]), ("10", ["10", "10"])]),
+            "6",
+            ["Code length", "Code-Länge"],
+            ["Some apps support only 6 digits.", "Manche Apps unterstützen nur 6 Ziffern."],
+        ),
+        setting(
+            "site_name",
+            SettingType::Text,
+            "LinOTP",
+            ["Organization name", "Name der Organisation"],
+            [
+                "Shown in the portal and in emails. Apps show it as the issuer, unless a policy overrides it.",
+                "Erscheint im Portal und in E-Mails. Apps zeigen ihn als Aussteller, sofern keine Richtlinie anderes festlegt.",
+            ],
+        ),
+        setting(
+            "totp.timeStep",
+            SettingType::Choice(&[
+                ("30", ["30 seconds", "30 Sekunden"]),
+                ("60", ["60 seconds", "60 Sekunden"]),
+            ]),
+            "30",
+            ["TOTP time step", "TOTP-Zeitschritt"],
+            ["Most apps support only 30 seconds.", "Die meisten Apps unterstützen nur 30 Sekunden."],
+        ),
+        setting(
+            "totp.hashlib",
+            HASHES,
+            "sha1",
+            ["TOTP hash algorithm", "Hash-Algorithmus für TOTP"],
+            ["Used unless the token specifies one.", "Sofern beim Token keiner angegeben ist."],
+        ),
+        setting(
+            "hotp.hashlib",
+            HASHES,
+            "sha1",
+            ["HOTP hash algorithm", "Hash-Algorithmus für HOTP"],
+            ["Used unless the token specifies one.", "Sofern beim Token keiner angegeben ist."],
+        ),
+        setting(
+            "totp.timeShift",
+            SettingType::Number(-86_400, 86_400),
+            "0",
+            ["TOTP time offset (seconds)", "TOTP-Zeitversatz (Sekunden)"],
+            [
+                "Only for devices that ship with their clock set ahead or behind.",
+                "Nur für Geräte, deren Uhr ab Werk abweicht.",
+            ],
+        ),
+    ],
+};
+
+pub(super) const LOCKOUT: Group = Group {
+    id: "locks",
+    names: ["Lockout and resync", "Sperren und Synchronisieren"],
+    description: ["", ""],
+    settings: &[
+        setting(
+            "DefaultMaxFailCount",
+            POSITIVE,
+            "10",
+            ["Maximum failed attempts", "Maximale Fehlversuche"],
+            [
+                "Applies to new tokens. A token is locked when it reaches its limit.",
+                "Gilt für neue Token. Beim Erreichen des Limits wird das Token gesperrt.",
+            ],
+        ),
+        setting(
+            "DefaultLockEnds",
+            SettingType::Duration,
+            "0",
+            ["Initial lockout duration", "Dauer der ersten Sperre"],
+            [
+                "Repeated lockouts last longer. Use 0 to require a manual unlock.",
+                "Weitere Sperren dauern länger. Bei 0 muss manuell entsperrt werden.",
+            ],
+        ),
+        setting(
+            "DefaultResetFailCount",
+            SettingType::Switch,
+            "False",
+            ["Reset failed attempts on resync", "Fehlversuche beim Synchronisieren zurücksetzen"],
+            ["Applies to counter-based tokens.", "Gilt für zählerbasierte Token."],
+        ),
+        setting(
+            "DefaultCountWindow",
+            COUNT,
+            "10",
+            ["Look-ahead window", "Zählerfenster"],
+            [
+                "Number of unused codes that can be skipped. Applies to new tokens.",
+                "So viele unbenutzte Codes darf eine Anmeldung überspringen. Gilt für neue Token.",
+            ],
+        ),
+        setting(
+            "DefaultSyncWindow",
+            COUNT,
+            "1000",
+            ["Resync window", "Sync-Fenster"],
+            [
+                "Number of codes checked during a resync. Applies to new tokens.",
+                "So viele Codes werden beim Synchronisieren durchsucht. Gilt für neue Token.",
+            ],
+        ),
+    ],
+};

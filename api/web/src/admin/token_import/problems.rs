@@ -1,0 +1,109 @@
+//! Renders the parts of a token file that are invalid, ignored or ambiguous.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::import::notes::{ImportNotes, ImportWarning};
+use tessera_core::import::{ImportError, ImportProblem};
+
+const MAX_LISTED_ERRORS: usize = 50;
+
+/// Translates a parser error, falling back to English.
+fn reason(language: Language, problem: &ImportProblem) -> Markup {
+    match (language, problem, german(problem)) {
+        // The API's message names a parameter, which this page calls by its label.
+        (Language::English, ImportProblem::UnknownOwnerWithDomain { login, realm }, _) => html! {
+            "user " (login) " not found in realm " (realm) "; try “Assign tokens, ignoring @domain”"
+        },
+        (Language::English, ..) => html! { (problem) },
+        (.., Some(text)) => html! { (text) },
+        (.., None) => html! { span lang="en" { (problem) } },
+    }
+}
+
+fn german(problem: &ImportProblem) -> Option<String> {
+    let text = match problem {
+        ImportProblem::UnknownOwnerWithDomain { login, realm } => {
+            return Some(format!(
+                "Benutzer {login} nicht im Realm {realm} gefunden; versuchen Sie „Token zuweisen, ohne @Domain“"
+            ));
+        }
+        ImportProblem::NoKey => "kein Schlüssel",
+        ImportProblem::NoSerial => "keine Seriennummer",
+        ImportProblem::NoSerialOrSeed => "keine Seriennummer oder kein Schlüssel",
+        ImportProblem::TooFewColumns => "weniger als sechs Spalten",
+        ImportProblem::StaticPassword => "ein statisches Passwort ist kein Token",
+        ImportProblem::InvalidOtpLength => "die Code-Länge ist keine Zahl",
+        ImportProblem::InvalidTimeStep => "der Zeitschritt ist keine Zahl",
+        ImportProblem::UnknownTokenType => "unbekannter Token-Typ; erwartet wird hotp, totp oder ocra2",
+        ImportProblem::UnknownHash => "unbekannter Hash-Algorithmus; erwartet wird sha1, sha256 oder sha512",
+        ImportProblem::SeedNotHex => "der Schlüssel besteht nicht aus Hexadezimalziffern",
+        ImportProblem::SlotOverwritten => "eine spätere Zeile überschreibt denselben Slot",
+        ImportProblem::TooManyColumns => "die Zeile hat mehr Spalten als die Kopfzeile",
+        ImportProblem::InvalidCounter => "der Zähler ist keine Zahl",
+        ImportProblem::NoTokens => "die Datei enthält keine Token",
+        ImportProblem::WrongFormat(name) => {
+            return Some(format!("die Datei hat offenbar das Format {name}; wählen Sie dieses Format"));
+        }
+        ImportProblem::Other(_) => return None,
+    };
+    Some(text.to_owned())
+}
+
+pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)]) -> Markup {
+    let more = errors.len().saturating_sub(MAX_LISTED_ERRORS);
+    html! {
+        @if !errors.is_empty() {
+            section {
+                h2 { (language.say("Invalid lines", "Ungültige Zeilen")) }
+                ul.lines.card {
+                    @for (line, problem) in errors.iter().take(MAX_LISTED_ERRORS) {
+                        li { (say!(language, "Line {line}: ", "Zeile {line}: ")) (reason(language, problem)) }
+                    }
+                    @if more > 0 { li.soft { (say!(language, "and {more} more", "und {more} weitere")) } }
+                }
+            }
+        }
+    }
+}
+
+/// Describes an error that concerns the whole file.
+pub(super) fn file_error(language: Language, error: &ImportError) -> String {
+    match german(&error.problem).filter(|_| language == Language::German) {
+        Some(problem) => format!("Zeile {}: {problem}", error.line_number),
+        None => error.to_string(),
+    }
+}
+
+pub(super) fn notes(language: Language, notes: &ImportNotes) -> Markup {
+    let ignored: Vec<&str> = notes.ignored.iter().map(String::as_str).collect();
+    html! {
+        @for warning in &notes.warnings { p { b { (warning_text(language, *warning)) } } }
+        @if !ignored.is_empty() {
+            p.soft { (language.say("Ignored in this file: ", "In dieser Datei ignoriert: ")) (ignored.join(", ")) }
+        }
+    }
+}
+
+fn warning_text(language: Language, warning: ImportWarning) -> &'static str {
+    match warning {
+        ImportWarning::AssumedTotp => language.say(
+            "The third column is read as the time step of TOTP tokens.",
+            "Die dritte Spalte wird als Zeitschritt von TOTP-Token gelesen.",
+        ),
+        ImportWarning::AssumedHotp => language.say(
+            "The third column is read as the counter of HOTP tokens.",
+            "Die dritte Spalte wird als Zähler von HOTP-Token gelesen.",
+        ),
+        ImportWarning::AssumedSixDigits => language.say(
+            "The file does not state the code length, so 6 digits are assumed.",
+            "Die Datei nennt keine Code-Länge, daher werden 6 Ziffern angenommen.",
+        ),
+        ImportWarning::NoCountersOrHashes => language.say(
+            "This export has no counters or hash algorithms, so used codes become valid again. Use the PSKC \
+             export if you can.",
+            "Dieser Export enthält weder Zähler noch Hash-Algorithmen, daher werden benutzte Codes wieder \
+             gültig. Verwenden Sie möglichst den PSKC-Export.",
+        ),
+    }
+}

@@ -1,0 +1,66 @@
+//! Handles the user list and its CSV export.
+
+use std::time::Duration;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{Reply, see_other};
+use tessera_api_ops::user_status::{AUDIT_ACTION, export, read_request};
+use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
+use tessera_core::settings::LastAccess;
+
+use super::view::{UsersPage, list_url};
+use crate::admin::context::AdminContext;
+use crate::admin::tokens::handler::needs_resolver;
+use crate::admin::tokens::row::user_url;
+use crate::components::pager::{Pager, page_number};
+use crate::layout::Section;
+
+const ROWS_PER_PAGE: u16 = 20;
+/// Extra time for a page that may have to list a whole directory.
+pub(crate) const LISTING_TIMEOUT: Duration = Duration::from_secs(60);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    call.extend_timeout(LISTING_TIMEOUT);
+    let request = read_request(&call.params)?;
+    if call.params.text("outform") == Some("csv") {
+        return export(call, request).await;
+    }
+    let ctx = AdminContext::open(&call, Section::Users).await?;
+    let page = page_number(&call.params).min(u32::MAX.into());
+    let offset = usize::try_from((page - 1) * u64::from(ROWS_PER_PAGE)).unwrap_or(usize::MAX);
+    let request = ListUserStatus { offset, limit: ROWS_PER_PAGE.into(), ..request };
+    let found = call.run_as_action(AUDIT_ACTION, request.clone()).await?;
+    let ListUserStatus { filter, status, refresh, .. } = &request;
+    if *refresh || (found.rows.is_empty() && page > 1) {
+        return Ok(see_other(&list_url(filter, *status)));
+    }
+    if !call.page_request.is_fragment
+        && !filter.search.is_empty()
+        && filter.group.is_empty()
+        && status.is_none()
+    {
+        let is_target =
+            |row: &&UserRow| found.total == 1 || format!("{}@{}", row.user.login, row.realm) == filter.search;
+        if let Some(row) = found.rows.iter().find(is_target) {
+            return Ok(see_other(&user_url(row.realm.as_str(), &row.user.login)));
+        }
+    }
+    let may_list =
+        |realm: &&_| ctx.rights.has_right_in_realms("admin/userlist", std::slice::from_ref(*realm));
+    let realms: Vec<&str> = ctx.realms().filter(may_list).map(|realm| realm.as_str()).collect();
+    let content = UsersPage {
+        filter,
+        status: *status,
+        realms: &realms,
+        found: &found,
+        pager: Pager { page, size: ROWS_PER_PAGE.into(), total: found.total },
+        localize: &|at| ctx.timestamp(&call, at),
+        records_last_login: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
+        needs_resolver: needs_resolver(&ctx),
+        may_see_tokens: ctx.has_right("admin/show"),
+        may_invite: ctx.may_enroll(),
+        may_configure: ctx.has_right("system/write"),
+    };
+    Ok(ctx.page_with_flash(&call, ctx.language.say("Users", "Benutzer"), &content.render(ctx.language)))
+}

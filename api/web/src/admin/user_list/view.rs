@@ -1,0 +1,217 @@
+//! Renders the user list.
+
+use std::collections::BTreeSet;
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::rollout::status::UserStatus;
+use tessera_core::decide::rollout::user_list::{UserFilter, UserRow, UserStatusPage};
+use tessera_core::time::UnixMillis;
+
+use crate::admin::tokens::row::{full_name, user_url};
+use crate::admin::tokens::view::add_resolver_prompt;
+use crate::components::form::url_encode;
+use crate::components::pager::Pager;
+use crate::components::status::StatusStyle;
+use crate::components::token::TokenTypeLabel;
+use crate::components::{Icon, Note, Timestamp, Tone, button};
+
+/// Limit on the suggestions for the group field. Any other group can still be typed.
+const SUGGESTED_GROUPS_MAX: usize = 500;
+
+pub(super) struct UsersPage<'a> {
+    pub(super) filter: &'a UserFilter,
+    pub(super) status: Option<UserStatus>,
+    pub(super) realms: &'a [&'a str],
+    pub(super) found: &'a UserStatusPage,
+    pub(super) pager: Pager,
+    pub(super) localize: &'a dyn Fn(UnixMillis) -> Timestamp,
+    pub(super) records_last_login: bool,
+    pub(super) needs_resolver: bool,
+    pub(super) may_see_tokens: bool,
+    pub(super) may_invite: bool,
+    pub(super) may_configure: bool,
+}
+
+pub(crate) fn filter_query(filter: &UserFilter) -> String {
+    format!(
+        "realm={}&group={}&q={}",
+        url_encode(&filter.realm),
+        url_encode(&filter.group),
+        url_encode(&filter.search)
+    )
+}
+
+pub(crate) fn list_url(filter: &UserFilter, status: Option<UserStatus>) -> String {
+    format!("/manage/users?{}&status={}", filter_query(filter), status.map_or("", UserStatus::name))
+}
+
+fn status_label(language: Language, status: UserStatus) -> (StatusStyle, &'static str) {
+    match status {
+        UserStatus::NotEnrolled => (StatusStyle::Off, language.say("Not enrolled", "Nicht eingerichtet")),
+        UserStatus::Invited => (StatusStyle::New, language.say("Invited", "Eingeladen")),
+        UserStatus::Enrolled => (StatusStyle::Healthy, language.say("Enrolled", "Eingerichtet")),
+        UserStatus::Locked => (StatusStyle::Error, language.say("Locked", "Gesperrt")),
+        UserStatus::Disabled => (StatusStyle::Warn, language.say("Disabled", "Deaktiviert")),
+    }
+}
+
+/// Warns about each resolver whose users are missing.
+pub(crate) fn resolver_warnings(language: Language, found: &UserStatusPage) -> Markup {
+    let title = language.say("Some users are missing", "Es fehlen Benutzer");
+    let warning = |text: String| Note { tone: Tone::Warn, title, text: &text, buttons: None }.inline();
+    html! {
+        @for name in &found.unavailable_resolvers {
+            (warning(say!(language, "The resolver {name} is unreachable or has too many users to list.",
+                "Der Resolver {name} ist nicht erreichbar oder hat zu viele Benutzer für eine Liste.")))
+        }
+        @for name in &found.truncated_resolvers {
+            (warning(say!(language,
+                "The resolver {name} returned only some of its users. Raise the directory's size limit for the bind account (OpenLDAP: size.prtotal=unlimited).",
+                "Der Resolver {name} hat nur einen Teil seiner Benutzer geliefert. Erhöhen Sie im Verzeichnis das Größenlimit für das Bind-Konto (OpenLDAP: size.prtotal=unlimited).")))
+        }
+    }
+}
+
+impl UsersPage<'_> {
+    pub(super) fn render(&self, language: Language) -> Markup {
+        html! {
+            div.work.users {
+                div.head {
+                    h1 { (language.say("Users", "Benutzer")) }
+                    @if self.may_see_tokens && !self.needs_resolver {
+                        (button("", "/manage/invitations", Some(Icon::Envelope), language.say("Invitations", "Einladungen")))
+                    }
+                }
+                (self.filter_form(language))
+                div #found {
+                    @if self.needs_resolver {
+                        div.empty { h2 { (language.say("No users yet", "Noch keine Benutzer")) } (add_resolver_prompt(language)) }
+                    } @else {
+                        (self.results(language))
+                    }
+                }
+            }
+        }
+    }
+
+    fn filter_form(&self, language: Language) -> Markup {
+        let UserFilter { realm, group, search } = self.filter;
+        // Choosing another realm does not reload this form, and that realm may have groups.
+        let has_filters = self.realms.len() > 1 || !self.found.groups.is_empty() || !group.is_empty();
+        html! {
+            form #user-filter .filters role="search" action="/manage/users" data-live="found" {
+                div.search {
+                    (Icon::Search)
+                    input.input type="search" name="q" value=(search) aria-label=(language.say("Search", "Suchen"))
+                        placeholder=(language.say("Name, username or email", "Name, Benutzername oder E-Mail")) maxlength="500"
+                        autocomplete="off" autocapitalize="none" spellcheck="false" autofocus[search.is_empty()];
+                    kbd aria-hidden="true" { "/" }
+                }
+                @if self.realms.len() > 1 {
+                    select.input name="realm" aria-label="Realm" {
+                        option value="" { (language.say("All realms", "Alle Realms")) }
+                        @for name in self.realms { option selected[name == realm] { (name) } }
+                    }
+                }
+                @if has_filters {
+                    input.input name="group" value=(group) list="groups" autocomplete="off" maxlength="500"
+                        aria-label=(language.say("Group", "Gruppe")) placeholder=(language.say("All groups", "Alle Gruppen"));
+                    button.button { (language.say("Apply", "Anwenden")) }
+                }
+            }
+        }
+    }
+
+    fn results(&self, language: Language) -> Markup {
+        let url = list_url(self.filter, self.status);
+        html! {
+            // These parts of the filter form change with the results.
+            input type="hidden" form="user-filter" name="status" value=(self.status.map_or("", UserStatus::name));
+            datalist #groups { @for name in self.found.groups.iter().take(SUGGESTED_GROUPS_MAX) { option value=(&**name) {} } }
+            div.toolbar {
+                @if self.may_see_tokens { (self.status_chips(language)) }
+                div.buttons {
+                    (button("bare", &format!("{url}&refresh=true"), None, language.say("Refresh", "Aktualisieren")))
+                    (button("", &format!("{url}&outform=csv"), None, language.say("Export CSV", "CSV exportieren")))
+                    @if self.may_invite && self.found.counts.not_enrolled > 0 {
+                        // A job covers one realm, so a total over several realms would be misleading.
+                        @let is_one_realm = self.realms.len() == 1 || !self.filter.realm.is_empty();
+                        @let count = is_one_realm.then(|| format!(" ({})", language.number(self.found.counts.not_enrolled)));
+                        (button("main", &format!("/manage/invitations/new?{}", filter_query(self.filter)), None,
+                            &say!(language, "Invite all{0}…", "Alle einladen{0}…", count.unwrap_or_default())))
+                    }
+                }
+            }
+            (resolver_warnings(language, self.found))
+            @if self.found.rows.is_empty() {
+                div.empty { h2 { (language.say("No matching users", "Keine Treffer")) } }
+            } @else {
+                (self.table(language))
+            }
+            footer.under.soft.small { (self.pager.links(language, &format!("{url}&page="))) }
+            @if !self.records_last_login && self.may_configure {
+                p.soft.small {
+                    (language.say("Last logins are not being recorded. ", "Die letzte Anmeldung wird nicht gespeichert. "))
+                    a href="/manage/settings?q=token.last_access" { (language.say("Change this setting", "Einstellung ändern")) }
+                }
+            }
+        }
+    }
+
+    fn status_chips(&self, language: Language) -> Markup {
+        html! {
+            nav.chips aria-label="Status" {
+                @for status in [None].into_iter().chain(UserStatus::ALL.map(Some)) {
+                    @let (count, is_current) = (self.found.counts.of(status), status == self.status);
+                    @if is_current || count > 0 || status != Some(UserStatus::Disabled) {
+                        a.chip href=(list_url(self.filter, status)) aria-current=[is_current.then_some("true")] data-part="found" {
+                            (status.map_or(language.say("All", "Alle"), |status| status_label(language, status).1))
+                            " " span { (language.number(count)) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    fn table(&self, language: Language) -> Markup {
+        html! {
+            table.table {
+                thead {
+                    tr {
+                        th { "Name" }
+                        th { (language.say("Username", "Benutzername")) }
+                        th { "Status" }
+                        th { (language.say("Methods", "Methoden")) }
+                        th { (language.say("Email", "E-Mail")) }
+                        @if self.records_last_login { th.end { (language.say("Last login", "Letzte Anmeldung")) } }
+                    }
+                }
+                tbody { @for row in &self.found.rows { (self.row(language, row)) } }
+            }
+        }
+    }
+
+    fn row(&self, language: Language, row: &UserRow) -> Markup {
+        let user = &row.user;
+        let labels = row
+            .tokens
+            .iter()
+            .map(|(token_type, serial)| TokenTypeLabel::of(token_type.name(), serial.as_str()));
+        let methods: BTreeSet<String> = labels.map(|label| label.name(language).to_owned()).collect();
+        html! {
+            tr {
+                td { a.whole href=(user_url(row.realm.as_str(), &user.login)) { (full_name(&user.given_name, &user.surname, &user.login)) } }
+                td.soft { (&*user.login) "@" (row.realm.as_str()) }
+                td { @if let Some((style, text)) = row.status.map(|status| status_label(language, status)) { (style.badge(&text)) } }
+                td { (Vec::from_iter(methods).join(", ")) }
+                td.soft { (&*user.email) }
+                @if self.records_last_login {
+                    td.end.soft { @if let Some(at) = row.last_login { ((self.localize)(at).render_short(language)) } }
+                }
+            }
+        }
+    }
+}

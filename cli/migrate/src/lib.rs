@@ -1,0 +1,64 @@
+//! Reads the database of LinOTP, privacyIDEA or eduMFA and translates it into a [`Plan`] for Tessera.
+//!
+//! This crate never writes to the old database and never contacts Tessera; `tessera migrate` applies the plan.
+//! Start reading at [`read`].
+
+mod audit_export;
+mod csv;
+mod database;
+mod error;
+mod installation;
+mod keys;
+mod linotp;
+mod location;
+mod names;
+mod paired;
+pub mod plan;
+mod policies;
+mod privacyidea;
+pub mod report;
+mod rollback;
+mod server_config;
+mod source_token;
+mod token_fields;
+
+pub use audit_export::export_audit_log;
+pub use error::MigrationError;
+pub use keys::KeyFile;
+pub use location::Location;
+pub use plan::Plan;
+pub use policies::Policies;
+pub use rollback::CounterTable;
+pub use server_config::ServerConfig;
+
+use database::Database;
+use installation::{Installation, Product};
+use keys::Keys;
+use report::Kind;
+
+/// Reads one consistent snapshot of the old database. The plan is held in memory so that the transaction stays short:
+/// with SQLite, a reader blocks the old server's logins.
+pub async fn read(location: &Location, key_file: &KeyFile) -> Result<Plan, MigrationError> {
+    let mut database = Database::open(&location.address, location.password.as_ref()).await?;
+    let product = if database.has_table("tokeninfo") { Product::PrivacyIdea } else { Product::LinOtp };
+    let keys = Keys::new(key_file, product == Product::LinOtp)?;
+    let mut installation = Installation { product, keys, config: Default::default() };
+    let mut plan = Plan { counters: CounterTable::new(&database, product)?, ..Plan::default() };
+    match installation.product {
+        Product::LinOtp => {
+            linotp::read(&mut database, &mut installation, &location.config, &mut plan).await?;
+        }
+        Product::PrivacyIdea => {
+            privacyidea::read(&mut database, &mut installation, &location.config, &mut plan).await?;
+        }
+    }
+    database.close().await?;
+    installation.keys.verify()?;
+    for policy in plan.policies.iter().filter(|policy| policy.fields.time.contains(char::is_numeric)) {
+        let entry = plan.report.entry(Kind::Policy, plan.policies.origin(policy.name.as_str()));
+        entry.note("set policy_time_zone to the old server's time zone");
+    }
+    // The target of a forward token must be written first.
+    plan.tokens.sort_by_cached_key(|token| (token.token_type == "forward", token.serial.clone()));
+    Ok(plan)
+}

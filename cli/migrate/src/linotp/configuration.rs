@@ -1,0 +1,163 @@
+//! LinOTP's `Config` table: resolvers, realms, providers and settings.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use data_encoding::HEXLOWER;
+use sha2::{Digest as _, Sha256};
+use tessera_client::Secret;
+use tessera_core::record::{Channel, ResolverKind};
+use tessera_core::resolver_name::type_name;
+use zeroize::Zeroizing;
+
+use super::admin_names::AdminNames;
+use crate::csv;
+use crate::database::Row;
+use crate::installation::Installation;
+use crate::names::split_list;
+use crate::plan::{
+    KEY_PAIR_FINGERPRINT, Plan, ProviderDefinition, ResolverDefinition, Setting, is_key_pair_setting,
+};
+use crate::report::{Kind, Report};
+
+const PROVIDERS: [(Channel, &str, &str); 4] = [
+    (Channel::Sms, "SMSProvider", "sms_provider"),
+    (Channel::Email, "EmailProvider", "email_provider"),
+    (Channel::Voice, "VoiceProvider", "voice_provider"),
+    (Channel::Push, "PushProvider", "push_provider"),
+];
+
+/// First segments of keys that are migrated as something other than a setting, or are LinOTP's own bookkeeping.
+const NOT_SETTINGS: &str = "Policy Provider SMSProvider SMSProviderConfig EmailProvider EmailProviderConfig \
+    VoiceProvider PushProvider DefaultRealm Config sql_data_model_version welcome_screen \
+    utf8_conversion license";
+
+const USER_COLUMNS: [&str; 8] =
+    ["username", "userid", "surname", "givenname", "email", "phone", "mobile", "password"];
+
+/// Joins and decrypts the values into `installation.config`. Returns the keys whose values were encrypted.
+pub(super) fn load(rows: &[Row], installation: &mut Installation, report: &mut Report) -> BTreeSet<String> {
+    let rows: BTreeMap<&str, &Row> = rows.iter().map(|row| (row.text("Key"), row)).collect();
+    let mut secret_keys = BTreeSet::new();
+    for (key, row) in rows.iter().filter(|(key, _)| !key.contains("__[") && !key.starts_with("enclinotp.")) {
+        let key = key.strip_prefix("linotp.").unwrap_or(key);
+        let value = join_chunks(row, &rows).and_then(|(value, value_type)| {
+            if !matches!(value_type, "encrypted_data" | "password") {
+                return Some(Zeroizing::new(value));
+            }
+            secret_keys.insert(key.to_owned());
+            installation.keys.config.decrypt_joined(&value)
+        });
+        if let Some(value) = value {
+            installation.config.insert(key.to_owned(), value);
+            continue;
+        }
+        report.entry(Kind::Setting, key).leave_out("the value is incomplete or cannot be decrypted");
+        // Without one of its conditions, a policy would apply to more users. Its action sorts first and is loaded by now.
+        if let Some((policy, _)) = key.rsplit_once('.').filter(|_| key.starts_with("Policy.")) {
+            installation.config.remove(&format!("{policy}.action"));
+        }
+    }
+    secret_keys
+}
+
+/// Returns a value and its type. A long value continues in `KEY__[1:N]` to `KEY__[N:N]`; the last row has the type.
+fn join_chunks<'a>(first: &'a Row, rows: &BTreeMap<&str, &'a Row>) -> Option<(String, &'a str)> {
+    let (mut value, mut last) = (first.text("Value").to_owned(), first);
+    if first.text("Type") == "C" {
+        let count: usize = first.text("Description").strip_prefix("0:")?.parse().ok()?;
+        for index in 1..=count {
+            last = rows.get(format!("{}__[{index}:{count}]", first.text("Key")).as_str())?;
+            value.push_str(last.text("Value"));
+        }
+    }
+    Some((value, last.text("Type")))
+}
+
+pub(super) fn resolvers(
+    installation: &Installation,
+    users: &[Row],
+    admins: &AdminNames<'_>,
+    root: &str,
+    plan: &mut Plan,
+) {
+    let mut resolvers = BTreeMap::<(&str, &str), BTreeMap<String, Secret>>::new();
+    for (key, value) in installation.settings_under("") {
+        if let [kind, parameter, name] = key.splitn(3, '.').collect::<Vec<_>>()[..]
+            && kind.ends_with("resolver")
+            && kind != "useridresolver"
+            && name != admins.resolver
+        {
+            let value =
+                if parameter == "fileName" { value.replace("%(here)s", root) } else { value.to_owned() };
+            resolvers.entry((name, kind)).or_default().insert(parameter.to_owned(), Secret::new(value));
+        }
+    }
+    for ((name, kind), mut parameters) in resolvers {
+        if parameters.get("Table").is_some_and(|table| table.expose() == "imported_user") {
+            // A renamed resolver keeps its group, which its filter names.
+            let group = parameters.get("Where").and_then(|filter| filter.expose().split('\'').nth(1));
+            let members = users.iter().filter(|user| user.text("groupid") == group.unwrap_or(name));
+            let file: String =
+                members.map(|user| csv::line(USER_COLUMNS.map(|column| user.text(column)))).collect();
+            plan.add_resolver(name, ResolverDefinition::Managed(Secret::new(file)));
+            continue;
+        }
+        if kind == type_name(ResolverKind::Ldap) {
+            // Resolvers that predate these options enforce neither, whereas Tessera's default is to enforce both.
+            for option in ["EnforceTLS", "only_trusted_certs"] {
+                parameters.entry(option.to_owned()).or_insert_with(|| {
+                    plan.report
+                        .entry(Kind::Resolver, name)
+                        .note(format!("{option} was not set and stays off"));
+                    "False".into()
+                });
+            }
+        }
+        plan.add_external_resolver(name, kind, parameters);
+    }
+}
+
+pub(super) fn realms(installation: &Installation, admins: &AdminNames<'_>, plan: &mut Plan) {
+    for (realm, specs) in installation.settings_under("useridresolver.group.") {
+        let resolvers = split_list(specs).map(|spec| admins.resolver_name(spec));
+        plan.realms.insert(admins.realm_name(realm), resolvers.collect());
+    }
+    plan.default_realm = installation.setting("DefaultRealm").map(|realm| admins.realm_name(realm));
+}
+
+pub(super) fn providers(installation: &Installation, plan: &mut Plan) {
+    for (channel, prefix, default_key) in PROVIDERS {
+        // This is LinOTP's name for the single provider of an old installation.
+        let legacy_name = "imported_default";
+        let default = installation.setting(&format!("Provider.Default.{default_key}")).unwrap_or(legacy_name);
+        for (suffix, class) in installation.settings_under(prefix) {
+            let (name, separator) = match suffix.strip_prefix('.') {
+                Some(name) => (name, "."),
+                None if suffix.is_empty() => (legacy_name, ""),
+                None => continue,
+            };
+            let field = |field: &str| installation.setting(&format!("{prefix}{suffix}{separator}{field}"));
+            let Some(config) = field("Config").filter(|config| !config.trim().is_empty()) else { continue };
+            let definition = serde_json::from_str(config).map(|config| ProviderDefinition {
+                class: class.to_owned(),
+                timeout: field("Timeout").unwrap_or_default().to_owned(),
+                config,
+            });
+            let definition = definition.map_err(|_| "the configuration is not valid JSON".to_owned());
+            plan.add_provider(channel, name, name == default, definition);
+        }
+    }
+}
+
+pub(super) fn settings(installation: &Installation, secret_keys: &BTreeSet<String>, plan: &mut Plan) {
+    for (key, value) in installation.settings_under("") {
+        let group = key.split('.').next().unwrap_or(key);
+        if !group.ends_with("resolver") && !NOT_SETTINGS.split(' ').any(|other| other == group) {
+            plan.add_setting(key, value, secret_keys.contains(key) || is_key_pair_setting(key));
+        }
+    }
+    if let Some((_, public_key)) = installation.settings_under("PublicKey.Partition.").next() {
+        let value = Secret::new(HEXLOWER.encode(&Sha256::digest(public_key)));
+        plan.settings.insert(KEY_PAIR_FINGERPRINT.to_owned(), Setting { value, is_secret: false });
+    }
+}

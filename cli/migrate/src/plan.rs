@@ -1,0 +1,258 @@
+//! Everything that a migration writes, together with its report.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Map, Value};
+use tessera_client::migration::{ForeignHash, MigratedAdmin, MigratedOwner, MigratedToken};
+use tessera_client::{NewProvider, ProviderType, Secret};
+use tessera_core::fields::ignored_settings::ignored_settings;
+use tessera_core::fields::{Presence, by_key, resolver};
+use tessera_core::message::provider_class::ProviderClass;
+use tessera_core::record::{Channel, ResolverKind};
+use tessera_core::resolver_name::{LOCAL_ADMIN_RESOLVER, type_name};
+use tessera_core::settings;
+use tessera_core::url_password::UrlParts;
+
+use crate::database::is_true;
+use crate::names::resolver_name;
+use crate::policies::Policies;
+use crate::report::{Entry, Kind, Report};
+use crate::rollback::CounterTable;
+
+const DEFAULT_PROVIDER_TIMEOUT: &str = "10";
+
+/// A setting that identifies the migrated key pair, because the server never reveals the keys themselves. Its name sorts
+/// before theirs, so it is written first.
+pub const KEY_PAIR_FINGERPRINT: &str = "MigratedPartitionFingerprint";
+
+/// Returns true for the server keys with which QR and push tokens are paired.
+pub fn is_key_pair_setting(key: &str) -> bool {
+    key.starts_with("SecretKey.Partition.") || key.starts_with("PublicKey.Partition.")
+}
+
+#[derive(Debug, Default)]
+pub struct Plan {
+    /// The old server's name and schema version.
+    pub source: String,
+    pub resolvers: Vec<Resolver>,
+    /// The resolvers of each realm, in search order.
+    pub realms: BTreeMap<String, Vec<String>>,
+    pub default_realm: Option<String>,
+    pub providers: Vec<NewProvider>,
+    pub settings: BTreeMap<String, Setting>,
+    pub tokens: Vec<MigratedToken>,
+    pub admins: Vec<MigratedAdmin>,
+    pub policies: Policies,
+    pub counters: CounterTable,
+    pub report: Report,
+    /// The owners of the tokens that are left out, by serial.
+    pub(crate) affected_owners: BTreeMap<String, MigratedOwner>,
+}
+
+#[derive(Debug)]
+pub struct Resolver {
+    pub name: String,
+    pub old_name: String,
+    pub definition: ResolverDefinition,
+}
+
+#[derive(Debug)]
+pub enum ResolverDefinition {
+    External {
+        kind: ResolverKind,
+        parameters: BTreeMap<String, Secret>,
+    },
+    /// The users and their password hashes, as a CSV file in the default column order.
+    Managed(Secret),
+}
+
+#[derive(Debug)]
+pub struct Setting {
+    pub value: Secret,
+    pub is_secret: bool,
+}
+
+pub(crate) struct ProviderDefinition {
+    pub(crate) class: String,
+    pub(crate) timeout: String,
+    pub(crate) config: Map<String, Value>,
+}
+
+impl Plan {
+    pub(crate) fn add_resolver(&mut self, old_name: &str, definition: ResolverDefinition) {
+        let (name, entry) = (resolver_name(old_name), self.report.entry(Kind::Resolver, old_name));
+        if name != old_name {
+            entry
+                .translate_to(&name)
+                .note(format!("renamed to {name}, because Tessera does not allow the old name"));
+        }
+        self.resolvers.push(Resolver { name, old_name: old_name.to_owned(), definition });
+    }
+
+    pub(crate) fn add_external_resolver(
+        &mut self,
+        name: &str,
+        old_kind: &str,
+        mut parameters: BTreeMap<String, Secret>,
+    ) {
+        let kinds = [ResolverKind::Passwd, ResolverKind::Ldap, ResolverKind::Sql];
+        let Some(kind) = kinds.into_iter().find(|kind| type_name(*kind) == old_kind) else {
+            let advice = format!(
+                "to keep its tokens, create the resolver {} with the same user IDs",
+                resolver_name(name)
+            );
+            self.report
+                .entry(Kind::Resolver, name)
+                .leave_out(format!("Tessera has no {old_kind}"))
+                .note(advice);
+            return;
+        };
+        // Tessera stores the connection URL unencrypted, so the password moves to its own parameter.
+        if let Some(url) = parameters.get("Connect").and_then(|url| UrlParts::parse(url.expose()))
+            && let Some(password) = url.decoded_password()
+        {
+            let moved = [("Connect", url.without_password()), ("Password", password)];
+            parameters.extend(moved.map(|(key, value)| (key.to_owned(), Secret::new(value))));
+        }
+        let fields = resolver::fields(kind);
+        parameters.retain(|key, _| by_key(fields, key).is_some());
+        for field in fields.iter().filter(|field| matches!(field.presence, Presence::MayBeEmpty)) {
+            parameters.entry(field.key.to_owned()).or_default();
+        }
+        if let Some(file) = parameters.get("fileName") {
+            self.report
+                .entry(Kind::Resolver, name)
+                .note(format!("{} must exist on every node", file.expose()));
+        }
+        self.add_resolver(name, ResolverDefinition::External { kind, parameters });
+    }
+
+    pub(crate) fn add_provider(
+        &mut self,
+        channel: Channel,
+        name: &str,
+        is_default: bool,
+        definition: Result<ProviderDefinition, String>,
+    ) -> &mut Entry {
+        let sends = match channel {
+            Channel::Sms => ProviderType::Sms,
+            Channel::Email => ProviderType::Email,
+            Channel::Voice => ProviderType::Voice,
+            Channel::Push => ProviderType::Push,
+        };
+        let entry = self.report.entry(Kind::Provider, &format!("{}/{name}", sends.name()));
+        let ProviderDefinition { class, timeout, mut config } = match definition {
+            Ok(definition) => definition,
+            Err(reason) => return entry.leave_out(reason),
+        };
+        let Some(known_class) = ProviderClass::find(channel, &class) else {
+            return entry.leave_out(format!("Tessera has no provider class {class}"));
+        };
+        for setting in ignored_settings(known_class, &Value::Object(config.clone())) {
+            if !setting.reason.is_tolerated() {
+                config.remove(&setting.key);
+                entry.lose_part(setting.to_string());
+            }
+        }
+        let timeout = if timeout.is_empty() { DEFAULT_PROVIDER_TIMEOUT.to_owned() } else { timeout };
+        let config = Secret::new(Value::Object(config).to_string());
+        self.providers.push(NewProvider { sends, name: name.to_owned(), class, timeout, config, is_default });
+        entry
+    }
+
+    pub(crate) fn add_setting(&mut self, key: &str, value: &str, is_secret: bool) {
+        let entry = self.report.entry(Kind::Setting, key);
+        if let Err(rule) = settings::check(key, value) {
+            entry.leave_out(format!("the value must be {rule}"));
+            return;
+        }
+        let is_secret = is_secret || settings::is_always_secret(key);
+        self.settings.insert(key.to_owned(), Setting { value: value.into(), is_secret });
+    }
+
+    pub(crate) fn add_admin(&mut self, login: &str, hash: &str, pepper: &str) {
+        let entry = self.report.entry(Kind::Administrator, login);
+        if hash.starts_with('$') {
+            let password = ForeignHash::Crypt { hash: hash.into(), pepper: pepper.into() };
+            self.admins.push(MigratedAdmin { username: login.to_owned(), password });
+        } else {
+            entry.leave_out("the account has no usable password hash");
+        }
+    }
+
+    /// Adds a token, or reports why its translation failed.
+    pub(crate) fn add_token(&mut self, row_id: &str, token: MigratedToken, translation: Result<(), String>) {
+        let entry = self.report.entry(Kind::Token, &token.serial);
+        if let Err(reason) = translation {
+            entry.leave_out(reason);
+            self.affected_owners.extend(token.owner.map(|owner| (token.serial, owner)));
+            return;
+        }
+        self.counters.row_ids.extend(row_id.parse().ok().map(|id| (token.serial.clone(), id)));
+        self.tokens.push(token);
+    }
+
+    /// Leaves out each token for which `problem` returns a reason.
+    pub fn reject_tokens(
+        &mut self,
+        mut problem: impl FnMut(&mut MigratedToken, &mut Report) -> Option<String>,
+    ) {
+        self.tokens.retain_mut(|token| {
+            let Some(reason) = problem(token, &mut self.report) else { return true };
+            self.report.entry(Kind::Token, &token.serial).leave_out(reason);
+            self.affected_owners.extend(token.owner.take().map(|owner| (token.serial.clone(), owner)));
+            false
+        });
+    }
+
+    /// Removes the references to resolvers that are neither migrated nor among the cluster's `resolvers`.
+    pub fn drop_dangling_references(&mut self, mut resolvers: BTreeSet<String>) {
+        resolvers.extend(self.resolvers.iter().map(|resolver| resolver.name.clone()));
+        resolvers.insert(LOCAL_ADMIN_RESOLVER.to_owned());
+        let admits_unknown_users = self.is_enabled("PassOnUserNotFound");
+        self.realms.retain(|realm, members| {
+            let entry = self.report.entry(Kind::Realm, realm);
+            let mut seen = BTreeSet::new();
+            members.retain(|member| seen.insert(member.clone()));
+            for missing in members.extract_if(.., |member| !resolvers.contains(member)) {
+                entry.lose_part(format!("the resolver {missing} is missing")).weakens_security |=
+                    admits_unknown_users;
+            }
+            if members.is_empty() {
+                entry.leave_out("the realm has no resolver");
+            }
+            !members.is_empty()
+        });
+        let realms: BTreeSet<String> = self.realms.keys().cloned().collect();
+        self.default_realm.take_if(|realm| !realms.contains(realm));
+        self.reject_tokens(|token, report| {
+            if let Some(owner) = token.owner.as_ref().filter(|owner| !resolvers.contains(&owner.resolver)) {
+                return Some(format!("the owner's resolver {} is missing", owner.resolver));
+            }
+            let had_realms = !token.realms.is_empty();
+            for missing in token.realms.extract_if(.., |realm| !realms.contains(realm)) {
+                report.entry(Kind::Token, &token.serial).lose_part(format!("the realm {missing} is missing"));
+            }
+            (had_realms && token.realms.is_empty())
+                .then(|| "without a realm, the token would be valid in all realms".to_owned())
+        });
+    }
+
+    /// Marks the left-out tokens whose owners have no other token. Rules such as `passthru` would apply to those users.
+    pub fn report_tokenless_owners(&mut self) {
+        let is_risky = self.policies.admit_tokenless_users() || self.is_enabled("PassOnUserNoToken");
+        let owners = self.tokens.iter().filter_map(|token| token.owner.as_ref());
+        let owners: BTreeSet<_> = owners.map(|owner| (&owner.resolver, &owner.user_id)).collect();
+        for (serial, MigratedOwner { resolver, user_id }) in &self.affected_owners {
+            if !owners.contains(&(resolver, user_id)) {
+                let risk = if is_risky { " and may log in without a second factor" } else { "" };
+                let note = format!("the owner ({resolver} {user_id}) has no other token{risk}");
+                self.report.entry(Kind::Token, serial).note(note).weakens_security |= is_risky;
+            }
+        }
+    }
+
+    fn is_enabled(&self, setting: &str) -> bool {
+        self.settings.get(setting).is_some_and(|setting| is_true(setting.value.expose()))
+    }
+}

@@ -1,0 +1,137 @@
+//! The policies to write, validated as the server will validate them.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
+use tessera_core::policy::action_syntax::{RawValue, quoted};
+use tessera_core::policy::validate::normalize_policy;
+use tessera_core::policy::{ColumnError, Policy, Scope};
+use tessera_core::record::PolicyV1;
+
+use crate::report::{Kind, Report};
+
+/// Actions that let a user without a token log in, or get a token, with at most a password.
+const TOKENLESS_ACTIONS: [&str; 4] = ["passthru", "passOnNoToken", "mfa_passOnNoToken", "autoenrollment"];
+
+#[derive(Default)]
+pub struct Policies {
+    /// Each policy with the name of its report entry.
+    list: Vec<(String, Policy)>,
+    /// The scopes in which the old server restricts administrators. They must be restricted in Tessera too, even if
+    /// all their policies are left out.
+    pub(crate) restricted_scopes: BTreeSet<Scope>,
+}
+
+// Actions can contain RADIUS secrets.
+impl fmt::Debug for Policies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.iter().map(|policy| &policy.name)).finish()
+    }
+}
+
+impl Policies {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Policy> {
+        self.list.iter().map(|(_, policy)| policy)
+    }
+
+    pub(crate) fn add(&mut self, origin: &str, name: &str, record: PolicyV1) -> Result<(), String> {
+        if self.iter().any(|policy| policy.name.as_str() == name) {
+            return Err(format!("another policy is already named {name}"));
+        }
+        let record = normalize_policy(record).map_err(|error| error.to_string())?;
+        let policy = Policy::compile(name.into(), Arc::new(record));
+        match policy.first_error() {
+            Some(ColumnError::Action(_)) => return Err("the actions cannot be parsed".to_owned()),
+            Some(error) => return Err(error.to_string()),
+            None => {}
+        }
+        if policy.fields.user.is_empty() || policy.fields.realm.is_empty() {
+            return Err("the policy matches no user or no realm".to_owned());
+        }
+        self.list.push((origin.to_owned(), policy));
+        Ok(())
+    }
+
+    /// Returns the name of the report entry for one of Tessera's policies.
+    pub fn origin<'a>(&'a self, name: &'a str) -> &'a str {
+        self.list.iter().find(|(_, policy)| policy.name.as_str() == name).map_or(name, |(origin, _)| origin)
+    }
+
+    /// Leaves out a policy that the server rejects.
+    pub fn reject(&mut self, name: &str, reason: &str, report: &mut Report) {
+        for (origin, policy) in self.list.extract_if(.., |(_, policy)| policy.name.as_str() == name) {
+            report.entry(Kind::Policy, &origin).leave_out(reason).weakens_security |=
+                policy.fields.active && policy.scope.is_some_and(is_protective);
+        }
+    }
+
+    /// Adds policies so that `operator` keeps all rights in the scopes that the migration restricts for the first time.
+    pub fn keep_access(&mut self, operator: &str, existing: &[tessera_client::Policy], report: &mut Report) {
+        let active = existing.iter().filter(|policy| policy.active);
+        let restricted: BTreeSet<Scope> = active.filter_map(|policy| Scope::find(&policy.scope)).collect();
+        let mut scopes = &self.restricted_scopes - &restricted;
+        // The first policy for administrators also restricts the cluster scope, which full system rights include.
+        let is_first =
+            !scopes.is_empty() && !restricted.iter().any(|scope| scope.applies_to_administrators());
+        if is_first && !scopes.contains(&Scope::System) {
+            scopes.insert(Scope::Cluster);
+        }
+        // A condition with `@` matches such a login only literally.
+        let user = if operator.contains('@') { operator.to_owned() } else { regex::escape(operator) };
+        for scope in scopes {
+            let name = format!("migration_{}", scope.name().replace('.', "_"));
+            let action = if scope == Scope::Audit { "view" } else { "*" };
+            let entry = report.entry(Kind::Policy, &name);
+            match self.add(&name, &name, global_policy(scope, action, &user)) {
+                Ok(()) => entry.translate_to(&name).note(format!("added so that {operator} keeps access")),
+                Err(reason) => entry.leave_out(reason),
+            };
+        }
+    }
+
+    pub fn to_request(&self) -> Vec<tessera_client::Policy> {
+        let convert = |(_, Policy { name, fields, .. }): &(String, Policy)| tessera_client::Policy {
+            name: name.to_string(),
+            scope: fields.scope.to_string(),
+            action: fields.action.to_string(),
+            realm: fields.realm.to_string(),
+            user: fields.user.to_string(),
+            client: fields.client.to_string(),
+            time: fields.time.to_string(),
+            active: fields.active,
+        };
+        self.list.iter().map(convert).collect()
+    }
+
+    pub(crate) fn admit_tokenless_users(&self) -> bool {
+        let active =
+            self.iter().filter(|policy| policy.fields.active && policy.scope != Some(Scope::Notification));
+        let mut actions = active.filter_map(|policy| policy.parsed_actions().ok());
+        actions.any(|actions| TOKENLESS_ACTIONS.iter().any(|name| actions.get(name).is_some()))
+    }
+}
+
+/// Returns an active policy for all realms, clients and times.
+pub(crate) fn global_policy(scope: Scope, action: &str, user: &str) -> PolicyV1 {
+    PolicyV1 {
+        scope: scope.name().into(),
+        action: action.into(),
+        realm: "*".into(),
+        user: user.into(),
+        ..PolicyV1::default()
+    }
+}
+
+pub(crate) fn format_action(name: &str, value: &RawValue) -> String {
+    match value {
+        RawValue::On => name.to_owned(),
+        RawValue::Off => format!("{name}=false"),
+        RawValue::Text(text) => format!("{name}={}", quoted(text)),
+    }
+}
+
+/// Returns true if the policies of this scope can deny a login or restrict users.
+pub(crate) const fn is_protective(scope: Scope) -> bool {
+    matches!(scope, Scope::Authentication | Scope::Authorization | Scope::Enrollment | Scope::Selfservice)
+}

@@ -1,0 +1,184 @@
+//! Translates the actions of a policy.
+
+use std::collections::BTreeMap;
+
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use tessera_core::policy::Scope;
+
+use super::conditions::{is_pattern, list_matches};
+use crate::privacyidea::servers::Servers;
+use crate::privacyidea::token_types::{TYPES, policy_type};
+
+/// Maps action names to values. A switch has an empty value.
+pub(super) type Actions = BTreeMap<String, String>;
+
+/// Actions that keep their value: the old scope, the new scope, and a list of `name` or `old>new`.
+const EQUIVALENTS: [(&str, Scope, &str); 7] = [
+    (
+        "admin",
+        Scope::Admin,
+        "enable disable reset resync set assign unassign losttoken copytokenpin copytokenuser getserial userlist \
+         triggerchallenge delete>remove setpin>setOTPPIN tokenlist>show tokenrealms>manageToken \
+         importtokens>import getchallenges>checkstatus",
+    ),
+    ("admin", Scope::Audit, "auditlog>view"),
+    // Write access includes policies, so no lesser right may grant it.
+    ("admin", Scope::System, "configread>read policyread>read resolverread>read policywrite>write"),
+    (
+        "user",
+        Scope::Selfservice,
+        "assign unassign delete disable enable resync reset setpin>setOTPPIN setdescription>setDescription \
+         auditlog>history",
+    ),
+    (
+        "authentication",
+        Scope::Authentication,
+        "passOnNoToken smsautosend>autosms push_wait \
+         webauthn_user_verification_requirement>fido2_user_verification_requirement",
+    ),
+    ("authorization", Scope::Authorization, "serial setrealm add_user_in_response>detail_on_success"),
+    (
+        "enrollment",
+        Scope::Enrollment,
+        "max_token_per_user>maxtoken max_token_per_realm>tokencount otp_pin_random \
+         losttoken_PW_length>lostTokenPWLen losttoken_PW_contents>lostTokenPWContents \
+         losttoken_valid>lostTokenValid webauthn_relying_party_id>fido2_rp_id \
+         webauthn_relying_party_name>fido2_rp_name \
+         webauthn_user_verification_requirement>fido2_user_verification_requirement",
+    ),
+];
+
+fn equivalents(old_scope: &str) -> impl Iterator<Item = (&'static str, Scope, &'static str)> {
+    EQUIVALENTS.iter().filter(move |row| row.0 == old_scope).flat_map(|(_, scope, names)| {
+        names
+            .split(' ')
+            .map(|name| name.split_once('>').unwrap_or((name, name)))
+            .map(|(old, new)| (old, *scope, new))
+    })
+}
+
+/// Parses an action column, in which `\,` is a literal comma. Wildcards and exclusions among rights are expanded.
+pub(super) fn parse(scope: &str, column: &str) -> Actions {
+    let mut actions = Actions::new();
+    for item in column.replace("\\,", "\0").split(',').filter(|item| !item.trim().is_empty()) {
+        let (name, value) = item.split_once('=').unwrap_or((item, ""));
+        let value = value.trim();
+        let value = value.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\'')).unwrap_or(value);
+        let value = if value.eq_ignore_ascii_case("true") { "" } else { value };
+        actions.insert(name.trim().to_owned(), value.replace('\0', ","));
+    }
+    if matches!(scope, "admin" | "user") {
+        let enroll = TYPES.iter().map(|(name, _)| format!("enroll{}", name.to_uppercase()));
+        let rights = equivalents(scope).map(|(name, ..)| name.to_owned()).chain(enroll);
+        let (granted, denied): (Vec<_>, Vec<_>) = rights
+            .partition(|right| actions.is_empty() || list_matches(actions.keys().map(String::as_str), right));
+        actions
+            .retain(|name, _| !name.starts_with(['!', '-']) && !is_pattern(name) && !denied.contains(name));
+        for right in granted {
+            actions.entry(right).or_default();
+        }
+    }
+    actions
+}
+
+/// Returns Tessera's actions as scope, name and value, or `None` if there is no equivalent. The list is empty if the
+/// action describes what Tessera does by default.
+pub(super) fn translate(
+    scope: &str,
+    name: &str,
+    value: &str,
+    servers: &Servers,
+) -> Option<Vec<(Scope, String, String)>> {
+    use Scope::{Admin, Authentication, Authorization, Enrollment, Selfservice};
+    let one = |scope, name: &str, value: &str| Some(vec![(scope, name.to_owned(), value.to_owned())]);
+    let position = |choices: &[&str]| choices.iter().position(|choice| *choice == value);
+    if let Some((_, scope, name)) = equivalents(scope).find(|(old, ..)| *old == name) {
+        return one(scope, name, value);
+    }
+    match (scope, name) {
+        ("authentication", "otppin") => {
+            one(Authentication, name, &position(&["tokenpin", "userstore", "none"])?.to_string())
+        }
+        ("authentication", "challenge_response") => one(Authentication, name, &token_types(value)),
+        ("authentication", "passthru") if matches!(value, "" | "userstore") => one(Authentication, name, ""),
+        ("authentication", "passthru") => {
+            let (address, secret) = servers.radius(value)?;
+            let url = format!("radius://{address}/?secret={}", utf8_percent_encode(secret, NON_ALPHANUMERIC));
+            Some(
+                [
+                    one(Authentication, "forward_server", &url)?,
+                    one(Authentication, "forward_on_no_token", "")?,
+                ]
+                .concat(),
+            )
+        }
+        ("authentication", "smstext" | "emailtext" | "emailsubject") => {
+            one(Authentication, name, &template(value, &[("{otp}", "<otp>"), ("{serial}", "<serial>")])?)
+        }
+        ("authentication", "push_require_presence") => one(Authentication, "push_confirmation", "presence"),
+        ("authentication", "push_code_to_phone") => one(Authentication, "push_confirmation", "code"),
+        ("enrollment", "push_registration_url" | "edupush_registration_url") => Some(
+            [
+                one(Authentication, "pushtoken_pairing_callback_url", value)?,
+                one(Enrollment, "push_app", "privacyidea")?,
+            ]
+            .concat(),
+        ),
+        ("authentication", "set_realm") => one(Authorization, "setrealm", value),
+        ("authorization", "tokentype") => one(Authorization, name, &token_types(value)),
+        ("authorization", "no_detail_on_fail" | "no_detail_on_success") => Some(Vec::new()),
+        ("enrollment", "encrypt_pin") => one(Enrollment, "otp_pin_encrypt", "1"),
+        ("enrollment", "autoassignment") if value == "userstore" => one(Enrollment, name, ""),
+        ("enrollment", "tokenlabel" | "tokenissuer") => one(
+            Enrollment,
+            name,
+            &template(value, &[("{user}", "<u>"), ("{realm}", "<r>"), ("{serial}", "<s>")])?,
+        ),
+        ("enrollment", _) => one(
+            Enrollment,
+            &format!("maxtoken{}", policy_type(name.strip_suffix("_max_token_per_user")?)?),
+            value,
+        ),
+        ("user", "otp_pin_minlength" | "otp_pin_maxlength" | "otp_pin_contents" | "totp_timestep") => {
+            one(Selfservice, name, value)
+        }
+        ("user", "hotp_otplen" | "totp_otplen") => one(Selfservice, &name.replace("hotp", "hmac"), value),
+        ("user", "hotp_hashlib" | "totp_hashlib") => {
+            let number = position(&["sha1", "sha256", "sha512"])? + 1;
+            one(Selfservice, &name.replace("hotp", "hmac"), &number.to_string())
+        }
+        ("user", _) => {
+            one(Selfservice, &format!("enroll{}", policy_type(name.strip_prefix("enroll")?)?), value)
+        }
+        ("admin", _) => one(Admin, &format!("init{}", policy_type(name.strip_prefix("enroll")?)?), value),
+        ("webui", "login_mode") if value == "userstore" => Some(Vec::new()),
+        ("webui", "login_mode") if value != "disable" => one(Selfservice, "mfa_login", ""),
+        _ => None,
+    }
+}
+
+/// Unknown types stay in the list, where they match no token. Removing them all would lift the restriction.
+fn token_types(list: &str) -> String {
+    let types = list.split_whitespace().map(|name| policy_type(name).unwrap_or_else(|| name.to_uppercase()));
+    types.collect::<Vec<_>>().join(" ")
+}
+
+fn template(text: &str, placeholders: &[(&str, &str)]) -> Option<String> {
+    let text = placeholders.iter().fold(text.to_owned(), |text, (old, new)| text.replace(old, new));
+    // Tessera cannot quote a value that contains both kinds of quotation marks.
+    let is_unsupported =
+        text.contains('{') || text.starts_with("file:") || (text.contains('"') && text.contains('\''));
+    (!is_unsupported).then_some(text)
+}
+
+/// Returns true if omitting the action may allow something that the old server denied.
+pub(super) fn is_protective(scope: &str, name: &str) -> bool {
+    match scope {
+        "authorization" | "hardening" | "conditional_access" => true,
+        "authentication" => {
+            !name.contains("text") && !matches!(name, "emailsubject" | "auth_cache" | "passOnNoUser")
+        }
+        "webui" => name == "login_mode",
+        _ => ["pin_", "max_", "verify", "force", "require"].iter().any(|part| name.contains(part)),
+    }
+}

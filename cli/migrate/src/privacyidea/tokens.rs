@@ -1,0 +1,218 @@
+//! privacyIDEA's `token` table, with its owners and token information.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use tessera_client::migration::{MigratedOwner, MigratedToken};
+use tessera_core::validity_date::parse_validity;
+
+use super::directory::Directory;
+use super::servers::Servers;
+use super::token_types::tessera_type;
+use crate::database::{Database, Row, is_true};
+use crate::error::MigrationError;
+use crate::installation::Installation;
+use crate::names::resolver_name;
+use crate::paired;
+use crate::plan::Plan;
+use crate::report::Kind;
+use crate::source_token::SourceToken;
+use crate::token_fields::{self, decode_hex_text, non_empty, optional_number, timestamp, unix_seconds};
+
+/// Token information that is sent in another field, or that only privacyIDEA's own bookkeeping needs.
+const OMITTED_INFO: [&str; 10] = [
+    "timeShift",
+    "count_auth",
+    "count_auth_success",
+    "otp1c",
+    "dueDate",
+    "last_auth",
+    "creation_date",
+    "assignment_date",
+    "failcounter_exceeded",
+    "last_matching_remote_serial",
+];
+
+const RENAMED_INFO: [(&str, &str); 3] =
+    [("email", "email_address"), ("yubikey.prefix", "public_uid"), ("remote.resolver", "remote.resConf")];
+
+/// The end of 2068, the last year that a validity date with a two-digit year can express.
+const VALIDITY_MAX: Timestamp = Timestamp::constant(3_124_223_940, 0);
+
+struct InfoRow {
+    key: Box<str>,
+    value: Box<str>,
+    is_encrypted: bool,
+}
+
+pub(super) async fn read(
+    database: &mut Database,
+    installation: &Installation,
+    directory: &Directory,
+    servers: &Servers,
+    plan: &mut Plan,
+) -> Result<(), MigrationError> {
+    let mut realms = token_fields::read_realms(database).await?;
+    let mut info = BTreeMap::<String, Vec<InfoRow>>::new();
+    let mut add_info = |row: Row| {
+        let entry = InfoRow {
+            key: row.text("Key").into(),
+            value: row.text("Value").into(),
+            is_encrypted: row.text("Type") == "password",
+        };
+        info.entry(row.text("token_id").to_owned()).or_default().push(entry);
+    };
+    database.for_each("tokeninfo", &mut add_info).await?;
+    let mut owners = BTreeMap::<String, Vec<(u64, MigratedOwner)>>::new();
+    let mut add_owner = |row: Row| {
+        let user_id = directory.user_id(row.text("resolver"), row.text("user_id"));
+        let owner = MigratedOwner { resolver: resolver_name(row.text("resolver")), user_id };
+        owners
+            .entry(row.text("token_id").to_owned())
+            .or_default()
+            .push((row.text("id").parse().unwrap_or(0), owner));
+    };
+    database.for_each("tokenowner", &mut add_owner).await?;
+
+    let mut add = |row: Row| {
+        let (id, old_type) = (row.text("id"), row.text("tokentype"));
+        let entry = plan.report.entry(Kind::Token, row.text("serial"));
+        let owners = owners.remove(id).unwrap_or_default();
+        if owners.len() > 1 {
+            entry.lose_part("only the first of several owners keeps the token").weakens_security =
+                plan.policies.admit_tokenless_users();
+        }
+        let is_revoked = row.flag("revoked") || row.flag("locked");
+        if is_revoked {
+            entry.note("the token was revoked; in Tessera it is disabled and can be enabled again");
+        }
+        if let Some(new_type) =
+            tessera_type(old_type).filter(|new_type| *new_type != old_type && old_type != "hotp")
+        {
+            entry.translate_to(new_type);
+        }
+        let mut token = MigratedToken {
+            serial: row.text("serial").to_owned(),
+            description: row.text("description").to_owned(),
+            owner: owners.into_iter().min_by_key(|(id, _)| *id).map(|(_, owner)| owner),
+            realms: realms.remove(id).unwrap_or_default(),
+            active: row.flag("active") && !is_revoked,
+            ..MigratedToken::default()
+        };
+        let translation = read_columns(&row, info.remove(id).unwrap_or_default(), installation, &mut token)
+            .and_then(|source| translate_type(&source, installation, servers, &mut token));
+        plan.add_token(id, token, translation);
+    };
+    database.for_each("token", &mut add).await
+}
+
+/// Fills in the fields that all token types share.
+fn read_columns(
+    row: &Row,
+    info: Vec<InfoRow>,
+    installation: &Installation,
+    token: &mut MigratedToken,
+) -> Result<SourceToken, String> {
+    let (key, old_type) = (&installation.keys.tokens, row.text("tokentype").to_lowercase());
+    token.token_type =
+        tessera_type(&old_type).ok_or_else(|| format!("Tessera has no token type {old_type}"))?.to_owned();
+    if !matches!(row.text("rollout_state"), "" | "enrolled") {
+        return Err(format!("the enrollment is not finished ({})", row.text("rollout_state")));
+    }
+    let seed = key.decrypt(row.text("key_iv"), row.text("key_enc")).ok_or("the seed cannot be decrypted")?;
+    let mut source = SourceToken {
+        token_type: old_type,
+        secret: seed.as_bytes().to_vec().into(),
+        counter: row.number("count", 0)?,
+        info: BTreeMap::new(),
+    };
+    for InfoRow { key, value, is_encrypted } in info {
+        if is_encrypted {
+            // Tessera stores token information unencrypted, so these values are not passed on.
+            let value = installation
+                .keys
+                .config
+                .decrypt_joined(&value)
+                .ok_or_else(|| format!("{key} cannot be decrypted"))?;
+            source.info.insert(key.into(), value.as_str().into());
+            continue;
+        }
+        if !value.is_empty() && !OMITTED_INFO.contains(&&*key) {
+            let name = RENAMED_INFO.iter().find(|(old, _)| **old == *key).map_or(&*key, |(_, new)| new);
+            token.info.insert(name.to_owned(), convert_info(&key, &value)?.into());
+        }
+        source.info.insert(key.into(), value.into_string().into());
+    }
+    let device_pin = key.decrypt(row.text("user_pin_iv"), row.text("user_pin"));
+    token.seed = non_empty(&seed);
+    token.device_pin = non_empty(&device_pin.ok_or("the device PIN cannot be decrypted")?);
+    token.pin = token_fields::pin(row.text("pin_hash"), row.text("pin_seed"), key)?;
+    token.digits = optional_number(row, "otplen")?.filter(|_| token.token_type != "pw");
+    token.count_window = optional_number(row, "count_window")?;
+    token.sync_window = optional_number(row, "sync_window")?;
+    token.fail_count_max = optional_number(row, "maxfail")?;
+    token.created_at = source.info("creation_date").as_deref().and_then(unix_seconds);
+    token.usage = token_fields::usage(&source, row.number("failcount", 0)?)?;
+    token.usage.last_success_at = source.info("last_auth").as_deref().and_then(unix_seconds);
+    Ok(source)
+}
+
+fn convert_info(key: &str, value: &str) -> Result<String, String> {
+    match key {
+        "validity_period_start" | "validity_period_end" if parse_validity(value).is_none() => {
+            let time = timestamp(value).ok_or_else(|| format!("{key} is not a valid date"))?;
+            Ok(time.clamp(Timestamp::UNIX_EPOCH, VALIDITY_MAX).strftime("%d/%m/%y %H:%M").to_string())
+        }
+        "remote.local_checkpin" | "radius.local_checkpin" => Ok(u8::from(is_true(value)).to_string()),
+        _ => Ok(value.to_owned()),
+    }
+}
+
+fn translate_type(
+    source: &SourceToken,
+    installation: &Installation,
+    servers: &Servers,
+    token: &mut MigratedToken,
+) -> Result<(), String> {
+    match source.token_type.as_str() {
+        "webauthn" | "passkey" | "push" | "edupush" | "tan" | "u2f" => {
+            paired::translate(source, installation, token)?;
+        }
+        "totp" => {
+            let seconds = |key: &str| source.info(key).and_then(|text| text.parse::<u32>().ok());
+            let step = seconds("timeStep").unwrap_or(30);
+            // privacyIDEA stores the last time step that was used.
+            token.usage.next_counter = source.counter.saturating_add((source.counter > 0).into());
+            // It records the position within the time step as drift, even for a device with an exact clock.
+            if token.usage.time_shift.unsigned_abs() <= u64::from(step) {
+                token.usage.time_shift = 0;
+            }
+            // Its tolerance is in seconds, whereas Tessera counts time steps.
+            token.count_window =
+                seconds("timeWindow").unwrap_or(180).checked_div(step).map(|steps| steps.max(1));
+        }
+        "registration" => {
+            token.info.insert("count_auth_success_max".to_owned(), 1.into());
+        }
+        "remote" => {
+            if let Some(id) = source.info("remote.server_id") {
+                let url = servers.remote_url(&id).ok_or("the remote server does not exist")?;
+                token.info.insert("remote.server".to_owned(), url.into());
+            }
+            token.info.entry("remote.path").or_insert("/validate/check".into());
+        }
+        "radius" => {
+            if let Some(name) = source.info("radius.identifier") {
+                let (address, secret) =
+                    servers.radius(&name).ok_or("the RADIUS server is missing or unreadable")?;
+                token.info.insert("radius.server".to_owned(), address.into());
+                token.seed = Some(secret.into());
+            } else {
+                let secret = token.seed.as_ref().and_then(|seed| decode_hex_text(seed.expose()));
+                token.seed = Some(secret.ok_or("the token has no RADIUS secret")?);
+            }
+        }
+        _ => {}
+    }
+    Ok(())
+}

@@ -1,0 +1,186 @@
+//! The migration report: one entry for each item of the old server. It never contains a secret.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::str::FromStr;
+
+use crate::csv;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Kind {
+    Policy,
+    Resolver,
+    Realm,
+    Provider,
+    Setting,
+    Administrator,
+    /// A feature of the old server that Tessera lacks.
+    Feature,
+    Token,
+}
+
+impl Kind {
+    pub const ALL: [Self; 8] = [
+        Self::Token,
+        Self::Policy,
+        Self::Resolver,
+        Self::Realm,
+        Self::Provider,
+        Self::Setting,
+        Self::Administrator,
+        Self::Feature,
+    ];
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Policy => "policy",
+            Self::Resolver => "resolver",
+            Self::Realm => "realm",
+            Self::Provider => "provider",
+            Self::Setting => "setting",
+            Self::Administrator => "administrator",
+            Self::Feature => "feature",
+            Self::Token => "token",
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Outcome {
+    #[default]
+    Copied,
+    Translated,
+    /// The item is migrated, but a part of it is left out.
+    Partial,
+    LeftOut,
+}
+
+impl Outcome {
+    pub const ALL: [Self; 4] = [Self::Copied, Self::Translated, Self::Partial, Self::LeftOut];
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Copied => "copied",
+            Self::Translated => "translated",
+            Self::Partial => "partial",
+            Self::LeftOut => "left out",
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+pub struct Entry {
+    pub outcome: Outcome,
+    /// Without the part that is left out, Tessera may allow something that the old server denied.
+    pub weakens_security: bool,
+    /// The item's names or types in Tessera, if they differ.
+    pub becomes: Vec<String>,
+    pub notes: Vec<String>,
+}
+
+impl Entry {
+    pub fn note(&mut self, note: impl Into<String>) -> &mut Self {
+        let note = note.into();
+        if !self.notes.contains(&note) {
+            self.notes.push(note);
+        }
+        self
+    }
+
+    pub(crate) fn translate_to(&mut self, result: impl Into<String>) -> &mut Self {
+        self.outcome = self.outcome.max(Outcome::Translated);
+        self.becomes.push(result.into());
+        self
+    }
+
+    pub fn lose_part(&mut self, reason: impl Into<String>) -> &mut Self {
+        self.outcome = self.outcome.max(Outcome::Partial);
+        self.note(reason)
+    }
+
+    pub fn leave_out(&mut self, reason: impl Into<String>) -> &mut Self {
+        self.outcome = Outcome::LeftOut;
+        self.becomes.clear();
+        self.note(reason)
+    }
+
+    pub fn is_loss(&self) -> bool {
+        self.outcome >= Outcome::Partial
+    }
+}
+
+#[derive(Debug, Default)]
+pub struct Report(BTreeMap<(Kind, String), Entry>);
+
+impl Report {
+    /// Returns the entry of an item. A new entry says that the item is copied unchanged.
+    pub fn entry(&mut self, kind: Kind, name: &str) -> &mut Entry {
+        self.0.entry((kind, name.to_owned())).or_default()
+    }
+
+    pub fn keep_only(&mut self, kind: Kind) {
+        self.0.retain(|key, _| key.0 == kind);
+    }
+
+    pub fn count(&self, kind: Kind, outcome: Outcome) -> usize {
+        self.0.iter().filter(|(key, entry)| key.0 == kind && entry.outcome == outcome).count()
+    }
+
+    /// Returns the entries by urgency: losses that weaken security, other losses, notes, and then the rest.
+    pub fn entries(&self) -> Vec<(Kind, &str, &Entry)> {
+        let mut entries: Vec<_> =
+            self.0.iter().map(|((kind, name), entry)| (*kind, name.as_str(), entry)).collect();
+        entries
+            .sort_by_key(|(_, _, entry)| (!entry.weakens_security, !entry.is_loss(), entry.notes.is_empty()));
+        entries
+    }
+
+    /// Returns the losses that the operator has not accepted, as `kind:name`.
+    pub fn unaccepted(&self, accepted: &[Acceptance]) -> Vec<String> {
+        let mut losses = self.entries();
+        losses.retain(|(kind, name, entry)| {
+            entry.is_loss() && !accepted.iter().any(|rule| rule.covers(*kind, name))
+        });
+        losses.iter().map(|(kind, name, _)| format!("{}:{name}", kind.name())).collect()
+    }
+
+    pub fn write_csv(&self, mut file: impl io::Write) -> io::Result<()> {
+        // Excel needs the byte order mark to recognize UTF-8.
+        file.write_all("\u{feff}kind,name,outcome,weakens_security,becomes,notes\r\n".as_bytes())?;
+        for (kind, name, entry) in self.entries() {
+            let security = if entry.weakens_security { "yes" } else { "" };
+            let (becomes, notes) = (entry.becomes.join(", "), entry.notes.join("; "));
+            let cells = [kind.name(), name, entry.outcome.name(), security, &becomes, &notes];
+            file.write_all(csv::spreadsheet_line(cells).as_bytes())?;
+        }
+        file.flush()
+    }
+}
+
+/// A value of `--accept`: `all`, `KIND`, `KIND:NAME` or `KIND:PREFIX*`.
+#[derive(Clone, Debug)]
+pub struct Acceptance {
+    kind: Option<Kind>,
+    name: String,
+}
+
+impl Acceptance {
+    fn covers(&self, kind: Kind, name: &str) -> bool {
+        self.kind.is_none_or(|accepted| accepted == kind)
+            && self.name.strip_suffix('*').map_or(self.name == name, |prefix| name.starts_with(prefix))
+    }
+}
+
+impl FromStr for Acceptance {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (kind, name) = text.split_once(':').unwrap_or((text, "*"));
+        let kind = Kind::ALL.into_iter().find(|known| known.name() == kind);
+        if kind.is_none() && text != "all" {
+            let kinds = Kind::ALL.map(Kind::name).join(", ");
+            return Err(format!("expected all, KIND or KIND:NAME, where KIND is one of {kinds}"));
+        }
+        Ok(Self { kind, name: name.to_owned() })
+    }
+}

@@ -1,0 +1,151 @@
+//! `tessera admin role`: the roles of administrators, directory groups and API keys.
+
+use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+use tessera_client::{Client, Role, RoleAssignment, RoleHolder};
+
+use crate::output::{self, Format};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum RoleCommand {
+    /// List the assigned roles.
+    List,
+    /// Assign a role, replacing any previous one.
+    #[command(after_help = "Examples:\n  tessera admin role set eve --role auditor\n  \
+        tessera admin role set --role helpdesk --realm office --resolver corp \\\n    \
+        --group cn=helpdesk,ou=groups,dc=example,dc=com")]
+    Set(SetArgs),
+    /// Remove a role.
+    Remove(HolderArgs),
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(super) enum RoleName {
+    /// Everything, including the configuration
+    Owner,
+    /// All token operations and reports
+    Administrator,
+    /// Unlock, replace and enroll tokens
+    #[value(alias = "help-desk")]
+    Helpdesk,
+    /// Read-only access
+    Auditor,
+}
+
+impl From<RoleName> for Role {
+    fn from(name: RoleName) -> Self {
+        match name {
+            RoleName::Owner => Self::Owner,
+            RoleName::Administrator => Self::Administrator,
+            RoleName::Helpdesk => Self::HelpDesk,
+            RoleName::Auditor => Self::Auditor,
+        }
+    }
+}
+
+#[derive(Args, Debug)]
+#[command(group(ArgGroup::new("holder").required(true).args(["login", "group", "key_name"])))]
+pub(crate) struct HolderArgs {
+    /// Local administrator; with --resolver, a directory user, or '*' for all
+    login: Option<String>,
+    /// Directory group
+    #[arg(long, value_name = "DN", requires = "resolver")]
+    group: Option<String>,
+    /// Resolver of the user or group
+    #[arg(long, value_name = "NAME")]
+    resolver: Option<String>,
+    /// Name of an API key
+    #[arg(long, value_name = "NAME", conflicts_with = "resolver")]
+    key_name: Option<String>,
+}
+
+impl From<HolderArgs> for RoleHolder {
+    fn from(HolderArgs { login, group, resolver, key_name }: HolderArgs) -> Self {
+        Self { username: login, group, resolver, api_key: key_name }
+    }
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct SetArgs {
+    #[command(flatten)]
+    holder: HolderArgs,
+    /// Role to assign
+    #[arg(long)]
+    role: RoleName,
+    /// Limit the role to this realm; may be repeated [default: all realms]
+    #[arg(long)]
+    realm: Vec<String>,
+}
+
+impl RoleCommand {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::List => list(client, format).await,
+            Self::Set(SetArgs { holder, role, realm }) => {
+                let realms: Vec<&str> = realm.iter().map(String::as_str).collect();
+                let assigned = client.set_role(&holder.into(), role.into(), &realms).await?;
+                warn_about_other_policies(&assigned);
+                let text = format!("role {} assigned to {}", assigned.role, describe(&assigned.holder));
+                output::result(format, &text, &assigned)
+            }
+            Self::Remove(holder) => {
+                let holder = holder.into();
+                anyhow::ensure!(
+                    client.remove_role(&holder).await?,
+                    "no role is assigned to {}",
+                    describe(&holder)
+                );
+                output::result(format, &format!("role removed from {}", describe(&holder)), &holder)
+            }
+        }
+    }
+}
+
+async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
+    let roles = client.list_roles().await?;
+    if format == Format::Json {
+        return output::json(&roles);
+    }
+    let rows = roles.iter().map(|assigned| {
+        let role = format!("{}{}", assigned.role, if assigned.modified { " (modified)" } else { "" });
+        let realms = if assigned.realms.is_empty() { "*".to_owned() } else { assigned.realms.join(",") };
+        vec![describe(&assigned.holder), role, realms, assigned.other_policies.join(",")]
+    });
+    output::table(&["HOLDER", "ROLE", "REALMS", "OTHER POLICIES"], rows);
+    Ok(())
+}
+
+fn describe(RoleHolder { username, group, resolver, api_key }: &RoleHolder) -> String {
+    let name = match (username.as_deref(), group, api_key) {
+        (_, Some(group), _) => format!("group {group}"),
+        (_, _, Some(key)) => format!("API key {key}"),
+        (Some("*"), ..) => "all users".to_owned(),
+        (login, ..) => login.unwrap_or_default().to_owned(),
+    };
+    match resolver {
+        Some(resolver) => format!("{name} of {resolver}"),
+        None => name,
+    }
+}
+
+fn warn_about_other_policies(assigned: &RoleAssignment) {
+    if !assigned.other_policies.is_empty() {
+        let names = assigned.other_policies.join(", ");
+        output::note(&format!("warning: these policies grant permissions in addition to the role: {names}"));
+    }
+}
+
+/// Reports if a new administrator's permissions are likely to be a surprise.
+pub(super) async fn review_new_admin(client: &Client, login: &str) {
+    // The account exists by now, so a failed listing must not fail the command.
+    let roles = client.list_roles().await.unwrap_or_default();
+    let holder = RoleHolder { username: Some(login.to_owned()), ..RoleHolder::default() };
+    match roles.iter().find(|assigned| assigned.holder == holder) {
+        Some(assigned) => warn_about_other_policies(assigned),
+        None if roles.is_empty() => {}
+        None => {
+            output::note(&format!(
+                "{login} has no role yet; run: tessera admin role set {login} --role ROLE"
+            ));
+        }
+    }
+}

@@ -1,0 +1,227 @@
+//! A fictional company halfway through its roll-out, so that the admin UI has something to show.
+//!
+//! All data is created through the API, and the logins really happen. The company has its own realm, which leaves the
+//! realm `demo` small enough for examples and scripts.
+
+use std::fmt::Write as _;
+use std::fs;
+use std::time::SystemTime;
+
+use data_encoding::HEXLOWER_PERMISSIVE as HEX;
+use tessera_client::{
+    CheckRequest, Client, Method, Policy, PolicyFilter, Role, Secret, passwd_resolver_spec,
+};
+use tessera_core::algo::HashAlgorithm;
+use tessera_core::algo::hotp::Hotp;
+use tessera_core::branding::BANNER_KEY;
+use tokio::task::JoinSet;
+
+use super::data_dir::DevDir;
+
+pub(super) const REALM: &str = "staff";
+pub(super) const HELPDESK: &str = "helpdesk";
+/// A user without a token, for trying self-enrollment.
+pub(super) const NEW_USER: &str = "zoe";
+pub(super) const PIN: &str = "1234";
+/// The hash of the password `demo`.
+const PASSWORD_HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
+const BANNER: &str = "Demo data: tessera dev created these users and tokens, and made their first logins.";
+/// Concurrent requests share commits, which shortens the first start.
+const CONCURRENCY: usize = 8;
+const WEEK_SECONDS: u64 = 7 * 86_400;
+
+/// What has happened to a user so far.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Story {
+    UsesApp,
+    UsesAppAndRecoveryCodes,
+    UsesHardwareToken,
+    /// Has an unused token of this type.
+    Owns(&'static str),
+    MistypedPin,
+    ClockIsAhead,
+    Locked,
+    Disabled,
+    ExpiresSoon,
+    Invited,
+    NotEnrolled,
+}
+
+/// The lowercase first name is the username.
+const USERS: &[(Story, &[&str])] = &[
+    (
+        Story::UsesApp,
+        &[
+            "Carla Rossi",
+            "Elif Yılmaz",
+            "Greta Lindqvist",
+            "Ines Duarte",
+            "Kofi Mensah",
+            "Lena Müller",
+            "Nadia Haddad",
+            "Oskar Nowak",
+            "Priya Nair",
+            "Sam Taylor",
+        ],
+    ),
+    (Story::UsesAppAndRecoveryCodes, &["Hana Kim", "Mateo García", "Ruth Cohen"]),
+    (Story::UsesHardwareToken, &["David Okafor", "Jonas Weber", "Mei Chen", "Tomas Novák"]),
+    (Story::Owns("sms"), &["Hiro Tanaka", "Uma Patel"]),
+    (Story::Owns("email"), &["Farid Karimi"]),
+    (Story::Owns("yubikey"), &["Viktor Petrov"]),
+    (Story::MistypedPin, &["Liam Murphy"]),
+    (Story::ClockIsAhead, &["Emma Dubois"]),
+    (Story::Locked, &["Noah Fischer", "Sofia Costa"]),
+    (Story::Disabled, &["Petra Horvat"]),
+    (Story::ExpiresSoon, &["Quinn Baker"]),
+    (Story::Invited, &["Chloe Martin", "Ivan Kovac", "Wanda Zielinska", "Yusuf Demir"]),
+    (Story::NotEnrolled, &["Diego Silva", "Freya Hansen", "Omar Saleh", "Xenia Pappas", "Zoe Clarke"]),
+];
+
+/// Returns each user's ID, username, full name and story.
+fn users() -> impl Iterator<Item = (u32, String, &'static str, Story)> {
+    let all = USERS.iter().flat_map(|(story, names)| names.iter().map(|name| (*name, *story)));
+    (2001..)
+        .zip(all)
+        .map(|(id, (name, story))| (id, name.split(' ').next().unwrap_or(name).to_lowercase(), name, story))
+}
+
+/// Returns the portal's base URL. It uses `localhost`, because browsers offer no passkeys on an IP address.
+pub(super) fn public_url(directory: &DevDir) -> String {
+    directory.node(*directory.node_ids().start()).url.replace("127.0.0.1", "localhost")
+}
+
+/// Creates the company. Its HOTP and TOTP tokens all use the hex-encoded `seed`.
+pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> anyhow::Result<()> {
+    let mut passwd = String::new();
+    for (id, login, name, _) in users() {
+        writeln!(passwd, "{login}:{PASSWORD_HASH}:{id}:{id}:{name},,{},,{login}@example.com:/:", phone(id))?;
+    }
+    let file = directory.path().join(REALM);
+    fs::write(&file, passwd)?;
+    client.set_passwd_resolver(REALM, &file.display().to_string()).await?;
+    client.set_realm(REALM, &[&passwd_resolver_spec(REALM)]).await?;
+    post(client, "/system/setConfig", &[(BANNER_KEY, BANNER), ("token.last_access", "True")]).await?;
+    client.set_self_enrollment(true, Some(&public_url(directory))).await?;
+    // `mfa_login` affects all realms, but visitors have no device for the demo tokens and must still be able to sign in.
+    for policy in client.list_policies(&PolicyFilter::default()).await? {
+        if policy.name.starts_with("self_enrollment") {
+            let actions: Vec<_> =
+                policy.action.split(',').map(str::trim).filter(|action| *action != "mfa_login").collect();
+            let action = actions.join(", ");
+            client.set_policy(&Policy { action, realm: REALM.to_owned(), ..policy }, false).await?;
+        }
+    }
+    let mut tasks = JoinSet::new();
+    for first in 0..CONCURRENCY {
+        let (client, seed) = (client.clone(), seed.to_owned());
+        let share: Vec<_> = users().skip(first).step_by(CONCURRENCY).collect();
+        tasks.spawn(async move {
+            for (id, login, _, story) in share {
+                DemoUser { client: &client, seed: &seed, id, login }.act_out(story).await?;
+            }
+            anyhow::Ok(())
+        });
+    }
+    tasks.join_all().await.into_iter().collect()
+}
+
+pub(super) async fn add_helpdesk(client: &Client, password: &str, realms: &[&str]) -> anyhow::Result<()> {
+    let password = Secret::new(password);
+    // The account exists if an earlier start was interrupted.
+    if client.list_admins().await?.iter().any(|login| login == HELPDESK) {
+        client.set_admin_password(HELPDESK, &password).await?;
+    } else {
+        client.add_admin_with_role(HELPDESK, &password, Role::HelpDesk, realms).await?;
+    }
+    Ok(())
+}
+
+/// Returns a number from a range that is reserved for fiction.
+fn phone(id: u32) -> String {
+    format!("+1 202 555 01{:02}", id % 100)
+}
+
+async fn post(client: &Client, path: &str, parameters: &[(&str, &str)]) -> anyhow::Result<()> {
+    client.call(Method::Post, path, parameters).await?;
+    Ok(())
+}
+
+struct DemoUser<'a> {
+    client: &'a Client,
+    seed: &'a str,
+    id: u32,
+    login: String,
+}
+
+impl DemoUser<'_> {
+    async fn act_out(&self, story: Story) -> anyhow::Result<()> {
+        let now = SystemTime::UNIX_EPOCH.elapsed()?.as_secs();
+        let step = now / 30;
+        match story {
+            Story::NotEnrolled => Ok(()),
+            Story::Invited => self.administer("/admin/invite", &[("description", "Demo token")]).await,
+            Story::Owns(token_type) => self.enroll(token_type).await.map(drop),
+            Story::UsesApp => self.enroll_and_log_in("totp", &[(PIN, step)]).await,
+            Story::UsesHardwareToken => self.enroll_and_log_in("hmac", &[(PIN, 0), (PIN, 1)]).await,
+            Story::MistypedPin => self.enroll_and_log_in("totp", &[(PIN, step), ("1243", step + 1)]).await,
+            Story::ClockIsAhead => self.enroll_and_log_in("totp", &[(PIN, step), (PIN, step + 30)]).await,
+            Story::UsesAppAndRecoveryCodes => {
+                self.enroll_and_log_in("totp", &[(PIN, step)]).await?;
+                self.enroll("tan").await.map(drop)
+            }
+            Story::Locked => {
+                self.enroll_and_log_in("totp", &[(PIN, step), (PIN, 0), (PIN, 1)]).await?;
+                self.administer("/admin/set", &[("MaxFailCount", "3")]).await?;
+                self.log_in(PIN, 2).await
+            }
+            Story::Disabled => {
+                self.enroll_and_log_in("totp", &[(PIN, step)]).await?;
+                self.administer("/admin/disable", &[]).await
+            }
+            Story::ExpiresSoon => {
+                let (serial, end) = (self.enroll("hmac").await?, (now + WEEK_SECONDS).to_string());
+                Ok(self.client.limit_tokens(&[&serial], &[("validityPeriodEnd", &end)]).await?)
+            }
+        }
+    }
+
+    async fn enroll_and_log_in(&self, token_type: &str, attempts: &[(&str, u64)]) -> anyhow::Result<()> {
+        self.enroll(token_type).await?;
+        for (pin, counter) in attempts {
+            self.log_in(pin, *counter).await?;
+        }
+        Ok(())
+    }
+
+    async fn administer(&self, path: &str, parameters: &[(&str, &str)]) -> anyhow::Result<()> {
+        post(self.client, path, &[&[("user", self.login.as_str()), ("realm", REALM)], parameters].concat())
+            .await
+    }
+
+    /// Enrolls a token and returns its serial.
+    async fn enroll(&self, token_type: &str) -> anyhow::Result<String> {
+        let (phone, email) = (phone(self.id), format!("{}@example.com", self.login));
+        let (prefix, detail) = match token_type {
+            "totp" => ("TOTP", ("otpkey", self.seed)),
+            "hmac" => ("FOB", ("otpkey", self.seed)),
+            "yubikey" => ("UBAM", ("otpkey", self.seed.get(..32).unwrap_or_default())),
+            "sms" => ("SMS", ("phone", phone.as_str())),
+            "email" => ("MAIL", ("email_address", email.as_str())),
+            _ => ("TAN", ("genkey", "1")),
+        };
+        let serial = format!("{prefix}-DEMO-{}", self.id);
+        let parameters =
+            [("type", token_type), ("serial", &serial), ("pin", PIN), ("description", "Demo token"), detail];
+        self.administer("/admin/init", &parameters).await?;
+        Ok(serial)
+    }
+
+    /// Attempts a login with the OTP of this counter or time step. A rejection is not an error.
+    async fn log_in(&self, pin: &str, counter: u64) -> anyhow::Result<()> {
+        let otp = Hotp::new(&HEX.decode(self.seed.as_bytes())?, HashAlgorithm::Sha1, 6)?.code(counter);
+        let request = CheckRequest::user(format!("{}@{REALM}", self.login), format!("{pin}{}", otp.as_str()));
+        self.client.check(&request).await?;
+        Ok(())
+    }
+}

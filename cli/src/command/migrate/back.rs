@@ -1,0 +1,64 @@
+//! `tessera migrate back`.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use anyhow::Context as _;
+use clap::Args;
+use serde_json::json;
+use tessera_client::Client;
+use tessera_client::migration::{MigratedToken, TokenChange, TokenOrigin};
+
+use super::batches;
+use super::source::Source;
+use crate::output::{self, Format};
+
+#[derive(Args, Debug)]
+pub(crate) struct Back {
+    #[command(flatten)]
+    source: Source,
+    /// File for the UPDATE statements, which you then run on the old database
+    #[arg(long, value_name = "FILE")]
+    sql: PathBuf,
+}
+
+impl Back {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let (_, plan) = self.source.read().await?;
+        let old_tokens: BTreeMap<_, _> = plan.tokens.iter().map(|token| (&token.serial, token)).collect();
+        let (mut statements, mut manual) = (Vec::new(), BTreeMap::new());
+        let visit = |token: TokenChange| {
+            let old = old_tokens.get(&token.serial).copied();
+            if token.origin == TokenOrigin::Migrated && !token.reenrolled {
+                statements.extend(old.and_then(|old| plan.counters.raise(old, token.next_counter)));
+            }
+            manual.extend(manual_step(&token, old).map(|step| (token.serial, step)));
+        };
+        batches::for_each_change(client, visit).await?;
+        std::fs::write(&self.sql, format!("BEGIN;\n{}COMMIT;\n", statements.concat()))
+            .with_context(|| format!("failed to write {}", self.sql.display()))?;
+        let mut lines = vec![format!("counters to raise with {}: {}", self.sql.display(), statements.len())];
+        lines.extend((!manual.is_empty()).then(|| "The statements do not cover these changes:".to_owned()));
+        lines.extend(manual.iter().map(|(serial, step)| format!("  {serial}: {step}")));
+        output::print_results(format, lines, &json!({ "counters": statements.len(), "changes": manual }))
+    }
+}
+
+/// Describes the changes that the operator has to repeat on the old server.
+fn manual_step(token: &TokenChange, old: Option<&MigratedToken>) -> Option<String> {
+    let old = match (token.origin, old) {
+        (TokenOrigin::Migrated, Some(old)) if !token.reenrolled => old,
+        (TokenOrigin::Deleted, _) => return old.map(|_| "deleted in Tessera".to_owned()),
+        (TokenOrigin::Migrated, None) => return Some("missing on the old server".to_owned()),
+        (TokenOrigin::Migrated | TokenOrigin::New, _) => return Some("enrolled in Tessera".to_owned()),
+    };
+    let mut steps: Vec<String> = token.changed.iter().map(|field| format!("{field} changed")).collect();
+    if old.token_type == "tan" {
+        steps.push("TANs that were used in Tessera are valid again".to_owned());
+    }
+    let has_new_logins = token.count_auth_success.unwrap_or(0) > old.usage.count_auth_success.unwrap_or(0);
+    if has_new_logins && old.info.contains_key("count_auth_success_max") {
+        steps.push("logins in Tessera do not count toward the usage limit".to_owned());
+    }
+    (!steps.is_empty()).then(|| steps.join(", "))
+}

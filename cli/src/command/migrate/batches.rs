@@ -1,0 +1,81 @@
+//! Exchanges tokens with the cluster in batches.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use tessera_client::migration::{MigratedToken, TokenChange, TokenOrigin};
+use tessera_client::{Client, ClientError};
+
+use crate::exit::is_transient;
+use crate::output;
+
+/// Each batch is one transaction. Small batches keep the delay for concurrent logins short.
+const BATCH_LEN: usize = 200;
+const ATTEMPTS_MAX: u32 = 10;
+
+/// Calls `send` for each batch and shows a progress bar. A batch is retried during a leader change.
+pub(super) async fn send_all<T>(
+    label: &str,
+    tokens: &[MigratedToken],
+    send: impl AsyncFn(&[MigratedToken]) -> Result<Vec<T>, ClientError>,
+) -> anyhow::Result<Vec<T>> {
+    let mut results = Vec::with_capacity(tokens.len());
+    for batch in tokens.chunks(BATCH_LEN) {
+        show_progress(&format!(
+            "{label} {}",
+            output::progress_bar(results.len().try_into()?, tokens.len().try_into()?)
+        ));
+        let mut reply = send(batch).await;
+        for _ in 1..ATTEMPTS_MAX {
+            if !reply.as_ref().is_err_and(is_transient) {
+                break;
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            reply = send(batch).await;
+        }
+        show_progress("");
+        results.extend(reply?);
+    }
+    Ok(results)
+}
+
+fn show_progress(text: &str) {
+    if output::stderr_is_terminal() {
+        output::print_progress(text);
+    }
+}
+
+/// Visits every token that the cluster has or had.
+pub(super) async fn for_each_change(
+    client: &Client,
+    mut visit: impl FnMut(TokenChange),
+) -> Result<(), ClientError> {
+    let mut after = None;
+    loop {
+        let page = client.migration_changes(after.as_deref()).await?;
+        page.tokens.into_iter().for_each(&mut visit);
+        after = page.next;
+        if after.is_none() {
+            return Ok(());
+        }
+    }
+}
+
+/// Returns the serials of migrated tokens that are no longer among the old server's `tokens`.
+pub(super) async fn stale_serials(
+    client: &Client,
+    tokens: &[MigratedToken],
+) -> Result<Vec<String>, ClientError> {
+    let current: BTreeSet<&str> = tokens.iter().map(|token| token.serial.as_str()).collect();
+    let mut stale = Vec::new();
+    let collect = |token: TokenChange| {
+        if token.origin == TokenOrigin::Migrated
+            && !token.reenrolled
+            && !current.contains(token.serial.as_str())
+        {
+            stale.push(token.serial);
+        }
+    };
+    for_each_change(client, collect).await?;
+    Ok(stale)
+}

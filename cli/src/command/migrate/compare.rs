@@ -1,0 +1,54 @@
+//! `tessera migrate compare`.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+use tessera_client::Client;
+use tessera_client::migration::ComparisonState;
+use tessera_migrate::report::{Kind, Outcome};
+
+use super::source::Source;
+use super::{batches, conflicts};
+use crate::exit::CheckFailed;
+use crate::output::{self, Format};
+
+pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyhow::Result<()> {
+    let (_, mut plan) = source.read().await?;
+    conflicts::resolve_references(client, &mut plan).await?;
+    let results =
+        batches::send_all("comparing", &plan.tokens, async |batch| client.compare_tokens(batch).await)
+            .await?;
+    let count = |state| results.iter().filter(|result| result.state == state).count();
+    let (equal, behind) = (count(ComparisonState::Equal), count(ComparisonState::Behind));
+    let mut errors = BTreeMap::new();
+    for result in results {
+        let problem = match result.state {
+            ComparisonState::Equal | ComparisonState::Behind => continue,
+            ComparisonState::Different => format!("differs in {}", result.differences.join(", ")),
+            ComparisonState::Missing => "missing in Tessera".to_owned(),
+            ComparisonState::DeletedInTessera => "deleted in Tessera".to_owned(),
+            ComparisonState::Failed => result.error.unwrap_or_default(),
+        };
+        errors.insert(result.serial, problem);
+    }
+    for serial in batches::stale_serials(client, &plan.tokens).await? {
+        errors.insert(serial, "deleted or unreadable on the old server".to_owned());
+    }
+    let left_out = plan.report.count(Kind::Token, Outcome::LeftOut);
+    let mut lines: Vec<String> =
+        errors.iter().map(|(serial, problem)| format!("{serial}: {problem}")).collect();
+    lines.push(format!(
+        "{equal} equal, {behind} behind the old server, {} different, {left_out} left out",
+        errors.len()
+    ));
+    lines.extend(
+        (behind > 0).then(|| "`tessera migrate sync` advances the tokens that are behind".to_owned()),
+    );
+    output::print_results(
+        format,
+        lines,
+        &json!({ "equal": equal, "behind": behind, "left_out": left_out, "errors": errors }),
+    )?;
+    anyhow::ensure!(errors.is_empty(), CheckFailed("the tokens of the two servers differ".to_owned()));
+    Ok(())
+}

@@ -1,0 +1,109 @@
+//! Writes resolvers, realms, providers and settings.
+
+use anyhow::{Context as _, bail};
+use tessera_client::{Client, ClientError, ImportedUsers, ResolverCheck, Secret};
+use tessera_core::resolver_name::{ADMIN_REALM, type_name};
+use tessera_migrate::Plan;
+use tessera_migrate::plan::ResolverDefinition;
+use tessera_migrate::report::Kind;
+
+pub(super) async fn import_users(
+    client: &Client,
+    resolver: &str,
+    users: &Secret,
+    dry_run: bool,
+) -> Result<ImportedUsers, ClientError> {
+    let mut parameters = vec![("resolver", resolver), ("delimiter", ",")];
+    parameters.extend(dry_run.then_some(("dryrun", "true")));
+    client.import_users(&parameters, "users.csv", users.expose().as_bytes()).await
+}
+
+pub(super) async fn write_resolvers(client: &Client, plan: &Plan) -> anyhow::Result<()> {
+    for resolver in &plan.resolvers {
+        let name = &resolver.name;
+        let written = match &resolver.definition {
+            ResolverDefinition::Managed(users) => import_users(client, name, users, false).await.map(drop),
+            ResolverDefinition::External { kind, parameters } => {
+                let parameters: Vec<_> =
+                    parameters.iter().map(|(key, value)| (key.as_str(), value.expose())).collect();
+                client.set_resolver(name, type_name(*kind), None, &parameters).await
+            }
+        };
+        written.with_context(|| {
+            format!("failed to create the resolver {name} (you can create it yourself and run again)")
+        })?;
+    }
+    Ok(())
+}
+
+pub(super) async fn test_resolvers(client: &Client, names: &[String]) -> anyhow::Result<()> {
+    for name in names {
+        if let ResolverCheck::Fails(cause) = client.test_resolver(name).await? {
+            bail!(
+                "the resolver {name} does not work: {cause}\nFix it and run again, or pass --no-resolver-test."
+            );
+        }
+    }
+    Ok(())
+}
+
+async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec<String>> {
+    let resolvers = client.list_resolvers().await?;
+    let spec = |name: &String| {
+        let resolver = resolvers.iter().find(|resolver| resolver.name == *name);
+        resolver
+            .map(|resolver| resolver.spec.clone())
+            .with_context(|| format!("the resolver {name} does not exist"))
+    };
+    names.iter().map(spec).collect()
+}
+
+async fn set_realm(client: &Client, name: &str, specs: &[String]) -> anyhow::Result<()> {
+    let specs: Vec<&str> = specs.iter().map(String::as_str).collect();
+    client.set_realm(name, &specs).await.with_context(|| format!("failed to write the realm {name}"))
+}
+
+pub(super) async fn write_realms(client: &Client, plan: &Plan) -> anyhow::Result<()> {
+    for (name, resolvers) in plan.realms.iter().filter(|(name, _)| *name != ADMIN_REALM) {
+        set_realm(client, name, &resolver_specs(client, resolvers).await?).await?;
+    }
+    if let Some(name) = &plan.default_realm {
+        anyhow::ensure!(client.set_default_realm(name).await?, "failed to make {name} the default realm");
+    }
+    Ok(())
+}
+
+/// Appends to the administrators' realm, so that the cluster's own administrators keep their access.
+pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::Result<()> {
+    let Some(resolvers) = plan.realms.get(ADMIN_REALM) else { return Ok(()) };
+    let realm = client.list_realms().await?.into_iter().find(|realm| realm.is_admin).unwrap_or_default();
+    let mut added = resolver_specs(client, resolvers).await?;
+    added.retain(|spec| !realm.resolvers.contains(spec));
+    if !added.is_empty() {
+        set_realm(client, ADMIN_REALM, &[realm.resolvers, added].concat()).await?;
+    }
+    Ok(())
+}
+
+/// Reports the items that the server rejects as left out.
+pub(super) async fn write_providers_and_settings(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+    let mut record = |kind, name: &str, result| match result {
+        Err(ClientError::Api { message, .. }) => {
+            plan.report.entry(kind, name).leave_out(message);
+            Ok(())
+        }
+        other => other,
+    };
+    for provider in &plan.providers {
+        record(
+            Kind::Provider,
+            &format!("{}/{}", provider.sends.name(), provider.name),
+            client.set_provider(provider).await,
+        )?;
+    }
+    for (key, setting) in &plan.settings {
+        let value_type = setting.is_secret.then_some("password");
+        record(Kind::Setting, key, client.set_config(key, setting.value.expose(), value_type).await)?;
+    }
+    Ok(())
+}

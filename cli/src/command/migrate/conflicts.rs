@@ -1,0 +1,129 @@
+//! Compares the plan with the cluster's configuration. Existing resolvers, realms and providers are never overwritten.
+
+use std::collections::BTreeMap;
+
+use tessera_client::{Client, ProviderType, ResolverDetail};
+use tessera_core::fields::{by_key, resolver};
+use tessera_core::resolver_name::{ADMIN_REALM, type_name};
+use tessera_migrate::Plan;
+use tessera_migrate::plan::{KEY_PAIR_FINGERPRINT, ResolverDefinition, is_key_pair_setting};
+use tessera_migrate::report::Kind;
+
+use super::configuration::import_users;
+use crate::output::to_plain_text;
+
+pub(super) async fn resolve_references(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+    plan.drop_dangling_references(
+        client.list_resolvers().await?.into_iter().map(|resolver| resolver.name).collect(),
+    );
+    Ok(())
+}
+
+/// Removes the items that the cluster already has from the plan, and reports those that differ.
+pub(super) async fn skip_existing(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+    // The configuration is written before the first token. Once tokens exist, the operator's changes take precedence.
+    let is_repeat = client.migration_status().await?.tokens > 0;
+    skip_resolvers(client, plan).await?;
+    for realm in client.list_realms().await?.into_iter().filter(|realm| !realm.is_admin) {
+        let planned = plan.realms.remove(&realm.name);
+        if realm.is_default
+            && (is_repeat || planned.is_none())
+            && plan.default_realm.take().is_some_and(|name| name != realm.name)
+        {
+            plan.report
+                .entry(Kind::Setting, "DefaultRealm")
+                .leave_out(format!("Tessera keeps its default realm {}", realm.name));
+        }
+        let members = realm.resolvers.iter().filter_map(|spec| spec.rsplit('.').next());
+        if planned.is_some_and(|planned| members.ne(planned)) {
+            plan.report
+                .entry(Kind::Realm, &realm.name)
+                .leave_out("Tessera keeps its own realm, which has other resolvers");
+        }
+    }
+    if let Some(resolvers) = plan.realms.get(ADMIN_REALM) {
+        let note = format!("the users of {} can log in as administrators", resolvers.join(", "));
+        plan.report.entry(Kind::Realm, ADMIN_REALM).note(note);
+    }
+    for sends in ProviderType::ALL {
+        for existing in client.list_providers(sends).await? {
+            for planned in plan
+                .providers
+                .extract_if(.., |planned| planned.sends == sends && planned.name == existing.name)
+            {
+                let name = format!("{}/{}", sends.name(), planned.name);
+                plan.report.entry(Kind::Provider, &name).note("the provider exists and is not overwritten");
+            }
+        }
+    }
+    skip_settings(&client.config().await?, is_repeat, plan);
+    Ok(())
+}
+
+async fn skip_resolvers(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+    let existing = client.list_resolvers().await?;
+    for planned in std::mem::take(&mut plan.resolvers) {
+        let Some(stored) = existing.iter().find(|stored| stored.name == planned.name) else {
+            plan.resolvers.push(planned);
+            continue;
+        };
+        let is_same = match &planned.definition {
+            ResolverDefinition::Managed(users) if stored.readonly => {
+                let changes = import_users(client, &planned.name, users, true).await?;
+                let keeps_users = changes.modified.is_empty() && changes.deleted.is_empty();
+                if keeps_users && !changes.created.is_empty() {
+                    plan.resolvers.push(planned);
+                    continue;
+                }
+                keeps_users
+            }
+            definition @ (ResolverDefinition::Managed(_) | ResolverDefinition::External { .. }) => client
+                .resolver(&planned.name)
+                .await?
+                .is_some_and(|stored| has_same_parameters(definition, &stored)),
+        };
+        if !is_same {
+            let reason =
+                "Tessera keeps its own, different resolver; its user IDs must identify the same people";
+            plan.report.entry(Kind::Resolver, &planned.old_name).leave_out(reason).weakens_security = true;
+        }
+    }
+    Ok(())
+}
+
+/// Ignores passwords, which the server does not reveal, and empty parameters, which it replaces with defaults.
+fn has_same_parameters(planned: &ResolverDefinition, stored: &ResolverDetail) -> bool {
+    let ResolverDefinition::External { kind, parameters } = planned else { return false };
+    type_name(*kind) == stored.kind
+        && parameters.iter().all(|(key, value)| {
+            value.is_empty()
+                || by_key(resolver::fields(*kind), key).is_some_and(|field| field.is_secret())
+                || stored
+                    .parameters
+                    .get(key)
+                    .is_some_and(|stored| to_plain_text(stored).eq_ignore_ascii_case(value.expose().trim()))
+        })
+}
+
+fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut Plan) {
+    let fingerprint = plan.settings.get(KEY_PAIR_FINGERPRINT).map(|setting| setting.value.expose());
+    let has_other_key_pair = stored.keys().any(|key| is_key_pair_setting(key))
+        && stored.get(KEY_PAIR_FINGERPRINT).map(String::as_str) != fingerprint;
+    if has_other_key_pair {
+        plan.settings.remove(KEY_PAIR_FINGERPRINT);
+    }
+    plan.settings.retain(|key, setting| {
+        if has_other_key_pair && is_key_pair_setting(key) {
+            let reason =
+                "Tessera keeps its own key pair, so migrated QR and push tokens must be paired again";
+            plan.report.entry(Kind::Setting, key).leave_out(reason);
+            return false;
+        }
+        let Some(current) = stored.get(key) else { return true };
+        let differs = current != setting.value.expose();
+        if is_repeat && differs && !setting.is_secret {
+            plan.report.entry(Kind::Setting, key).note("Tessera keeps its own, different value");
+        }
+        differs && !is_repeat
+    });
+}

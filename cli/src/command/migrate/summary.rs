@@ -1,0 +1,69 @@
+//! Prints the most important parts of the report.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde_json::json;
+use tessera_migrate::Plan;
+use tessera_migrate::report::{Kind, Outcome};
+
+use crate::output::{self, Format};
+
+const LISTED_ENTRIES_MAX: usize = 30;
+const NOTE_CHARS_MAX: usize = 200;
+
+/// The number of tokens for each result of writing them.
+pub(super) type TokenCounts = BTreeMap<&'static str, usize>;
+
+pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: Format) -> anyhow::Result<()> {
+    let mut entries = plan.report.entries();
+    entries.retain(|(_, _, entry)| !entry.notes.is_empty());
+    let counts = Kind::ALL.map(|kind| {
+        (kind.name(), Outcome::ALL.map(|outcome| (outcome.name(), plan.report.count(kind, outcome))))
+    });
+    if format == Format::Json {
+        let findings = entries.iter().map(|(kind, name, entry)| {
+            json!({
+                "kind": kind.name(), "name": name, "outcome": entry.outcome.name(),
+                "weakens_security": entry.weakens_security, "notes": entry.notes,
+            })
+        });
+        let counts = BTreeMap::from(counts.map(|(kind, numbers)| (kind, BTreeMap::from(numbers))));
+        let findings: Vec<_> = findings.collect();
+        return output::json(
+            &json!({ "source": plan.source, "counts": counts, "findings": findings, "tokens": written }),
+        );
+    }
+    output::line(&format!("{}; the key file matches", plan.source));
+    let rows = counts.iter().filter(|(_, numbers)| numbers.iter().any(|(_, count)| *count > 0));
+    let rows = rows.map(|(kind, numbers)| {
+        std::iter::once((*kind).to_owned()).chain(numbers.map(|(_, count)| count.to_string())).collect()
+    });
+    output::table(&["KIND", "COPIED", "TRANSLATED", "PARTIAL", "LEFT OUT"], rows);
+    let mut previous_heading = "";
+    for (kind, name, entry) in entries.iter().take(LISTED_ENTRIES_MAX) {
+        let heading = match (entry.weakens_security, entry.is_loss()) {
+            (true, _) => "Left out, which may weaken security:",
+            (false, true) => "Left out, entirely or in part:",
+            (false, false) => "Notes:",
+        };
+        if std::mem::replace(&mut previous_heading, heading) != heading {
+            output::line("");
+            output::line(heading);
+        }
+        let notes = entry.notes.join("; ");
+        let ellipsis = if notes.chars().count() > NOTE_CHARS_MAX { "…" } else { "" };
+        output::line(&format!("  {}:{name}  {notes:.NOTE_CHARS_MAX$}{ellipsis}", kind.name()));
+    }
+    if entries.len() > LISTED_ENTRIES_MAX {
+        output::line(&format!("  and {} more", entries.len() - LISTED_ENTRIES_MAX));
+    }
+    output::line("");
+    if !written.is_empty() {
+        let results: Vec<String> =
+            written.iter().map(|(result, count)| format!("{count} {result}")).collect();
+        output::line(&format!("tokens: {}", results.join(", ")));
+    }
+    output::line(&format!("full report: {}", file.display()));
+    Ok(())
+}

@@ -1,0 +1,247 @@
+//! `tessera migrate check`, `run` and `sync`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::BufWriter;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, bail};
+use clap::Args;
+use tessera_client::migration::{BATCH_LEN_MAX, MigrationMode, MigrationOutcome, MigrationResult};
+use tessera_client::{Client, PolicyFilter, ShowRequest};
+use tessera_migrate::report::{Acceptance, Entry, Kind};
+use tessera_migrate::{Plan, export_audit_log};
+
+use super::source::Source;
+use super::summary::{self, TokenCounts};
+use super::{batches, configuration, conflicts};
+use crate::output::{self, Format};
+
+const LISTED_LOSSES_MAX: usize = 30;
+
+#[derive(Args, Debug)]
+pub(crate) struct Transfer {
+    #[command(flatten)]
+    pub(super) source: Source,
+    /// Items that may be left out: KIND:NAME as in the report, KIND:PREFIX*, KIND or all
+    #[arg(long, value_name = "ITEM", value_delimiter = ',')]
+    accept: Vec<Acceptance>,
+    /// File for the full report
+    #[arg(long, value_name = "FILE", default_value = "migration-report.csv")]
+    report: PathBuf,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Run {
+    #[command(flatten)]
+    pub(super) transfer: Transfer,
+    /// Export the old audit log to this CSV file, and record its SHA-256 in Tessera's audit log
+    #[arg(long, value_name = "FILE")]
+    audit: Option<PathBuf>,
+    /// Do not test the resolvers or look up the owners of the tokens
+    #[arg(long)]
+    no_resolver_test: bool,
+}
+
+impl Transfer {
+    pub(super) async fn check_offline(self, format: Format) -> anyhow::Result<()> {
+        let (_, mut plan) = self.source.read().await?;
+        plan.drop_dangling_references(BTreeSet::new());
+        output::note(
+            "no server specified; after `tessera login`, this command also finds what your cluster would reject",
+        );
+        self.finish_check(&mut plan, format)
+    }
+
+    pub(super) async fn check(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let (_, mut plan) = self.source.read().await?;
+        dry_run(client, &mut plan).await?;
+        self.finish_check(&mut plan, format)
+    }
+
+    fn finish_check(&self, plan: &mut Plan, format: Format) -> anyhow::Result<()> {
+        self.show_report(plan, &TokenCounts::new(), format)?;
+        if let Some(advice) = self.missing_acceptance(plan) {
+            output::note(&advice);
+        }
+        Ok(())
+    }
+
+    /// Writes the tokens even if a loss has not been accepted, because stale counters would allow replays.
+    pub(super) async fn sync(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let (_, mut plan) = self.source.read().await?;
+        anyhow::ensure!(
+            client.migration_status().await?.tokens > 0,
+            "no token has been migrated; use `tessera migrate run` first"
+        );
+        conflicts::resolve_references(client, &mut plan).await?;
+        let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
+        report_stale_tokens(client, &mut plan).await?;
+        plan.report.keep_only(Kind::Token);
+        self.show_report(&mut plan, &written, format)?;
+        match self.missing_acceptance(&plan) {
+            Some(advice) => bail!("the other tokens are up to date, but {advice}"),
+            None => Ok(()),
+        }
+    }
+
+    fn write_report(&self, plan: &mut Plan) -> anyhow::Result<()> {
+        plan.report_tokenless_owners();
+        File::create(&self.report)
+            .and_then(|file| plan.report.write_csv(BufWriter::new(file)))
+            .with_context(|| format!("failed to write {}", self.report.display()))
+    }
+
+    fn show_report(&self, plan: &mut Plan, written: &TokenCounts, format: Format) -> anyhow::Result<()> {
+        self.write_report(plan)?;
+        summary::print(plan, written, &self.report, format)
+    }
+
+    fn missing_acceptance(&self, plan: &Plan) -> Option<String> {
+        let losses = plan.report.unaccepted(&self.accept);
+        let items = match losses.len() {
+            0 => return None,
+            1..=LISTED_LOSSES_MAX => format!("'{}'", losses.join(",").replace('\'', "'\\''")),
+            count => format!("for each of the {count} items, or for their kinds"),
+        };
+        Some(format!("some items cannot be migrated; read the report, then pass --accept {items}"))
+    }
+}
+
+impl Run {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let transfer = &self.transfer;
+        let (location, mut plan) = transfer.source.read().await?;
+        let resolvers: Vec<String> = plan.resolvers.iter().map(|resolver| resolver.name.clone()).collect();
+        dry_run(client, &mut plan).await?;
+        if let Some(advice) = transfer.missing_acceptance(&plan) {
+            transfer.show_report(&mut plan, &TokenCounts::new(), format)?;
+            bail!("nothing was written, because {advice}");
+        }
+        transfer.write_report(&mut plan)?;
+        if let Some(file) = &self.audit {
+            let digest = Box::pin(export_audit_log(&location, file))
+                .await
+                .context("failed to export the audit log")?;
+            client
+                .record_audit_export(&file.file_name().unwrap_or_default().to_string_lossy(), &digest)
+                .await?;
+        }
+        configuration::write_resolvers(client, &plan).await?;
+        if !self.no_resolver_test {
+            configuration::test_resolvers(client, &resolvers).await?;
+        }
+        configuration::write_realms(client, &plan).await?;
+        configuration::write_providers_and_settings(client, &mut plan).await?;
+        let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
+        if let Some(advice) = transfer.missing_acceptance(&plan) {
+            transfer.show_report(&mut plan, &written, format)?;
+            bail!("stopped before policies and administrators, because {advice}");
+        }
+        // This order keeps an interrupted run safe: `passthru` must not apply before the tokens exist, and
+        // administrators must not exist before the policies that restrict them.
+        send_policies(client, &mut plan, MigrationMode::Run).await?;
+        send_admins(client, &mut plan, MigrationMode::Run).await?;
+        configuration::extend_admin_realm(client, &plan).await?;
+        if !self.no_resolver_test {
+            report_unknown_owners(client, &mut plan).await;
+        }
+        transfer.show_report(&mut plan, &written, format)
+    }
+}
+
+/// Removes everything from the plan that the cluster already has or would reject.
+async fn dry_run(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+    conflicts::resolve_references(client, plan).await?;
+    conflicts::skip_existing(client, plan).await?;
+    let operator =
+        client.session().context("a migration requires an administrator's login, not an API key")?.user;
+    let policies = client.list_policies(&PolicyFilter::default()).await?;
+    plan.policies.keep_access(&operator, &policies, &mut plan.report);
+    send_policies(client, plan, MigrationMode::Check).await?;
+    send_admins(client, plan, MigrationMode::Check).await?;
+    send_tokens(client, plan, MigrationMode::Check).await?;
+    report_stale_tokens(client, plan).await
+}
+
+/// Adds a result to the report and returns its name for the summary.
+fn record(entry: &mut Entry, result: &MigrationResult) -> &'static str {
+    let (name, note) = match result.outcome {
+        MigrationOutcome::Created => return "created",
+        MigrationOutcome::Updated => return "updated",
+        MigrationOutcome::Unchanged => return "unchanged",
+        MigrationOutcome::Failed => return "failed",
+        MigrationOutcome::ChangedInTessera => ("kept", "Tessera keeps its own, different version"),
+        MigrationOutcome::DeletedInTessera => ("skipped", "deleted in Tessera and not created again"),
+    };
+    entry.note(note);
+    name
+}
+
+async fn send_tokens(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<TokenCounts> {
+    let label = if mode == MigrationMode::Check { "checking" } else { "migrating" };
+    let results =
+        batches::send_all(label, &plan.tokens, async |batch| client.migrate_tokens(batch, mode).await)
+            .await?;
+    let (mut counts, mut errors) = (TokenCounts::new(), BTreeMap::new());
+    for (token, result) in plan.tokens.iter().zip(results) {
+        *counts.entry(record(plan.report.entry(Kind::Token, &token.serial), &result)).or_default() += 1;
+        errors.extend(result.error.map(|error| (token.serial.clone(), error)));
+    }
+    plan.reject_tokens(|token, _| errors.remove(&token.serial));
+    Ok(counts)
+}
+
+async fn send_policies(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<()> {
+    for result in client.migrate_policies(&plan.policies.to_request(), mode).await? {
+        record(plan.report.entry(Kind::Policy, plan.policies.origin(&result.name)), &result);
+        if let Some(error) = &result.error {
+            anyhow::ensure!(
+                mode == MigrationMode::Check,
+                "failed to write the policies: {}: {error}",
+                result.name
+            );
+            plan.policies.reject(&result.name, error, &mut plan.report);
+        }
+    }
+    Ok(())
+}
+
+async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> anyhow::Result<()> {
+    for batch in plan.admins.chunks(BATCH_LEN_MAX) {
+        for result in client.migrate_admins(batch, mode).await? {
+            let entry = plan.report.entry(Kind::Administrator, &result.name);
+            record(entry, &result);
+            if let Some(error) = result.error {
+                entry.leave_out(error);
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn report_stale_tokens(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+    for serial in batches::stale_serials(client, &plan.tokens).await? {
+        let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";
+        plan.report.entry(Kind::Token, &serial).leave_out(reason).weakens_security = true;
+    }
+    Ok(())
+}
+
+/// The migration is complete at this point, so a slow directory only causes a warning.
+async fn report_unknown_owners(client: &Client, plan: &mut Plan) {
+    let request = ShowRequest { user: Some("/:no user info:/".to_owned()), ..ShowRequest::default() };
+    match client.show_tokens(&request).await {
+        Ok(page) => {
+            let unknown: BTreeSet<String> = page.rows.into_iter().map(|row| row.serial).collect();
+            for token in plan.tokens.iter().filter(|token| unknown.contains(&token.serial)) {
+                if let Some(owner) = &token.owner {
+                    let note =
+                        format!("the resolver {} does not know the owner {}", owner.resolver, owner.user_id);
+                    plan.report.entry(Kind::Token, &token.serial).note(note);
+                }
+            }
+        }
+        Err(error) => output::note(&format!("warning: failed to look up the owners of the tokens: {error}")),
+    }
+}

@@ -1,0 +1,54 @@
+//! `tessera self-enrollment`: let users enroll their first token in the portal.
+
+use clap::Subcommand;
+use tessera_client::Client;
+
+use crate::output::{self, Format};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum SelfEnrollment {
+    /// Show whether self-enrollment is on.
+    Status,
+    /// Let users without a token sign in to the portal with their password and enroll one.
+    #[command(after_help = "Example:\n  tessera self-enrollment enable --public-url https://otp.example.com")]
+    Enable {
+        /// URL at which users reach the cluster; its host becomes the domain of passkeys [default: selfservice.url]
+        #[arg(long, value_name = "URL")]
+        public_url: Option<String>,
+    },
+    /// Require an invitation for the first token. Enrolled users can still manage their tokens.
+    Disable,
+}
+
+impl SelfEnrollment {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::Status => {}
+            Self::Enable { public_url } => client.set_self_enrollment(true, public_url.as_deref()).await?,
+            Self::Disable => client.set_self_enrollment(false, None).await?,
+        }
+        let status = client.self_enrollment().await?;
+        if matches!(format, Format::Json) {
+            output::json(&status)?;
+            return Ok(());
+        }
+        output::line(if status.enabled { "self-enrollment is on" } else { "self-enrollment is off" });
+        if let Some(url) = &status.url {
+            output::line(&format!("portal: {url}/selfservice/"));
+        }
+        if let Some(domain) = &status.passkey_domain {
+            output::line(&format!("passkey domain: {domain}"));
+        } else if status.enabled {
+            output::line(
+                "passkeys are unavailable: --public-url must use HTTPS and a domain name that matches fido2_rp_id",
+            );
+        }
+        if !status.other_policies.is_empty() {
+            output::line(&format!(
+                "other policies that allow enrollment: {}",
+                status.other_policies.join(", ")
+            ));
+        }
+        Ok(())
+    }
+}

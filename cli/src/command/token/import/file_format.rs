@@ -1,0 +1,64 @@
+//! The values of `--format`, and format detection.
+
+use anyhow::bail;
+use clap::ValueEnum;
+use tessera_core::import::detect::{detect_format, unsupported_export};
+use tessera_core::import::duo_csv;
+use tessera_core::secret::SecretText;
+use tessera_core::text_encoding::decode_text;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum FileFormat {
+    #[value(name = "aladdin-xml", alias = "safenet", help = "SafeNet and Aladdin XML")]
+    SafeNet,
+    /// CSV: serial, key, type, digits or suite, time step, hash
+    #[value(name = "oathcsv", alias = "oath-csv")]
+    OathCsv,
+    /// CSV from Yubico's tools, in either of their two formats
+    #[value(name = "yubikeycsv", alias = "yubikey-csv")]
+    YubikeyCsv,
+    /// Feitian XML
+    Feitian,
+    /// PSKC, RFC 6030
+    Pskc,
+    /// Daily password tokens: serial and secret, separated by a space
+    Dpw,
+    #[value(name = "dat", alias = "etoken", help = "eToken and SafeWord DAT")]
+    Dat,
+    /// CSV export of privacyIDEA; use pskc for its XML export
+    PrivacyideaCsv,
+    /// Vendor CSV for Duo: serial, key, time step or counter
+    DuoCsv,
+    /// One otpauth:// URI per line
+    Otpauth,
+    #[value(help = "The users.oath file of pam_oath")]
+    PamOath,
+    #[value(help = "One user's ~/.google_authenticator file")]
+    GoogleAuthenticator,
+    /// Keycloak realm export
+    Keycloak,
+}
+
+impl FileFormat {
+    pub(super) fn detect(content: &[u8], encoding: Option<&str>) -> anyhow::Result<Self> {
+        let text = SecretText::new(decode_text(content.to_vec(), encoding.unwrap_or_default())?);
+        match detect_format(text.expose()).and_then(|format| Self::from_str(format.name(), false).ok()) {
+            // Any text with two words on a line looks like this format.
+            Some(Self::Dpw) => {
+                // A spreadsheet may have damaged every row of a CSV file.
+                let csv = duo_csv::parse(text.expose(), duo_csv::TokenModel::default()).unwrap_or_default();
+                match csv.failures.first() {
+                    Some(error) => bail!("failed to detect the file format; read as duo-csv, {error}"),
+                    None => bail!(
+                        "failed to detect the file format; pass --format (dpw if these are daily passwords)"
+                    ),
+                }
+            }
+            Some(format) => Ok(format),
+            None => bail!(
+                unsupported_export(text.expose())
+                    .unwrap_or("found no tokens in any known format; pass --format to see why")
+            ),
+        }
+    }
+}

@@ -1,0 +1,217 @@
+//! `tessera user invitations`: email enrollment links to many users.
+
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use tessera_client::{
+    Client, InvitationJob, InvitationOptions, InvitationPhase, UserFilter, UserStatusQuery,
+};
+
+use super::status::ensure_complete;
+use crate::command::prompt::Confirmation;
+use crate::command::timestamp::format_seconds;
+use crate::output::{self, Format};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Invitations {
+    /// Invite all users who have no token and no valid link.
+    #[command(after_help = "Examples:\n  tessera user invitations start --realm demo --dry-run\n  \
+        tessera user invitations start --realm demo --group sales --rate 120 --wait")]
+    Start(Start),
+    /// List the invitation jobs.
+    #[command(after_help = "Example:\n  tessera user invitations list")]
+    List,
+    /// Show a job's progress and the users that it could not invite.
+    #[command(after_help = "Example:\n  tessera user invitations show 1 --wait")]
+    Show {
+        /// ID of the job
+        id: u32,
+        /// Wait until the job has stopped sending
+        #[arg(long)]
+        wait: bool,
+    },
+    /// Send a job's unused links again.
+    #[command(after_help = "Example:\n  tessera user invitations remind 1")]
+    Remind {
+        /// ID of the job
+        id: u32,
+    },
+    /// Stop a job's invitations and reminders.
+    #[command(after_help = "Example:\n  tessera user invitations cancel 1 --revoke")]
+    Cancel {
+        /// ID of the job
+        id: u32,
+        /// Also revoke the links that have not been used
+        #[arg(long)]
+        revoke: bool,
+    },
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Start {
+    /// Realm whose users are invited
+    #[arg(long)]
+    realm: String,
+    /// Only members of this directory group
+    #[arg(long)]
+    group: Option<String>,
+    /// Only users whose name, username or email address contains these words
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// Token type [default: totp]
+    #[arg(long = "type", value_name = "TYPE", value_parser = ["totp", "hmac", "fido2", "push", "qr"])]
+    token_type: Option<String>,
+    /// Emails per minute [default: 30]
+    #[arg(long, value_name = "NUMBER")]
+    rate: Option<u32>,
+    /// Days until a link expires [default: 14]
+    #[arg(long, value_name = "DAYS")]
+    valid_days: Option<u32>,
+    /// Number of reminders [default: 2]
+    #[arg(long, value_name = "NUMBER")]
+    reminders: Option<u32>,
+    /// Days between reminders [default: 4]
+    #[arg(long, value_name = "DAYS")]
+    reminder_days: Option<u32>,
+    /// Count the recipients without sending anything
+    #[arg(long)]
+    dry_run: bool,
+    /// Wait until all invitations are sent; the job continues if you interrupt the command
+    #[arg(long)]
+    wait: bool,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+impl Invitations {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let job = match self {
+            Self::Start(start) => return start.run(client, format).await,
+            Self::List => return list(client, format).await,
+            Self::Show { id, wait } => return show(client, format, id, wait).await,
+            Self::Remind { id } => client.send_reminders(id).await?,
+            Self::Cancel { id, revoke } => client.cancel_invitations(id, revoke).await?,
+        };
+        output::result(format, &summary(&job), &job)
+    }
+}
+
+impl Start {
+    async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let filter = UserFilter { realm: Some(self.realm), group: self.group, search: self.search };
+        if self.dry_run || self.confirmation.needs_prompt() {
+            let status = Some("not_enrolled".to_owned());
+            let query =
+                UserStatusQuery { filter: filter.clone(), status, offset: 0, limit: 0, refresh: true };
+            let list = client.user_status(&query).await?;
+            ensure_complete(&list)?;
+            let (total, without_email) = (list.total, list.without_email);
+            let text = format!("Users to invite: {total} ({without_email} without an email address).");
+            if self.dry_run {
+                return output::result(
+                    format,
+                    &text,
+                    &serde_json::json!({ "total": total, "without_email": without_email }),
+                );
+            }
+            self.confirmation.confirm(&format!("{text} Send the invitations?"))?;
+        }
+        let options = InvitationOptions {
+            token_type: self.token_type,
+            rate: self.rate,
+            valid_days: self.valid_days,
+            reminders: self.reminders,
+            reminder_days: self.reminder_days,
+        };
+        let id = client.start_invitations(&filter, &options).await?.id;
+        output::note(&format!(
+            "Job {id} runs in the cluster. Check it with `tessera user invitations show {id}`."
+        ));
+        show(client, format, id, self.wait).await
+    }
+}
+
+async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
+    let jobs = client.invitation_jobs().await?;
+    if format == Format::Json {
+        return output::json(&jobs);
+    }
+    let cells = |job: &InvitationJob| {
+        let texts = [
+            job.id.to_string(),
+            format_seconds(&job.started),
+            job.realm.clone(),
+            job.group.clone(),
+            state(job).to_owned(),
+        ];
+        texts.into_iter().chain([job.total, job.sent, job.failed].map(|count| count.to_string())).collect()
+    };
+    output::table(
+        &["ID", "STARTED", "REALM", "GROUP", "STATE", "USERS", "SENT", "FAILED"],
+        jobs.iter().map(cells),
+    );
+    Ok(())
+}
+
+async fn show(client: &Client, format: Format, id: u32, wait: bool) -> anyhow::Result<()> {
+    let progress = |text: &str| {
+        if output::stderr_is_terminal() {
+            output::print_progress(text);
+        }
+    };
+    let mut reported_error = None;
+    let details = loop {
+        let details = client.invitation_job(id).await?;
+        let job = &details.job;
+        if let Some(error) = job.error.as_ref().filter(|_| job.error != reported_error) {
+            progress("");
+            output::note(&format!("The job is delayed and will retry: {error}"));
+        }
+        reported_error.clone_from(&job.error);
+        if !wait
+            || !matches!(
+                job.phase,
+                InvitationPhase::Inviting | InvitationPhase::Reminding | InvitationPhase::Revoking
+            )
+        {
+            break details;
+        }
+        progress(&summary(job));
+        tokio::time::sleep(POLL_INTERVAL).await;
+    };
+    progress("");
+    if format == Format::Json {
+        return output::json(&details);
+    }
+    output::line(&summary(&details.job));
+    if let Some(at) = &details.job.next_reminder {
+        output::line(&format!("next reminder: {}", format_seconds(at)));
+    }
+    if !details.failures.is_empty() {
+        let rows = details.failures.into_iter().map(|failure| vec![failure.username, failure.reason]);
+        output::table_with_long_text(&["NOT INVITED", "REASON"], rows);
+    }
+    Ok(())
+}
+
+const fn state(job: &InvitationJob) -> &'static str {
+    match job.phase {
+        InvitationPhase::Inviting => "inviting",
+        InvitationPhase::Reminding => "reminding",
+        InvitationPhase::Revoking => "revoking links",
+        InvitationPhase::Waiting | InvitationPhase::Finished if job.cancelled => "cancelled",
+        InvitationPhase::Waiting => "sent",
+        InvitationPhase::Finished => "expired",
+        InvitationPhase::Unknown => "unknown",
+    }
+}
+
+fn summary(job: &InvitationJob) -> String {
+    let InvitationJob { id, total, sent, skipped, failed, reminders_sent, .. } = job;
+    format!(
+        "job {id} ({}): {sent} of {total} invited, {skipped} skipped, {failed} failed, {reminders_sent} reminded",
+        state(job)
+    )
+}

@@ -1,0 +1,91 @@
+//! `tessera user status`: list users with their enrollment status.
+
+use clap::Args;
+use tessera_client::{Client, UserFilter, UserStatusList, UserStatusQuery, UserWithStatus};
+
+use crate::command::timestamp::format_seconds;
+use crate::output::{self, Format};
+
+pub(super) const EXAMPLES: &str = "Examples:
+  tessera user status --realm demo
+  tessera user status --realm demo --status not_enrolled --csv";
+
+const STATUSES: [&str; 5] = ["not_enrolled", "invited", "enrolled", "locked", "disabled"];
+const PAGE_SIZE: usize = 10_000;
+
+#[derive(Args, Debug)]
+pub(crate) struct Status {
+    /// Realm to list [default: all realms]
+    #[arg(long)]
+    realm: Option<String>,
+    /// Only members of this directory group
+    #[arg(long)]
+    group: Option<String>,
+    /// Only users whose name, username or email address contains these words
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// Only users with this status
+    #[arg(long, value_parser = STATUSES)]
+    status: Option<String>,
+    /// Print CSV for a spreadsheet
+    #[arg(long)]
+    csv: bool,
+}
+
+impl Status {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        anyhow::ensure!(!self.csv || format != Format::Json, "--csv cannot be combined with --json");
+        let filter = UserFilter { realm: self.realm, group: self.group, search: self.search };
+        let limit = if self.csv { 0 } else { PAGE_SIZE };
+        let mut query = UserStatusQuery { filter, status: self.status, offset: 0, limit, refresh: true };
+        let mut list = client.user_status(&query).await?;
+        if self.csv {
+            ensure_complete(&list)?;
+            output::print_raw(
+                client.user_status_csv(&query.filter, query.status.as_deref()).await?.as_bytes(),
+            );
+            return Ok(());
+        }
+        for offset in (PAGE_SIZE..list.total).step_by(PAGE_SIZE) {
+            (query.offset, query.refresh) = (offset, false);
+            list.users.extend(client.user_status(&query).await?.users);
+        }
+        if format == Format::Json {
+            output::json(&list)?;
+        } else {
+            output::table(
+                &["LOGIN", "REALM", "NAME", "STATUS", "METHODS", "LAST LOGIN", "EMAIL"],
+                list.users.iter().map(cells),
+            );
+            let count = |status: &str| {
+                format!("{} {}", list.counts.get(status).unwrap_or(&0), status.replace('_', " "))
+            };
+            output::note(&STATUSES.map(count).join(", "));
+        }
+        ensure_complete(&list)
+    }
+}
+
+pub(super) fn ensure_complete(list: &UserStatusList) -> anyhow::Result<()> {
+    if let Some(name) = list.unavailable_resolvers.first() {
+        anyhow::bail!("failed to list the users of resolver {name}");
+    }
+    if let Some(name) = list.truncated_resolvers.first() {
+        anyhow::bail!(
+            "resolver {name} returned only some of its users; raise the directory's size limit for the bind account"
+        );
+    }
+    Ok(())
+}
+
+fn cells(user: &UserWithStatus) -> Vec<String> {
+    vec![
+        user.username.clone(),
+        user.realm.clone(),
+        user.name.clone(),
+        user.status.clone().unwrap_or_default(),
+        user.methods.join(", "),
+        user.last_login.as_deref().map(format_seconds).unwrap_or_default(),
+        user.email.clone(),
+    ]
+}

@@ -1,0 +1,104 @@
+//! `migrate run`, and logins with the migrated tokens.
+
+use std::process::Stdio;
+use std::time::UNIX_EPOCH;
+
+use serde_json::json;
+use tessera_client::{Method, ShowRequest};
+
+use super::fixture::{Migration, left_out, sample_file};
+
+#[tokio::test]
+async fn mg05_nothing_is_written_with_a_wrong_key_or_an_unaccepted_loss() {
+    let migration = Migration::start_without_servers("linotp").await;
+    migration.old.update_token("OATH0002", "LinOtpOtpLen = 99").await;
+    let key = sample_file("privacyidea/enckey");
+    let (_, error) = migration.migrate(&["run", "--accept=all", "--key-file", key.to_str().unwrap()]);
+    assert!(error.unwrap().contains("does not belong to this database"));
+    let error = migration.migrate(&["run", "--accept=resolver,token:OATH0003"]).1.unwrap();
+    assert!(error.contains("--accept 'token:OATH0002'"), "{error}");
+    migration.migrate_ok(&["check"]);
+    assert_eq!(migration.client.resolver("personal").await.unwrap(), None);
+    assert_eq!(migration.client.show_tokens(&ShowRequest::default()).await.unwrap().tokens, 0);
+    assert_eq!(
+        migration.migrate_ok(&["run", "--accept=resolver,token:OATH0002"])["tokens"],
+        json!({ "created": 39 })
+    );
+}
+
+#[tokio::test]
+async fn mg20_mg21_mg22_mg24_linotp_tokens_behave_as_before() {
+    let migration = Migration::start_without_servers("linotp").await;
+    migration.old.update_token("TOTP0004", "LinOtpCount = 1").await;
+    let output = migration.migrate_ok(&["run", "--accept=resolver"]);
+    assert!(output.to_string().contains("portalsql does not know the owner 504"), "{output:#}");
+    // Without the drift of 400 seconds, this time step would be outside the window.
+    assert!(migration.accepts("TOTP0004", (UNIX_EPOCH.elapsed().unwrap().as_secs() + 400) / 30).await);
+    assert!(migration.assert_expected_logins().await >= 20);
+    assert!(!migration.logs_in("françois", "kunden", "einmal-gut").await, "used up");
+    for (serial, state) in [("OATH0006", "disabled"), ("OATH0007", "locked"), ("OATH0022", "expired")] {
+        assert!(!migration.accepts(serial, 1).await, "{state}");
+    }
+    for (action, serial) in [("/admin/enable", "OATH0006"), ("/admin/reset", "OATH0007")] {
+        migration.client.call(Method::Post, action, &[("serial", serial)]).await.unwrap();
+        assert!(migration.accepts(serial, 2).await, "{serial}");
+    }
+}
+
+#[tokio::test]
+async fn mg23_mg24_a_privacyidea_pin_is_rehashed_and_a_revoked_token_is_rejected() {
+    let migration = Migration::start_without_servers("privacyidea").await;
+    let output = migration.migrate_ok(&["run", "--accept=all", "--audit=audit.csv"]);
+    let unsupported = ["4EY0001", "ASPW0001", "DYPW0001", "PIIX0001", "PITQ0001", "QUST0001", "SSHK0001"];
+    assert_eq!(left_out(&output, "token"), unsupported, "{output:#}");
+    assert_eq!(left_out(&output, "policy"), ["register"], "{output:#}");
+    assert_eq!(output["counts"]["provider"]["copied"], 3, "{output:#}");
+    assert_eq!(std::fs::read_to_string(migration.old.path("audit.csv")).unwrap().lines().count(), 41);
+
+    let old_hashes =
+        || migration.cluster.run_for_json(&["migrate", "status"])["foreign_pins"].as_u64().unwrap();
+    let before = old_hashes();
+    assert!(migration.accepts("OATH0001", 3).await);
+    assert_eq!(old_hashes(), before - 1);
+    assert!(migration.accepts("OATH0001", 4).await);
+    assert!(!migration.accepts("OATH0014", 0).await);
+}
+
+/// Kills a run of `extra` more tokens once it has started to write, and repeats it twice.
+async fn interrupt_and_repeat(extra: u64) {
+    let migration = Migration::start_without_servers("linotp").await;
+    let columns = "LinOtpKeyEnc, LinOtpKeyIV, LinOtpIsactive";
+    let sql = format!(
+        "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {extra})
+         INSERT INTO Token (LinOtpTokenSerialnumber, {columns})
+         SELECT 'BULK' || i, {columns} FROM n, Token WHERE LinOtpTokenId = 1"
+    );
+    migration.old.execute(&sql).await;
+    let mut child = migration.command(&["run", "--accept=all"]).stdout(Stdio::null()).spawn().unwrap();
+    while child.try_wait().unwrap().is_none()
+        && migration.client.migration_status().await.unwrap().tokens == 0
+    {}
+    child.kill().unwrap();
+    child.wait().unwrap();
+    migration.run();
+
+    migration.client.set_config("AutoResync", "False", None).await.unwrap();
+    let before = migration.client.config().await.unwrap();
+    let output = migration.migrate_ok(&["run", "--accept=resolver:werkldap,resolver:portalsql"]);
+    assert_eq!(output["tokens"], json!({ "unchanged": extra + 40 }));
+    assert_eq!(migration.client.config().await.unwrap(), before);
+    assert_eq!(migration.migrate_ok(&["compare"])["equal"], extra + 40);
+}
+
+#[tokio::test]
+async fn mg28_an_interrupted_run_can_be_repeated() {
+    interrupt_and_repeat(400).await;
+}
+
+mod soak {
+    #[tokio::test]
+    #[ignore = "soak: migrates 10,000 tokens"]
+    async fn mg29_ten_thousand_tokens_are_migrated() {
+        super::interrupt_and_repeat(10_000).await;
+    }
+}

@@ -1,0 +1,153 @@
+//! `/admins/roles`: the roles of administrators, and the effect of policies on one's own permissions (Tessera only).
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::policy::Policy;
+use crate::secret::Secret;
+
+/// A ready-made set of administrative permissions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Role {
+    /// Has every permission.
+    Owner,
+    /// Manages tokens and reads the configuration.
+    Administrator,
+    /// Unlocks, replaces and enrolls tokens.
+    HelpDesk,
+    /// Has read-only access.
+    Auditor,
+}
+
+impl Role {
+    /// Returns the name used in the API.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Owner => "owner",
+            Self::Administrator => "administrator",
+            Self::HelpDesk => "helpdesk",
+            Self::Auditor => "auditor",
+        }
+    }
+}
+
+/// The holder of a role. Set exactly one of `username`, `group` and `api_key`.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct RoleHolder {
+    /// A local administrator or, with `resolver`, a directory user. `*` selects all users of the resolver.
+    pub username: Option<String>,
+    /// The DN of a directory group. Requires `resolver`.
+    pub group: Option<String>,
+    /// The resolver of the user or group.
+    pub resolver: Option<String>,
+    /// The name of an API key.
+    pub api_key: Option<String>,
+}
+
+impl RoleHolder {
+    fn parameters(&self) -> Vec<(&str, &str)> {
+        let Self { username, group, resolver, api_key } = self;
+        let all = [("username", username), ("group", group), ("resolver", resolver), ("api_key", api_key)];
+        all.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?))).collect()
+    }
+}
+
+/// An assigned role.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize, Serialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct RoleAssignment {
+    /// The user, group or API key that has the role.
+    #[serde(flatten)]
+    pub holder: RoleHolder,
+    /// The [name](Role::name) of the role, or `custom` for permissions that predate roles.
+    pub role: String,
+    /// The realms that the role is limited to. Empty for all realms.
+    pub realms: Vec<String>,
+    /// Whether the role's policies have been edited by hand.
+    pub modified: bool,
+    /// Other policies that grant permissions to the same holder.
+    pub other_policies: Vec<String>,
+}
+
+/// A planned change to the policies.
+#[derive(Debug, Clone, Copy)]
+pub enum PolicyChange<'a> {
+    /// Creates or replaces a policy.
+    Set(&'a Policy),
+    /// Deletes the policies with these names.
+    Delete(&'a [&'a str]),
+    /// Imports a policy file with these contents.
+    Import(&'a str),
+}
+
+fn realm_list(realms: &[&str]) -> String {
+    if realms.is_empty() { "*".to_owned() } else { realms.join(",") }
+}
+
+impl Client {
+    /// Creates a local administrator with a role (`/admins/roles/add`). An empty list of realms means all realms.
+    pub async fn add_admin_with_role(
+        &self,
+        login: &str,
+        password: &Secret,
+        role: Role,
+        realms: &[&str],
+    ) -> Result<(), ClientError> {
+        let realms = realm_list(realms);
+        let parameters = [
+            ("username", login),
+            ("password", password.expose()),
+            ("role", role.name()),
+            ("realms", &realms),
+        ];
+        // This is not `/admins/add`, where a node of an older version would ignore the role.
+        self.post("/admins/roles/add", &parameters).await.map(|_| ())
+    }
+
+    /// Lists the assigned roles (`/admins/roles`).
+    pub async fn list_roles(&self) -> Result<Vec<RoleAssignment>, ClientError> {
+        self.get("/admins/roles", &[]).await?.into_value()
+    }
+
+    /// Assigns a role, replacing any previous one (`/admins/roles/set`). An empty list of realms means all realms.
+    pub async fn set_role(
+        &self,
+        holder: &RoleHolder,
+        role: Role,
+        realms: &[&str],
+    ) -> Result<RoleAssignment, ClientError> {
+        let realms = realm_list(realms);
+        let mut parameters = holder.parameters();
+        parameters.extend([("role", role.name()), ("realms", &realms)]);
+        self.post("/admins/roles/set", &parameters).await?.into_value()
+    }
+
+    /// Removes a role (`/admins/roles/remove`). Returns false if the holder had none.
+    pub async fn remove_role(&self, holder: &RoleHolder) -> Result<bool, ClientError> {
+        self.post("/admins/roles/remove", &holder.parameters()).await?.flag()
+    }
+
+    /// Returns, by scope, the permissions that a change would take from the caller (`/system/previewLostRights`).
+    pub async fn preview_lost_rights(
+        &self,
+        change: PolicyChange<'_>,
+    ) -> Result<BTreeMap<String, Vec<String>>, ClientError> {
+        let deleted;
+        let parameters = match change {
+            PolicyChange::Set(policy) => policy.parameters(),
+            PolicyChange::Import(text) => vec![("import", text)],
+            PolicyChange::Delete(names) => {
+                deleted = names.join(",");
+                vec![("delete", deleted.as_str())]
+            }
+        };
+        self.post("/system/previewLostRights", &parameters).await?.into_value()
+    }
+}

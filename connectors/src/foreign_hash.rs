@@ -1,0 +1,99 @@
+//! Verifies the slow PIN and password hashes that came from another server.
+
+use std::num::NonZero;
+use std::sync::Arc;
+
+use tessera_core::facts::Answer;
+use tessera_core::foreign_hash::{CryptScheme, ForeignHash};
+use tessera_core::secret::SecretText;
+use tokio::sync::Semaphore;
+
+use crate::admin_password;
+use crate::password::{PASSWORD_BYTES_MAX, check_database_password};
+
+/// Limit on concurrent hashes. Each may need 128 MiB of memory.
+const CONCURRENT_HASHES_MAX: usize = 4;
+
+/// Has its own permits, so that a rush of first logins cannot keep other administrators from signing in.
+pub(crate) struct ForeignHasher(Arc<Semaphore>);
+
+impl ForeignHasher {
+    pub(crate) fn new() -> Self {
+        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+        Self(Arc::new(Semaphore::new(cores.min(CONCURRENT_HASHES_MAX))))
+    }
+
+    pub(crate) async fn answer(&self, hash: &ForeignHash, password: &SecretText) -> Answer {
+        let (hash, password) = (hash.clone(), password.clone());
+        let is_match = self.run(move || verify(&hash, &password)).await;
+        is_match.map_or_else(|| Answer::Unavailable("the node is shutting down".to_owned()), Answer::Verdict)
+    }
+
+    async fn run(&self, work: impl FnOnce() -> bool + Send + 'static) -> Option<bool> {
+        let permit = Arc::clone(&self.0).acquire_owned().await.ok()?;
+        // The thread owns the permit, because it keeps running if the request is cancelled.
+        let task = tokio::task::spawn_blocking(move || {
+            let _permit = permit;
+            work()
+        });
+        task.await.ok()
+    }
+}
+
+fn verify(foreign: &ForeignHash, password: &SecretText) -> bool {
+    let ForeignHash::Crypt { hash, pepper } = foreign else {
+        return foreign.verify_if_fast(password.expose()) == Some(true);
+    };
+    if password.expose().len() > PASSWORD_BYTES_MAX {
+        return false;
+    }
+    let input = SecretText::new([pepper.expose(), password.expose()].concat());
+    match CryptScheme::parse(hash.expose()) {
+        Ok(CryptScheme::Argon2) => admin_password::verify(hash, &input),
+        Ok(CryptScheme::Pbkdf2(parsed)) => parsed.verify(input.expose().as_bytes()),
+        Ok(CryptScheme::ShaCrypt | CryptScheme::Bcrypt) => {
+            check_database_password(hash.expose(), input.expose().as_bytes()).is_match()
+        }
+        Err(_) => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Hashes of `pepperpïn` from passlib and, for bcrypt, from the Python package `bcrypt`.
+    const HASHES: [&str; 8] = [
+        "$argon2id$v=19$m=64,t=2,p=4$KUUIgVDKubeWkjKmtJYyJg$EStuRfq3E+rX2/MdeXS0W/TvGM7/YnYUcHyEpVmUL54",
+        "$argon2i$v=19$m=64,t=2,p=4$wliLUSqFcM5Zaw3hPCdEiA$ExYcU6kMq7Lbocmel8SfL034YxVehIuxHvpg+ztKA1s",
+        "$pbkdf2$1000$JuQcQyjFWGsNgXAOoZRyrg$MReGy4odsv92a4Hgr.fmFqCWZ6s",
+        "$pbkdf2-sha256$1000$dS6FUOpdS2kNodTau3fO2Q$C2Snvki5.3TEaIFhEPsBDTedGei5iBngTp9WDhoHNg8",
+        "$pbkdf2-sha512$1000$KcWYEyLEuNfamzPGeC9FKA$lJ7bPzo.l0HWBBzrpx/X1XiPnKv/BxKXgxZBy9jqoaItjQtJmAaLT5J.8d233pZRv7lxiFtaodPNv8IwdctkEg",
+        "$5$rounds=1000$C3QNKhF3bOuFKcTz$YD9hgSQVFc6ZZVdDyjE1pDmrAjVgit4fgbjwuEyCf12",
+        "$6$rounds=1000$te7L8ctTA.TlUH58$nm7pC/hw2p32WipCwiehWpuDX3z.xAI1Teo32O15BfNgqIN/4VMvfghZvGbGwgHC6EBbjGmNKHy2HbX5oz7Vp0",
+        "$2b$04$7IDFRvZvfcWQ129i2nFJPOPVRJQNW4Wx7n9dSAd8WbP/przL3S6WG",
+    ];
+
+    #[test]
+    fn hashes_of_other_programs_are_verified() {
+        for text in HASHES {
+            let hash = ForeignHash::Crypt { hash: text.into(), pepper: "pepper".into() };
+            assert!(verify(&hash, &"pïn".into()), "{text}");
+            for wrong in ["pin", "", "pepperpïn", text] {
+                assert!(!verify(&hash, &wrong.into()), "{text} {wrong}");
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn cancelled_request_holds_its_permit_until_the_hash_is_done() {
+        let hasher = ForeignHasher(Arc::new(Semaphore::new(1)));
+        let (finish, finished) = std::sync::mpsc::channel();
+        let mut request = Box::pin(hasher.run(move || finished.recv().unwrap()));
+        assert!(futures::poll!(request.as_mut()).is_pending());
+        drop(request);
+        assert_eq!(hasher.0.available_permits(), 0);
+        finish.send(true).unwrap();
+        assert_eq!(hasher.run(|| true).await, Some(true));
+    }
+}

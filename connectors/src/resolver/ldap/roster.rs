@@ -1,0 +1,124 @@
+//! Lists all users of a directory with their groups.
+//!
+//! Directories record membership in the user (`memberOf`), in the group (`member`, `uniqueMember`, `memberUid`) or in
+//! both, so both sides are read. The result only filters lists; policies look up a user's groups themselves.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use ldap3::Scope;
+use tessera_core::roster::{Roster, RosterUser};
+
+use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
+use super::entry::Entry;
+use super::error::DirectoryError;
+use super::groups::primary_group_sid;
+use super::search::{self, Query};
+use super::{LdapResolver, domain_of};
+use crate::resolver::RosterBuilder;
+
+const GROUP_FILTER: &str = "(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))";
+
+impl LdapResolver {
+    pub(super) async fn list_with_groups(&self) -> Result<RosterBuilder, DirectoryError> {
+        let config = self.config();
+        let mut attributes = config.base_attributes();
+        attributes.extend([MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR].map(str::to_owned));
+        attributes.sort_unstable();
+        attributes.dedup();
+        let (filter, timeout) = (config.filters.list_filter(""), config.response_timeout);
+        let query = Query { base: &config.base_dn, scope: Scope::Subtree, filter, attributes, timeout };
+        let mut connection = self.servers.connect().await?;
+        let found = search::all(&mut connection.ldap, &query, self.page_size()).await?;
+
+        // Active Directory always maintains `memberOf`, so its long member lists are not needed.
+        let attributes: &[&str] = if config.is_active_directory() {
+            &["cn", MEMBER_OF, SID_ATTR]
+        } else {
+            &["cn", "member", "uniqueMember", "memberUid"]
+        };
+        let base = domain_of(&config.base_dn).unwrap_or(&config.base_dn);
+        let query = Query { base, filter: GROUP_FILTER.to_owned(), ..query }.select(attributes);
+        let groups =
+            search::all(&mut connection.ldap, &query, self.page_size()).await.unwrap_or_else(|error| {
+                tracing::warn!(resolver.name = %config.name, %error, "failed to list the directory's groups");
+                search::FoundEntries::default()
+            });
+
+        let mut users = Vec::with_capacity(found.entries.len());
+        for entry in found.entries {
+            if let Ok(user) = self.to_user(&entry) {
+                users.push((RosterUser::new(&user), entry));
+            }
+            // Logins share this thread.
+            tokio::task::consume_budget().await;
+        }
+        Ok(Box::new(move || {
+            let graph = GroupGraph::new(&groups.entries);
+            let add_groups = |(mut user, entry): (RosterUser, Entry)| {
+                user.groups = graph.groups_of(&entry, &user.login);
+                user
+            };
+            Roster::new(users.into_iter().map(add_groups).collect(), found.truncated)
+        }))
+    }
+}
+
+/// The groups of a directory. All DNs are normalized.
+#[derive(Default)]
+struct GroupGraph {
+    /// Each group's display name: its `cn`, or its DN if several groups have that `cn`.
+    names: BTreeMap<Arc<str>, Arc<str>>,
+    /// The groups that directly contain the user or group with this DN.
+    parents: BTreeMap<Arc<str>, Vec<Arc<str>>>,
+    by_member_login: BTreeMap<String, Vec<Arc<str>>>,
+    by_sid: BTreeMap<Vec<u8>, Arc<str>>,
+}
+
+impl GroupGraph {
+    fn new(groups: &[Entry]) -> Self {
+        let mut name_counts: BTreeMap<String, usize> = BTreeMap::new();
+        for name in groups.iter().filter_map(|group| group.first_value("cn")) {
+            *name_counts.entry(name.to_lowercase()).or_default() += 1;
+        }
+        let mut graph = Self::default();
+        for group in groups {
+            let dn = normalize(&group.dn);
+            let name =
+                group.first_value("cn").filter(|name| name_counts.get(&name.to_lowercase()) == Some(&1));
+            graph.names.insert(dn.clone(), name.as_deref().unwrap_or(&group.dn).into());
+            for member in ["member", "uniqueMember"].into_iter().flat_map(|name| group.sorted_values(name)) {
+                graph.parents.entry(normalize(&member)).or_default().push(dn.clone());
+            }
+            for login in group.sorted_values("memberUid") {
+                graph.by_member_login.entry(login).or_default().push(dn.clone());
+            }
+            graph.by_sid.extend(group.first_raw_value(SID_ATTR).map(|sid| (sid.to_vec(), dn.clone())));
+            graph.parents.entry(dn).or_default().extend(member_of(group));
+        }
+        graph
+    }
+
+    /// Returns the names of a user's groups, including nested groups. A group that is unreadable is named by its DN.
+    fn groups_of(&self, user: &Entry, login: &str) -> Vec<Arc<str>> {
+        let mut queue = member_of(user);
+        let listed = [self.parents.get(&normalize(&user.dn)), self.by_member_login.get(login)];
+        queue.extend(listed.into_iter().flatten().flatten().cloned());
+        queue.extend(primary_group_sid(user).and_then(|sid| self.by_sid.get(&sid)).cloned());
+        let mut visited = BTreeSet::new();
+        while let Some(dn) = queue.pop() {
+            if visited.insert(dn.clone()) {
+                queue.extend(self.parents.get(&dn).into_iter().flatten().cloned());
+            }
+        }
+        visited.iter().map(|dn| self.names.get(dn).unwrap_or(dn).clone()).collect()
+    }
+}
+
+fn member_of(entry: &Entry) -> Vec<Arc<str>> {
+    entry.sorted_values(MEMBER_OF).iter().map(|dn| normalize(dn)).collect()
+}
+
+fn normalize(dn: &str) -> Arc<str> {
+    dn.to_lowercase().replace(", ", ",").into()
+}

@@ -1,0 +1,43 @@
+//! The accent colour of the web pages.
+
+use std::fmt;
+
+use data_encoding::HEXLOWER_PERMISSIVE as HEX;
+
+/// An sRGB colour: red, green and blue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Colour(pub [u8; 3]);
+
+impl Colour {
+    /// Parses `#rrggbb` or `#rgb`. The `#` is optional.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let text = text.trim();
+        let digits = match *text.strip_prefix('#').unwrap_or(text).as_bytes() {
+            [red, green, blue] => [red, red, green, green, blue, blue],
+            ref digits => digits.try_into().ok()?,
+        };
+        HEX.decode(&digits).ok()?.try_into().ok().map(Self)
+    }
+}
+
+impl fmt::Display for Colour {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "#{}", HEX.encode(&self.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_only_hexadecimal_colours() {
+        for text in ["#ff8800", " FF8800 ", "#f80"] {
+            assert_eq!(Colour::parse(text), Some(Colour([255, 136, 0])), "{text}");
+        }
+        for text in ["", "red", "#ff88", "#ff880000", "äää", "#f80;}"] {
+            assert_eq!(Colour::parse(text), None, "{text}");
+        }
+    }
+}

@@ -1,0 +1,297 @@
+//! Editable templates for invitations, reminders and security notices.
+
+use super::NAME_KEY;
+use crate::message::template::{Mail, MailText, MessageValues, OTP_PLACEHOLDER};
+use crate::secret::SecretText;
+
+const LINK: &str = "${link}";
+/// Longer values from a directory are truncated.
+const VALUE_CHARS_MAX: usize = 200;
+/// Longer lifetimes are given in days.
+const HOURS_MAX: u64 = 72;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MailKind {
+    Invitation,
+    Reminder,
+    /// Tells a user that one of their tokens was changed.
+    Notice,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MailPart {
+    Subject,
+    Body,
+}
+
+impl MailPart {
+    pub const ALL: [Self; 2] = [Self::Subject, Self::Body];
+
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Subject => "subject",
+            Self::Body => "body",
+        }
+    }
+
+    const fn chars_max(self) -> usize {
+        match self {
+            Self::Subject => 200,
+            Self::Body => 5000,
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TemplateError {
+    #[error("the text is longer than {0} characters")]
+    TooLong(usize),
+    #[error("{0} is not a placeholder of this email")]
+    UnknownPlaceholder(String),
+    #[error("the body must contain {LINK}, with a space or line break on both sides")]
+    MissingLink,
+    #[error("the subject must not contain {LINK}, because mail servers log subjects")]
+    LinkInSubject,
+}
+
+impl MailKind {
+    pub const ALL: [Self; 3] = [Self::Invitation, Self::Reminder, Self::Notice];
+
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Invitation => "invitation",
+            Self::Reminder => "reminder",
+            Self::Notice => "notice",
+        }
+    }
+
+    #[must_use]
+    pub fn find(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|kind| kind.name() == name)
+    }
+
+    /// Returns the key of the setting that overrides the default template.
+    #[must_use]
+    pub fn key(self, part: MailPart) -> String {
+        format!("branding.{}.{}", self.name(), part.name())
+    }
+
+    /// Returns the names that a template may use as `${name}`. A notice has no directory attributes, because an
+    /// intruder in the account might be able to edit them.
+    #[must_use]
+    pub const fn placeholders(self) -> &'static [&'static str] {
+        match self {
+            Self::Invitation | Self::Reminder => {
+                &["link", "validity", "organization", "name", "givenname", "username", "realm"]
+            }
+            Self::Notice => &["event", "organization", "username", "realm", "serial", "client"],
+        }
+    }
+
+    pub fn check(self, part: MailPart, text: &str) -> Result<(), TemplateError> {
+        if text.chars().count() > part.chars_max() {
+            return Err(TemplateError::TooLong(part.chars_max()));
+        }
+        if text.contains(OTP_PLACEHOLDER) {
+            return Err(TemplateError::UnknownPlaceholder(OTP_PLACEHOLDER.to_owned()));
+        }
+        for rest in text.split("${").skip(1) {
+            if !rest.split_once('}').is_some_and(|(name, _)| self.placeholders().contains(&name)) {
+                let name = rest.split_inclusive(['}', ' ', '\n']).next().unwrap_or_default().trim_end();
+                return Err(TemplateError::UnknownPlaceholder(format!("${{{name}")));
+            }
+        }
+        // Mail programs would treat adjacent characters as part of the link.
+        let separate_links = text.split_whitespace().filter(|word| *word == LINK).count();
+        let has_usable_links = separate_links > 0 && separate_links == text.matches(LINK).count();
+        match part {
+            MailPart::Subject if text.contains(LINK) => Err(TemplateError::LinkInSubject),
+            MailPart::Body if self != Self::Notice && !has_usable_links => Err(TemplateError::MissingLink),
+            MailPart::Subject | MailPart::Body => Ok(()),
+        }
+    }
+
+    /// Returns the default template in English and German.
+    const fn defaults(self, part: MailPart) -> [&'static str; 2] {
+        match (self, part) {
+            (Self::Invitation, MailPart::Subject) => [
+                "Set up your second factor for ${organization}",
+                "Richten Sie Ihren zweiten Faktor für ${organization} ein",
+            ],
+            (Self::Invitation, MailPart::Body) => [
+                "Hello ${name},\n\n${organization} protects your account (${username}) with a second factor. Use this \
+                 link to set it up. It takes about a minute.\n\n${link}\n\nThe link works once and expires in \
+                 ${validity}. Do not share it. If you did not expect this email, contact your helpdesk.",
+                "Guten Tag ${name},\n\n${organization} schützt Ihr Konto (${username}) mit einem zweiten Faktor. Über \
+                 diesen Link richten Sie ihn ein. Das dauert etwa eine Minute.\n\n${link}\n\nDer Link ist ${validity} \
+                 gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter. Wenn Sie diese E-Mail nicht erwartet \
+                 haben, wenden Sie sich an Ihren Helpdesk.",
+            ],
+            (Self::Reminder, MailPart::Subject) => [
+                "Reminder: set up your second factor for ${organization}",
+                "Erinnerung: Richten Sie Ihren zweiten Faktor für ${organization} ein",
+            ],
+            (Self::Reminder, MailPart::Body) => [
+                "Hello ${name},\n\nYour account at ${organization} (${username}) has no second factor yet. Use this \
+                 link to set it up. It takes about a minute.\n\n${link}\n\nThe link works once and expires in \
+                 ${validity}. Do not share it. If you need help, contact your helpdesk.",
+                "Guten Tag ${name},\n\nIhr Konto bei ${organization} (${username}) hat noch keinen zweiten Faktor. \
+                 Über diesen Link richten Sie ihn ein. Das dauert etwa eine Minute.\n\n${link}\n\nDer Link ist noch \
+                 ${validity} gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter. Bei Fragen hilft Ihr \
+                 Helpdesk.",
+            ],
+            (Self::Notice, MailPart::Subject) => ["${event}", "${event}"],
+            (Self::Notice, MailPart::Body) => [
+                "${event}.\n\nAccount: ${username}@${realm}\nToken: ${serial}\nFrom: ${client}\n\nIf this was not you, \
+                 change your password and contact your helpdesk immediately.\n\n${organization}",
+                "${event}.\n\nKonto: ${username}@${realm}\nToken: ${serial}\nVon: ${client}\n\nWenn Sie das nicht \
+                 waren, ändern Sie Ihr Passwort und wenden Sie sich sofort an Ihren Helpdesk.\n\n${organization}",
+            ],
+        }
+    }
+}
+
+/// The template of one email, with the settings that it depends on.
+#[derive(Clone, Debug)]
+pub struct MailTemplate {
+    pub subject: String,
+    pub body: String,
+    kind: MailKind,
+    organization: String,
+    is_german: bool,
+}
+
+impl MailTemplate {
+    /// Loads the template with a function that looks up settings. A missing or invalid part gets the default text.
+    pub fn load<'a>(kind: MailKind, setting: impl Fn(&str) -> Option<&'a str>) -> Self {
+        let setting = |key: &str| setting(key).map(str::trim).filter(|value| !value.is_empty());
+        let is_german = setting("selfservice.language") == Some("de");
+        let [subject, body] = MailPart::ALL.map(|part| {
+            let [english, german] = kind.defaults(part);
+            let custom = setting(&kind.key(part)).filter(|text| kind.check(part, text).is_ok());
+            custom.unwrap_or(if is_german { german } else { english }).replace("\r\n", "\n")
+        });
+        let public_host = || setting("selfservice.url")?.split('/').nth(2);
+        let organization = setting(NAME_KEY).or_else(public_host).unwrap_or("Tessera").to_owned();
+        Self { subject, body, kind, organization, is_german }
+    }
+
+    #[must_use]
+    pub const fn default_text(&self, part: MailPart) -> &'static str {
+        self.translate(self.kind.defaults(part))
+    }
+
+    pub(crate) const fn translate(&self, [english, german]: [&'static str; 2]) -> &'static str {
+        if self.is_german { german } else { english }
+    }
+
+    /// Formats a link's lifetime for `${validity}`. Days are rounded down, so that the email never promises too much.
+    pub(crate) fn validity(&self, hours: u64) -> String {
+        let (count, unit) = match hours {
+            0 | 1 => (1, ["hour", "Stunde"]),
+            2..=HOURS_MAX => (hours, ["hours", "Stunden"]),
+            _ => (hours / 24, ["days", "Tage"]),
+        };
+        format!("{count} {}", self.translate(unit))
+    }
+
+    /// Attaches the placeholders' values. They are substituted in a single pass at delivery, so a name that looks like
+    /// a placeholder stays text.
+    pub(crate) fn with_values(&self, values: &[(&str, &str)]) -> MailText {
+        let single_line = |value: &str| -> String {
+            value.chars().take(VALUE_CHARS_MAX).map(|ch| if ch.is_control() { ' ' } else { ch }).collect()
+        };
+        let values = values.iter().copied().chain([("organization", self.organization.as_str())]);
+        MailText {
+            subject: Some(self.subject.as_str().into()),
+            body: Some(format!("{}\n", self.body.replace(LINK, OTP_PLACEHOLDER)).into()),
+            attributes: values.map(|(name, value)| (name.to_owned(), single_line(value))).collect(),
+        }
+    }
+
+    /// Renders the email for a fictional user.
+    #[must_use]
+    pub fn preview(&self) -> Mail {
+        let text = self.with_values(&[
+            ("name", "Alice Example"),
+            ("givenname", "Alice"),
+            ("username", "alice"),
+            ("realm", "office"),
+            ("validity", &self.validity(HOURS_MAX)),
+            ("event", self.translate(["Your PIN was changed", "Ihre PIN wurde geändert"])),
+            ("client", "192.0.2.7"),
+        ]);
+        let link = SecretText::from(match self.kind {
+            MailKind::Invitation | MailKind::Reminder => {
+                "https://otp.example.com/selfservice/link?key=EXAMPLE"
+            }
+            MailKind::Notice => "",
+        });
+        text.fill(MessageValues { otp: &link, serial: "TOTP0001A3F2", transaction: "" }, None)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    #[test]
+    fn default_templates_are_valid_and_name_the_organization() {
+        for kind in MailKind::ALL {
+            for language in ["en", "de"] {
+                let settings = BTreeMap::from([("selfservice.language", language), ("site_name", "Acme")]);
+                let template = MailTemplate::load(kind, |key| settings.get(key).copied());
+                assert_eq!(kind.check(MailPart::Subject, &template.subject), Ok(()));
+                assert_eq!(kind.check(MailPart::Body, &template.body), Ok(()));
+                let body = template.preview().body;
+                assert!(
+                    body.expose().contains("Acme") && !body.expose().contains('$'),
+                    "{kind:?} {language}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn rejects_templates_that_would_break_or_leak_the_link() {
+        let unknown = |name: &str| Err(TemplateError::UnknownPlaceholder(name.to_owned()));
+        for (part, text, expected) in [
+            (MailPart::Body, "Costs $0:\r\n${link}\r\n", Ok(())),
+            (MailPart::Body, "Hello", Err(TemplateError::MissingLink)),
+            (MailPart::Body, "Open ${link}.", Err(TemplateError::MissingLink)),
+            (MailPart::Body, "${link} https://example.com/?${link}", Err(TemplateError::MissingLink)),
+            (MailPart::Body, "${nmae}, ${link}", unknown("${nmae}")),
+            (MailPart::Body, "${name ${link}", unknown("${name")),
+            (MailPart::Subject, "${link}", Err(TemplateError::LinkInSubject)),
+            (MailPart::Subject, "${otp}", unknown("${otp}")),
+            (MailPart::Subject, "<otp>", unknown("<otp>")),
+            (MailPart::Subject, &"ä".repeat(201), Err(TemplateError::TooLong(200))),
+        ] {
+            assert_eq!(MailKind::Invitation.check(part, text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn names_stay_text() {
+        let setting = |key: &str| (key == "branding.reminder.subject").then_some("For ${name}");
+        let text =
+            MailTemplate::load(MailKind::Reminder, setting).with_values(&[("name", "<otp>\nBcc: ${otp}")]);
+        let link = SecretText::from("LINK");
+        let mail = text.fill(MessageValues { otp: &link, serial: "", transaction: "" }, None);
+        assert_eq!(mail.subject.expose(), "For <otp> Bcc: ${otp}");
+        assert_eq!(mail.body.expose().matches("LINK").count(), 1);
+    }
+
+    #[test]
+    fn long_lifetimes_are_given_in_days() {
+        let template = MailTemplate::load(MailKind::Invitation, |_| None);
+        assert_eq!(
+            [1, 72, 95, 720].map(|hours| template.validity(hours)),
+            ["1 hour", "72 hours", "3 days", "30 days"]
+        );
+    }
+}

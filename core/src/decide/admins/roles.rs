@@ -1,0 +1,121 @@
+//! Assigns, lists and removes [roles](crate::policy::role).
+
+mod list;
+mod params;
+pub(crate) mod store;
+
+use std::sync::Arc;
+
+use super::local_accounts::AddAdmin;
+use crate::context::{Context, Request};
+use crate::decide::directory::{UserLookup, user_by_login};
+use crate::decide::rights::grants::local_admins;
+use crate::decide::rights::require_all_rights;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::role::{Assignment, Holder};
+use crate::record::{Key, Record};
+use crate::resolver_name::ADMIN_REALM;
+use crate::user::RealmName;
+
+pub use list::{ListRoles, RoleEntry};
+pub use params::{HolderParams, RoleParams};
+
+/// Gives a holder a role, replacing any previous role.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SetRole {
+    pub holder: HolderParams,
+    pub role: RoleParams,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RemoveRole(pub HolderParams);
+
+/// Creates a local administrator together with their role, so that the account never has other permissions.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AddAdminWithRole {
+    pub account: AddAdmin,
+    pub role: RoleParams,
+}
+
+impl Request for SetRole {
+    type Reply = RoleEntry;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<RoleEntry, Stop> {
+        require_all_rights(cx, "assign roles")?;
+        let (role, realms) = self.role.parse(&cx.view.configuration())?;
+        let assignment = Assignment { holder: self.holder.find(cx)?, role };
+        audit_holder(cx, &assignment.holder);
+        store::assign(cx, &assignment, &realms)?;
+        if let Some(resolver) = assignment.holder.directory() {
+            add_to_admin_realm(cx, resolver)?;
+        }
+        cx.audit.success = true;
+        let policies = store::resulting_policies(cx);
+        list::entry(cx, &policies, assignment)
+    }
+}
+
+impl Request for RemoveRole {
+    /// Whether the holder had a role.
+    type Reply = bool;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        require_all_rights(cx, "remove roles")?;
+        // The holder is not looked up, because it may have been deleted from the directory.
+        let holder = self.0.parse()?;
+        audit_holder(cx, &holder);
+        cx.audit.success = store::remove(cx, &holder)?;
+        Ok(cx.audit.success)
+    }
+}
+
+impl Request for AddAdminWithRole {
+    type Reply = ();
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        self.account.decide(cx)?;
+        if self.role != RoleParams::default() {
+            let holder = HolderParams { username: self.account.login.clone(), ..HolderParams::default() };
+            SetRole { holder, role: self.role.clone() }.decide(cx)?;
+        }
+        Ok(())
+    }
+}
+
+fn audit_holder(cx: &mut Context<'_>, holder: &Holder) {
+    cx.audit.user = holder.name().into();
+    cx.audit.realm = ADMIN_REALM.into();
+}
+
+/// Lets a resolver's users sign in. Fails if hand-written policies would give permissions to users without a role.
+fn add_to_admin_realm(cx: &mut Context<'_>, resolver: &str) -> Result<(), Stop> {
+    let configuration = cx.view.configuration();
+    let spec = params::find_resolver(&configuration, resolver)?;
+    let name = RealmName::from(ADMIN_REALM);
+    let mut realm = configuration.realms.get(&name).cloned().unwrap_or_default();
+    if realm.resolvers.contains(&spec) {
+        return Ok(());
+    }
+    let mut accounts = vec![Holder::Resolver(resolver.to_owned())];
+    for login in local_admins(cx) {
+        if user_by_login(cx, &spec, login.as_str())? != UserLookup::Absent {
+            accounts.push(Holder::User { resolver: resolver.to_owned(), login: login.to_string() });
+        }
+    }
+    for account in accounts {
+        if let Some(policy) = list::other_policies(cx, &configuration.policies, &account)?.first() {
+            let problem = format!(
+                "policy {policy} would also grant permissions to {account}; restrict its users first"
+            );
+            return Err(Refusal::Other(problem).into());
+        }
+    }
+    Arc::make_mut(&mut realm).resolvers.push(spec);
+    cx.view.put(Key::Realm(name), Record::Realm(realm));
+    cx.note(&format!("resolver {resolver} added to the admin realm"));
+    Ok(())
+}

@@ -1,0 +1,95 @@
+//! Lists roles, with anything that makes a holder's permissions differ from the role.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::context::{Context, Request};
+use crate::decide::rights::grants::matching_policies;
+use crate::decision::Stop;
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::role::{Assignment, GROUP_ATTRIBUTE, Holder, Role};
+use crate::policy::{Identity, PolicyFields, PolicySet, Scope, Subject};
+use crate::resolver_name::ADMIN_REALM;
+use crate::user::{PolicyName, RealmName, UserEntry};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ListRoles;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RoleEntry {
+    pub holder: Holder,
+    pub role: Role,
+    /// Empty for all realms.
+    pub realms: Vec<RealmName>,
+    /// Whether the role's policies have been edited or deleted by hand.
+    pub is_modified: bool,
+    /// The other policies that grant permissions to the holder, apart from those for a user's groups.
+    pub other_policies: Vec<PolicyName>,
+}
+
+impl Request for ListRoles {
+    type Reply = Vec<RoleEntry>;
+    const NEEDS_READ_BARRIER: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<RoleEntry>, Stop> {
+        let configuration = cx.view.configuration();
+        let policies = &configuration.policies;
+        let assignments: BTreeSet<Assignment> =
+            policies.iter().filter_map(|policy| policy.role.clone()).collect();
+        cx.audit.success = true;
+        assignments.into_iter().map(|assignment| entry(cx, policies, assignment)).collect()
+    }
+}
+
+pub(super) fn entry(
+    cx: &mut Context<'_>,
+    policies: &PolicySet,
+    assignment: Assignment,
+) -> Result<RoleEntry, Stop> {
+    let names: BTreeSet<&str> =
+        policies.of_holder(&assignment.holder).flat_map(|policy| policy.realm().raw_entries()).collect();
+    let realms: Vec<RealmName> =
+        if names.contains("*") { Vec::new() } else { names.into_iter().map(RealmName::from).collect() };
+    let is_modified = assignment.role != Role::Custom
+        && assignment.policies(&realms).iter().any(|(name, record)| {
+            policies.get(name).is_none_or(|stored| stored.fields != PolicyFields::from_record(record))
+        });
+    let Assignment { holder, role } = assignment;
+    let other_policies =
+        if role == Role::Owner { Vec::new() } else { other_policies(cx, policies, &holder)? };
+    Ok(RoleEntry { holder, role, realms, is_modified, other_policies })
+}
+
+/// Returns the administrative policies that match a holder and are not part of the holder's role.
+pub(super) fn other_policies(
+    cx: &mut Context<'_>,
+    policies: &PolicySet,
+    holder: &Holder,
+) -> Result<Vec<PolicyName>, Stop> {
+    // A nameless user represents the members of a group or resolver.
+    let (login, groups) = match holder {
+        Holder::Local(login) | Holder::User { login, .. } | Holder::ApiKey(login) => {
+            (login.as_str(), BTreeMap::new())
+        }
+        Holder::Group { group, .. } => ("", [(GROUP_ATTRIBUTE.to_owned(), group.clone())].into()),
+        Holder::Resolver(_) => ("", BTreeMap::new()),
+    };
+    let entry = UserEntry::new(login.into(), login.to_owned(), groups);
+    let identity = Identity {
+        login,
+        lowercase_login: None,
+        realm: Some(if matches!(holder, Holder::ApiKey(_)) { holder.resolver() } else { ADMIN_REALM }),
+        resolver: Some(holder.resolver()),
+        entry: Some(&entry),
+    };
+    let subject = Subject { user: Some(identity), ..Subject::default() };
+    let mut names = Vec::new();
+    for scope in Scope::ALL.into_iter().filter(|scope| scope.applies_to_administrators()) {
+        let matches = matching_policies(cx, policies, scope, &subject)?.unwrap_or_default();
+        let others = matches
+            .iter()
+            .filter(|found| found.policy.role.as_ref().is_none_or(|role| role.holder != *holder));
+        names.extend(others.map(|found| found.policy.name.clone()));
+    }
+    Ok(names)
+}

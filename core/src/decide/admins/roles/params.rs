@@ -1,0 +1,144 @@
+//! The request parameters that select a role and its holder.
+
+use std::collections::BTreeSet;
+
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decide::directory::{UserLookup, user_by_login};
+use crate::decision::{Refusal, Stop, required};
+use crate::policy::condition::user::UserCondition;
+use crate::policy::role::{Holder, Role};
+use crate::record::{Key, ResolverKind};
+use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
+use crate::user::{RealmName, ResolverName, ResolverSpec};
+
+const NAME_BYTES_MAX: usize = 1024;
+/// The username that selects all users of a resolver.
+const ALL_USERS: &str = "*";
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RoleParams {
+    pub name: Option<String>,
+    /// Realm names or comma-separated lists of them. `None` or `*` means all realms.
+    pub realms: Option<Vec<String>>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HolderParams {
+    /// A local administrator or, with `resolver`, a directory user. `*` selects all users of the resolver.
+    pub username: Option<String>,
+    pub group: Option<String>,
+    pub resolver: Option<String>,
+    pub api_key: Option<String>,
+}
+
+impl RoleParams {
+    /// Returns the role and its realms. An empty list means all realms.
+    pub(super) fn parse(&self, configuration: &Configuration) -> Result<(Role, Vec<RealmName>), Refusal> {
+        let name = required(self.name.as_deref(), "role")?.trim();
+        let role = Role::ASSIGNABLE.into_iter().find(|role| role.name().eq_ignore_ascii_case(name));
+        let role = role
+            .ok_or_else(|| Refusal::invalid("role", "expected owner, administrator, helpdesk or auditor"))?;
+        let Some(lists) = &self.realms else { return Ok((role, Vec::new())) };
+        let names = lists.iter().flat_map(|list| list.split(',')).map(str::trim);
+        let names: Vec<&str> = names.filter(|name| !name.is_empty()).collect();
+        let invalid = |problem: &str| Refusal::invalid("realms", problem);
+        match names.as_slice() {
+            ["*"] => return Ok((role, Vec::new())),
+            [] => return Err(invalid("name at least one realm, or * for all")),
+            _ if role == Role::Owner => return Err(invalid("an Owner cannot be limited to realms")),
+            _ => {}
+        }
+        let find = |name| {
+            configuration.find_realm(name).ok_or_else(|| invalid(&format!("realm {name:.64} not found")))
+        };
+        let realms: BTreeSet<RealmName> = names.into_iter().map(find).collect::<Result<_, _>>()?;
+        Ok((role, realms.into_iter().collect()))
+    }
+}
+
+impl From<&Holder> for HolderParams {
+    fn from(holder: &Holder) -> Self {
+        let name = Some(holder.name().to_owned());
+        let params = Self { resolver: holder.directory().map(str::to_owned), ..Self::default() };
+        match holder {
+            Holder::Local(_) | Holder::User { .. } => Self { username: name, ..params },
+            Holder::Group { .. } => Self { group: name, ..params },
+            Holder::Resolver(_) => Self { username: Some(ALL_USERS.to_owned()), ..params },
+            Holder::ApiKey(_) => Self { api_key: name, ..params },
+        }
+    }
+}
+
+fn read_name(parameter: &str, value: Option<&str>) -> Result<Option<String>, Refusal> {
+    let name = value.unwrap_or_default().trim();
+    if name.len() > NAME_BYTES_MAX || name.contains(char::is_control) {
+        return Err(Refusal::invalid(
+            parameter,
+            format!("must be one line of at most {NAME_BYTES_MAX} bytes"),
+        ));
+    }
+    Ok((!name.is_empty()).then(|| name.to_owned()))
+}
+
+impl HolderParams {
+    /// Returns the holder without checking that it exists.
+    pub fn parse(&self) -> Result<Holder, Refusal> {
+        let resolver =
+            read_name("resolver", self.resolver.as_deref())?.filter(|name| name != LOCAL_ADMIN_RESOLVER);
+        let username = read_name("username", self.username.as_deref())?;
+        let group = read_name("group", self.group.as_deref())?;
+        match (username, group, read_name("api_key", self.api_key.as_deref())?, resolver) {
+            (Some(login), None, None, None) => Ok(Holder::Local(login)),
+            (Some(login), None, None, Some(resolver)) if login == ALL_USERS => Ok(Holder::Resolver(resolver)),
+            (Some(login), None, None, Some(resolver)) => Ok(Holder::User { resolver, login }),
+            (None, Some(group), None, Some(resolver)) => Ok(Holder::Group { resolver, group }),
+            (None, Some(_), None, None) => Err(Refusal::MissingParameter("resolver")),
+            (None, None, Some(name), None) => Ok(Holder::ApiKey(name)),
+            _ => Err(Refusal::Other("specify exactly one user, group or API key".to_owned())),
+        }
+    }
+
+    /// Returns the holder, with a username spelled as in its resolver. Fails if the holder does not exist.
+    pub(super) fn find(&self, cx: &mut Context<'_>) -> Result<Holder, Stop> {
+        let configuration = cx.view.configuration();
+        let mut holder = self.parse()?;
+        let condition = holder.condition();
+        let exists = match &mut holder {
+            Holder::Local(login) => cx.view.get(&Key::Admin(login.as_str().into())).is_some(),
+            Holder::ApiKey(name) => cx.view.get(&Key::ApiKey(name.as_str().into())).is_some(),
+            Holder::Resolver(resolver) => find_resolver(&configuration, resolver).map(|_| true)?,
+            Holder::Group { resolver, group } => {
+                let is_ldap = find_resolver(&configuration, resolver)? == spec(ResolverKind::Ldap, resolver);
+                // Text such as `cn=a,*` would add a second entry to the user column.
+                let is_one_entry = UserCondition::parse(&condition).is_ok_and(|users| users.has_one_entry());
+                if !is_one_entry || (is_ldap && !group.contains('=')) {
+                    let problem =
+                        "expected the DN of one group, such as cn=helpdesk,ou=groups,dc=example,dc=com";
+                    return Err(Refusal::invalid("group", problem).into());
+                }
+                true
+            }
+            Holder::User { resolver, login } => {
+                match user_by_login(cx, &find_resolver(&configuration, resolver)?, login)? {
+                    UserLookup::Entry(entry) => {
+                        login.clone_from(&entry.login);
+                        !login.is_empty()
+                    }
+                    UserLookup::Absent => false,
+                    UserLookup::Unavailable => {
+                        return Err(Refusal::Other(format!("resolver {resolver} is unavailable")).into());
+                    }
+                }
+            }
+        };
+        if exists { Ok(holder) } else { Err(Refusal::Other(format!("{holder} not found")).into()) }
+    }
+}
+
+pub(super) fn find_resolver(configuration: &Configuration, name: &str) -> Result<ResolverSpec, Refusal> {
+    let definition = configuration.resolvers.get(&ResolverName::from(name));
+    definition
+        .map(|definition| spec(definition.kind, name))
+        .ok_or_else(|| Refusal::UnknownResolver(name.to_owned()))
+}

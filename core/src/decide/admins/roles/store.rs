@@ -1,0 +1,167 @@
+//! Writes and deletes the policies of roles.
+
+use std::sync::Arc;
+
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::decide::rights::escalation::pending_policies;
+use crate::decide::rights::grants::{Grants, local_admins, local_identity};
+use crate::decide::stored::settings::mark_modified;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::WRITE;
+use crate::policy::role::{Assignment, Holder, Role};
+use crate::policy::{PolicySet, Scope, Subject};
+use crate::record::{IndexKey, Key, PolicyV1, Record};
+use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::user::{PolicyName, RealmName};
+
+pub(super) fn assign(
+    cx: &mut Context<'_>,
+    assignment: &Assignment,
+    realms: &[RealmName],
+) -> Result<(), Stop> {
+    // Older nodes would apply the policies, but would not protect administrators from each other.
+    if format_level(cx) < GUARDS_LEVEL {
+        return Err(Refusal::Other("roles can be assigned once all nodes run this version".to_owned()).into());
+    }
+    let Assignment { holder, role } = assignment;
+    let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
+    let extent = if names.is_empty() { "all realms".to_owned() } else { names.join(", ") };
+    cx.note(&format!("role {} in {extent} for {holder}", role.name()));
+    keep_existing_permissions(cx, holder);
+    delete_policies(cx, holder);
+    put_policies(cx, assignment.policies(realms));
+    check_lockout(cx, holder)
+}
+
+/// Removes a holder's role. Returns false if the holder had none.
+pub(crate) fn remove(cx: &mut Context<'_>, holder: &Holder) -> Result<bool, Stop> {
+    let had_role = delete_policies(cx, holder);
+    if had_role {
+        cx.note(&format!("role of {holder} removed"));
+        mark_modified(cx);
+        check_lockout(cx, holder)?;
+    }
+    Ok(had_role)
+}
+
+/// Gives a new API key the role that its scopes need, if all permissions come from roles. With hand-written policies,
+/// a key has no permissions until a policy names it.
+pub(crate) fn assign_to_new_key(cx: &mut Context<'_>, name: &str, scopes: &[String]) -> Result<(), Stop> {
+    let holder = Holder::ApiKey(name.to_owned());
+    // An expired key of the same name may have left its role behind.
+    remove(cx, &holder)?;
+    let configuration = cx.view.configuration();
+    let policies = &configuration.policies;
+    let has_hand_written = policies.iter().any(|policy| {
+        policy.fields.active
+            && policy.role.is_none()
+            && policy.scope.is_some_and(Scope::applies_to_administrators)
+    });
+    if !policies.has_roles() || has_hand_written || !scopes.iter().any(|scope| needs_policy(scope)) {
+        return Ok(());
+    }
+    let configures = scopes.iter().any(|scope| matches!(scope.as_str(), "system" | "tools"));
+    assign(cx, &Assignment { holder, role: if configures { Role::Owner } else { Role::Administrator } }, &[])
+}
+
+/// Returns true if the calls in an API key's scope are also subject to policies.
+fn needs_policy(key_scope: &str) -> bool {
+    !matches!(key_scope.trim_end_matches(":read"), "backup" | "cluster" | "maintenance")
+}
+
+/// Moves the roles of a resolver's users and groups to the resolver's new name.
+pub(crate) fn rename_resolver(cx: &mut Context<'_>, old: &str, new: &str) {
+    for policy in cx.view.configuration().policies.iter() {
+        let (Some(mut assignment), Some(scope)) = (policy.role.clone(), policy.scope) else { continue };
+        if let Holder::User { resolver, .. } | Holder::Group { resolver, .. } | Holder::Resolver(resolver) =
+            &mut assignment.holder
+            && resolver == old
+        {
+            new.clone_into(resolver);
+            let record =
+                PolicyV1 { user: assignment.holder.condition().into(), ..PolicyV1::clone(&policy.record) };
+            cx.view.delete(Key::Policy(policy.name.clone()));
+            put_policies(cx, [(assignment.policy_name(scope), record)]);
+        }
+    }
+}
+
+/// Returns all policies as they will be after the current request.
+pub(super) fn resulting_policies(cx: &mut Context<'_>) -> PolicySet {
+    let changes = pending_policies(cx);
+    cx.view.configuration().policies.with_changes(&changes)
+}
+
+/// Closes the scopes that have no policy yet, by granting them to everyone who can use them now.
+fn keep_existing_permissions(cx: &mut Context<'_>, except: &Holder) {
+    let configuration = cx.view.configuration();
+    let open: Vec<&str> = configuration.policies.open_permission_scopes().map(Scope::name).collect();
+    if open.is_empty() {
+        return;
+    }
+    let mut holders: Vec<Holder> =
+        local_admins(cx).iter().map(|login| Holder::Local(login.to_string())).collect();
+    for key in cx.view.index(&IndexKey::ApiKeys) {
+        if let (Some(Record::ApiKey(record)), Key::ApiKey(name)) = (cx.view.get(&key), key)
+            && record.scopes.iter().any(|scope| needs_policy(scope))
+        {
+            holders.push(Holder::ApiKey(name.to_string()));
+        }
+    }
+    let realm = configuration.realms.get(&RealmName::from(ADMIN_REALM));
+    let directories =
+        realm.into_iter().flat_map(|realm| &realm.resolvers).filter(|spec| !is_local_admin_resolver(spec));
+    holders.extend(directories.map(|spec| Holder::Resolver(name_of(spec).to_owned())));
+    let role = if configuration.policies.limits_administrators() { Role::Custom } else { Role::Owner };
+    for holder in holders.into_iter().filter(|holder| holder != except) {
+        cx.note(&format!("existing permissions kept for {holder}"));
+        let policies = Assignment { holder, role }.policies(&[]);
+        put_policies(cx, policies.into_iter().filter(|(_, record)| open.contains(&&*record.scope)));
+    }
+}
+
+fn put_policies(cx: &mut Context<'_>, policies: impl IntoIterator<Item = (PolicyName, PolicyV1)>) {
+    for (name, record) in policies {
+        cx.view.put(Key::Policy(name), Record::Policy(Arc::new(record)));
+    }
+    mark_modified(cx);
+}
+
+fn delete_policies(cx: &mut Context<'_>, holder: &Holder) -> bool {
+    let configuration = cx.view.configuration();
+    for policy in configuration.policies.of_holder(holder) {
+        cx.view.delete(Key::Policy(policy.name.clone()));
+    }
+    configuration.policies.role_of(holder).is_some()
+}
+
+/// Keeps a local administrator in control, because only local administrators can sign in while resolvers are down.
+fn check_lockout(cx: &mut Context<'_>, changed: &Holder) -> Result<(), Stop> {
+    let Holder::Local(changed_login) = changed else { return Ok(()) };
+    let configuration = cx.view.configuration();
+    let before = &configuration.policies;
+    let needs_owner = before.role_of(changed) == Some(Role::Owner) || !before.limits_administrators();
+    if !needs_owner
+        && before.has_active_policy(Scope::System)
+        && !before
+            .of_holder(changed)
+            .any(|policy| policy.scope == Some(Scope::System) && policy.grants(WRITE.name))
+    {
+        return Ok(());
+    }
+    let after = resulting_policies(cx);
+    for login in local_admins(cx) {
+        let subject = Subject { user: Some(local_identity(login.as_str())), ..Subject::default() };
+        if cx.view.get(&Key::Admin(login.clone())).is_some()
+            && after.has_active_policy(Scope::System)
+            && (!needs_owner || after.role_of(&Holder::Local(login.to_string())) == Some(Role::Owner))
+            && Grants::of_subject(cx, &after, &subject)?.has(&WRITE)
+        {
+            return Ok(());
+        }
+    }
+    let problem = format!(
+        "'{changed_login}' is the last local Owner; give another local administrator that role first"
+    );
+    Err(Refusal::Other(problem).into())
+}

@@ -1,0 +1,81 @@
+//! Fetches rosters, and parses the text of a user search.
+
+use std::sync::Arc;
+
+use super::resolver_ref;
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decision::{Refusal, Stop};
+use crate::facts::{Question, SearchTerm};
+use crate::resolver_name::is_local_admin_resolver;
+use crate::roster::{Freshness, Roster};
+use crate::text_search::fold;
+use crate::user::{RealmName, ResolverSpec};
+
+/// The pseudo-field that matches any searchable field.
+const ANY_FIELD: &str = "searchTerm";
+/// Limit on a search text or group name, in characters.
+const TEXT_LEN_MAX: usize = 500;
+
+pub(crate) fn check_length(parameter: &str, text: &str) -> Result<(), Refusal> {
+    if text.chars().count() > TEXT_LEN_MAX {
+        return Err(Refusal::invalid(parameter, format!("at most {TEXT_LEN_MAX} characters are allowed")));
+    }
+    Ok(())
+}
+
+/// The words of a search in one realm. A user matches if every word occurs in one of the user's fields.
+pub(crate) struct SearchWords {
+    /// The words for searching a roster.
+    pub(crate) folded: Vec<String>,
+    /// The words for searching the resolver itself.
+    pub(crate) terms: Vec<SearchTerm>,
+    /// Whether a word had the form `login@realm` for this realm.
+    pub(crate) names_realm: bool,
+}
+
+impl SearchWords {
+    /// Removes the suffix from `login@realm`. Any other suffix is kept, because the word may be an email address.
+    pub(crate) fn new(configuration: &Configuration, text: &str, realm: &RealmName) -> Self {
+        let mut words = Self { folded: Vec::new(), terms: Vec::new(), names_realm: false };
+        for mut word in text.replace('*', "").split_whitespace() {
+            if let Some((login, suffix)) = word.rsplit_once('@')
+                && !login.is_empty()
+                && configuration.canonical_realm(suffix) == *realm
+            {
+                (word, words.names_realm) = (login, true);
+            }
+            words.folded.push(fold(word));
+            words.terms.push(SearchTerm { field: ANY_FIELD.to_owned(), pattern: format!("*{word}*") });
+        }
+        words
+    }
+}
+
+fn question(cx: &mut Context<'_>, spec: &ResolverSpec, freshness: Freshness) -> Option<Question> {
+    let resolver = resolver_ref(cx, spec).filter(|_| !is_local_admin_resolver(spec))?;
+    Some(Question::Roster { resolver, freshness })
+}
+
+/// Requests several rosters concurrently, so that the waiting times do not add up.
+pub(crate) fn prefetch_rosters<'s, S: IntoIterator<Item = &'s ResolverSpec>>(
+    cx: &mut Context<'_>,
+    specs: S,
+    freshness: Freshness,
+) -> Result<(), Stop> {
+    let questions = specs.into_iter().filter_map(|spec| question(cx, spec, freshness)).collect();
+    cx.ask_all(questions)
+}
+
+/// Returns a resolver's roster, or `None` if the resolver is unavailable.
+pub(crate) fn roster(
+    cx: &mut Context<'_>,
+    spec: &ResolverSpec,
+    freshness: Freshness,
+) -> Result<Option<Arc<Roster>>, Stop> {
+    if is_local_admin_resolver(spec) {
+        return Ok(Some(Arc::new(Roster::from_entries(&super::search_local_admins(cx, &[])))));
+    }
+    let Some(question) = question(cx, spec, freshness) else { return Ok(None) };
+    Ok(cx.ask(question)?.roster()?.ok().cloned())
+}

@@ -1,0 +1,65 @@
+//! Stores, verifies and replaces the PIN hashes that came from another server.
+
+use crate::context::Context;
+use crate::decision::Stop;
+use crate::facts::Question;
+use crate::foreign_hash::ForeignHash;
+use crate::record::{ForeignPin, Pin, TokenV1};
+use crate::secret::{Purpose, SealError, SecretText};
+use crate::user::Serial;
+
+/// Encrypts a hash for the token with this serial.
+pub(crate) fn seal(cx: &mut Context<'_>, serial: &Serial, hash: &ForeignHash) -> Result<Pin, SealError> {
+    let hash = cx.seal(Purpose::ForeignPin, serial.as_str(), hash.to_stored().expose().as_bytes())?;
+    Ok(Pin::Foreign(ForeignPin { salt: cx.random.bytes(), hash }))
+}
+
+pub(crate) fn open(cx: &Context<'_>, serial: &Serial, pin: &ForeignPin) -> Result<ForeignHash, SealError> {
+    let stored = cx.facts.keyring.open(Purpose::ForeignPin, serial.as_str(), &pin.hash)?;
+    ForeignHash::from_stored(&stored).ok_or(SealError::Corrupt(pin.hash.key))
+}
+
+/// Re-encrypts a PIN for another token.
+pub(crate) fn copy(
+    cx: &mut Context<'_>,
+    pin: &ForeignPin,
+    from: &Serial,
+    to: &Serial,
+) -> Result<Pin, SealError> {
+    let hash = open(cx, from, pin)?;
+    seal(cx, to, &hash)
+}
+
+/// Verifies a PIN or password. Returns `None` if the node failed to compute a slow hash in time.
+pub(crate) fn verify(cx: &mut Context<'_>, hash: ForeignHash, password: &str) -> Result<Option<bool>, Stop> {
+    if let Some(is_match) = hash.verify_if_fast(password) {
+        return Ok(Some(is_match));
+    }
+    let problem = match cx.ask(Question::VerifyForeignHash { hash, password: password.into() })?.verdict()? {
+        Ok(is_match) => return Ok(Some(*is_match)),
+        Err(problem) => format!("failed to check a migrated hash: {problem}"),
+    };
+    cx.note(&problem);
+    Ok(None)
+}
+
+/// The PINs that have matched a foreign hash during one request.
+#[derive(Debug, Default)]
+pub(crate) struct VerifiedPins(Vec<(Serial, SecretText)>);
+
+impl VerifiedPins {
+    pub(crate) fn add(&mut self, serial: &Serial, pin: &str) {
+        self.0.push((serial.clone(), pin.into()));
+    }
+
+    /// Replaces the foreign hashes with Tessera's own.
+    pub(crate) fn replace_hashes(self, cx: &mut Context<'_>) -> Result<(), SealError> {
+        for (serial, pin) in self.0 {
+            let Some(token) = cx.view.token(&serial) else { continue };
+            let Pin::Foreign(foreign) = &token.pin else { continue };
+            let pin = Pin::Hashed(cx.facts.keyring.hash_pin(pin.expose(), foreign.salt)?);
+            cx.view.put_token(&serial, TokenV1 { pin, ..TokenV1::clone(&token) });
+        }
+        Ok(())
+    }
+}

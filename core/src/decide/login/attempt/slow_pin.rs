@@ -1,0 +1,67 @@
+//! Avoids computing the slow hashes of migrated PINs for tokens that the user is not logging in with.
+//!
+//! A token that needs a slow hash is deferred, unless the input has its OTP. If another token matches, the deferred
+//! token is never checked. Otherwise it is checked as usual, so failures count exactly as they do for other PINs.
+
+use super::{CandidateToken, CheckResult, Context, Interruption, TokenChecker};
+use crate::decide::login::verdict::Verdict;
+use crate::decision::Stop;
+use crate::facts::Question;
+use crate::record::TokenType;
+use crate::token::{Attempt, Verification, pw};
+
+impl TokenChecker<'_> {
+    /// Decides the login. If it is accepted or challenged, replaces the foreign hashes that have matched. Replacing them
+    /// after a rejection would reveal the right PIN through the speed of the next attempt.
+    pub(super) fn finish(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+        let pins = self.pin_check.take_verified_pins();
+        let verdict = self.combine_results(cx)?;
+        if verdict.accepted || verdict.challenge.is_some() {
+            pins.replace_hashes(cx)?;
+        }
+        if let Some(used) =
+            verdict.token.as_ref().filter(|used| verdict.accepted && used.token_type == TokenType::Pw)
+        {
+            pw::replace_foreign_hash(cx, &used.serial)?;
+        }
+        Ok(verdict)
+    }
+
+    /// Checks a PIN, or defers the token.
+    pub(super) fn check_pin(
+        &mut self,
+        cx: &mut Context<'_>,
+        subject: &CandidateToken<'_>,
+        pin: &str,
+    ) -> Result<bool, Interruption> {
+        match self.pin_check.accepts(cx, subject.serial, subject.token, pin) {
+            Err(Stop::Ask(Question::VerifyForeignHash { .. }))
+                if !self.may_query_upstream && !self.has_valid_otp(cx, subject) =>
+            {
+                Err(Interruption::Deferred)
+            }
+            result => Ok(result?),
+        }
+    }
+
+    /// Returns the result for a PIN that was not accepted. An overloaded node must not lock out a user who has the
+    /// token, so a hash that timed out counts as a failure only if the OTP is wrong.
+    pub(super) fn rejected_pin_result(&self, cx: &Context<'_>, subject: &CandidateToken<'_>) -> CheckResult {
+        if self.pin_check.last_hash_failed() && self.has_valid_otp(cx, subject) {
+            CheckResult::Unavailable
+        } else {
+            CheckResult::Invalid
+        }
+    }
+
+    fn has_valid_otp(&self, cx: &Context<'_>, subject: &CandidateToken<'_>) -> bool {
+        let token = match &subject.target {
+            Some(target) => (&target.serial, &*target.token, &*target.usage),
+            None => (subject.serial, subject.token, &*subject.usage),
+        };
+        let rules = subject.rules();
+        let otp = rules.normalize_otp(self.split(subject).otp);
+        let attempt = Attempt::standalone(token, otp.expose(), &cx.facts, &self.configuration.settings);
+        rules.profile().supports_otp_lookup && matches!(rules.verify(&attempt), Ok(Verification::Accepted(_)))
+    }
+}

@@ -1,0 +1,17 @@
+//! The server side of `tessera migrate`: adopts the tokens, administrators and policies of another server.
+//!
+//! Each adopted item leaves a record with fingerprints of what was written. A later run uses that record to tell a
+//! change on the old server, which it applies, from a change or deletion in Tessera, which it keeps.
+
+mod access;
+pub mod admins;
+pub mod audit_export;
+pub mod compare;
+mod draft;
+pub mod fields;
+pub mod outcome;
+pub mod policies;
+pub mod progress;
+pub mod source;
+pub mod tokens;
+mod usage;

@@ -1,0 +1,20 @@
+//! The permissions that a migration requires.
+
+use crate::context::{Context, MIGRATION_LEVEL, format_level};
+use crate::decide::rights::{GrantedRealms, granted_realms, permission_denied, require_system_right};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::catalogue::admin::IMPORT;
+
+/// Requires an owner's permissions, because a migration can set the credentials of any user or administrator.
+pub(super) fn require_owner(cx: &mut Context<'_>) -> Result<(), Stop> {
+    require_system_right(cx, SystemRight::Read)?;
+    require_system_right(cx, SystemRight::Write)?;
+    if granted_realms(cx, &[IMPORT.name])? != GrantedRealms::Everywhere {
+        return Err(permission_denied(IMPORT.name, "all realms (*)"));
+    }
+    if format_level(cx) < MIGRATION_LEVEL {
+        return Err(Refusal::Other("you can migrate once all nodes run this version".to_owned()).into());
+    }
+    Ok(())
+}

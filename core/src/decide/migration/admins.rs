@@ -1,0 +1,80 @@
+//! `migration/admins`: creates local administrators with their old password hashes.
+
+use std::sync::Arc;
+
+use serde::Deserialize;
+
+use super::access::require_owner;
+use super::fields::fingerprint;
+use super::outcome::{Outcome, finish_batch};
+use crate::audit::AuditRowV1;
+use crate::context::{Context, Request};
+use crate::decide::admins::local_accounts::validate_admin_login;
+use crate::decision::{Refusal, Stop};
+use crate::foreign_hash::ForeignHash;
+use crate::record::{AdminV1, Key, MigratedItemV1, Record};
+use crate::resolver_name::ADMIN_REALM;
+use crate::secret::Purpose;
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SourceAdmin {
+    pub username: String,
+    pub password: ForeignHash,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct MigrateAdmins {
+    pub admins: Vec<SourceAdmin>,
+    /// Reports what would happen without changing anything.
+    pub dry_run: bool,
+}
+
+impl Request for MigrateAdmins {
+    /// One outcome for each administrator.
+    type Reply = Vec<Outcome>;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Outcome>, Stop> {
+        require_owner(cx)?;
+        let outcomes = self.admins.iter().map(|admin| Outcome::catch_refusal(migrate(cx, admin)));
+        let outcomes = outcomes.collect::<Result<Vec<_>, _>>()?;
+        finish_batch(cx, &outcomes, self.dry_run);
+        Ok(outcomes)
+    }
+}
+
+fn migrate(cx: &mut Context<'_>, admin: &SourceAdmin) -> Result<Outcome, Stop> {
+    let login = validate_admin_login(Some(&admin.username))?;
+    admin.password.validate().map_err(|error| Refusal::invalid("password", error.to_string()))?;
+    if cx.view.get(&Key::ApiKey(login.into())).is_some() {
+        return Err(Refusal::Other(format!("'{login}' is the name of an API key")).into());
+    }
+    let (keyring, hash) = (cx.facts.keyring, admin.password.to_stored());
+    let hash = hash.expose().as_bytes();
+    let (admin_key, baseline_key) = (Key::Admin(login.into()), Key::MigratedAdmin(login.into()));
+    let outcome = match (cx.view.get(&admin_key), cx.view.get(&baseline_key)) {
+        (None, None) => Outcome::Created,
+        (None, Some(_)) => Outcome::DeletedInTessera,
+        (Some(Record::Admin(stored)), Some(Record::MigratedItem(baseline))) => {
+            let stored = keyring.open(Purpose::Administrator, login, &stored.password)?;
+            if fingerprint(keyring, baseline.key, login, hash)? == baseline.source {
+                Outcome::Unchanged
+            } else if fingerprint(keyring, baseline.key, login, &stored)? == baseline.stored {
+                Outcome::Updated
+            } else {
+                Outcome::ChangedInTessera
+            }
+        }
+        (Some(_), _) => Outcome::ChangedInTessera,
+    };
+    if outcome.is_written() {
+        let key = keyring.active();
+        let source = fingerprint(keyring, key, login, hash)?;
+        let password = cx.seal(Purpose::Administrator, login, hash)?;
+        cx.view.put(admin_key, Record::Admin(Arc::new(AdminV1 { password })));
+        cx.view.put(baseline_key, Record::MigratedItem(MigratedItemV1 { key, source, stored: source }));
+        let (user, realm, info) = (login.into(), ADMIN_REALM.into(), outcome.name().into());
+        cx.rows.push(AuditRowV1 { success: true, user, realm, info, ..AuditRowV1::default() });
+    }
+    Ok(outcome)
+}

@@ -1,0 +1,87 @@
+//! A token as the old server has it. `docs/migration-reference.md` describes the fields.
+
+use std::fmt;
+
+use serde::{Deserialize, Deserializer};
+use serde_json::{Map, Value};
+
+use crate::foreign_hash::ForeignHash;
+use crate::secret::{SecretText, as_plaintext};
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct SourceToken {
+    pub serial: String,
+    pub token_type: String,
+    pub description: String,
+    #[serde(deserialize_with = "non_empty_secret")]
+    pub seed: Option<SecretText>,
+    /// Replaces `seed` for a `pw` token whose password is hashed.
+    pub password_hash: Option<ForeignHash>,
+    #[serde(deserialize_with = "non_empty_secret")]
+    pub device_pin: Option<SecretText>,
+    pub pin: SourcePin,
+    pub owner: Option<SourceOwner>,
+    pub realms: Vec<String>,
+    pub digits: Option<u32>,
+    pub count_window: Option<u32>,
+    pub sync_window: Option<u32>,
+    pub fail_count_max: Option<u32>,
+    pub active: bool,
+    /// The enrollment time in Unix seconds.
+    pub created_at: Option<u64>,
+    /// The token info, with LinOTP's keys.
+    pub info: Map<String, Value>,
+    pub usage: SourceUsage,
+}
+
+/// Omits the other fields, because `info` may contain secrets.
+impl fmt::Debug for SourceToken {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SourceToken").field("serial", &self.serial).finish_non_exhaustive()
+    }
+}
+
+impl SourceToken {
+    /// Estimates the stored size of the two fields that can be large.
+    #[must_use]
+    pub fn seed_and_info_bytes(&self) -> usize {
+        let info: usize = self.info.iter().map(|(key, value)| key.len() + value.to_string().len()).sum();
+        info + self.seed.as_ref().map_or(0, |seed| seed.expose().len())
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SourcePin {
+    #[default]
+    Unset,
+    /// A PIN that the old server stores encrypted.
+    Plain(#[serde(with = "as_plaintext")] SecretText),
+    Hashed(ForeignHash),
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SourceOwner {
+    /// The resolver's name, without its class.
+    pub resolver: String,
+    pub user_id: String,
+}
+
+/// The fields of [`crate::record::UsageV1`] that a migration sets. Times are in Unix seconds.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct SourceUsage {
+    pub next_counter: u64,
+    pub fail_count: u32,
+    pub time_shift: i64,
+    pub count_auth: Option<u32>,
+    pub count_auth_success: Option<u32>,
+    pub last_match_at: Option<u64>,
+    pub last_success_at: Option<u64>,
+}
+
+fn non_empty_secret<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<SecretText>, D::Error> {
+    Ok(Option::<String>::deserialize(deserializer)?.filter(|text| !text.is_empty()).map(SecretText::new))
+}

@@ -1,0 +1,208 @@
+//! `migration/tokens`: creates and updates a batch of tokens in one transaction.
+
+use std::sync::Arc;
+
+use super::access::require_owner;
+use super::draft::{ConvertedToken, References, convert, parse_serial};
+use super::fields::{Field, FieldReader};
+use super::outcome::{Outcome, finish_batch};
+use super::source::SourceToken;
+use super::usage;
+use crate::audit::AuditRowV1;
+use crate::context::{Context, Request};
+use crate::decision::{Refusal, Stop};
+use crate::record::{Key, MigratedTokenV1, Record, TokenType, TokenV1, UsageV1};
+use crate::secret::SecretText;
+use crate::token::{seed_text, tan};
+use crate::user::Serial;
+
+#[derive(Clone, Debug, Default)]
+pub struct MigrateTokens {
+    pub tokens: Vec<SourceToken>,
+    /// Reports what would happen without changing anything.
+    pub dry_run: bool,
+}
+
+impl Request for MigrateTokens {
+    /// One outcome for each token.
+    type Reply = Vec<Outcome>;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Outcome>, Stop> {
+        require_owner(cx)?;
+        let references = if self.dry_run { References::Optional } else { References::Required };
+        let mut outcomes = Vec::with_capacity(self.tokens.len());
+        for source in &self.tokens {
+            let outcome = Outcome::catch_refusal(migrate(cx, source, references))?;
+            if outcome.is_written() {
+                cx.rows.push(audit_row(source, &outcome));
+            }
+            outcomes.push(outcome);
+        }
+        finish_batch(cx, &outcomes, self.dry_run);
+        Ok(outcomes)
+    }
+}
+
+/// Migrates one token, running all checks before any write.
+fn migrate(cx: &mut Context<'_>, source: &SourceToken, references: References) -> Result<Outcome, Stop> {
+    if was_deleted(cx, &parse_serial(source)?) {
+        return Ok(Outcome::DeletedInTessera);
+    }
+    let converted = convert(cx, source, references)?;
+    let Some(existing) = ExistingToken::find(cx, source, &converted)? else {
+        store(cx, source, converted)?;
+        return Ok(Outcome::Created);
+    };
+    if existing.baseline.is_none() && existing.differences.contains(&Field::Seed) {
+        return Err(Refusal::Other("a different token in Tessera already has this serial".to_owned()).into());
+    }
+    if !existing.is_changed_locally && !existing.differences.is_empty() {
+        store(cx, source, existing.updated_from(converted))?;
+        return Ok(Outcome::Updated);
+    }
+    // Even a token that was changed in Tessera must not accept an OTP that was used at the old server.
+    if existing.is_behind {
+        cx.view.put_usage(&converted.serial, existing.merged_usage);
+    }
+    let source_fail_count = source.usage.fail_count;
+    if let Some(baseline) =
+        existing.baseline.filter(|baseline| baseline.source_fail_count != source_fail_count)
+    {
+        put_baseline(
+            cx,
+            &converted.serial,
+            MigratedTokenV1 { source_fail_count, ..Arc::unwrap_or_clone(baseline) },
+        );
+    }
+    Ok(match (existing.is_changed_locally, existing.is_behind) {
+        (true, _) => Outcome::ChangedInTessera,
+        (false, true) => Outcome::Updated,
+        (false, false) => Outcome::Unchanged,
+    })
+}
+
+/// A token in Tessera, compared with the old server's token that has the same serial.
+pub(super) struct ExistingToken {
+    token: Arc<TokenV1>,
+    /// `None` if the token was not created by a migration.
+    baseline: Option<Arc<MigratedTokenV1>>,
+    is_changed_locally: bool,
+    /// The fields in which the two tokens differ.
+    pub(super) differences: Vec<Field>,
+    /// The token's usage, including the logins at the old server if both tokens have the same seed.
+    merged_usage: UsageV1,
+    /// Whether `merged_usage` differs from the stored usage.
+    pub(super) is_behind: bool,
+}
+
+impl ExistingToken {
+    pub(super) fn find(
+        cx: &mut Context<'_>,
+        source: &SourceToken,
+        converted: &ConvertedToken,
+    ) -> Result<Option<Self>, Stop> {
+        let serial = &converted.serial;
+        let Some(token) = cx.view.token(serial) else { return Ok(None) };
+        let (baseline, stored_usage) = (find_baseline(cx, serial), cx.view.usage(serial));
+        let reader = FieldReader { keyring: cx.facts.keyring, serial };
+        let (mut known_equal, mut is_changed_locally) = (Vec::new(), true);
+        if let Some(baseline) = &baseline {
+            // Hashes and generated seeds cannot be compared directly. They match if neither side has changed them.
+            let local_changes = reader.local_changes(baseline, &token)?;
+            let (seed, pin) = reader.source_secrets(baseline.key, source)?;
+            known_equal.extend((seed == baseline.source_seed).then_some(Field::Seed));
+            known_equal.extend((pin == baseline.source_pin).then_some(Field::Pin));
+            known_equal.retain(|field| !local_changes.contains(field));
+            is_changed_locally = !local_changes.is_empty();
+        }
+        let mut merged_usage = UsageV1::clone(&stored_usage);
+        if follow_seed(cx, converted, &token, &mut merged_usage)? {
+            known_equal.push(Field::Seed);
+        }
+        let mut differences = Vec::new();
+        for field in Field::ALL {
+            if !known_equal.contains(&field) && !reader.is_equal(field, &token, &converted.token)? {
+                differences.push(field);
+            }
+        }
+        if !differences.contains(&Field::Seed) {
+            usage::advance(&mut merged_usage, &token, converted);
+            if let Some(baseline) = &baseline {
+                usage::follow_fail_count(
+                    &mut merged_usage,
+                    baseline.source_fail_count,
+                    source.usage.fail_count,
+                );
+            }
+        }
+        let is_behind = merged_usage != *stored_usage;
+        Ok(Some(Self { token, baseline, is_changed_locally, differences, merged_usage, is_behind }))
+    }
+
+    /// Returns the old server's token, but with Tessera's seed, usage and PIN hash where they still apply.
+    fn updated_from(self, mut converted: ConvertedToken) -> ConvertedToken {
+        if !self.differences.contains(&Field::Seed) {
+            let next_counter =
+                usage::rescale_counter(self.merged_usage.next_counter, &self.token, &converted.token);
+            converted.usage = UsageV1 { next_counter, ..self.merged_usage };
+            converted.token.seed.clone_from(&self.token.seed);
+            converted.token.created_at = self.token.created_at;
+        }
+        if !self.differences.contains(&Field::Pin) {
+            converted.token.pin = self.token.pin.clone();
+        }
+        converted
+    }
+}
+
+/// Handles TAN lists, from which the old server removes each code that is used. Returns true if the old server has the
+/// remainder of the stored list, and marks the missing codes as used.
+fn follow_seed(
+    cx: &Context<'_>,
+    converted: &ConvertedToken,
+    stored: &TokenV1,
+    usage: &mut UsageV1,
+) -> Result<bool, Stop> {
+    if [stored, &converted.token].iter().any(|token| token.token_type != TokenType::Tan) {
+        return Ok(false);
+    }
+    let remaining = seed_text(cx.facts.keyring, &converted.serial, &converted.token)?;
+    let remaining = SecretText::new(String::from_utf8_lossy(&remaining).into_owned());
+    Ok(tan::sync_used_codes(cx.facts.keyring, &converted.serial, stored, &remaining, usage))
+}
+
+/// Returns true if the token was migrated and then deleted.
+pub(super) fn was_deleted(cx: &mut Context<'_>, serial: &Serial) -> bool {
+    cx.view.token(serial).is_none() && find_baseline(cx, serial).is_some()
+}
+
+fn find_baseline(cx: &mut Context<'_>, serial: &Serial) -> Option<Arc<MigratedTokenV1>> {
+    match cx.view.get(&Key::MigratedToken(serial.clone())) {
+        Some(Record::MigratedToken(baseline)) => Some(baseline),
+        _ => None,
+    }
+}
+
+fn put_baseline(cx: &mut Context<'_>, serial: &Serial, baseline: MigratedTokenV1) {
+    cx.view.put(Key::MigratedToken(serial.clone()), Record::MigratedToken(Arc::new(baseline)));
+}
+
+fn store(cx: &mut Context<'_>, source: &SourceToken, converted: ConvertedToken) -> Result<(), Stop> {
+    let ConvertedToken { serial, token, usage } = converted;
+    let baseline = FieldReader { keyring: cx.facts.keyring, serial: &serial }.baseline(source, &token)?;
+    put_baseline(cx, &serial, baseline);
+    cx.view.put_token(&serial, token);
+    cx.view.put_usage(&serial, usage);
+    Ok(())
+}
+
+fn audit_row(source: &SourceToken, outcome: &Outcome) -> AuditRowV1 {
+    AuditRowV1 {
+        success: true,
+        serial: source.serial.as_str().into(),
+        token_type: TokenType::find(&source.token_type).map_or("", TokenType::stored_name).into(),
+        realm: source.realms.first().map_or("", String::as_str).into(),
+        info: outcome.name().into(),
+        ..AuditRowV1::default()
+    }
+}

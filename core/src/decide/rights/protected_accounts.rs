@@ -1,0 +1,206 @@
+//! Protects each administrator from those who lack one of that administrator's permissions.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::grants::{Grants, local_admins, local_identity};
+use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::directory::{UserLookup, resolver_ref, user_by_id, users_by_id};
+use crate::decision::{Refusal, Stop};
+use crate::facts::{Administrator, Question};
+use crate::policy::Subject;
+use crate::policy::catalogue::access::WRITE;
+use crate::policy::role::{Holder, Role};
+use crate::record::{IndexKey, Key, Record, TokenType};
+use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::token_info::{self, FORWARD_SERIAL};
+use crate::user::{Owner, RealmName, ResolverSpec, Serial, UNIQUE_ID_LENGTH, UserEntry, UserId};
+
+/// Maximum number of single user lookups per request, which must stay below the limit on questions.
+const LOOKUPS_MAX: usize = 400;
+const CONCURRENT_LOOKUPS: usize = 16;
+
+/// Returns the permissions that limit an administrator, or `None` if nothing does.
+///
+/// As in LinOTP, an administrator who may write the configuration is unlimited, unless there is a local Owner. This
+/// ensures that some administrator can always repair the policies.
+pub(super) fn limits_of(cx: &mut Context<'_>, administrator: &Administrator) -> Result<Option<Grants>, Stop> {
+    let configuration = cx.view.configuration();
+    let policies = &configuration.policies;
+    if !policies.limits_administrators() {
+        return Ok(None);
+    }
+    let grants = Grants::current(cx, policies, administrator)?;
+    if grants.is_complete() {
+        return Ok(None);
+    }
+    if !grants.has(&WRITE) {
+        return Ok(Some(grants));
+    }
+    for login in local_admins(cx) {
+        let subject = Subject { user: Some(local_identity(login.as_str())), ..Subject::default() };
+        if policies.role_of(&Holder::Local(login.to_string())) == Some(Role::Owner)
+            && Grants::of_subject(cx, policies, &subject)?.is_complete()
+        {
+            return Ok(Some(grants));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns true if the caller is an Owner or equivalent to one. The node's own requests are.
+pub(crate) fn has_all_rights(cx: &mut Context<'_>) -> Result<bool, Stop> {
+    let Some(administrator) = &cx.facts.caller.administrator else { return Ok(true) };
+    Ok(limits_of(cx, administrator)?.is_none())
+}
+
+pub(crate) fn require_all_rights(cx: &mut Context<'_>, operation: &str) -> Result<(), Stop> {
+    if has_all_rights(cx)? {
+        return Ok(());
+    }
+    Err(Refusal::NotAllowed(format!(
+        "you do not have permission to {operation}; this requires the Owner role"
+    ))
+    .into())
+}
+
+/// Returns the users who have an administrative permission that `actor` lacks. Without an actor, returns those who
+/// have any. Fails if a resolver of the admin realm is needed and unavailable.
+pub(crate) fn protected_owners(
+    cx: &mut Context<'_>,
+    actor: Option<&Administrator>,
+    owners: &BTreeSet<Owner>,
+) -> Result<BTreeSet<Owner>, Stop> {
+    let configuration = cx.view.configuration();
+    let policies = &configuration.policies;
+    let realm = RealmName::from(ADMIN_REALM);
+    let resolvers = configuration.realms.get(&realm).map_or(&[][..], |realm| &realm.resolvers);
+    let mut protected = BTreeSet::new();
+    for resolver in resolvers {
+        // Admin sign-in also accepts the tokens that the same person has in other directory resolvers.
+        let is_local = is_local_admin_resolver(resolver);
+        let candidates = owners.iter().filter(|owner| is_local_admin_resolver(&owner.resolver) == is_local);
+        let ids: BTreeSet<&UserId> = candidates.clone().map(|owner| &owner.user_id).collect();
+        if ids.is_empty() {
+            continue;
+        }
+        let limits = actor.map_or_else(|| Ok(Some(Grants::default())), |actor| limits_of(cx, actor))?;
+        let Some(limits) = limits else { break };
+        if limits.includes(&Grants::at_most_in_resolver(policies, name_of(resolver))) {
+            continue;
+        }
+        for entry in look_up(cx, resolver, ids.into_iter().cloned().collect(), resolvers.len())? {
+            let id = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
+            let account = KnownUser::new(entry, id, realm.clone(), "");
+            let is_actor =
+                actor.is_some_and(|actor| actor.resolver == *resolver && actor.login == account.login);
+            if is_actor || limits.includes(&Grants::at_most(cx, policies, account.identity())?) {
+                continue;
+            }
+            for owner in candidates.clone() {
+                if is_same_person(cx, owner, &account)? {
+                    protected.insert(owner.clone());
+                }
+            }
+        }
+    }
+    Ok(protected)
+}
+
+fn is_same_person(cx: &mut Context<'_>, owner: &Owner, account: &KnownUser) -> Result<bool, Stop> {
+    if !owner.user_id.as_str().eq_ignore_ascii_case(account.owner.user_id.as_str()) {
+        return Ok(false);
+    }
+    if *owner == account.owner || owner.user_id.as_str().len() >= UNIQUE_ID_LENGTH {
+        return Ok(true);
+    }
+    Ok(match user_by_id(cx, owner)? {
+        UserLookup::Entry(entry) => entry.login.to_lowercase() == account.login.to_lowercase(),
+        UserLookup::Absent => false,
+        UserLookup::Unavailable => true,
+    })
+}
+
+/// Looks up users with the attributes that administrative policies need. Bulk lookups do not return groups.
+fn look_up(
+    cx: &mut Context<'_>,
+    spec: &ResolverSpec,
+    ids: Vec<UserId>,
+    admin_resolvers: usize,
+) -> Result<Vec<Arc<UserEntry>>, Stop> {
+    let unavailable = || {
+        let name = name_of(spec);
+        Refusal::Other(format!(
+            "cannot check whether the user is an administrator: resolver {name} is unavailable"
+        ))
+    };
+    let needs_attributes = cx.view.configuration().policies.iter().any(|policy| {
+        policy.scope.is_some_and(|scope| scope.applies_to_administrators())
+            && policy.user().is_ok_and(|users| users.attributes().next().is_some())
+    });
+    if is_local_admin_resolver(spec) || (ids.len() > CONCURRENT_LOOKUPS && !needs_attributes) {
+        return Ok(users_by_id(cx, spec, ids, None)?.ok_or_else(unavailable)?);
+    }
+    // One resolver of the admin realm is the local one.
+    let limit = LOOKUPS_MAX / admin_resolvers.saturating_sub(1).max(1);
+    if ids.len() > limit {
+        let problem = format!("only an Owner can change the tokens of more than {limit} users at once");
+        return Err(Refusal::Other(problem).into());
+    }
+    let resolver = resolver_ref(cx, spec).ok_or_else(unavailable)?;
+    let mut entries = Vec::new();
+    for chunk in ids.chunks(CONCURRENT_LOOKUPS) {
+        let question = |id: &UserId| Question::UserById { resolver: resolver.clone(), user_id: id.clone() };
+        cx.ask_all(chunk.iter().map(question).collect())?;
+        for id in chunk {
+            match user_by_id(cx, &Owner { resolver: spec.clone(), user_id: id.clone() })? {
+                UserLookup::Entry(entry) => entries.push(entry),
+                UserLookup::Absent => {}
+                UserLookup::Unavailable => return Err(unavailable().into()),
+            }
+        }
+    }
+    Ok(entries)
+}
+
+pub(super) fn protected_account_error() -> Stop {
+    let text = "you do not have permission to manage an administrator who has permissions that you lack";
+    Refusal::NotAllowed(text.to_owned()).into()
+}
+
+/// Fails if one of the users is protected from the caller.
+pub(super) fn require_unprotected_users(cx: &mut Context<'_>, owners: &BTreeSet<Owner>) -> Result<(), Stop> {
+    let Some(actor) = &cx.facts.caller.administrator else { return Ok(()) };
+    if protected_owners(cx, Some(actor), owners)?.is_empty() {
+        Ok(())
+    } else {
+        Err(protected_account_error())
+    }
+}
+
+/// Fails if a user who is protected from the caller can log in with one of the tokens, directly or by forwarding.
+pub(crate) fn require_unprotected_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
+    if serials.is_empty() || has_all_rights(cx)? {
+        return Ok(());
+    }
+    let state = cx.view.untracked_state();
+    let mut owners = BTreeSet::new();
+    for serial in serials {
+        // Both the stored owner and the one that this request assigns count.
+        if let Some(Record::Token(stored)) = cx.view.read(&Key::Token(serial.clone())).map(|slot| slot.record)
+        {
+            owners.extend(stored.owner.clone());
+        }
+        owners.extend(cx.view.token(serial).and_then(|token| token.owner.clone()));
+    }
+    let targets: BTreeSet<&str> = serials.iter().map(Serial::as_str).collect();
+    for key in cx.view.index(&IndexKey::TokensOfType(TokenType::Forward)) {
+        if let Some(Record::Token(token)) = state.record(&key).map(|slot| slot.record)
+            && token_info::text(&token.info, FORWARD_SERIAL).is_some_and(|target| targets.contains(target))
+        {
+            owners.extend(token.owner.clone());
+        }
+    }
+    require_unprotected_users(cx, &owners)
+}

@@ -1,0 +1,11 @@
+//! Rolls out tokens to many users: lists who is enrolled, and invites those who are not.
+
+pub mod invitations;
+mod job_store;
+mod realm_users;
+mod recipient;
+pub mod sending;
+pub mod status;
+#[cfg(test)]
+mod tests;
+pub mod user_list;

@@ -1,0 +1,108 @@
+//! Reads and writes invitation jobs, and moves them from one phase to the next.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use crate::context::{Context, INVITATION_JOBS_LEVEL, format_level};
+use crate::record::{InvitationJobV1, JobPhase, Key, RecipientsV1, Record};
+use crate::state::StateRead;
+use crate::time::UnixMillis;
+
+pub(super) const RECIPIENTS_PER_CHUNK: u16 = 100;
+const DAY_SECONDS: u64 = 86_400;
+/// How long a finished job stays listed.
+pub(super) const RETENTION_SECONDS: u64 = 30 * DAY_SECONDS;
+/// Cleanup starts this long after the last link expires, so that a user who has just opened a link can finish.
+const CLEANUP_DELAY_SECONDS: u64 = 3600;
+
+/// Returns all jobs, newest first.
+pub(super) fn all_jobs(state: &dyn StateRead) -> Vec<Arc<InvitationJobV1>> {
+    let mut jobs = Vec::new();
+    state.scan(&Key::InvitationJob("".into()), &mut |_, slot| {
+        let Record::InvitationJob(job) = &slot.record else { return ControlFlow::Break(()) };
+        jobs.push(job.clone());
+        ControlFlow::Continue(())
+    });
+    jobs.sort_by_key(|job| std::cmp::Reverse(job.id));
+    jobs
+}
+
+pub(super) fn job_key(id: u32) -> Key {
+    Key::InvitationJob(id.to_string().into())
+}
+
+pub(super) fn chunk_key(id: u32, chunk: u32) -> Key {
+    Key::InvitationRecipients(format!("{id}/{chunk}").into())
+}
+
+pub(super) fn read_job(cx: &mut Context<'_>, id: u32) -> Option<InvitationJobV1> {
+    if format_level(cx) < INVITATION_JOBS_LEVEL {
+        return None;
+    }
+    let Record::InvitationJob(job) = cx.view.get(&job_key(id))? else { return None };
+    Some(Arc::unwrap_or_clone(job))
+}
+
+pub(super) fn write_job(cx: &mut Context<'_>, job: InvitationJobV1) -> Arc<InvitationJobV1> {
+    let job = Arc::new(job);
+    cx.view.put(job_key(job.id), Record::InvitationJob(job.clone()));
+    job
+}
+
+/// Returns the chunk that the job is working on.
+pub(super) fn read_chunk(cx: &mut Context<'_>, job: &InvitationJobV1) -> RecipientsV1 {
+    match cx.view.get(&chunk_key(job.id, job.chunk)) {
+        Some(Record::InvitationRecipients(chunk)) => Arc::unwrap_or_clone(chunk),
+        _ => RecipientsV1::default(),
+    }
+}
+
+/// Stores the job and its current chunk. If the chunk is complete, the job moves on to the next chunk or phase.
+pub(super) fn save_progress(cx: &mut Context<'_>, mut job: InvitationJobV1, chunk: RecipientsV1) {
+    let is_complete = chunk.recipients.iter().all(|recipient| recipient.completed_pass >= job.pass);
+    cx.view.put(chunk_key(job.id, job.chunk), Record::InvitationRecipients(Arc::new(chunk)));
+    job.chunk += u32::from(is_complete);
+    if job.chunk >= job.chunk_count() {
+        job.end_pass(cx.facts.now);
+    }
+    write_job(cx, job);
+}
+
+impl InvitationJobV1 {
+    pub(super) fn chunk_count(&self) -> u32 {
+        self.progress.total.div_ceil(RECIPIENTS_PER_CHUNK.into())
+    }
+
+    pub(super) fn start_pass(&mut self, phase: JobPhase, now: UnixMillis) {
+        (self.phase, self.due_at, self.last_error) = (phase, now, None);
+        (self.pass, self.chunk) = (self.pass.saturating_add(1), 0);
+    }
+
+    pub(super) fn end_pass(&mut self, now: UnixMillis) {
+        self.last_error = None;
+        if self.phase == JobPhase::Revoking {
+            (self.phase, self.expires_at) = (JobPhase::Finished, Some(now.plus_seconds(RETENTION_SECONDS)));
+            return;
+        }
+        self.phase = JobPhase::Waiting;
+        self.due_at = now.plus_seconds(u64::from(self.options.reminder_interval_days) * DAY_SECONDS);
+        if self.reminders_left == 0 || self.progress.sent == 0 || self.due_at >= self.links_expire_at {
+            (self.reminders_left, self.due_at) =
+                (0, self.links_expire_at.plus_seconds(CLEANUP_DELAY_SECONDS));
+        }
+    }
+
+    #[must_use]
+    pub fn next_reminder_at(&self) -> Option<UnixMillis> {
+        (self.phase == JobPhase::Waiting && self.reminders_left > 0).then_some(self.due_at)
+    }
+
+    /// Returns true if the job is idle and may still have valid links.
+    #[must_use]
+    pub fn can_remind(&self, now: UnixMillis) -> bool {
+        self.phase == JobPhase::Waiting
+            && !self.is_cancelled
+            && self.progress.sent > 0
+            && now < self.links_expire_at
+    }
+}

@@ -1,0 +1,105 @@
+//! A user's enrollment status.
+
+use crate::decide::login::token_ownership::has_completed_enrollment;
+use crate::decide::usage::lockout::effective_fail_count;
+use crate::record::{Key, Record, TokenHead, TokenType};
+use crate::state::{ReadUsage, StateRead};
+use crate::time::UnixMillis;
+use crate::validity_date::parse_validity;
+
+/// If a user's tokens and links imply several statuses, the greatest one applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum UserStatus {
+    NotEnrolled,
+    /// The user has a valid enrollment link, but no token yet.
+    Invited,
+    /// The user's tokens are all disabled or expired, or the directory account is.
+    Disabled,
+    /// A token is locked after too many failures, and no other token is usable.
+    Locked,
+    Enrolled,
+}
+
+impl UserStatus {
+    /// All statuses, in display order.
+    pub const ALL: [Self; 5] =
+        [Self::NotEnrolled, Self::Invited, Self::Enrolled, Self::Locked, Self::Disabled];
+
+    /// Returns the name used in URLs, the API and exports.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::NotEnrolled => "not_enrolled",
+            Self::Invited => "invited",
+            Self::Enrolled => "enrolled",
+            Self::Locked => "locked",
+            Self::Disabled => "disabled",
+        }
+    }
+
+    /// Returns the status of a user who has only this token.
+    pub(super) fn of_token(
+        state: &dyn StateRead,
+        (serial, token): (&str, &TokenHead<'_>),
+        usage: ReadUsage<'_>,
+        now: UnixMillis,
+    ) -> Self {
+        if token.info.is_unverified || awaits_device(state, serial, token) {
+            return Self::NotEnrolled;
+        }
+        let end = token.info.validity_end.and_then(|end| parse_validity(end.as_str()));
+        if !token.active || end.is_some_and(|end| end < now) {
+            return Self::Disabled;
+        }
+        let is_locked = effective_fail_count(token.fail_count_max, &usage(), now) >= token.fail_count_max;
+        if is_locked { Self::Locked } else { Self::Enrolled }
+    }
+}
+
+/// Returns true for a phone or security key that was never paired. Decoding a whole token is slow, so the common cases
+/// are ruled out first.
+fn awaits_device(state: &dyn StateRead, serial: &str, token: &TokenHead<'_>) -> bool {
+    if token.active || matches!(token.token_type, TokenType::Hmac | TokenType::Totp) {
+        return false;
+    }
+    let record = state.record(&Key::Token(serial.into())).map(|slot| slot.record);
+    matches!(record, Some(Record::Token(token)) if !has_completed_enrollment(&token))
+}
+
+/// The number of users with each status.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct StatusCounts {
+    pub not_enrolled: u64,
+    pub invited: u64,
+    pub enrolled: u64,
+    pub locked: u64,
+    pub disabled: u64,
+}
+
+impl StatusCounts {
+    pub(super) const fn count_mut(&mut self, status: UserStatus) -> &mut u64 {
+        match status {
+            UserStatus::NotEnrolled => &mut self.not_enrolled,
+            UserStatus::Invited => &mut self.invited,
+            UserStatus::Enrolled => &mut self.enrolled,
+            UserStatus::Locked => &mut self.locked,
+            UserStatus::Disabled => &mut self.disabled,
+        }
+    }
+
+    /// Returns the number of users with this status, or the total for `None`.
+    #[must_use]
+    pub fn of(mut self, status: Option<UserStatus>) -> u64 {
+        status.map_or(self.total(), |status| *self.count_mut(status))
+    }
+
+    #[must_use]
+    pub const fn with_token(&self) -> u64 {
+        self.enrolled + self.locked + self.disabled
+    }
+
+    #[must_use]
+    pub const fn total(&self) -> u64 {
+        self.not_enrolled + self.invited + self.with_token()
+    }
+}

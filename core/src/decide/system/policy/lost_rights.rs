@@ -1,0 +1,61 @@
+//! Finds the permissions that a policy change would take from the administrator who makes it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::SetPolicy;
+use crate::context::{Context, Request};
+use crate::decide::rights::grants::Grants;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::validate::normalize_policy;
+use crate::policy::{Policy, PolicyChanges, Scope, import_export};
+use crate::user::PolicyName;
+
+/// The actions that the caller would lose in at least one realm, by scope.
+pub type LostRights = BTreeMap<Scope, Vec<&'static str>>;
+
+/// Evaluates policy changes without saving them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PreviewLostRights {
+    pub saved: Option<SetPolicy>,
+    /// The contents of a policy file.
+    pub imported: Option<String>,
+    pub deleted: Vec<String>,
+}
+
+impl Request for PreviewLostRights {
+    type Reply = LostRights;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<LostRights, Stop> {
+        let mut lost = LostRights::new();
+        let Some(caller) = &cx.facts.caller.administrator else { return Ok(lost) };
+        let imported = self.imported.as_deref().map(import_export::import).transpose();
+        let imported = imported.map_err(|error| Refusal::Other(error.to_string()))?;
+        let saved =
+            self.saved.iter().map(|policy| (policy.name.clone().unwrap_or_default(), policy.record()));
+        let mut changes: PolicyChanges = self.deleted.iter().map(|name| (name.trim().into(), None)).collect();
+        for (name, record) in imported.into_iter().flatten().chain(saved) {
+            super::validate_fields(&name, &record)?;
+            let invalid = |problem: String| Refusal::Other(format!("policy {name}: {problem}"));
+            let record = normalize_policy(record).map_err(|error| invalid(error.to_string()))?;
+            let policy = Policy::compile(PolicyName::from(name.as_str()), Arc::new(record));
+            if let Some(error) = policy.first_error() {
+                return Err(invalid(error.to_string()).into());
+            }
+            changes.insert(policy.name.clone(), Some(Arc::new(policy)));
+        }
+        let configuration = cx.view.configuration();
+        let before = Grants::current(cx, &configuration.policies, caller)?;
+        let preview = Arc::new(configuration.with_policy_changes(&changes));
+        cx.view.override_configuration(preview.clone());
+        let after = Grants::current(cx, &preview.policies, caller)?;
+        for (scope, action) in before.beyond(&after) {
+            lost.entry(scope).or_default().push(action);
+        }
+        Ok(lost)
+    }
+}

@@ -1,0 +1,299 @@
+//! The switch that lets users enroll their first token in the portal. The switch writes ordinary policies.
+
+use std::net::IpAddr;
+
+use super::doctor::policies::{active, value};
+use super::policy::{DelPolicy, SetPolicy};
+use crate::algo::webauthn::origin;
+use crate::configuration::Configuration;
+use crate::context::{Context, Request};
+use crate::decide::reports::token_counts::for_each_token;
+use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
+use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
+use crate::policy::{Policy, PolicySet, Scope};
+use crate::record::TokenType;
+use crate::token::fido2::domain_of;
+use crate::user::PolicyName;
+
+/// Lets users without a token sign in with their password. Turning the switch off deletes only this policy, so that
+/// the portal still requires a second factor and passkeys keep working.
+const FIRST_TOKEN_POLICY: &str = "self_enrollment";
+const FIRST_TOKEN_ACTIONS: &str = "mfa_login, mfa_passOnNoToken";
+const PORTAL_POLICY: &str = "self_enrollment_portal";
+const PORTAL_ACTIONS: &str = "mfa_login, enrollTOTP, enrollFIDO2, enrollTAN, setOTPPIN, setDescription, verify, \
+    resync, reset, disable, delete, history";
+const PASSKEY_POLICY: &str = "self_enrollment_passkeys";
+const URL_BYTES_MAX: usize = 255;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SelfEnrollment {
+    pub is_enabled: bool,
+    /// The cluster's public URL.
+    pub url: Option<String>,
+    /// The domain of passkeys, or `None` if passkeys cannot be enrolled at the public URL.
+    pub passkey_domain: Option<String>,
+    /// Policies that also allow enrollment in the portal, and that the switch does not control.
+    pub other_policies: Vec<PolicyName>,
+}
+
+impl SelfEnrollment {
+    fn of(Configuration { settings, policies, .. }: &Configuration) -> Self {
+        let url = settings.selfservice_base_url();
+        let waives_mfa = |policy: &Policy| value(policy, &MFA_PASS_ON_NO_TOKEN) == Some(true);
+        let others = active(policies)
+            .filter(|policy| ![FIRST_TOKEN_POLICY, PORTAL_POLICY].contains(&policy.name.as_str()))
+            .filter(|policy| waives_mfa(policy) || allows_enrollment(policy));
+        Self {
+            is_enabled: active(policies)
+                .any(|policy| policy.name.as_str() == FIRST_TOKEN_POLICY && waives_mfa(policy)),
+            url: url.map(str::to_owned),
+            passkey_domain: url
+                .and_then(|url| active(policies).find_map(|policy| domain_covering(policy, url))),
+            other_policies: others.map(|policy| policy.name.clone()).collect(),
+        }
+    }
+}
+
+/// Returns true if the policy lets users enroll some type of token in the portal.
+pub(super) fn allows_enrollment(policy: &Policy) -> bool {
+    policy.scope == Some(Scope::Selfservice)
+        && policy.parsed_actions().is_ok_and(|actions| {
+            actions.iter().any(|(name, _)| name.starts_with("enroll") && policy.grants(name))
+        })
+}
+
+/// Returns the policy's passkey domain if browsers accept that domain at `url`.
+fn domain_covering(policy: &Policy, url: &str) -> Option<String> {
+    let domain = domain_of(&value(policy, &FIDO2_RP_ID)?);
+    origin::is_within_domain(&origin::from_url(url)?, &domain).then_some(domain)
+}
+
+/// Returns true for an HTTP or HTTPS URL without credentials, query or fragment.
+#[must_use]
+pub fn is_public_url(url: &str) -> bool {
+    let Some(("http" | "https", rest)) = url.split_once("://") else { return false };
+    let authority = rest.split('/').next().unwrap_or_default();
+    let (host, port) =
+        authority.rsplit_once(':').filter(|_| !authority.ends_with(']')).unwrap_or((authority, "0"));
+    let is_host = match host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
+        Some(address) => address.parse::<IpAddr>().is_ok(),
+        None => host.split('.').all(|label| !label.is_empty() && !label.contains([':', '[', ']', '%', '~'])),
+    };
+    is_host
+        && port.parse::<u16>().is_ok()
+        && url.len() <= URL_BYTES_MAX
+        && rest.chars().all(|c| c.is_ascii_alphanumeric() || "-._~:/[]%".contains(c))
+}
+
+/// `system/getSelfEnrollment`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct GetSelfEnrollment;
+
+impl Request for GetSelfEnrollment {
+    type Reply = SelfEnrollment;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<SelfEnrollment, Stop> {
+        cx.audit.success = true;
+        Ok(SelfEnrollment::of(&cx.view.configuration()))
+    }
+}
+
+/// `system/setSelfEnrollment`: sets the public URL and the policies in one transaction.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SetSelfEnrollment {
+    pub enabled: bool,
+    /// The new public URL. `None` keeps the current one.
+    pub url: Option<String>,
+}
+
+impl Request for SetSelfEnrollment {
+    type Reply = ();
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let configuration = cx.view.configuration();
+        let policies = &configuration.policies;
+        check_policy_names(policies)?;
+        cx.note(if self.enabled { "enabled" } else { "disabled" });
+        let new_url = self.url.as_deref().map(str::trim).filter(|url| !url.is_empty());
+        if let Some(url) = new_url {
+            if !is_public_url(url) {
+                let problem = format!(
+                    "the public URL must look like https://otp.example.com and have at most {URL_BYTES_MAX} characters"
+                );
+                return Err(Refusal::Other(problem).into());
+            }
+            set_plaintext_setting(cx, "selfservice.url", url);
+            cx.note(&format!("selfservice.url={url}"));
+        }
+        if self.enabled {
+            write_policy(cx, FIRST_TOKEN_POLICY, Scope::Selfservice, FIRST_TOKEN_ACTIONS)?;
+            write_policy(cx, PORTAL_POLICY, Scope::Selfservice, &portal_actions(policies))?;
+            if let Some(url) = new_url.or_else(|| configuration.settings.selfservice_base_url()) {
+                set_passkey_domain(cx, policies, url)?;
+            }
+        } else if SelfEnrollment::of(&configuration).is_enabled {
+            DelPolicy { name: Some(FIRST_TOKEN_POLICY.to_owned()), enforce: false }.decide(cx)?;
+        }
+        mark_modified(cx);
+        cx.audit.success = true;
+        Ok(())
+    }
+}
+
+/// Fails if an unrelated policy has one of the names that the switch uses.
+fn check_policy_names(policies: &PolicySet) -> Result<(), Refusal> {
+    let is_unrelated = |policy: &Policy| {
+        let has_only = |scope, names: &str| {
+            let is_listed = |name: &str| names.split(", ").any(|listed| listed == name);
+            policy.scope == Some(scope)
+                && policy
+                    .parsed_actions()
+                    .is_ok_and(|actions| actions.iter().all(|(name, _)| is_listed(name)))
+        };
+        match policy.name.as_str() {
+            FIRST_TOKEN_POLICY => !has_only(Scope::Selfservice, FIRST_TOKEN_ACTIONS),
+            PORTAL_POLICY => policy.scope != Some(Scope::Selfservice),
+            PASSKEY_POLICY => policy.scope != Some(Scope::Enrollment),
+            _ => false,
+        }
+    };
+    match policies.iter().find(|policy| is_unrelated(policy)) {
+        None => Ok(()),
+        Some(policy) => Err(Refusal::Other(format!(
+            "the policy {} has other actions, which would be lost; move them to a policy with a different name",
+            policy.name
+        ))),
+    }
+}
+
+/// Returns the actions of the portal policy, keeping an administrator's edits.
+fn portal_actions(policies: &PolicySet) -> String {
+    match policies.get(&PORTAL_POLICY.into()) {
+        Some(existing) => existing.record.action.to_string(),
+        // Two policies with different values for one action would conflict.
+        None if active(policies).any(|policy| value(policy, &FRESH_FACTOR).is_some()) => {
+            PORTAL_ACTIONS.to_owned()
+        }
+        None => format!("{PORTAL_ACTIONS}, fresh_factor=5m"),
+    }
+}
+
+/// Uses the URL's host as the passkey domain, unless an administrator has chosen a domain or passkeys depend on it.
+fn set_passkey_domain(cx: &mut Context<'_>, policies: &PolicySet, url: &str) -> Result<(), Stop> {
+    let domain = domain_of(url);
+    let is_set_elsewhere = active(policies).any(|policy| {
+        policy.name.as_str() != PASSKEY_POLICY
+            && value(policy, &FIDO2_RP_ID).is_some()
+            && policy.realm().raw_entries().any(|realm| realm == "*")
+    });
+    if is_set_elsewhere || origin::from_url(url).is_none() || domain.parse::<IpAddr>().is_ok() {
+        return Ok(());
+    }
+    if let Some(existing) = policies.get(&PASSKEY_POLICY.into()) {
+        let is_edited = existing.parsed_actions().is_ok_and(|actions| actions.iter().count() > 1);
+        if is_edited || domain_covering(existing, url).is_some() || has_passkeys(cx) {
+            return Ok(());
+        }
+    }
+    write_policy(cx, PASSKEY_POLICY, Scope::Enrollment, &format!("{}={domain}", FIDO2_RP_ID.name))
+}
+
+fn has_passkeys(cx: &Context<'_>) -> bool {
+    let mut found = false;
+    for_each_token(cx.view.untracked_state(), &mut |_, token| found |= token.token_type == TokenType::Fido2);
+    found
+}
+
+/// Writes an active policy. An existing policy keeps its conditions, and a new one applies to all users.
+fn write_policy(cx: &mut Context<'_>, name: &str, scope: Scope, action: &str) -> Result<(), Stop> {
+    let configuration = cx.view.configuration();
+    let existing = configuration.policies.get(&name.into()).map(|policy| &policy.record);
+    let request = SetPolicy {
+        name: Some(name.to_owned()),
+        scope: Some(scope.name().to_owned()),
+        action: Some(action.to_owned()),
+        realm: Some(existing.map_or("*", |record| &record.realm).to_owned()),
+        user: existing.map(|record| record.user.to_string()),
+        client: existing.map(|record| record.client.to_string()),
+        time: existing.map(|record| record.time.to_string()),
+        ..SetPolicy::default()
+    };
+    request.decide(cx).map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decide::fixtures::{add_policy, add_token, as_root};
+    use crate::test_state::TestState;
+
+    fn switch(state: &mut TestState, enabled: bool, url: &str) -> Result<SelfEnrollment, Refusal> {
+        state.run(&SetSelfEnrollment { enabled, url: Some(url.to_owned()) })?;
+        state.run(&GetSelfEnrollment)
+    }
+
+    #[test]
+    fn passkeys_need_a_secure_url_with_a_domain_name() {
+        for (url, domain) in [
+            ("https://OTP.example.com:8443/selfservice/", Some("otp.example.com")),
+            ("http://localhost:7480", Some("localhost")),
+            ("http://otp.example.com", None),
+            ("https://192.0.2.1", None),
+            ("https://[2001:db8::1]", None),
+            ("", None),
+        ] {
+            let status = switch(&mut as_root(), true, url).unwrap();
+            assert_eq!((status.is_enabled, status.passkey_domain.as_deref()), (true, domain), "{url}");
+        }
+    }
+
+    #[test]
+    fn an_invalid_url_changes_nothing() {
+        let mut state = as_root();
+        let long = format!("https://{}", "a".repeat(248));
+        for url in
+            ["otp.example.com", "https://", "https://a,maxtoken=0", "https://u:p@a", "https://a:99999", &long]
+        {
+            assert!(switch(&mut state, true, url).is_err(), "{url}");
+        }
+        assert_eq!(state.run(&GetSelfEnrollment).unwrap(), SelfEnrollment::default());
+    }
+
+    #[test]
+    fn the_domain_follows_the_url_until_a_passkey_exists() {
+        let mut state = as_root();
+        switch(&mut state, true, "https://a.example").unwrap();
+        assert_eq!(
+            switch(&mut state, true, "https://b.example").unwrap().passkey_domain.unwrap(),
+            "b.example"
+        );
+        add_token(&mut state, "KEY", None, &[]);
+        state.change_token("KEY", |token| token.token_type = TokenType::Fido2);
+        assert_eq!(switch(&mut state, true, "https://c.example").unwrap().passkey_domain, None);
+        let off = switch(&mut state, false, "https://b.example").unwrap();
+        assert_eq!((off.is_enabled, off.passkey_domain.as_deref()), (false, Some("b.example")));
+    }
+
+    #[test]
+    fn existing_policies_are_kept() {
+        let mut state = as_root();
+        add_policy(&mut state, "webauthn", "enrollment", "fido2_rp_id=example.com", "*");
+        add_policy(&mut state, "sms", "selfservice", "enrollSMS", "lab");
+        add_policy(&mut state, PORTAL_POLICY, "selfservice", "enrollTOTP", "corp");
+        let status = switch(&mut state, true, "https://otp.example.com").unwrap();
+        assert_eq!(status.passkey_domain.unwrap(), "example.com");
+        assert_eq!(status.other_policies, [PolicyName::from("sms")]);
+        let policies = Configuration::load(&state).policies;
+        let portal = &policies.get(&PORTAL_POLICY.into()).unwrap().record;
+        assert_eq!((&*portal.action, &*portal.realm), ("enrollTOTP", "corp"));
+
+        add_policy(&mut state, FIRST_TOKEN_POLICY, "selfservice", "enrollHMAC", "*");
+        assert!(switch(&mut state, true, "").unwrap_err().to_string().contains("has other actions"));
+    }
+}

@@ -1,0 +1,47 @@
+//! Invalidates the OTPs that a file shows to have been used before the import.
+
+use std::sync::Arc;
+
+use crate::algo::HashAlgorithm;
+use crate::algo::hotp::Hotp;
+use crate::algo::totp::{step_at, window_around};
+use crate::context::Context;
+use crate::import::Row;
+use crate::import::device::LastUse;
+use crate::record::{TokenType, TokenV1};
+use crate::seed::key_bytes;
+use crate::token_info;
+use crate::user::Serial;
+
+/// Raises the token's counter to the one in the file. LinOTP parses this counter but ignores it.
+pub(super) fn advance_counter(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1, row: &Row) {
+    let next = if token.token_type == TokenType::Hmac {
+        row.counter
+    } else {
+        last_used_step(cx, token, row).map(|step| step.saturating_add(1))
+    };
+    let Some(next) = next.filter(|next| *next > 0) else { return };
+    let mut usage = Arc::unwrap_or_clone(cx.view.usage(serial));
+    if next > usage.next_counter {
+        usage.next_counter = next;
+        cx.view.put_usage(serial, usage);
+    }
+}
+
+fn last_used_step(cx: &Context<'_>, token: &TokenV1, row: &Row) -> Option<u64> {
+    let last_use = row.token.last_use.as_deref()?;
+    let seconds = u64::try_from(token_info::integer(&token.info, "timeStep").ok()??).ok()?;
+    // Steps of another length cannot be compared, and could put the counter decades ahead.
+    if row.token.time_step.is_some_and(|in_file| in_file != seconds) {
+        return None;
+    }
+    match last_use {
+        LastUse::Step(step) => Some(*step),
+        LastUse::Otp(otp) => {
+            let key = key_bytes(row.token.seed.expose().as_bytes()).ok()?;
+            let (now, window) = (step_at(cx.facts.now.seconds(), 0, seconds)?, token.count_window.into());
+            let hotp = Hotp::new(&key, HashAlgorithm::Sha1, token.digits).ok()?;
+            hotp.find(otp.expose(), window_around(now, window, window))
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! Replaces a lost token with an enrollment link.
+
+use super::invite::{Invitation, Invite};
+use super::losttoken::copy_pin;
+use super::revocation::revoke_inactive;
+use crate::context::{Context, Request};
+use crate::decide::directory::user::UserParams;
+use crate::decide::policy_lookup::resolve_owner;
+use crate::decide::rights::require_permission_for_tokens;
+use crate::decide::rights::token_selection::audit_serials;
+use crate::decide::stored::tokens::change_token;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::admin;
+use crate::record::{Pin, TokenType};
+use crate::resolver_name::name_of;
+use crate::token::init::Init;
+use crate::user::{Serial, TransactionId};
+
+/// Disables a lost token and sends its owner a link for a new token with the same PIN.
+#[derive(Clone, Debug)]
+pub struct ReplaceByLink(pub Serial);
+
+impl Request for ReplaceByLink {
+    type Reply = Invitation;
+
+    fn on_delivery_failure(reply: Invitation, id: &TransactionId) -> Invitation {
+        Invite::on_delivery_failure(reply, id)
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Invitation, Stop> {
+        let serial = &self.0;
+        require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(serial))?;
+        let lost = cx.existing_token(serial)?;
+        let owner = resolve_owner(cx, &lost)?
+            .ok_or_else(|| Refusal::Other(format!("failed to look up the owner of token {serial}")))?;
+        revoke_inactive(cx, std::slice::from_ref(serial))?;
+        change_token(cx, serial, |token| token.active = false);
+
+        let keeps_type = matches!(lost.token_type, TokenType::Fido2 | TokenType::Push | TokenType::Qr);
+        let user = UserParams {
+            user: owner.login,
+            realm: Some(owner.realm.to_string()),
+            res_conf: Some(name_of(&owner.owner.resolver).to_owned()),
+        };
+        let token = Init {
+            user,
+            token_type: keeps_type.then(|| lost.token_type.name().to_owned()),
+            ..Init::default()
+        };
+        // The lost token must not count towards its owner's token limit.
+        change_token(cx, serial, |token| token.owner = None);
+        let invitation = Invite { token, send_email: true }.decide(cx)?;
+        change_token(cx, serial, |token| token.owner.clone_from(&lost.owner));
+        // A policy may already have set a random PIN. The PIN of a `spass` token is the lost secret itself.
+        let has_pin = cx.view.token(&invitation.serial).is_some_and(|token| token.pin != Pin::Unset);
+        if !has_pin && lost.token_type != TokenType::Spass {
+            let pin = copy_pin(cx, serial, &lost, &invitation.serial)?;
+            change_token(cx, &invitation.serial, |token| token.pin = pin);
+        }
+        audit_serials(cx, &[serial.clone(), invitation.serial.clone()]);
+        Ok(invitation)
+    }
+}

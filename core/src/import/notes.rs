@@ -1,0 +1,49 @@
+//! The parts of a file that a parser ignored, and the assumptions that it made.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+const NAMES_MAX: usize = 50;
+const NAME_CHARS_MAX: usize = 60;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ImportNotes {
+    /// The names of ignored columns, elements and options. Their values are never listed.
+    pub ignored: BTreeSet<String>,
+    pub warnings: BTreeSet<ImportWarning>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+pub enum ImportWarning {
+    #[error("the file does not state the token type; assuming TOTP, with the time step in the third column")]
+    AssumedTotp,
+    #[error("the file does not state the token type; assuming HOTP, with the counter in the third column")]
+    AssumedHotp,
+    #[error("the file does not state the OTP length; assuming 6 digits")]
+    AssumedSixDigits,
+    #[error(
+        "this export has no counters or hash algorithms, so used OTPs become valid again and the hash is inferred \
+         from the key length; prefer the PSKC export or tessera migrate"
+    )]
+    NoCountersOrHashes,
+}
+
+impl ImportNotes {
+    pub(super) fn ignore(&mut self, name: &str) {
+        if !name.is_empty() && self.ignored.len() < NAMES_MAX && !self.ignored.contains(name) {
+            self.ignored.insert(name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect());
+        }
+    }
+
+    /// Records a column that has no name, by its 0-based index.
+    pub(super) fn ignore_column(&mut self, index: usize) {
+        self.ignore(&format!("column {}", index + 1));
+    }
+
+    /// Records the columns from the 0-based index `first` on that have a value in this row.
+    pub(super) fn ignore_columns_from(&mut self, first: usize, cells: &[Cow<'_, str>]) {
+        for (index, _) in cells.iter().enumerate().skip(first).filter(|(_, cell)| !cell.is_empty()) {
+            self.ignore_column(index);
+        }
+    }
+}

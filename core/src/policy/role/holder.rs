@@ -1,0 +1,116 @@
+//! The holder of a role, and the user condition that selects it.
+
+use std::fmt;
+
+use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
+
+pub const GROUP_ATTRIBUTE: &str = "memberOf";
+/// The realm and resolver under which policies see API keys.
+const API_KEYS: &str = "api-keys";
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Holder {
+    /// A local administrator.
+    Local(String),
+    User {
+        resolver: String,
+        login: String,
+    },
+    Group {
+        resolver: String,
+        group: String,
+    },
+    /// All users of a resolver.
+    Resolver(String),
+    ApiKey(String),
+}
+
+impl Holder {
+    /// Returns the resolver that authenticates the holder.
+    #[must_use]
+    pub fn resolver(&self) -> &str {
+        match self {
+            Self::Local(_) => LOCAL_ADMIN_RESOLVER,
+            Self::User { resolver, .. } | Self::Group { resolver, .. } | Self::Resolver(resolver) => resolver,
+            Self::ApiKey(_) => API_KEYS,
+        }
+    }
+
+    /// Returns the resolver, unless the holder is stored in the cluster itself.
+    #[must_use]
+    pub fn directory(&self) -> Option<&str> {
+        (!matches!(self, Self::Local(_) | Self::ApiKey(_))).then(|| self.resolver())
+    }
+
+    #[must_use]
+    pub fn name(&self) -> &str {
+        let (Self::Local(name)
+        | Self::User { login: name, .. }
+        | Self::Group { group: name, .. }
+        | Self::Resolver(name)
+        | Self::ApiKey(name)) = self;
+        name
+    }
+
+    /// Returns the user column of the holder's policies.
+    pub(crate) fn condition(&self) -> String {
+        match self {
+            Self::Local(login) | Self::User { login, .. } => {
+                format!("{}.{}:", escape(login), self.resolver())
+            }
+            Self::Group { resolver, group } => format!("*.{resolver}:#{GROUP_ATTRIBUTE} == {group}"),
+            Self::Resolver(resolver) => format!("*.{resolver}:"),
+            Self::ApiKey(name) => format!("{}@{API_KEYS}", escape(name)),
+        }
+    }
+
+    /// The inverse of [`Self::condition`].
+    pub(super) fn from_condition(condition: &str) -> Option<Self> {
+        let holder = if let Some((selector, test)) = condition.split_once(':') {
+            let (login, resolver) = selector.rsplit_once('.')?;
+            match (login, test.split_once(" == ")) {
+                (_, Some((_, group))) => Self::Group { resolver: resolver.into(), group: group.into() },
+                ("*", None) => Self::Resolver(resolver.into()),
+                _ if resolver == LOCAL_ADMIN_RESOLVER => Self::Local(unescape(login)?),
+                _ => Self::User { resolver: resolver.into(), login: unescape(login)? },
+            }
+        } else {
+            Self::ApiKey(unescape(condition.split_once('@')?.0)?)
+        };
+        (holder.condition() == condition).then_some(holder)
+    }
+}
+
+impl fmt::Display for Holder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Local(login) => write!(f, "local administrator {login}"),
+            Self::User { resolver, login } => write!(f, "user {login} of resolver {resolver}"),
+            Self::Group { resolver, group } => write!(f, "group {group} of resolver {resolver}"),
+            Self::Resolver(resolver) => write!(f, "all users of resolver {resolver}"),
+            Self::ApiKey(name) => write!(f, "API key {name}"),
+        }
+    }
+}
+
+/// Escapes a name, because user conditions are regular expressions in which `,`, `@`, `:`, `#` and a leading `-` are
+/// special too.
+fn escape(name: &str) -> String {
+    let escape =
+        |(position, c): (usize, char)| match c.is_alphanumeric() || c == '_' || (c == '-' && position > 0) {
+            true => c.to_string(),
+            false => format!("\\x{{{:x}}}", u32::from(c)),
+        };
+    name.char_indices().map(escape).collect()
+}
+
+fn unescape(text: &str) -> Option<String> {
+    let mut pieces = text.split("\\x{");
+    let mut name = pieces.next()?.to_owned();
+    for piece in pieces {
+        let (code, rest) = piece.split_once('}')?;
+        name.push(char::from_u32(u32::from_str_radix(code, 16).ok()?)?);
+        name.push_str(rest);
+    }
+    Some(name)
+}

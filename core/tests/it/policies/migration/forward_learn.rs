@@ -1,0 +1,94 @@
+//! The `forward_learn` policy.
+
+use serde_json::json;
+use tessera_core::facts::RemoteReply;
+use tessera_core::record::Key;
+
+use super::{FORWARD_AND_LEARN, slow_pin};
+use crate::policies::cases;
+use crate::policies::site::{Site, pin_and_otp, policy_with_action};
+use crate::tokens::{OTPS_FROM_COUNTER_35, SEED};
+
+/// Logs in with a credential that the old server accepts, and returns the note in the audit log.
+fn forward(site: &mut Site, user: &str, pass: &str) -> String {
+    site.old_server_replies((user, "r1"), pass, RemoteReply::Accepted);
+    site.check(user, pass, true).state.last_audit().info.to_string()
+}
+
+cases! {
+    /// MG-42.
+    tessera_takes_over_after_learning(site) {
+        site.policy(policy_with_action(FORWARD_AND_LEARN));
+        let users: Vec<String> = (0..20).map(|number| format!("user{number}")).collect();
+        for user in &users {
+            site.add_user("res1", user, &[]);
+            let owner = json!({ "resolver": "res1", "user_id": format!("id-{user}") });
+            site.migrate(json!({ "serial": user, "owner": owner, "pin": slow_pin("1234") }));
+            forward(&mut site, user, &pin_and_otp(0));
+            forward(&mut site, user, &pin_and_otp(1));
+        }
+        let status = site.migration_status();
+        assert_eq!((status.users, status.matched_logins, status.unmatched_logins, status.foreign_pins), (20, 40, 0, 0));
+        site.state.delete(Key::Policy("P".into()));
+        for user in &users {
+            site.check(user, &pin_and_otp(0), false).check(user, &pin_and_otp(1), false);
+            site.check(user, &pin_and_otp(2), true);
+        }
+    }
+
+    only_accepted_logins_are_learned_and_only_with_the_policy(site) {
+        site.policy(policy_with_action("forward_server=https://old.example.org/"));
+        forward(&mut site, "hans", &pin_and_otp(0));
+        site.policy(policy_with_action(FORWARD_AND_LEARN));
+        site.old_server_replies(("hans", "r1"), &pin_and_otp(1), RemoteReply::Rejected);
+        site.check("hans", &pin_and_otp(1), false).check("hans", &pin_and_otp(2), false);
+        assert_eq!((site.state.usage("H1").next_counter, site.migration_status().users), (0, 0));
+    }
+
+    mismatches_are_reported_but_change_neither_reply_nor_pin(site) {
+        site.policy(policy_with_action(FORWARD_AND_LEARN));
+        let before = site.state.token("H1");
+        assert!(forward(&mut site, "eva", &pin_and_otp(5)).contains("the user has no token"));
+        assert!(forward(&mut site, "hans", "1234000000").contains("no token has this OTP"));
+        assert!(forward(&mut site, "hans", "4321755224").contains("the PIN differs"));
+        assert_eq!((site.state.token("H1"), site.failures("H1"), site.state.usage("H1").next_counter), (before, 0, 1));
+        site.state.change_token("H1", |token| token.active = false);
+        assert!(forward(&mut site, "hans", &pin_and_otp(1)).contains("disabled"));
+        site.state.change_token("H1", |token| token.active = true);
+        assert!(forward(&mut site, "hans", &pin_and_otp(2)).contains("would be accepted"));
+        let status = site.migration_status();
+        assert_eq!((status.matched_logins, status.unmatched_logins), (1, 4));
+        assert_eq!(status.unmatched_examples, ["eva@r1"]);
+    }
+
+    token_beyond_the_window_catches_up_only_on_good_evidence(site) {
+        site.policy(policy_with_action(FORWARD_AND_LEARN)).migrate(json!({ "seed": SEED }));
+        let pass = format!("1234{}", OTPS_FROM_COUNTER_35[0]);
+        forward(&mut site, "eva", &pass.replacen("1234", "4321", 1));
+        let reply = json!({ "result": { "status": true, "value": true }, "detail": { "serial": "OTHER" } });
+        site.old_server_replies(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
+        assert_eq!(site.check("eva", &pass, true).state.usage("M1").next_counter, 0);
+        assert!(forward(&mut site, "eva", &pass).contains("caught up"));
+        assert_eq!(site.state.usage("M1").next_counter, 36);
+    }
+
+    one_time_token_is_used_up(site) {
+        site.migrate(json!({ "token_type": "spass", "info": { "count_auth_success_max": 1 } }));
+        forward(site.policy(policy_with_action(FORWARD_AND_LEARN)), "eva", "1234");
+        site.state.delete(Key::Policy("P".into()));
+        site.check("eva", "1234", false);
+    }
+
+    remote_token_is_not_asked_again(site) {
+        site.migrate(json!({ "token_type": "remote", "info": { "remote.server": "https://a.example.org" } }));
+        forward(site.policy(policy_with_action(FORWARD_AND_LEARN)), "eva", "1234000000");
+        assert!(!format!("{:?}", site.state.questions).contains("//a.example.org"));
+        assert_eq!(site.migration_status().unchecked_logins, 1);
+    }
+
+    counters_follow_during_a_rolling_upgrade(site) {
+        site.policy(policy_with_action(FORWARD_AND_LEARN)).state.set_format_level(4);
+        forward(&mut site, "hans", &pin_and_otp(0));
+        assert_eq!(site.state.usage("H1").next_counter, 1);
+    }
+}

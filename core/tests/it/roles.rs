@@ -1,0 +1,278 @@
+//! Assigning roles, and the permissions that result.
+
+use std::sync::Arc;
+
+use tessera_core::configuration::Configuration;
+use tessera_core::decide::admins::api_key::{CreateApiKey, RevokeApiKey, VerifiedApiKey};
+use tessera_core::decide::admins::local_accounts::{AddAdmin, RemoveAdmin};
+use tessera_core::decide::admins::own_permissions::{AdminView, OwnRights};
+use tessera_core::decide::admins::roles::{
+    AddAdminWithRole, ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole,
+};
+use tessera_core::decide::admins::session::AdminLogin;
+use tessera_core::decide::cluster::bootstrap::Bootstrap;
+use tessera_core::decide::cluster::setup_token::IssueSetupToken;
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::system::policy::{DelPolicy, ImportPolicy, PreviewLostRights, SetPolicy};
+use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
+use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
+use tessera_core::decide::users::resolver::SetResolver;
+use tessera_core::decision::Refusal;
+use tessera_core::policy::role::{Holder, Role};
+use tessera_core::policy::{Scope, import_export};
+use tessera_core::token::init::{Init, SeedSource};
+
+use crate::state::TestState;
+
+const GROUP: &str = "cn=IT\\, Berlin,ou=groups,dc=example";
+const LOCAL_PASSWORD: &str = "long enough";
+
+/// Returns a cluster at which `admin` is signed in. `alice` is a member of [`GROUP`].
+fn cluster() -> TestState {
+    let mut state = TestState::with_users();
+    state
+        .run(&Bootstrap { admin: Some(("admin".into(), LOCAL_PASSWORD.into())), ..Bootstrap::default() })
+        .unwrap();
+    Arc::make_mut(&mut state.directory[0].entry).multi_valued.insert("memberOf".into(), vec![GROUP.into()]);
+    as_local(&mut state, "admin");
+    state
+}
+
+fn sign_in(state: &mut TestState, login: &str, password: &str) -> Option<AdminView> {
+    let request = AdminLogin { login: login.into(), password: password.into() };
+    state.caller.administrator = Some(state.run(&request).unwrap()?.administrator);
+    state.run(&OwnRights).ok()
+}
+
+fn as_local(state: &mut TestState, login: &str) -> AdminView {
+    sign_in(state, login, LOCAL_PASSWORD).unwrap()
+}
+
+fn role(name: &str, realms: &str) -> RoleParams {
+    RoleParams { name: Some(name.into()), realms: Some(vec![realms.into()]) }
+}
+
+fn add(state: &mut TestState, login: &str, role: RoleParams) -> Result<(), Refusal> {
+    let account = AddAdmin { login: Some(login.into()), password: Some(LOCAL_PASSWORD.into()) };
+    state.run(&AddAdminWithRole { account, role })
+}
+
+fn assign(state: &mut TestState, holder: &Holder, name: &str, realms: &str) -> Result<RoleEntry, Refusal> {
+    state.run(&SetRole { holder: holder.into(), role: role(name, realms) })
+}
+
+fn group(name: &str) -> Holder {
+    Holder::Group { resolver: "staff".into(), group: name.into() }
+}
+
+fn policy(scope: &str, action: &str, user: &str) -> SetPolicy {
+    let [name, scope, action, user, realm] =
+        [scope, scope, action, user, "*"].map(|text| Some(text.to_owned()));
+    SetPolicy { name, scope, action, user, realm, ..SetPolicy::default() }
+}
+
+/// Enrolls the HOTP token of RFC 4226, appendix D.
+fn enroll(state: &mut TestState, serial: &str, user: &str) -> Result<(), Refusal> {
+    let seed =
+        SeedSource { provided: Some("3132333435363738393031323334353637383930".into()), generate: false };
+    let (serial, user, pin) = (Some(serial.into()), UserParams::login(user), Some("1234".into()));
+    state.run(&Init { serial, seed, user, pin, ..Init::default() }).map(drop)
+}
+
+#[track_caller]
+fn assert_fails<T: std::fmt::Debug>(result: Result<T, Refusal>, expected: &str) {
+    let message = result.unwrap_err().to_string();
+    assert!(message.contains(expected), "{message}");
+}
+
+#[test]
+fn existing_administrators_keep_their_permissions() {
+    for policies in [vec![], vec![policy("system", "*", "admin"), policy("admin", "reset", "eve")]] {
+        let mut state = cluster();
+        add(&mut state, "eve", RoleParams::default()).unwrap();
+        for policy in &policies {
+            state.run(policy).unwrap();
+        }
+        let before = ["eve", "admin"].map(|login| as_local(&mut state, login));
+        add(&mut state, "helen", role("helpdesk", "corp")).unwrap();
+        assert_eq!(["eve", "admin"].map(|login| as_local(&mut state, login)), before);
+
+        let helen = as_local(&mut state, "helen");
+        assert!(helen.global_permissions.is_empty());
+        assert!(helen.has_right_in_realms("admin/reset", &["corp".into()]));
+        assert!(!helen.has_right_in_realms("admin/show", &["lab".into()]));
+    }
+}
+
+#[test]
+fn api_keys_get_the_role_that_their_scopes_need() {
+    let mut state = cluster();
+    let create = |state: &mut TestState, name: &str, scope: &str| {
+        state
+            .run(&CreateApiKey { name: Some(name.into()), scopes: vec![scope.into()], lifetime: None })
+            .unwrap()
+            .key
+    };
+    let old = create(&mut state, "old.key", "system");
+    add(&mut state, "helen", role("helpdesk", "*")).unwrap();
+    for (name, scope) in [("new", "admin"), ("nightly", "backup"), ("revoked", "system")] {
+        create(&mut state, name, scope);
+    }
+    state.run(&RevokeApiKey { name: Some("revoked".into()) }).unwrap();
+
+    state.caller.administrator =
+        Some(VerifiedApiKey::verify(&state, old.expose(), state.now).unwrap().administrator);
+    let roles = state.run(&ListRoles).unwrap();
+    let keys: Vec<_> = roles.iter().skip(2).map(|entry| (entry.holder.name(), entry.role)).collect();
+    assert_eq!(keys, [("new", Role::Administrator), ("old.key", Role::Owner)]);
+}
+
+#[test]
+fn similar_names_do_not_share_a_role() {
+    let mut state = cluster();
+    assign(&mut state, &group(GROUP), "owner", "*").unwrap();
+    for login in ["a.b", "-c", "bob", "d@linotp_admins"] {
+        add(&mut state, login, role("owner", "*")).unwrap();
+        assert!(as_local(&mut state, login).has_right_in_any_realm("system/write"), "{login}");
+    }
+    for login in ["axb", "c", "alice", "d", "Bob"] {
+        as_local(&mut state, "admin");
+        add(&mut state, login, RoleParams::default()).unwrap();
+        assert!(as_local(&mut state, login).global_permissions.is_empty(), "{login}");
+    }
+    assert_eq!(sign_in(&mut state, "bob", "bob-password"), None);
+}
+
+#[test]
+fn group_and_user_roles_add_up_and_follow_the_resolver() {
+    let mut state = cluster();
+    assign(&mut state, &group(GROUP), "helpdesk", "corp").unwrap();
+    assign(&mut state, &Holder::User { resolver: "staff".into(), login: "alice".into() }, "helpdesk", "lab")
+        .unwrap();
+    sign_in(&mut state, "alice", "alice-password").unwrap();
+    enroll(&mut state, "B", "bob@corp").unwrap();
+    enroll(&mut state, "C", "carol@lab").unwrap();
+    Arc::make_mut(&mut state.directory[0].entry).multi_valued.clear();
+    assert_fails(enroll(&mut state, "D", "bob@corp"), "permission");
+
+    as_local(&mut state, "admin");
+    let [name, previous_name, kind] = ["people", "staff", "passwdresolver"].map(|text| Some(text.to_owned()));
+    let parameters = [("fileName".to_owned(), "/users".to_owned())].into();
+    state.run(&SetResolver { name, previous_name, kind, parameters, readonly: None }).unwrap();
+    let roles = state.run(&ListRoles).unwrap();
+    assert_eq!(roles.iter().filter_map(|entry| entry.holder.directory()).collect::<Vec<_>>(), ["people"; 2]);
+}
+
+#[test]
+fn a_group_member_is_protected_in_every_resolver_and_during_an_outage() {
+    let mut state = cluster();
+    state.add_user("guests", "alice", "u1");
+    enroll(&mut state, "A", "alice").unwrap();
+    assign(&mut state, &group(GROUP), "owner", "*").unwrap();
+    add(&mut state, "helen", role("helpdesk", "*")).unwrap();
+    let search = SerialByOtp { otp: Some("755224".into()), ..SerialByOtp::default() };
+    assert!(state.run(&search).unwrap().is_some());
+
+    as_local(&mut state, "helen");
+    assert_eq!(state.run(&search), Ok(None));
+    assert_fails(enroll(&mut state, "X", "alice@corp"), "permissions that you lack");
+    assert_fails(enroll(&mut state, "X", "alice@lab"), "permissions that you lack");
+    enroll(&mut state, "B", "bob").unwrap();
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
+    assert_fails(enroll(&mut state, "X", "alice@lab"), "staff is unavailable");
+    as_local(&mut state, "admin");
+    enroll(&mut state, "X", "alice@lab").unwrap();
+}
+
+#[test]
+fn invalid_assignments_change_nothing() {
+    let mut state = cluster();
+    for (holder, name, realms, expected) in [
+        (group("cn=a,*"), "auditor", "*", "one group"),
+        (group("cn=a\nb"), "auditor", "*", "one line"),
+        (group(GROUP), "custom", "*", "expected owner"),
+        (group(GROUP), "auditor", "", "at least one realm"),
+        (group(GROUP), "auditor", "corp,*", "not found"),
+        (group(GROUP), "owner", "corp", "cannot be limited"),
+        (Holder::Local("nobody".into()), "auditor", "*", "not found"),
+        (Holder::Local("admin".into()), "auditor", "*", "last local Owner"),
+    ] {
+        assert_fails(assign(&mut state, &holder, name, realms), expected);
+    }
+    state.add_user("staff", "admin", "u9");
+    for users in ["*", "admin"] {
+        state.run(&policy("system", "*", users)).unwrap();
+        assert_fails(assign(&mut state, &group(GROUP), "auditor", "*"), "would also grant");
+    }
+    state.set_format_level(4);
+    assert_fails(add(&mut state, "helen", role("auditor", "*")), "all nodes");
+    assert_eq!(state.run(&ListRoles), Ok(vec![]));
+}
+
+#[test]
+fn the_last_local_owner_stays() {
+    let mut state = cluster();
+    add(&mut state, "helen", role("helpdesk", "*")).unwrap();
+    let remove_admin = RemoveAdmin { login: Some("admin".into()) };
+    assert_fails(state.run(&remove_admin), "last local Owner");
+    assert_fails(state.run(&RemoveRole((&Holder::Local("admin".into())).into())), "last local Owner");
+    for policy in
+        Configuration::load(&state).policies.iter().filter(|policy| policy.scope != Some(Scope::Admin))
+    {
+        assert_fails(
+            state.run(&DelPolicy { name: Some(policy.name.to_string()), enforce: true }),
+            "every role",
+        );
+    }
+    assign(&mut state, &Holder::Local("helen".into()), "owner", "*").unwrap();
+    state.run(&remove_admin).unwrap();
+    as_local(&mut state, "helen");
+    add(&mut state, "admin", RoleParams::default()).unwrap();
+    assert!(as_local(&mut state, "admin").global_permissions.is_empty());
+}
+
+#[test]
+fn roles_survive_export_and_import() {
+    let mut state = cluster();
+    add(&mut state, "helen.h@example.com", role("helpdesk", "corp,lab")).unwrap();
+    add(&mut state, "adam", role("administrator", "*")).unwrap();
+    assign(&mut state, &group(GROUP), "auditor", "lab").unwrap();
+    let file = import_export::export(Configuration::load(&state).policies.iter().map(Arc::as_ref));
+    let mut other = cluster();
+    other.run(&ImportPolicy { file: Some(file), dry_run: false }).unwrap();
+    let roles = other.run(&ListRoles).unwrap();
+    assert!(roles.len() == 4 && roles.iter().all(|entry| !entry.is_modified), "{roles:?}");
+    assert_eq!(state.run(&ListRoles), Ok(roles));
+}
+
+#[test]
+fn the_preview_names_the_scopes_that_the_caller_would_lose() {
+    let mut state = cluster();
+    let request = PreviewLostRights { saved: Some(policy("admin", "reset", "helen")), ..Default::default() };
+    assert_eq!(state.run(&request).unwrap().into_keys().collect::<Vec<_>>(), [Scope::Admin, Scope::Cluster]);
+    add(&mut state, "helen", role("auditor", "*")).unwrap();
+    assert!(state.run(&request).unwrap().is_empty());
+}
+
+#[test]
+fn the_help_desk_replaces_a_lost_token_with_a_link_at_the_token_limit() {
+    let mut state = cluster();
+    state.set("selfservice.url", "https://otp.example.com");
+    state.run(&policy("enrollment", "maxtoken=1", "*")).unwrap();
+    enroll(&mut state, "B", "bob").unwrap();
+    add(&mut state, "helen", role("helpdesk", "corp")).unwrap();
+    as_local(&mut state, "helen");
+    let invitation = state.run(&ReplaceByLink("B".into())).unwrap();
+    let (lost, new) = (state.token("B"), state.token(invitation.serial.as_str()));
+    assert!(!lost.active);
+    assert_eq!((&new.owner, &new.pin), (&lost.owner, &lost.pin));
+}
+
+#[test]
+fn write_access_alone_does_not_yield_the_cluster_keys() {
+    let mut state = cluster();
+    add(&mut state, "helen", role("helpdesk", "*")).unwrap();
+    state.run(&policy("system", "*", "helen")).unwrap();
+    as_local(&mut state, "helen");
+    assert_fails(state.run(&IssueSetupToken::default()), "requires the Owner role");
+}
