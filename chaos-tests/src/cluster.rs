@@ -28,7 +28,7 @@ use crate::wait;
 /// Timeout for the status request used to find the leader.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Look-ahead window of the tokens; wide enough for the OTPs used up by unanswered requests.
+/// Look-ahead window of the tokens. It is wide enough to cover the OTPs used up by unanswered requests.
 pub const COUNT_WINDOW: u64 = 50;
 
 #[derive(Debug, Clone, Default)]
@@ -228,7 +228,7 @@ impl Cluster {
 
     async fn logged_in_client(&self, node: Option<u64>, urls: &[String]) -> Result<TestClient> {
         let client = TestClient::new(node, urls, self.history.clone())?;
-        // A busy machine may keep the nodes from agreeing on a leader for a while.
+        // Retry, because on a busy machine the nodes may take a while to agree on a leader.
         let login = || async { client.client().login(ADMIN, ADMIN_PASSWORD).await.ok() };
         wait::until("the administrator to log in", login).await.with_context(|| format!("at {urls:?}"))?;
         Ok(client)

@@ -184,7 +184,7 @@ impl Load {
         });
     }
 
-    /// Spawns a worker that starts push logins and confirms every second login. The confirmation and the final request
+    /// Spawns a worker that starts push logins and confirms every other one. The confirmation and the final request
     /// each go to all nodes concurrently.
     pub fn spawn_push_logins(&mut self, phone: Phone, node_clients: &[TestClient]) {
         let (stop, node_clients, done) = (self.stop.clone(), node_clients.to_vec(), self.completed.clone());

@@ -96,7 +96,7 @@ fn has_repeated_otp(key: &[u8], kind: TokenKind) -> bool {
         TokenKind::Hotp => 0,
         TokenKind::Totp => time_step().saturating_sub(UNIQUE_OTP_RANGE / 2),
     };
-    // A long run uses more counters: each token uses at most about one counter value per second.
+    // Check more counters for a long run. Each token uses at most about one counter value per second.
     let count = UNIQUE_OTP_RANGE.saturating_add(crate::environment::number("TESSERA_CHAOS_SECONDS", 0));
     let values: Vec<u32> = (first..first.saturating_add(count)).map(|counter| hotp(key, counter)).collect();
     values

@@ -53,7 +53,7 @@ pub(crate) struct Interrupted;
 #[error("{0}")]
 pub(crate) struct CheckFailed(pub(crate) String);
 
-/// A verification is incomplete because a node was unreachable.
+/// The check could not be completed because a node was unreachable.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct CheckIncomplete(pub(crate) String);

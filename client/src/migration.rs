@@ -103,7 +103,7 @@ pub struct MigratedAdmin {
 pub enum TokenOrigin {
     /// The token was migrated and still exists.
     Migrated,
-    /// The token was enrolled in Tessera, so the old server does not know it.
+    /// The token was enrolled in Tessera, so it does not exist on the old server.
     New,
     /// The token was migrated and then deleted.
     Deleted,
@@ -122,7 +122,7 @@ pub struct TokenChange {
     pub next_counter: u64,
     /// The number of successful logins, if they are counted.
     pub count_auth_success: Option<u32>,
-    /// True if the token has a new seed, so that its counter does not apply to the old server's token.
+    /// True if the token has been given a new seed, in which case its counter does not apply to the old server's token.
     pub reenrolled: bool,
     /// The names of the fields that were changed in Tessera, such as `pin` or `owner`.
     pub changed: Vec<String>,
@@ -151,7 +151,7 @@ pub struct MigrationStatus {
     pub forwarded_logins: u64,
     /// How many of those logins Tessera would have accepted on its own.
     pub matched_logins: u64,
-    /// The number of further logins that Tessera could not check, such as push logins.
+    /// The number of additional logins that Tessera could not check, such as push logins.
     pub unchecked_logins: u64,
     /// The number of users who have logged in under `forward_learn`.
     pub users: u64,

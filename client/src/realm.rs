@@ -13,7 +13,7 @@ use crate::reply::Reply;
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default)]
 pub struct Realm {
-    /// Name, in lower case.
+    /// The realm name, in lowercase.
     #[serde(rename = "realmname", deserialize_with = "lenient::string")]
     pub name: String,
     /// Full specifications of the realm's resolvers, in search order.

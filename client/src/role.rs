@@ -1,4 +1,4 @@
-//! `/admins/roles`: the roles of administrators, and the effect of policies on one's own permissions (Tessera only).
+//! `/admins/roles`: administrator roles, and how policies affect the caller's own permissions (Tessera only).
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::error::ClientError;
 use crate::policy::Policy;
 use crate::secret::Secret;
 
-/// A ready-made set of administrative permissions.
+/// A predefined set of administrative permissions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Role {
@@ -107,7 +107,7 @@ impl Client {
             ("role", role.name()),
             ("realms", &realms),
         ];
-        // This is not `/admins/add`, where a node of an older version would ignore the role.
+        // Avoid `/admins/add`, because an older node would silently ignore the role there.
         self.post("/admins/roles/add", &parameters).await.map(|_| ())
     }
 
@@ -134,7 +134,7 @@ impl Client {
         self.post("/admins/roles/remove", &holder.parameters()).await?.flag()
     }
 
-    /// Returns, by scope, the permissions that a change would take from the caller (`/system/previewLostRights`).
+    /// Returns the permissions that the caller would lose through a change, by scope (`/system/previewLostRights`).
     pub async fn preview_lost_rights(
         &self,
         change: PolicyChange<'_>,

@@ -41,7 +41,7 @@ pub struct UserStatusQuery {
     pub offset: usize,
     /// The number of users to return, at most 10,000. Use 0 to get only the counts.
     pub limit: usize,
-    /// Whether the server lists the resolvers again instead of using its cache.
+    /// Whether the server fetches the users from the resolvers again instead of using its cache.
     pub refresh: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The switch that lets users enroll their first token in the portal.
+//! The setting that lets users enroll their first token in the portal.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,11 +9,11 @@ use crate::error::ClientError;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SelfEnrollment {
-    /// Whether the switch is on.
+    /// Whether self-enrollment is enabled.
     pub enabled: bool,
     /// The cluster's public URL.
     pub url: Option<String>,
-    /// The domain of passkeys, or `None` if passkeys cannot be enrolled at the public URL.
+    /// The passkey domain, or `None` if passkeys cannot be enrolled at the public URL.
     pub passkey_domain: Option<String>,
     /// Policies that also allow enrollment in the portal, and that the switch does not control.
     pub other_policies: Vec<String>,

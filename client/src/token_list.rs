@@ -137,9 +137,9 @@ struct RealmParams<'a> {
 }
 
 impl ShowRequest {
-    /// Uses the realm to look up the owner, if the owner is a literal login name; the server would otherwise
-    /// use the default realm. This also finds the owner's tokens that are in no realm, which a realm filter
-    /// would omit.
+    /// Returns parameters that use the realm to look up the owner, if the owner is a literal login name; the server
+    /// would otherwise use the default realm. This also finds the owner's tokens that are in no realm, which a realm
+    /// filter would omit.
     fn realm_for_owner(&self) -> Option<RealmParams<'_>> {
         let is_single_realm = |realm: &str| {
             realm == "*" || !(realm.is_empty() || realm.contains(['*', '?', ',', ':', '\'', '"']))

@@ -14,7 +14,8 @@ use crate::password::{PASSWORD_BYTES_MAX, check_database_password};
 /// Limit on concurrent hashes. Each may need 128 MiB of memory.
 const CONCURRENT_HASHES_MAX: usize = 4;
 
-/// Has its own permits, so that a rush of first logins cannot keep other administrators from signing in.
+/// Computes foreign password hashes. It has its own semaphore, so that a burst of first logins cannot block other
+/// administrators from signing in.
 pub(crate) struct ForeignHasher(Arc<Semaphore>);
 
 impl ForeignHasher {
@@ -31,7 +32,7 @@ impl ForeignHasher {
 
     async fn run(&self, work: impl FnOnce() -> bool + Send + 'static) -> Option<bool> {
         let permit = Arc::clone(&self.0).acquire_owned().await.ok()?;
-        // The thread owns the permit, because it keeps running if the request is cancelled.
+        // The blocking task owns the permit, because it keeps running even if the request is cancelled.
         let task = tokio::task::spawn_blocking(move || {
             let _permit = permit;
             work()

@@ -56,7 +56,7 @@ pub(crate) enum ProviderError {
     /// The provider rejected the message, or its settings are invalid.
     #[error("{0}")]
     Refused(String),
-    /// The provider rejected the message. Its reply may echo the message, so it is shown only in provider tests.
+    /// The provider rejected the message. Its reply may echo the message, so the reply is shown only in provider tests.
     #[error("{problem}")]
     ErrorReply { problem: String, reply: String },
 }

@@ -14,9 +14,9 @@ use tokio::time::{Instant, timeout};
 use crate::error::error_chain;
 use crate::resolver::UserIdResolver;
 
-/// An older roster is still used, but is reloaded in the background.
+/// A roster older than this is still used, but is reloaded in the background.
 const REFRESH_AFTER: Duration = Duration::from_secs(60);
-/// An older roster is dropped. Every use refreshes a roster, so only unused rosters reach this age.
+/// Rosters older than this are dropped. Every use refreshes a roster, so only unused rosters reach this age.
 const DROP_AFTER: Duration = Duration::from_secs(3600);
 const LOAD_TIMEOUT: Duration = Duration::from_secs(300);
 const BEST_EFFORT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -37,7 +37,7 @@ struct Loader {
 struct LoadRequest {
     resolver: Arc<dyn UserIdResolver>,
     sent_at: Instant,
-    /// Whether a listing that was already running is too old for this request.
+    /// Whether this request needs a fresh listing rather than the result of one that was already running.
     must_be_current: bool,
 }
 

@@ -176,7 +176,7 @@ impl ServerCertVerifier for CustomVerifier {
 mod tests {
     use super::*;
 
-    /// `SSL_CERT_FILE` may contain only the site's own CA.
+    /// The public roots are needed because `SSL_CERT_FILE` might hold nothing but the site's own CA.
     #[test]
     fn public_roots_are_added_to_custom_roots() {
         let own = rcgen::generate_simple_self_signed(vec!["otp.example".to_owned()]).unwrap();

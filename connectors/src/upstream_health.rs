@@ -20,7 +20,8 @@ use tokio::time::timeout;
 /// A server counts as unresponsive if it has not replied within this time, which is longer than the one second by which
 /// `FreeRADIUS` delays rejections. A refused connection fails immediately and does not mark the server as unresponsive.
 pub(crate) const UNRESPONSIVE_AFTER: Duration = Duration::from_millis(1200);
-/// Consecutive timeouts after which a server counts as down. A single one may just be a dropped request.
+/// The number of consecutive timeouts after which a server is considered down. A single timeout may just be a dropped
+/// request.
 const TIMEOUTS_UNTIL_DOWN: u32 = 3;
 /// The timeout count resets after this long.
 const RESET_AFTER: Duration = Duration::from_secs(20);
@@ -43,8 +44,8 @@ pub(crate) struct ServerKey {
 pub(crate) enum ServerReply<T> {
     /// The server accepted the OTP. This result is final.
     Accept(T),
-    /// The server rejected the OTP. This result is final unless a server that was tried earlier goes on to accept the
-    /// OTP.
+    /// The server rejected the OTP. This result is final, unless a server that was tried earlier subsequently accepts
+    /// the OTP.
     Reject(T),
     /// An inconclusive reply; the next server is tried.
     Inconclusive(T),

@@ -1,4 +1,4 @@
-//! An organization's own look: logo, accent colour, banner and email templates.
+//! An organization's branding: logo, accent colour, banner and email templates.
 //!
 //! Each is stored as an ordinary setting, so it is replicated and backed up with the rest of the configuration.
 

@@ -30,7 +30,7 @@ pub struct Configuration {
     /// Maps each alias to its realm.
     pub realm_aliases: BTreeMap<RealmName, RealmName>,
     pub resolvers: BTreeMap<ResolverName, Arc<ResolverV1>>,
-    /// Resolvers, keyed by the `ResolverSpec` with which realms and token owners refer to them.
+    /// Resolvers, keyed by the `ResolverSpec` that realms and token owners use to refer to them.
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
     pub radius_clients: Vec<RadiusClientEntry>,
@@ -67,7 +67,7 @@ impl Configuration {
     #[must_use]
     pub fn with_policy_changes(&self, changes: &PolicyChanges) -> Self {
         let mut preview = Self { policies: self.policies.with_changes(changes), ..self.clone() };
-        // Resolvers fetch only the attributes that policy conditions use.
+        // Resolvers fetch only the attributes that policy conditions use, so add any that the changed policies need.
         let (now, after) = (self.policies.attributes(), preview.policies.attributes());
         let both: BTreeSet<&Box<str>> = now.iter().chain(after.iter()).collect();
         if both.len() > now.len() {

@@ -300,7 +300,8 @@ pub(crate) fn format_level(cx: &mut Context<'_>) -> u32 {
     }
 }
 
-/// Minimum format level for writing the list of completed upgrades. At this level, no member writes the old formats.
+/// Minimum format level for writing the list of completed upgrades. Once the cluster is at this level, no member writes
+/// the old formats.
 pub const UPGRADES_LEVEL: u32 = 2;
 
 /// Minimum format level for phone and security key tokens.
@@ -334,8 +335,8 @@ pub const MIGRATION_LEVEL: u32 = 5;
 
 /// Returns true if passwords in URLs may be encrypted.
 ///
-/// Older members would misread the encrypted form, so the old form is stored until all members are upgraded.
-/// [`crate::decide::cluster::upgrade::SealUrls`] converts it later.
+/// Members running an older version would misread the encrypted form, so the old form is stored until all members are
+/// upgraded. [`crate::decide::cluster::upgrade::SealUrls`] converts it later.
 pub(crate) fn seals_urls(cx: &mut Context<'_>) -> bool {
     format_level(cx) >= UPGRADES_LEVEL
 }

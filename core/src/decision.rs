@@ -146,7 +146,7 @@ pub enum Refusal {
     /// LinOTP's frontend matches this text exactly, including the double space.
     #[error("The token you want to assign is  not contained in your realm!")]
     TokenInOtherRealm,
-    /// LinOTP's frontend matches this text exactly.
+    /// LinOTP's frontend matches on this exact message.
     #[error("The token is already assigned to another user.")]
     TokenAlreadyAssigned,
     #[error("audit/search failed: {0}")]

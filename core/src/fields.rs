@@ -54,7 +54,7 @@ pub struct Field {
     /// The parameter name. Nested provider settings use dot notation.
     pub key: &'static str,
     pub value_type: FieldType,
-    /// Whether the field is required. For an optional field, this includes the default value.
+    /// Whether the field is required and, if it is optional, its default value.
     pub presence: Presence,
     /// The field's role, if other resolver or provider types have an equivalent field.
     pub role: Option<Role>,

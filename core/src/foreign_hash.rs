@@ -1,7 +1,7 @@
 //! PIN and password hashes that another server computed.
 //!
-//! A hash cannot be converted without the password. It is therefore stored encrypted with the cluster key, until a
-//! login supplies the password and Tessera's own hash replaces it.
+//! A hash cannot be converted without the password. It is therefore stored as is, encrypted with the cluster key, until
+//! a login supplies the password and Tessera's own hash replaces it.
 
 use std::ops::RangeInclusive;
 
@@ -15,7 +15,7 @@ use crate::secret::{SecretText, as_plaintext, constant_time_eq};
 
 /// Distinguishes a foreign hash from Tessera's own hashes in fields that can hold either.
 const FORMAT_TAG: &str = "foreign-hash-1:";
-/// Limit for a hash, a salt or a pepper.
+/// Maximum length of a hash, salt or pepper in bytes.
 const TEXT_BYTES_MAX: usize = 256;
 /// The cost limits keep one check within a few seconds. privacyIDEA uses 64 MiB and nine passes by default.
 const ARGON2_MEMORY_KIB_MAX: u32 = 128 * 1024;
@@ -29,7 +29,7 @@ const BCRYPT_COST: RangeInclusive<u32> = 4..=15;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum ForeignHash {
-    /// LinOTP's SHA-256 of the PIN followed by the salt. Both fields are in hex.
+    /// LinOTP's hash: SHA-256 over the PIN and then the salt. Both fields are hex-encoded.
     SaltedSha256 {
         salt: String,
         #[serde(with = "as_plaintext")]

@@ -118,7 +118,7 @@ impl ParsedTokens {
 
     fn add(&mut self, row: Row) -> Result<(), ImportError> {
         if row.token.seed.expose().trim().is_empty() {
-            // With an empty seed, anyone could compute the OTPs.
+            // Skip the row, because anyone could compute the OTPs for an empty seed.
             self.skip(row.line_number, ImportProblem::NoKey);
             return Ok(());
         }

@@ -181,7 +181,8 @@ pub enum FileError {
     RoundedBySpreadsheet { line: usize, field: &'static str },
     #[error("line {0}: this row looks like a spreadsheet's total, not a user; remove it")]
     TotalRow(usize),
-    /// The rows above the header could be titles or users.
+    /// The header is not the first row. The rows above it cannot be skipped, because they could be users rather than
+    /// titles.
     #[error("line {0}: this row names the columns, but is not the first; remove the rows above it")]
     MisplacedHeader(usize),
     /// The file has content but no users.

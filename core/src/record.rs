@@ -99,7 +99,7 @@ pub enum Key {
     ChallengeOrigin(TransactionId),
     /// Message rate-limit state, keyed by [`Owner::key_text`] or an unassigned token's serial. Requires format level 5.
     Quota(Arc<str>),
-    /// The last time that all of an administrator's sessions were revoked. Requires format level 5.
+    /// When all of an administrator's sessions were last revoked. Requires format level 5.
     SignedOut(Arc<str>),
     /// Hints about a user's directory password, keyed by [`Owner::key_text`]. Requires format level 5.
     PasswordHint(Arc<str>),

@@ -13,7 +13,7 @@ const GROUPS_FIELD: &str = "groups";
 /// How current a roster must be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Freshness {
-    /// The resolver must be listed again.
+    /// The roster must be fetched from the resolver again.
     Current,
     /// A cached roster is acceptable.
     Cached,
@@ -79,8 +79,8 @@ impl RosterUser {
 pub struct Roster {
     /// The users, sorted by name.
     users: Vec<RosterUser>,
-    /// The hash of each user's ID with the user's position, sorted. A list looks up the owner of every token, and
-    /// comparing numbers avoids a cache miss at each step of the binary search.
+    /// Sorted pairs of a user ID's hash and the user's position. Listing tokens looks up every token's owner, and
+    /// comparing integers avoids a cache miss at each step of the binary search.
     id_index: Vec<(u64, usize)>,
     /// The positions of each group's members.
     pub(crate) groups: BTreeMap<Arc<str>, Vec<usize>>,

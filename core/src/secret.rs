@@ -399,7 +399,8 @@ impl Keyring {
     /// Returns a keyed hash of `text` that is the same on all nodes and reveals nothing without the cluster key.
     pub fn fingerprint(&self, text: &[u8]) -> Result<[u8; 32], SealError> {
         let key = self.pin_key(self.active).ok_or(SealError::UnknownKey(self.active))?;
-        // The label provides domain separation from PIN hashes, because it is longer than their salt.
+        // The label is longer than a PIN hash's salt, which keeps fingerprints distinct from PIN hashes (domain
+        // separation).
         Ok(hmac_sha256(key, &[b"tessera fingerprint 1", text]))
     }
 

@@ -29,7 +29,8 @@ pub fn fold(text: &str) -> String {
     folded
 }
 
-/// Joins the folded fields with line breaks. A field with umlauts is also added in its German spelling (`Mueller`).
+/// Joins the folded fields with line breaks. A field with umlauts is added a second time with the umlauts spelled out
+/// (`Mueller`).
 pub(crate) fn searchable_text(fields: &[&str]) -> String {
     let mut text = String::new();
     let mut add = |field: &str| {

@@ -57,7 +57,7 @@ pub enum Outcome {
     Committed(Revision),
     /// Not applied, because this dependency has changed since it was read.
     Conflict(Dependency, Revision),
-    /// Already processed, with this outcome.
+    /// The transaction was already processed. Holds its original outcome.
     Duplicate(Box<Outcome>),
     /// Not applied, because the session is unknown or has expired.
     UnknownSession,

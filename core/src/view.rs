@@ -142,7 +142,7 @@ impl<'a> View<'a> {
             Some(Record::Token(token)) => Some(token),
             _ => None,
         };
-        // Token keys sort first.
+        // Token keys sort first, so stop at the first key of another kind.
         let written = self.writes.iter().map_while(|(key, record)| {
             let Key::Token(serial) = key else { return None };
             Some((key, serial, record))

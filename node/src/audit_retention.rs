@@ -204,7 +204,7 @@ fn last_row_before(
                 return Ok((old > anchor).then_some(old));
             }
             last = row.number;
-            // A row with a timestamp in the future is removed together with the old rows that follow it.
+            // A row with a future timestamp is removed only if an expired row follows it.
             if at < cutoff {
                 old = last;
             }

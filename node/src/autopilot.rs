@@ -42,7 +42,7 @@ pub(crate) async fn run(node: Node) {
             tracker = HealthTracker::default();
             continue;
         }
-        // A membership change is in progress. The health data remains valid.
+        // Wait while a membership change is in progress, but keep the health data, which remains valid.
         if status.in_joint_consensus {
             continue;
         }

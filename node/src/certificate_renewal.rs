@@ -27,7 +27,7 @@ pub enum RenewalError {
     Store(Box<OpenError>),
 }
 
-/// Issues a certificate and key in place of the current ones. Does nothing without the CA's key.
+/// Issues a new certificate and key to replace the current ones. Does nothing without the CA's key.
 ///
 /// A crash between the two writes leaves a mismatched pair, which is replaced the next time the node starts.
 pub fn renew(config: &NodeConfig) -> Result<(), RenewalError> {

@@ -206,7 +206,8 @@ impl NodeConfig {
     /// Other keys are skipped, because they refer to files that exist only on nodes.
     pub fn addresses(path: &Path) -> Result<Vec<String>, ConfigError> {
         let content = match file::read(path, FILE_BYTES_MAX) {
-            // A missing directory may be a typo, so it must not be treated as an empty node list.
+            // If the directory is missing too, the path may be a typo, so report an error rather than an empty node
+            // list.
             Err(error)
                 if error.kind() == std::io::ErrorKind::NotFound
                     && path.parent().is_some_and(Path::is_dir) =>

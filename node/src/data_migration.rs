@@ -50,7 +50,8 @@ pub(crate) async fn upgrade(node: Node) {
         if upgrade::ALL.into_iter().all(done) {
             return;
         }
-        // This node already enforces the new permissions, regardless of the other nodes' versions.
+        // Warn without waiting for the other nodes to be upgraded, because this node already enforces the new
+        // permissions.
         if !warned && !done(RIGHTS_MIGRATION) && node.readiness().is_ok() {
             for sentence in lost_access_warnings(&Configuration::load(&*state).policies) {
                 tracing::warn!("{sentence}");

@@ -1,7 +1,7 @@
 //! Leaves the cluster during a shutdown, if an administrator has requested that in advance.
 //!
-//! A deployment tool announces a scale-down before it knows whether the change will be accepted. Because a node leaves
-//! only when it is really stopped, a failed deployment removes no voter.
+//! A deployment tool announces a scale-down before it knows whether the change will be accepted. A node leaves only
+//! when it is actually stopped, so a failed deployment does not remove any voters.
 
 use std::time::Duration;
 
@@ -26,7 +26,8 @@ impl Node {
         let mut reason = "the leader has not confirmed the removal".to_owned();
         tokio::select! {
             () = self.leave(caller, &mut reason) => return tracing::info!("left the cluster"),
-            // The background jobs have already stopped, but this node may still be elected leader.
+            // Run the autopilot here, because the background jobs have already stopped and this node may still be
+            // elected leader.
             () = autopilot::run(self.clone()) => {}
             () = sleep(DEPARTURE_TIMEOUT) => {}
         }

@@ -1,8 +1,9 @@
 //! Discovers whether a cluster exists, before this machine has a node ID.
 //!
-//! A machine that is provisioned unattended (`tessera cluster provision`) may be the first node, but must not create a
-//! second cluster just because the others are briefly unreachable. Therefore, every machine without data runs an empty
-//! store. Like any node that is waiting to join, this store reports to its peers that it belongs to no cluster.
+//! A machine that is provisioned unattended (`tessera cluster provision`) may be the first node, but it must not create
+//! a second cluster just because the other machines are briefly unreachable. Every machine without data therefore runs
+//! an empty store. Like any node that is waiting to join, this store reports to its peers that it belongs to no
+//! cluster.
 
 use std::path::{Path, PathBuf};
 

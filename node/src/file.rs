@@ -30,8 +30,8 @@ pub fn restrict_dir_permissions(path: &Path) -> io::Result<Option<u32>> {
     let metadata = std::fs::metadata(path)?;
     let mode = metadata.mode() & 0o7777;
     let is_own = metadata.uid() == rustix::process::geteuid().as_raw();
-    // Allow group access if another user owns the file: container volumes are owned by root, and the server reads them
-    // through group permissions.
+    // Allow group access if another user owns the directory: container volumes are owned by root, and the server reads
+    // them through group permissions.
     if mode & if is_own { GROUP_OTHER_ACCESS } else { WORLD_PERMISSION_BITS } == 0 {
         return Ok(None);
     }
@@ -133,8 +133,8 @@ pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), FileError> {
     replace_secrets(&[(path, content)])
 }
 
-/// Like [`replace_secret`], but root keeps the file's owner, group and group read access, so that the service can still
-/// read a file that was changed with `sudo`.
+/// Like [`replace_secret`], but when run as root, preserves the file's owner, group and group read access, so that the
+/// service can still read a file that was changed with `sudo`.
 pub(crate) fn replace_secret_keeping_access(path: &Path, content: &[u8]) -> Result<(), FileError> {
     let Some(old) = path.metadata().ok().filter(|_| rustix::process::geteuid().is_root()) else {
         return replace_secret(path, content);

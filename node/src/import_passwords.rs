@@ -84,8 +84,8 @@ fn is_placeholder(password: &str) -> bool {
 }
 
 impl Node {
-    /// Hashes plaintext passwords. A dry run uses a placeholder instead of hashing new ones. Unchanged passwords keep
-    /// their existing hash, so that the import does not report them as modified.
+    /// Hashes plaintext passwords. A dry run uses a placeholder instead of hashing new passwords. Unchanged passwords
+    /// keep their existing hash, so that the import does not report them as modified.
     pub async fn hash_passwords(
         &self,
         resolver: &ResolverName,

@@ -1,4 +1,5 @@
-//! On the leader, sends the emails of invitation jobs. All progress is replicated, so a new leader continues each job.
+//! On the leader, sends the emails for invitation jobs. All progress is replicated, so a new leader can resume each
+//! job.
 
 use std::time::Duration;
 
@@ -61,11 +62,13 @@ async fn advance(node: &Node, job: u32) -> Result<(), Box<dyn std::error::Error 
 async fn deliver(node: &Node, email: &OutgoingMessage) -> Delivery {
     let keyring = node.keyring();
     let Err(error) = node.connectors().deliver(email, &keyring).await else { return Delivery::Sent };
-    // A server may quote the link when it rejects the email, and administrators can read the error.
+    // Mask the link's secret, because a mail server may quote the link in its rejection, and administrators can read
+    // the error.
     let secret = email.content.otp.expose().rsplit('=').next().unwrap_or_default();
     let problem = error.to_string().replace(secret, "***");
     tracing::warn!(error = problem, serial = email.content.serial, "failed to send an invitation");
-    // Test the connection and credentials, to tell a problem with this recipient from one that affects all of them.
+    // Test the connection and credentials, to distinguish a problem with this recipient from one that affects all
+    // recipients.
     for provider in &email.providers {
         if matches!(&error, DeliveryError::Refused { name, .. } if name != provider.name.as_str()) {
             continue;

@@ -1,7 +1,7 @@
 //! Joins or creates a cluster, and detects when this node has been rejected or removed.
 //!
-//! A node with an empty data directory stays passive until the cluster has admitted that directory. It sends a join
-//! request to its peers. Admission is a transaction, so two directories never share an ID, even if replies are lost.
+//! A node with an empty data directory sends a join request to its peers, and stays passive until the cluster has
+//! admitted that directory. Admission is a transaction, so two directories never share an ID, even if replies are lost.
 //! A node creates a cluster only when told to, and only if none of its peers belongs to one.
 
 use std::collections::BTreeSet;
@@ -99,7 +99,8 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
         let should_bootstrap = options.bootstrap && may_bootstrap(&node, &options, &outcome, start);
         match outcome {
             JoinOutcome::Refused(reason) => return stop_on_rejection(&node, reason),
-            // Check for configured peers, because the cluster also contacts a node that is joining normally.
+            // Being contacted by a cluster indicates a wiped node only if this node bootstraps or has no configured
+            // peers. The cluster also contacts a node that is joining normally.
             JoinOutcome::NoCluster | JoinOutcome::Unreachable
                 if (options.bootstrap || options.peers.is_empty())
                     && node.store().is_claimed_by_other_cluster() =>
@@ -133,7 +134,7 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
 
 /// Returns true if no cluster exists, as far as this node can tell.
 fn may_bootstrap(node: &Node, options: &JoinOptions, outcome: &JoinOutcome, start: Instant) -> bool {
-    // No other node can know the address of a node that listens on an ephemeral port.
+    // A node on an ephemeral port need not wait to be contacted, because no other node can know its address.
     let unknown = node.config().cluster.listen.port() == 0;
     match outcome {
         JoinOutcome::NoCluster if !options.peers.is_empty() => true,

@@ -19,7 +19,7 @@ use crate::node::Node;
 
 /// How often the key file is read again.
 const KEY_FILE_POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// How often, counted in key file reloads, to check whether keys that were removed from the file are still in use.
+/// Number of key file reloads between checks of whether keys removed from the file are still in use.
 const RECHECK_ROUNDS: u32 = 15;
 /// How often the leader checks for secrets to re-encrypt.
 const RESEAL_INTERVAL: Duration = Duration::from_millis(500);

@@ -74,7 +74,7 @@ pub enum KeyFileError {
         line: usize,
         problem: KeyLineProblem,
     },
-    /// There is no `active` line, or the file does not hold the key it names.
+    /// There is no `active` line, or the key that it names is not in the file.
     #[error("key file {path}: no usable 'active' line")]
     NoActiveKey { path: PathBuf },
     #[error(transparent)]

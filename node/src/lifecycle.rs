@@ -20,8 +20,8 @@ impl Node {
     }
 
     fn start_jobs(&self) {
-        // This job owns the queue, so it cannot be restarted. That is acceptable, because all it does is spawn a task
-        // for each request.
+        // This job owns the join request queue, so it cannot be restarted. That is acceptable, because all it does is
+        // spawn a task for each request.
         self.spawn(join_or_create::serve_join_requests(self.clone()));
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);
@@ -53,7 +53,8 @@ impl Node {
     /// Stops the node: transfers leadership, then flushes and closes the store. Stop the front ends first.
     pub async fn shutdown(&self) {
         self.announce_shutdown();
-        // An operator may stop a removed node before it has noticed the removal.
+        // Record any removal now, because an operator may stop a removed node before the node has noticed that it was
+        // removed.
         join_or_create::record_removal(self);
         self.stop_tasks().await;
         self.store().shutdown().await;

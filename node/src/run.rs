@@ -57,7 +57,7 @@ const COMMIT_RESERVE: Duration = Duration::from_millis(500);
 const EAGER_RETRY_LIMIT: usize = 32;
 /// Timeout for a request that fetches long lists from resolvers, and for each resolver query that the request makes.
 const LONG_LIST_TIMEOUT: Duration = Duration::from_secs(60);
-/// A commit may exceed the request's deadline by this much, so that a late commit can still succeed.
+/// A commit may run this far past the request's deadline, so that one that starts late can still succeed.
 const COMMIT_GRACE: Duration = Duration::from_millis(250);
 /// Polling interval while a request waits for a message to leave the outbox.
 const OUTBOX_POLL_INTERVAL: Duration = Duration::from_millis(25);
@@ -193,7 +193,7 @@ pub(crate) struct RunOutput<R, S> {
 struct RequestState {
     deadline: Instant,
     commit_reserve: Duration,
-    /// How far the deadline has been extended for slow questions.
+    /// How much the deadline has been extended to allow for slow external queries.
     extension: Duration,
     answers: Vec<(Question, Answer)>,
     permits: ListPermits,
@@ -506,8 +506,8 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 let may_decide = can_decide_login_alone(&question)
                     && !(is_bulk && matches!(question, Question::UserByLogin { .. }));
                 progress.answers.push((question, answer));
-                // The limit matters for imports, which look up many users and would otherwise be re-evaluated after
-                // every lookup.
+                // Re-evaluate early only if few questions remain. Otherwise an import, which looks up many users, would
+                // be re-evaluated after every lookup.
                 if may_decide && pending.len() < EAGER_RETRY_LIMIT {
                     break;
                 }

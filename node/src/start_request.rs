@@ -1,8 +1,9 @@
 //! An operator's instruction to a node with an empty data directory: create a cluster or join one.
 //!
 //! `tessera cluster init` and `tessera cluster join` write a small file to the data directory, where the waiting node
-//! finds it. Write access to that directory implies control of the node, so no further authentication is needed. It
-//! also means that a node without a cluster, and thus without administrators, need not accept network commands.
+//! finds it. Anyone who can write to that directory already controls the node, so no further authentication is needed.
+//! Using a file also means that a node without a cluster, and thus without administrators, does not have to accept
+//! commands over the network.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -2,7 +2,8 @@
 //!
 //! Besides its host names, a node's certificate has the DNS name `node-<node id>.<cluster id>.tessera`. A connecting
 //! node requires exactly this name, so it rejects both an address that now belongs to another node and a certificate
-//! from another cluster. Only a node that is joining asks for `member.<cluster id>.tessera`, which all nodes have.
+//! from another cluster. The exception is a joining node, which requires only `member.<cluster id>.tessera`, a name
+//! that all nodes have.
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -195,7 +196,7 @@ fn p256_to_pkcs8(key: &[u8]) -> Vec<u8> {
         0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07,
     ];
     let element = |tag: u8, content: &[u8]| {
-        // Two length bytes are always enough. DER requires the shortest encoding.
+        // Two length bytes are always enough, but DER requires the shortest possible encoding.
         let length = content.len().to_be_bytes();
         let mut bytes = vec![tag];
         match length {
@@ -534,7 +535,7 @@ AwEHoUQDQgAEgFtmjcyxxldHDT0CcMBNmbSv5I+41C06wLEt4N9JDuj/LoyB1HL/
         let foreign = load(&fixture(&theirs, CLUSTER, 2).files, CLUSTER, 2).unwrap();
         let refused = handshake(&one, &foreign, &node_name(CLUSTER, 2)).unwrap_err();
         assert!(refused.starts_with("client: "), "{refused}");
-        // The other way round: a client that trusts us but holds a certificate we did not issue.
+        // The reverse case: a client that trusts our CA but has a certificate from a different CA.
         let impostor = NodeTls { ca_pem: one.ca_pem.clone(), ..foreign };
         let refused = handshake(&impostor, &one, &node_name(CLUSTER, 1)).unwrap_err();
         assert!(refused.starts_with("server: "), "{refused}");

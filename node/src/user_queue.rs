@@ -73,8 +73,8 @@ impl Drop for QueueGuard<'_> {
         self.guard = None;
         let Some(shard) = self.shard else { return };
         let mut queues = lock_shard(shard);
-        // The request being processed and all waiting requests each hold a reference to the queue. New references are
-        // created only under this lock.
+        // Remove the queue if no request is using it. The running request and each waiting request hold a reference,
+        // and new references are created only under this lock.
         if queues.get(&self.name).is_some_and(|queue| Arc::strong_count(queue) == 1) {
             queues.remove(&self.name);
         }

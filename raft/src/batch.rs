@@ -22,7 +22,7 @@ const INITIAL_CAPACITY: usize = 384;
 pub enum Command {
     /// A transaction within a node's session.
     Txn {
-        /// Reused on retries while the outcome is unknown.
+        /// The transaction ID. Retries reuse it as long as the outcome is unknown.
         id: TxnId,
         /// The session's lowest pending sequence number. Cached outcomes below it are discarded.
         acked_below: u64,

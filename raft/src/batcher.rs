@@ -221,7 +221,7 @@ impl Worker {
             sleep(pause).await;
         }
         let permit = self.permits.acquire().await.ok()?;
-        // A node elected right after startup may have the wrong time.
+        // Wait for clock synchronization, because a node elected right after startup may have the wrong time.
         self.clock.wait_synced().await;
         Some(permit)
     }

@@ -308,7 +308,8 @@ impl Store {
         let leaders = statuses.iter().filter(|node| node.role == Some(Role::Leader));
         let newest_term = leaders.map(|node| node.term).max().unwrap_or_default();
         for node in &mut statuses {
-            // A leader whose disk hangs does not learn that it has been replaced.
+            // Report a leader from an older term as a follower. A leader whose disk hangs does not learn that it has
+            // been replaced.
             if node.role == Some(Role::Leader) && node.term < newest_term {
                 node.role = Some(Role::Follower);
             }

@@ -95,9 +95,9 @@ struct Median {
 enum TieBreaker {
     /// Prefer the clock closer to the current cluster time.
     Offset(i64),
-    /// Used while the cluster time is unknown. Holds the timestamp of the replicated state. The clock with the earlier
-    /// time is preferred, because running fast does more harm than running slow. The clock with the later time wins
-    /// only if the earlier time is before this timestamp.
+    /// Prefer the earlier clock, because running fast does more harm than running slow. The later clock wins only if
+    /// the earlier one is behind this value, the timestamp of the replicated state. Used while the cluster time is
+    /// unknown.
     State(UnixMillis),
 }
 
@@ -196,7 +196,7 @@ impl Clock {
     }
 
     /// Adopts the previous leader's time. Otherwise a newly started node that becomes leader could not serve requests
-    /// until it had sampled a majority of the wall clocks.
+    /// until it had sampled the wall clocks of a majority of nodes.
     pub(crate) fn inherit(&self, remote_ms: u64) {
         if remote_ms != 0 && !self.is_synced() {
             let remote_ms = i64::try_from(remote_ms).unwrap_or(i64::MAX);

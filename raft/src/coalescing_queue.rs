@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio::task::yield_now;
 
-/// If the wakeup is still pending after this long, the next writer sends the wakeup instead, because the first writer's
-/// thread may be busy.
+/// If a wakeup is still pending after this long, the next writer sends it, because the thread of the writer that was
+/// going to send it may be busy.
 const MAX_WAKE_DELAY: Duration = Duration::from_millis(2);
 
 #[derive(Debug)]

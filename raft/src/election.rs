@@ -39,7 +39,7 @@ const MAX_VOTE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Extra time allowed for a leadership transfer, on top of the time it takes for the leader's lease to expire.
 const TRANSFER_MARGIN: Duration = Duration::from_millis(500);
 
-/// Returns how long the target of a leadership transfer keeps campaigning. This outlasts the old leader's lease.
+/// Returns how long the target of a leadership transfer keeps campaigning. This is longer than the old leader's lease.
 pub(crate) fn transfer_timeout(timing: Timing) -> Duration {
     Duration::from_millis(timing.election_max_ms) * 2 + TRANSFER_MARGIN
 }
@@ -109,7 +109,7 @@ impl ElectionTimers {
 
     fn is_electing_at(&self, now: Instant, limit: Duration) -> bool {
         let leader = self.event_instant(&self.last_leader_contact_ms);
-        // A node that has not seen a leader since startup may be far behind.
+        // Require a leader contact since startup, because a node that has had none may be far behind.
         leader > self.base_instant
             && self.event_instant(&self.election_ms) > leader
             && !self.leader_timed_out_at(now, limit)
@@ -261,7 +261,7 @@ impl<V: VoteTransport> ElectionDriver<V> {
     }
 }
 
-/// Returns the timeout for early votes, or `None` if openraft's own vote timeout should suffice.
+/// Returns the timeout for `request_early_votes`, or `None` if openraft's own vote timeout should suffice.
 fn early_vote_timeout(timing: Timing, lost_rounds: u32, disk_allowance: Duration) -> Option<Duration> {
     let base_timeout = Duration::from_millis(timing.election_min_ms);
     let extended =

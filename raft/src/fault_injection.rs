@@ -48,7 +48,7 @@ pub(crate) struct Faults {
     panic_at_step: Option<Step>,
 }
 
-/// Returns how early to acknowledge log writes. This injected bug lets acknowledged writes get lost.
+/// Returns how early to acknowledge log writes. This injected bug can cause acknowledged writes to be lost.
 pub(crate) fn early_ack_duration() -> Option<Duration> {
     Some(current().report_before_flush_ms).filter(|ms| *ms > 0).map(Duration::from_millis)
 }

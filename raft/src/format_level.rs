@@ -23,7 +23,7 @@ pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// | 5 | challenge origins; prompt and message counters; administrator sign-outs; RADIUS client options |
 pub const FORMAT_LEVEL: u32 = 5;
 
-/// The level that introduced `Command::SetTimeBack`.
+/// The format level that introduced `Command::SetTimeBack`.
 pub(crate) const TIME_REWIND_LEVEL: u32 = 3;
 
 /// The initial level of every cluster.

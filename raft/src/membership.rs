@@ -127,7 +127,7 @@ impl MembershipManager {
         let metrics = server_metrics(&self.raft);
         let members = metrics.membership_config.membership();
         if let Some(existing) = members.get_node(&node) {
-            // Allow retries after a lost response.
+            // Adding the same member again succeeds, so that a caller can retry after a lost response.
             let same = *existing == member;
             return if same { Ok(()) } else { Err(ClusterError::AlreadyAMember(node)) };
         }

@@ -93,8 +93,8 @@ impl Proposer {
                 outcome = timeout_at(deadline, attempt) => {
                     outcome.unwrap_or(if leader == Leader::Unknown { BatchOutcome::NotLeader } else { BatchOutcome::Unknown })
                 }
-                // The command may be in the old leader's log. A retry is either deduplicated or applied for the first
-                // time.
+                // The command may already be in the old leader's log. Retrying is safe: the retry is either
+                // deduplicated or applied for the first time.
                 () = wait_for_leader_change(&mut metrics, &leader) => BatchOutcome::Unknown,
             };
             match outcome {

@@ -477,7 +477,7 @@ impl Service {
         }
         drop(chunks);
         if received == bytes {
-            // If the receiver is gone, the writer has failed and reports the error below.
+            // If the receiver is gone, the writer has failed, and its error is returned below.
             let _ = complete.send(());
         } else {
             drop(complete);

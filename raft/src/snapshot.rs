@@ -68,7 +68,7 @@ struct Footer {
 /// A handle to a snapshot; the bytes stay in the file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct SnapshotFile {
-    /// The path is empty for the placeholder that openraft requests before it receives a snapshot.
+    /// The file's path. Empty for the placeholder that openraft requests before it receives a snapshot.
     pub path: PathBuf,
     pub header: SnapshotHeader,
 }

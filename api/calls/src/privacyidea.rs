@@ -48,7 +48,8 @@ fn result(value: impl Into<Value>, authentication: &str) -> Value {
     json!({ "status": true, "value": value.into(), "authentication": authentication })
 }
 
-/// Renders an error with a code that plugins depend on. Other errors look the same in LinOTP and privacyIDEA.
+/// Renders an error with a code that privacyIDEA's plugins depend on. All other errors have the same format in LinOTP
+/// and privacyIDEA.
 fn error(call: &Call, code: u16, message: &str) -> Reply {
     let error = json!({ "code": code, "message": format!("ERR{code}: {message}") });
     envelope(call, json!({ "result": { "status": false, "error": error } })).outcome(ReplyOutcome::Refused)

@@ -68,8 +68,8 @@ impl Call {
         self.run_with_caller(&self.caller, request)
     }
 
-    /// Runs a request under the given audit action. A page performs several actions at one URL, and the audit log must
-    /// distinguish them.
+    /// Runs a request under the given audit action. A page can perform several actions at the same URL, and the audit
+    /// log must distinguish them.
     pub async fn run_as_action<R: context::Request>(
         &self,
         action: &str,

@@ -230,7 +230,7 @@ mod tests {
         );
     }
 
-    /// Values that the client sends appear to the left of those that proxies append.
+    /// In the forwarding header, values sent by the client appear to the left of those appended by proxies.
     #[test]
     fn client_cannot_spoof_its_address() {
         let trusted: &[_] = &["10.0.0.0/24"];

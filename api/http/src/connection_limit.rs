@@ -54,10 +54,10 @@ impl ConnectionLimit {
         self.permits.clone().try_acquire_owned().ok()
     }
 
-    /// Completes when another connection is waiting for a permit and this one has been idle too long.
+    /// Completes when another connection is waiting for a permit and `connection` has been idle too long.
     pub(crate) async fn wait_for_eviction(&self, connection: &Activity) {
         let mut full = self.full.subscribe();
-        // The sender lives as long as `self`.
+        // Waiting cannot fail, because the sender lives as long as `self`.
         while full.wait_for(|full| *full).await.is_ok() {
             match connection.time_until_evictable() {
                 Some(left) if left.is_zero() => return,

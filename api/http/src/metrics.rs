@@ -38,7 +38,7 @@ pub enum Limit {
     User,
     /// The limit on the request size.
     Size,
-    /// Request timeout.
+    /// The request timeout.
     Time,
     /// The rate limit on state changes made by unauthenticated requests.
     Writes,

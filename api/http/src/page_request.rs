@@ -15,7 +15,7 @@ use crate::language::Language;
 use crate::reply::{Reply, see_other};
 use crate::request_id::RequestId;
 
-/// The home page of the self-service portal.
+/// The path prefix of the self-service portal, which is also its home page.
 pub(crate) const SELFSERVICE_PATH_PREFIX: &str = "/selfservice/";
 
 pub const LANGUAGE_COOKIE: &str = "tessera_language";

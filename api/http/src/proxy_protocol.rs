@@ -12,14 +12,14 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 const SIGNATURE: [u8; 12] = *b"\r\n\r\n\0\r\nQUIT\n";
 /// Section 2.1: the maximum length of a version 1 line, including CRLF.
 const LINE_BYTES_MAX: usize = 107;
-/// Version 2 may append extensions to the addresses. They are ignored.
+/// Size limit for the extensions that version 2 may append to the addresses. The extensions are ignored.
 const EXTENSIONS_BYTES_MAX: u16 = 4096;
 
 /// The source of a connection, according to the header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
     Client(SocketAddr),
-    /// The proxy itself, for example for a health check.
+    /// The connection comes from the proxy itself, for example for a health check.
     Proxy,
 }
 

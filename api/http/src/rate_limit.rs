@@ -72,7 +72,7 @@ pub struct FailureLimiter {
     limits: Limits,
     started: Instant,
     free_at: Mutex<BTreeMap<LimitKey, u64>>,
-    /// Maps names to the throttled users that they resolved to.
+    /// Maps each submitted name to the throttled user that it resolved to.
     aliases: Mutex<BTreeMap<LimitKey, LimitKey>>,
     refunds: Refunds,
 }

@@ -54,7 +54,8 @@ fn derive_csrf_token(cookie: &str) -> String {
     tessera_core::base64url::encode(&hmac_sha256(cookie.as_bytes(), &[b"forms"]))
 }
 
-/// Browsers accept a `__Host-` cookie only from this host, and only with `Secure`.
+/// Returns the name of the portal's session cookie. Browsers accept a `__Host-` cookie only from this host, and only if
+/// it is `Secure`.
 pub(crate) const fn portal_cookie_name(settings: &ApiSettings) -> &'static str {
     if settings.cookie_secure { "__Host-tessera" } else { "tessera" }
 }

@@ -264,7 +264,8 @@ where
     let mut shutdown = FuturesUnordered::from_iter([async {
         tokio::select! {
             _ = closing.wait_for(|close| *close) => true,
-            // A connection that has served a request may still be sending its last reply.
+            // Shut down gracefully if the connection has served a request, because it may still be sending its last
+            // reply.
             () = limit.wait_for_eviction(activity) => activity.was_used(),
             () = activity.wait_until_idle_for(head_timeout) => activity.was_used(),
         }

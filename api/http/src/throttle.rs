@@ -68,8 +68,8 @@ impl LimitState {
     }
 }
 
-/// Creates the request's rate limit state and returns the keys to charge if it fails. The list is empty if the
-/// request cannot be used to guess credentials.
+/// Creates the request's rate limit state, and returns the keys that a failure will count against. The list is empty if
+/// the request cannot be used to guess credentials.
 pub(crate) fn begin(
     shared: &SharedState,
     configuration: &Configuration,
@@ -161,8 +161,8 @@ pub fn record_outcome(
         // Earlier failures are therefore not refunded.
         (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
         (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
-            // A challenge was issued, so the PIN was correct. Do not count a failure against the client: if it then
-            // only polls for the result, that failure would never be refunded.
+            // A challenge was issued, so the PIN was correct. Do not count a failure against the client, because it
+            // would never be refunded if the client only polls for the result from here on.
             if observed.has_issued_challenge && !subjects.is_empty() {
                 keys.retain(|key| !matches!(key, LimitKey::Client(..)));
             }
@@ -209,7 +209,8 @@ impl RejectionDelay {
             return;
         }
         let configuration = shared.node.configuration();
-        // Local administrator logins always compute a password hash, even if the account does not exist.
+        // Local administrator logins need no delay: they always compute a password hash, even if the account does not
+        // exist.
         let checks_passwords = match self.is_administrator {
             true => configuration
                 .realms

@@ -137,8 +137,8 @@ pub(crate) fn memory_limit() -> usize {
     limits.chain(machine_memory()).min().unwrap_or(usize::MAX)
 }
 
-/// Reads the limits of a cgroup and its ancestors, given a line in cgroups(7) format. In a container the cgroup's own
-/// path may not exist, and its limit is then at the root.
+/// Reads the limits of a cgroup and its ancestors, given a line in cgroups(7) format. In a container, the cgroup's own
+/// path may not exist, in which case its limit is found at the root.
 fn cgroup_limits(root: &Path, line: &str) -> Vec<usize> {
     let mut parts = line.splitn(3, ':').skip(1);
     let (Some(controllers), Some(path)) = (parts.next(), parts.next()) else { return Vec::new() };

@@ -17,7 +17,7 @@ use crate::audit::search_failure;
 
 /// An administrator sees the logins of the realms in which they have this permission.
 pub const REQUIRED_RIGHT: &str = "admin/show";
-/// The length of the statistics: 31 days.
+/// The period that the statistics cover, in hours (31 days).
 pub const HOURS_MAX: usize = 31 * 24;
 const HOUR_MS: u64 = 3_600_000;
 

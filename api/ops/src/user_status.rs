@@ -51,7 +51,7 @@ pub fn methods(row: &UserRow) -> Vec<&'static str> {
     names
 }
 
-/// Exports the matching users as CSV. Fails if users are missing, because a file cannot show a warning.
+/// Exports the matching users as CSV. Fails if the list is incomplete, because a CSV file has no way to show a warning.
 pub async fn export(call: Call, request: ListUserStatus) -> Result<Reply, Failure> {
     let (page, pinned) = call.audited_as(AUDIT_ACTION).run_list(request).await?;
     if let Some(name) = page.unavailable_resolvers.union(&page.truncated_resolvers).next() {

@@ -134,7 +134,8 @@ impl AdmittedRequest {
         let verdict = self.decide(login.clone(), caller, limit_state).await?;
         let Some((token, seconds)) = verdict.pending_push() else { return Ok(verdict.into()) };
         let challenge = &token.transaction_id;
-        // Commit rejections too: a retransmission may be waiting on another node and must get the same result.
+        // Decide again even if the push was not confirmed, so that the rejection is committed too: a retransmission may
+        // be waiting on another node and must get the same result.
         self.server.shared.node.wait_for_confirmation(challenge, Duration::from_secs(seconds)).await?;
         let last = self.decide(login.into_push_follow_up(challenge), caller, limit_state).await?;
         Ok(Verdict { challenge: None, ..last }.into())

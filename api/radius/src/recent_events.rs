@@ -12,7 +12,7 @@ const WINDOW: Duration = Duration::from_secs(60);
 /// The maximum number of events that a node records for one client within [`WINDOW`].
 const EVENTS_MAX: usize = 600;
 
-/// Initialized once an event's audit row is committed. Retransmissions of the event share it.
+/// Initialized once an event's audit row is committed. Retransmissions of the event share this signal.
 type CommitSignal = Arc<OnceCell<()>>;
 
 struct Entry {

@@ -101,7 +101,7 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>, port: Port)
         let socket = socket.clone();
         tokio::spawn(async move {
             let Some(reply) = request.reply().await else { return };
-            // Accept retransmissions again: from now on, a retransmission means that the reply was lost.
+            // Stop suppressing retransmissions: from now on, a retransmission means that the reply was lost.
             drop(request);
             if let Err(error) = socket.0.async_io(Interest::WRITABLE, || socket.send(&reply, &route)).await {
                 tracing::warn!(%error, to = %route.peer, "failed to send a RADIUS reply");

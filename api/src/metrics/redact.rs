@@ -9,17 +9,18 @@ use std::collections::hash_map::RandomState;
 use std::fmt::Write as _;
 use std::hash::BuildHasher as _;
 
-/// Metrics that count per-login operations.
+/// Metrics that are omitted because they count operations performed during each login.
 const OMITTED_METRICS: [&str; 3] =
     ["tessera_connector_question_seconds", "tessera_key_uses_total", "tessera_raft_records"];
 /// The counter for external queries. Only its failure counts are exposed.
 const CONNECTOR_QUESTIONS_METRIC: &str = "tessera_connector_questions_total";
 /// The login counter, which is summed over token types.
 const LOGINS_METRIC: &str = "tessera_otp_results_total";
-/// The request counter. Refused and committed requests are merged, because a client cannot tell them apart either.
+/// The request counter. Rejected and committed requests are counted together, because a client cannot tell them apart
+/// either.
 const REQUESTS_METRIC: &str = "tessera_node_requests_total";
 const MILLION: u128 = 1_000_000;
-/// Byte counts are rounded to a multiple of this value, which corresponds to a few hundred logins.
+/// Byte counts are rounded to a multiple of this value, which is roughly the byte count of a few hundred logins.
 const BYTE_ROUNDING_STEP: u128 = 65_536;
 
 /// Rounds values at unpredictable thresholds.

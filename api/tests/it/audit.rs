@@ -1,4 +1,4 @@
-//! Writing and reading the audit log.
+//! Tests for writing and reading the audit log.
 
 mod auditlog;
 mod export;

@@ -1,4 +1,4 @@
-//! Comparing states and verifying the audit log.
+//! Tests for state comparison and audit log verification.
 
 use http::StatusCode;
 use serde_json::json;

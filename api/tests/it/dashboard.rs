@@ -14,7 +14,7 @@ async fn card(admin: &Admin<'_>, id: &str) -> String {
     rest.split("</section>").next().unwrap().to_owned()
 }
 
-/// Returns the number of audit rows that the first link in a card lists.
+/// Follows the first link in a card and returns the number of audit rows listed there.
 async fn linked_rows(admin: &Admin<'_>, id: &str) -> u64 {
     let card = card(admin, id).await;
     let query = card.split_once("/manage/audit?").unwrap().1.split('"').next().unwrap().replace("&amp;", "&");

@@ -52,7 +52,7 @@ async fn post(server: &Server, from: Ipv4Addr, path: &str, form: &str, cookie: &
     server.send_from(from, request.header(COOKIE, cookie).body(Body::from(form.to_owned())).unwrap()).await
 }
 
-/// Checks that a node's commit count stays within a rate limit, allowing for the time that the test has run.
+/// Checks that a node's commit count stays within a rate limit, given how long the test has been running.
 struct CommitMeter<'a> {
     server: &'a Server,
     baseline: u64,

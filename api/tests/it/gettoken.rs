@@ -1,4 +1,4 @@
-//! `/gettoken`.
+//! Tests for the `/gettoken` endpoints.
 
 use http::StatusCode;
 use serde_json::{Value, json};

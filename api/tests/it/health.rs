@@ -1,4 +1,4 @@
-//! Health, metrics and the state of the cluster.
+//! Tests for health checks, metrics and cluster status.
 
 use http::StatusCode;
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! `/monitoring`.
+//! Tests for the `/monitoring` endpoints.
 
 use serde_json::{Value, json};
 

@@ -74,7 +74,8 @@ const TOKENS: [(&str, &str, &str, &str); 3] = [
     ("SHARED", "3132333435363738393031323334353637383932", "", "others,ours"),
 ];
 
-/// Substrings whose presence in a reply would leak the realm `theirs` or its resolver, token or user.
+/// Strings that must not appear in a reply, because they would reveal the realm `theirs` or its resolver, token or
+/// user.
 const LEAK_MARKERS: [&str; 2] = ["theirs", "bert"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,7 +104,7 @@ impl Caller {
     }
 }
 
-/// A line of the table.
+/// A line of the permissions table.
 #[derive(Debug)]
 struct Line {
     is_post: bool,
@@ -384,7 +385,7 @@ async fn access_rights_match_the_expected_table() {
     for line in Line::all() {
         let (answered, refused): (Vec<&Caller>, Vec<&Caller>) =
             callers.iter().partition(|caller| line.expected(caller).0 == Outcome::Allowed);
-        // These calls must not change anything, so they can run concurrently.
+        // Denied calls must not change anything, so they can run concurrently.
         let before = token_records(&server);
         problems.extend(join_all(refused.iter().map(|caller| line.check(&server, caller))).await);
         if token_records(&server) != before {
@@ -422,8 +423,8 @@ async fn table_lists_exactly_the_served_routes() {
     let missing: Vec<&String> =
         openapi_paths.keys().filter(|path| !table_routes.contains_key(path.as_str())).collect();
     assert!(missing.is_empty(), "missing from table.txt: {missing:?}");
-    // Signing out would end the session that later rows of the test table need, and the table already ends with a
-    // logout.
+    // `/manage/logout` is exempt, because it would end the session that later rows of the test table need. The table
+    // already ends with a logout.
     let unlisted: Vec<&str> =
         pages().filter(|path| *path != "/manage/logout" && !table_routes.contains_key(path)).collect();
     assert!(unlisted.is_empty(), "pages missing from table.txt: {unlisted:?}");

@@ -19,7 +19,7 @@ pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
 pub(crate) const OTPS: [&str; 4] = ["755224", "287082", "359152", "969429"];
 
 const CLUSTER: &str = "6a4f5b0e-2c53-4d2f-9a0d-6f6c1f0d1a01";
-/// How long a test waits for a condition. It only guards against hanging.
+/// How long a test waits for a condition. This only guards against hangs.
 pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A node that runs until this is dropped.

@@ -1,7 +1,8 @@
 //! Bundles the styles and scripts into one file each, so that a first visit takes three requests.
 //!
-//! During an upgrade, a page and its assets may come from nodes with different versions. The version is therefore in
-//! the query string, not the path: any node can respond, but it allows caching only for its own version.
+//! During an upgrade, a page and its assets may come from nodes with different versions. The version therefore goes in
+//! the query string rather than the path. Any node can then serve an asset, but a node allows caching only if the
+//! requested version is its own.
 
 pub(crate) mod handler;
 

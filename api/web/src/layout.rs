@@ -183,7 +183,7 @@ pub(crate) struct AdminLayout<'a> {
     pub(crate) brand: &'a Brand,
     /// The name of the time zone that the page's times are in.
     pub(crate) zone: &'a str,
-    /// `None` on an error page.
+    /// The current section, or `None` on an error page.
     pub(crate) section: Option<Section>,
     pub(crate) visible_sections: &'a [Section],
     pub(crate) administrator: &'a str,

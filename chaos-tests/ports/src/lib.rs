@@ -17,7 +17,8 @@ pub fn free_ports(count: u16) -> u16 {
         UdpSocket::bind((Ipv4Addr::UNSPECIFIED, port)).ok()?;
         TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).ok().map(|_| reservation)
     };
-    // Nodes of a finished test may still contact their peers, so each process starts at a different port.
+    // Start the search at a different port in each process, because nodes from a finished test may still be contacting
+    // their peers' ports.
     let end = PORT_COUNT - count;
     let start = u16::try_from(std::process::id().wrapping_mul(97) % u32::from(end)).unwrap_or_default();
     for first in (start..end).chain(0..start).map(|offset| FIRST_PORT + offset) {

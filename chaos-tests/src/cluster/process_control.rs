@@ -145,7 +145,7 @@ impl Cluster {
         let connected = |one: u64| {
             live_ids.iter().filter(|other| one == **other || self.network.is_connected(one, **other)).count()
         };
-        // A node that reaches a quorum directly can either become leader or vote for a node that can.
+        // A node that can reach a majority directly can either become leader or vote for a node that can become leader.
         let majority = live_ids.iter().any(|id| connected(*id) > self.nodes.len() / 2);
         self.history.set_quorum(majority);
     }

@@ -228,8 +228,7 @@ mod tests {
             &[token_read(20, 29, 3, 0)],
             0,
         );
-        // If the indeterminate attempt was applied after the other attempt, it was rejected without counting as a
-        // failure.
+        // If the attempt with the unknown outcome was applied second, it was rejected without counting as a failure.
         assert_violation_count(
             &[unknown.clone(), attempt(10, 19, 2, Valid(2), Accepted)],
             &[token_read(20, 29, 3, 1)],

@@ -36,7 +36,7 @@ pub fn violations(record: &Record) -> Vec<String> {
 }
 
 fn has_decreased(earlier: &TokenRead, later: &TokenRead, successes: &[&Attempt]) -> bool {
-    // An attempt of unknown outcome may take effect long after the client gave up.
+    // An attempt whose outcome is unknown may take effect long after the client gave up.
     let may_have_reset = |attempt: &&Attempt| {
         attempt.started <= later.ended_at
             && (attempt.outcome.is_unknown() || attempt.ended_at >= earlier.started_at)

@@ -48,8 +48,8 @@ fn otp_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCou
 }
 
 fn fail_counter_violation(serial: &str, attempts: &[&Attempt], counters: TokenCounters) -> Option<String> {
-    // A success resets the fail counter. Rejections after the last possible success must be counted, and those before
-    // the last definite success must not.
+    // A success resets the fail counter. Rejections after the last login that may have succeeded must be included in
+    // the counter; those before the last login that definitely succeeded must not.
     let last_possible_success = attempts
         .iter()
         .filter(|attempt| attempt.may_have_been_accepted())

@@ -13,7 +13,8 @@ use crate::oracle::Token;
 use crate::test_client::TestClient;
 use crate::{http, wait};
 
-/// How long a node must stay unready. Longer than it takes a leader without quorum to pause and resume heartbeats.
+/// How long a node must stay unready. This is longer than a leader without quorum takes to pause and then resume its
+/// heartbeats.
 const STABLE_PERIOD: Duration = Duration::from_secs(3);
 
 /// Waits until the node reports ready and accepts a login with an unused token.

@@ -35,7 +35,8 @@ pub fn recovery_times(record: &Record) -> Vec<Duration> {
     spans.iter().skip(1).filter_map(|(from, answer, _)| Some((*answer)?.saturating_sub(*from))).collect()
 }
 
-/// Returns each period with a quorum as `(start, first response, end)`. Only requests sent in the period count.
+/// Returns each period with a quorum as `(start, first response, end)`. Only responses to requests sent during the
+/// period count.
 fn quorum_periods(record: &Record) -> Vec<(Duration, Option<Duration>, Duration)> {
     let mut answers: Vec<(Duration, Duration)> = record
         .attempts

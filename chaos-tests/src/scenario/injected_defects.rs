@@ -132,8 +132,9 @@ pub async fn skipped_revision_check(injected: DefectInjected) -> Result<Scenario
 
 /// Makes nodes report entries as durable before flushing them, and exposes this by killing all nodes under load.
 ///
-/// Only a majority is restarted. The third node may have applied entries that the others lost; Raft cannot recover from
-/// that, and the node would stop. With two nodes, the elected one has every entry that the other has.
+/// Only two of the three nodes are restarted. The third may have applied entries that the other two lost; Raft cannot
+/// recover from that, and the node would stop. With just two nodes, whichever is elected has every entry that the other
+/// has.
 pub async fn reported_before_flush(injected: DefectInjected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let mut node_clients = cluster.node_clients().await?;

@@ -69,7 +69,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let record = cluster.history().record();
     summary.set_outcomes(&record);
     invariant::check_history(&record)?;
-    // The request on the raw connection is not in the history.
+    // Exclude the first token, because its request on the raw connection is not in the history.
     let raw = tokens.first().map(|token| token.serial.clone());
     let mut record = record;
     record.attempts.retain(|attempt| Some(&attempt.serial) != raw.as_ref());

@@ -50,7 +50,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             ready_serves::wait_until_serving(cluster, client, &mut tokens).await?;
         }
     }
-    // Admin requests confirm leadership first, and an election needs several round trips.
+    // Exercise failover and enrollment too: an election needs several round trips, and admin requests confirm
+    // leadership first.
     let leader = cluster.wait_for_leader().await?;
     cluster.kill(&[leader]).await?;
     let others: Vec<_> = node_clients.into_iter().filter(|client| client.node != Some(leader)).collect();

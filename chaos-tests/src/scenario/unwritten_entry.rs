@@ -16,12 +16,13 @@ use crate::oracle::{Token, TokenKind};
 use crate::scenario::{self, ScenarioReport};
 use crate::wait;
 
-/// Retries are needed because the delayed entry may belong to a background job instead of the login.
+/// Maximum number of rounds. Several may be needed, because the delayed entry may belong to a background job instead of
+/// the login.
 const ROUNDS_MAX: usize = 12;
 /// Time for a node to notice a fault switch, or for a login to replicate. Less than half the election timeout.
 const SETTLE_TIME: Duration = Duration::from_millis(400);
 
-/// Repeats until the followers have applied a login that the leader never wrote.
+/// Repeats the scenario until the followers have applied a login that the leader never wrote to its own log.
 pub async fn run() -> Result<ScenarioReport> {
     let options = Options { wan_timing: true, ..Options::default() };
     scenario::run_with("unwritten_entry", 3, &options, scenario).await

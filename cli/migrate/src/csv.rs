@@ -8,7 +8,7 @@ pub(crate) fn line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     quoted.collect::<Vec<_>>().join(",") + "\r\n"
 }
 
-/// Formats a line of a file that people open in a spreadsheet.
+/// Formats a CSV line for a file that is meant to be opened in a spreadsheet.
 pub(crate) fn spreadsheet_line(cells: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     line(cells.into_iter().map(|cell| escape_formulas(cell.as_ref())))
 }

@@ -64,7 +64,7 @@ enum Connection {
 
 pub(crate) struct Database {
     connection: Connection,
-    /// Maps lower-case table names to their real spelling.
+    /// Maps lowercase table names to their actual spelling.
     tables: BTreeMap<String, String>,
     pub(crate) has_latin1_tables: bool,
     /// Repairs UTF-8 that was written through a latin1 connection, as LinOTP 2 did with MySQL.
@@ -125,13 +125,13 @@ impl Database {
         Ok(rows)
     }
 
-    /// Reads a table that only some versions have.
+    /// Reads a table that exists only in some versions.
     pub(crate) async fn optional_rows(&mut self, table: &'static str) -> Result<Vec<Row>, MigrationError> {
         if self.has_table(table) { self.rows(table).await } else { Ok(Vec::new()) }
     }
 
     async fn query(&mut self, sql: String, visit: &mut dyn FnMut(Row)) -> Result<(), MigrationError> {
-        // The servers return the results of unprepared statements as text.
+        // Use an unprepared statement, so that the database server returns all values as text.
         let sql = sqlx::raw_sql(AssertSqlSafe(sql));
         let decode = |bytes: Option<&[u8]>| bytes.map(decode_utf8_or_windows_1252);
         let repairs_encoding = self.repairs_encoding;

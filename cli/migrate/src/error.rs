@@ -37,7 +37,7 @@ pub enum MigrationError {
     WrongKeyFile(u64),
 }
 
-// Not a `source`, because sqlx repeats the cause in its own message.
+// The error is not exposed as a `source`, because sqlx repeats the cause in its own message.
 impl From<sqlx::Error> for MigrationError {
     fn from(error: sqlx::Error) -> Self {
         Self::Database(error)

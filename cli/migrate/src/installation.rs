@@ -1,4 +1,4 @@
-//! Facts about the old server that the translation of any row may need.
+//! Facts about the old server that may be needed to translate any of its rows.
 
 use std::collections::BTreeMap;
 

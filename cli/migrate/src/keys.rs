@@ -44,14 +44,15 @@ impl KeyFile {
     }
 }
 
-/// One of the keys in the file. It counts its results, because failing decryptions are the only sign of a wrong key.
+/// One of the keys in the file. Counts successful and failed decryptions, because failures are the only sign of a wrong
+/// key.
 pub(crate) struct Key {
     bytes: Zeroizing<Vec<u8>>,
     /// LinOTP encodes every value as hexadecimal before it encrypts the value.
     always_hex: bool,
     successes: Cell<u64>,
     failures: Cell<u64>,
-    /// The number of decrypted values that had the padding of LinOTP 3.0 and earlier.
+    /// The number of decrypted values that were padded in the style of LinOTP 3.0 and earlier.
     pub(crate) old_paddings: Cell<u64>,
 }
 
@@ -105,7 +106,8 @@ impl Keys {
         }
     }
 
-    /// Fails if almost nothing could be decrypted. A wrong key occasionally produces valid text by chance.
+    /// Fails if almost nothing could be decrypted. A few successes prove nothing, because a wrong key occasionally
+    /// produces valid text by chance.
     pub(crate) fn verify(&self) -> Result<(), MigrationError> {
         let has_tokens = self.tokens.successes.get() + self.tokens.failures.get() > 0;
         let key = if has_tokens { &self.tokens } else { &self.config };

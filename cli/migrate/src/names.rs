@@ -13,7 +13,8 @@ pub(crate) fn policy_name(old: &str) -> String {
     adapt(old, "_", 1)
 }
 
-/// Appends a hash to a changed name, so that `a.b` and `a_b` stay distinct.
+/// Replaces unsupported characters and appends a hash if the name changed or is too short, so that `a.b` and `a_b` stay
+/// distinct.
 fn adapt(old: &str, punctuation: &str, length_min: usize) -> String {
     let name = old.replace(|c: char| !c.is_ascii_alphanumeric() && !punctuation.contains(c), "_");
     if name == old && name.len() >= length_min {

@@ -9,8 +9,8 @@ use tessera_client::migration::MigratedToken;
 use crate::installation::{Installation, Product};
 use crate::source_token::SourceToken;
 
-/// Sets the type-specific fields of a token whose common fields are filled in. An error is the reason for leaving the
-/// token out.
+/// Sets the type-specific fields of a token whose common fields are already filled in. On error, returns the reason for
+/// skipping the token.
 pub(crate) fn translate(
     source: &SourceToken,
     installation: &Installation,

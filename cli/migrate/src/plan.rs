@@ -21,8 +21,8 @@ use crate::rollback::CounterTable;
 
 const DEFAULT_PROVIDER_TIMEOUT: &str = "10";
 
-/// A setting that identifies the migrated key pair, because the server never reveals the keys themselves. Its name sorts
-/// before theirs, so it is written first.
+/// A setting that identifies the migrated key pair, because the server never reveals the keys themselves. Its name
+/// sorts before the names of the key settings, so it is written first.
 pub const KEY_PAIR_FINGERPRINT: &str = "MigratedPartitionFingerprint";
 
 /// Returns true for the server keys with which QR and push tokens are paired.
@@ -238,7 +238,8 @@ impl Plan {
         });
     }
 
-    /// Marks the left-out tokens whose owners have no other token. Rules such as `passthru` would apply to those users.
+    /// Marks skipped tokens whose owners have no other token, because policies such as `passthru` would apply to those
+    /// users.
     pub fn report_tokenless_owners(&mut self) {
         let is_risky = self.policies.admit_tokenless_users() || self.is_enabled("PassOnUserNoToken");
         let owners = self.tokens.iter().filter_map(|token| token.owner.as_ref());

@@ -1,4 +1,4 @@
-//! The policies to write, validated as the server will validate them.
+//! The policies to write, validated in the same way as on the server.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -11,7 +11,7 @@ use tessera_core::record::PolicyV1;
 
 use crate::report::{Kind, Report};
 
-/// Actions that let a user without a token log in, or get a token, with at most a password.
+/// Actions that let a user without a token log in or obtain a token, using only a password or no credentials at all.
 const TOKENLESS_ACTIONS: [&str; 4] = ["passthru", "passOnNoToken", "mfa_passOnNoToken", "autoenrollment"];
 
 #[derive(Default)]
@@ -23,7 +23,7 @@ pub struct Policies {
     pub(crate) restricted_scopes: BTreeSet<Scope>,
 }
 
-// Actions can contain RADIUS secrets.
+// Implemented by hand, because actions can contain RADIUS secrets.
 impl fmt::Debug for Policies {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.iter().map(|policy| &policy.name)).finish()
@@ -53,12 +53,12 @@ impl Policies {
         Ok(())
     }
 
-    /// Returns the name of the report entry for one of Tessera's policies.
+    /// Returns the name of the report entry that the Tessera policy `name` belongs to.
     pub fn origin<'a>(&'a self, name: &'a str) -> &'a str {
         self.list.iter().find(|(_, policy)| policy.name.as_str() == name).map_or(name, |(origin, _)| origin)
     }
 
-    /// Leaves out a policy that the server rejects.
+    /// Omits a policy that the server has rejected.
     pub fn reject(&mut self, name: &str, reason: &str, report: &mut Report) {
         for (origin, policy) in self.list.extract_if(.., |(_, policy)| policy.name.as_str() == name) {
             report.entry(Kind::Policy, &origin).leave_out(reason).weakens_security |=
@@ -71,13 +71,15 @@ impl Policies {
         let active = existing.iter().filter(|policy| policy.active);
         let restricted: BTreeSet<Scope> = active.filter_map(|policy| Scope::find(&policy.scope)).collect();
         let mut scopes = &self.restricted_scopes - &restricted;
-        // The first policy for administrators also restricts the cluster scope, which full system rights include.
+        // The first administrator policy also restricts the `cluster` scope. Grant that scope too, unless the operator
+        // gets full `system` rights, which include it.
         let is_first =
             !scopes.is_empty() && !restricted.iter().any(|scope| scope.applies_to_administrators());
         if is_first && !scopes.contains(&Scope::System) {
             scopes.insert(Scope::Cluster);
         }
-        // A condition with `@` matches such a login only literally.
+        // Do not escape a login that contains `@`: a user condition matches such a login only by literal comparison,
+        // not as a regex.
         let user = if operator.contains('@') { operator.to_owned() } else { regex::escape(operator) };
         for scope in scopes {
             let name = format!("migration_{}", scope.name().replace('.', "_"));

@@ -19,13 +19,13 @@ use crate::plan::Plan;
 use crate::report::Kind;
 use crate::server_config::ServerConfig;
 
-/// Settings that Tessera has too, as `name` or `old>new`.
+/// Boolean settings that also exist in Tessera, as `name`, or as `old>new` if Tessera uses a different name.
 const SWITCHES: &str = "splitAtSign PrependPin AutoResync remote.verify_ssl_certificate IncFailCountOnFalsePin>FailCounterIncOnFalsePin";
 const SETTINGS: &str = "AutoResyncTimeout DefaultMaxFailCount DefaultCountWindow DefaultSyncWindow DefaultOtpLen \
     DefaultChallengeValidityTime hotp.hashlib totp.hashlib totp.timeStep totp.timeWindow totp.timeShift yubico.id \
     yubico.secret yubico.url email.validtime>EmailChallengeValidityTime sms.providerTimeout>SMSProviderTimeout";
 
-/// Tables of features that Tessera lacks, and whether such a feature can deny logins.
+/// Tables for features that Tessera lacks, each with a flag that says whether the feature can deny logins.
 const UNSUPPORTED_TABLES: [(&str, &str, bool); 13] = [
     ("conditional_access_policies", "conditional access policies", true),
     ("user_lock_state", "user locks", true),

@@ -71,7 +71,7 @@ impl Outcome {
 #[derive(Debug, Default)]
 pub struct Entry {
     pub outcome: Outcome,
-    /// Without the part that is left out, Tessera may allow something that the old server denied.
+    /// Whether Tessera may allow something that the old server denied, because part of this item was left out.
     pub weakens_security: bool,
     /// The item's names or types in Tessera, if they differ.
     pub becomes: Vec<String>,
@@ -113,7 +113,7 @@ impl Entry {
 pub struct Report(BTreeMap<(Kind, String), Entry>);
 
 impl Report {
-    /// Returns the entry of an item. A new entry says that the item is copied unchanged.
+    /// Returns the entry for an item, creating it if needed. A new entry defaults to "copied unchanged".
     pub fn entry(&mut self, kind: Kind, name: &str) -> &mut Entry {
         self.0.entry((kind, name.to_owned())).or_default()
     }

@@ -16,7 +16,7 @@ pub struct CounterTable {
     /// The quoted names of the table, its ID column and its counter column.
     names: [String; 3],
     stores_last_time_step: bool,
-    /// Statements select rows by number, so that they contain no text from the database.
+    /// Row IDs. The generated statements select rows by ID, so that they contain no text from the database.
     pub(crate) row_ids: BTreeMap<String, u64>,
 }
 

@@ -1,5 +1,5 @@
 //! Reads `linotp.ini`, `linotp.cfg`, `pi.cfg` and `edumfa.cfg`. The `.cfg` files are Python programs, but are never
-//! executed: only assignments of string literals count.
+//! executed: only assignments of string literals are read.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -21,7 +21,7 @@ pub struct ServerConfig {
     values: BTreeMap<String, Vec<Secret>>,
 }
 
-/// Reads at most the first MiB, because the operator may have named a database or a dump.
+/// Reads at most the first MiB, because the path that the operator gave may be a large database or dump file.
 pub(crate) fn read_start(path: &Path) -> Result<Zeroizing<Vec<u8>>, MigrationError> {
     let mut bytes = Zeroizing::new(Vec::new());
     File::open(path)
@@ -51,7 +51,7 @@ impl ServerConfig {
         while !rest.is_empty() {
             let (line, following) = rest.split_once('\n').unwrap_or((rest, ""));
             if let Some((name, value)) = line.split_once('=') {
-                // Only the names in linotp.ini have lower-case letters.
+                // Keys in `linotp.ini` contain lowercase letters; keys in Python configuration files do not.
                 let values = if name.contains(char::is_lowercase) {
                     let value = value.trim().replace("%(here)s", &self.directory.to_string_lossy());
                     vec![Secret::new(value.replace("%%", "%"))]
@@ -124,7 +124,7 @@ fn python_strings(source: &str) -> Option<Vec<Secret>> {
             ',' => continues = false,
             'u' | 'b' | ' ' | '\t' | '\r' | '\n' => {}
             '"' | '\'' => {
-                // Python joins adjacent literals.
+                // Python concatenates adjacent string literals.
                 let mut string: String = if continues { strings.pop()? } else { String::new() };
                 loop {
                     match chars.next()? {

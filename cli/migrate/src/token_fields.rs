@@ -34,7 +34,7 @@ pub(crate) async fn read_realms(
 
 pub(crate) fn pin(stored: &str, salt: &str, key: &Key) -> Result<MigratedPin, String> {
     if let Some(encrypted) = stored.strip_prefix("@@") {
-        // LinOTP encodes `IV:CIPHERTEXT` as hexadecimal once more.
+        // LinOTP applies a second layer of hex encoding to `IV:CIPHERTEXT`.
         let encrypted = decode_hex_text(encrypted).unwrap_or_else(|| encrypted.into());
         let pin = key.decrypt_joined(encrypted.expose()).filter(|_| !encrypted.is_empty());
         return Ok(non_empty(&pin.ok_or("the PIN cannot be decrypted")?)

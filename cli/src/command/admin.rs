@@ -41,7 +41,7 @@ pub(crate) struct NameArgs {
 pub(crate) struct AddArgs {
     #[command(flatten)]
     account: PasswordArgs,
-    /// Role to assign; without one, policies alone decide
+    /// Role to assign; without a role, permissions come from policies alone
     #[arg(long)]
     role: Option<role::RoleName>,
     /// Limit the role to this realm; may be repeated [default: all realms]

@@ -153,7 +153,8 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     Ok(())
 }
 
-/// Starts over if a request times out, which happens on a busy machine. Every step can be repeated.
+/// Creates the demo data, starting over if a request times out, which can happen on a busy machine. Every step is safe
+/// to repeat.
 async fn set_up_demo(client: &Client, directory: &mut DevDir) -> anyhow::Result<demo::ExampleLogin> {
     for _ in 1..DEMO_ATTEMPTS {
         match demo::set_up(client, directory).await {

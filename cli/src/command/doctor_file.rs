@@ -1,7 +1,8 @@
 //! Passes a doctor report from a new node to `tessera setup` through the data directory.
 //!
 //! Setup creates an empty file before it starts the node, and the node replaces the file with the report once it is
-//! ready. Access to the data directory implies control of the node, so setup needs no administrator's password.
+//! ready. Anyone with access to the data directory already controls the node, so setup does not need an administrator
+//! password.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -14,7 +15,7 @@ use tokio::time::sleep;
 use crate::exit;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Longer than the time that the checks may spend on a slow resolver.
+/// Timeout for the report. It exceeds the time that the checks may spend on a slow resolver.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(150);
 const REPORT_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
@@ -26,7 +27,7 @@ pub(super) fn request(data_dir: &Path) -> anyhow::Result<()> {
     Ok(file::create_secret_file(&path(data_dir), b"")?)
 }
 
-/// Runs in the server. Does nothing unless a report has been requested.
+/// Runs in the server and writes the doctor report. Does nothing unless a report has been requested.
 pub(super) async fn answer_request(node: Node) {
     let path = path(&node.config().node.data_dir);
     if !path.metadata().is_ok_and(|metadata| metadata.len() == 0) {

@@ -26,9 +26,9 @@ pub(crate) enum Migrate {
     Compare(source::Source),
     /// Migrate new and changed tokens and advance counters, without changing the configuration.
     Sync(transfer::Transfer),
-    /// Show how many logins Tessera would have accepted alone, and how many old PIN hashes remain.
+    /// Show how many logins Tessera would have accepted on its own, and how many old PIN hashes remain.
     Status,
-    /// Write SQL that raises the old server's counters, for switching back to it.
+    /// Write SQL that advances the old server's counters, so that you can switch back to it.
     Back(back::Back),
 }
 

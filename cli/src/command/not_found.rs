@@ -2,7 +2,8 @@
 
 use crate::output::{self, Format};
 
-/// Reports a missing object. For scripts, this only warns on standard error, so the empty list is still printed.
+/// Reports a missing object. In scripts, this only prints a warning to standard error, so that the caller can still
+/// print its empty list.
 ///
 /// # Errors
 /// Returns the message as an error when printing text to a terminal.

@@ -138,7 +138,7 @@ impl ClientOptions {
     }
 }
 
-/// Reads a shared secret. Stray whitespace is removed because it is hard to diagnose: the RADIUS client would simply
+/// Reads a shared secret and trims stray whitespace, which would be hard to diagnose: the RADIUS client would simply
 /// get no replies.
 fn read_shared_secret(path: &str) -> anyhow::Result<Secret> {
     let input = if path == "-" {

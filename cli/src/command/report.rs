@@ -67,7 +67,7 @@ pub(crate) struct Delete {
     /// Delete reports older than this day
     #[arg(long, value_name = "DAY", value_parser = parse_day, required_unless_present = "all")]
     before: Option<String>,
-    /// Delete reports of any age
+    /// Delete all reports, regardless of age
     #[arg(long, conflicts_with = "before")]
     all: bool,
     #[command(flatten)]

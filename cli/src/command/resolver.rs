@@ -53,7 +53,7 @@ pub(super) fn format_resolvers(specs: &[String]) -> String {
 /// # Errors
 /// Fails if the resolver does not exist, but only when printing text to a terminal.
 pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
-    // The server accepts a specification in brackets after the name.
+    // Strip the specification that the server accepts in parentheses after the name.
     let bare_name = name.split('(').next().unwrap_or_default().trim();
     let Ok(resolvers) = client.list_resolvers().await else { return Ok(()) };
     let is_known = resolvers.iter().any(|resolver| resolver.name.eq_ignore_ascii_case(bare_name));

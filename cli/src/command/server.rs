@@ -137,7 +137,7 @@ async fn check_ready(config: NodeConfig) -> anyhow::Result<()> {
                 output::line(&health.message);
                 return Ok(());
             }
-            // A reply shows that this CA is the right one.
+            // Any reply shows that this CA is the right one, so report the node's status rather than try the next CA.
             let Some(error) = health.error else { anyhow::bail!("{}", health.message) };
             errors.push(exit::explain_error(&error.into()));
         }

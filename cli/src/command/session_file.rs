@@ -33,7 +33,7 @@ pub(super) struct SavedSession {
 }
 
 impl SavedSession {
-    /// Whether the login used one of these servers.
+    /// Returns true if the login used one of these servers.
     fn matches_login_url(&self, urls: &[String]) -> bool {
         urls_overlap(&self.urls, urls)
     }

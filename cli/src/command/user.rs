@@ -218,7 +218,7 @@ pub(crate) struct List {
     /// Realm to list, or `*` for all [default: the default realm]
     #[arg(long, value_name = "REALM")]
     realm: Option<String>,
-    /// List this resolver instead of a realm
+    /// List the users of this resolver instead of a realm
     #[arg(long, value_name = "RESOLVER")]
     resolver: Option<String>,
     /// Filter by login; `*` is a wildcard

@@ -147,7 +147,7 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
     format!("{user_label} cannot log in: {why}")
 }
 
-/// Describes a user who is able to log in, based on the result of the last login.
+/// Describes a user who is able to log in, taking the result of their last login into account.
 fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, code: Option<&str>) -> String {
     let Some(login) = last else { return format!("nothing prevents {user_label} from logging in") };
     match login.result.as_str() {

@@ -37,7 +37,7 @@ impl Table {
     pub(super) fn fit_with_text_below(mut self, max_width: usize) -> Vec<String> {
         let has_text = self.rows.iter().skip(1).any(|row| row.last().is_some_and(|text| !text.is_empty()));
         self.drop_empty_columns();
-        // An empty text column was dropped above, so there is nothing to move.
+        // If the text column was empty, it has just been dropped, so there is nothing to move.
         if !has_text || min_width(&self.column_widths(), GAP) <= max_width {
             return self.wrap_rows(max_width).concat();
         }

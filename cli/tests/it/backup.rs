@@ -20,7 +20,7 @@ fn timed<T>(description: &str, work: impl FnOnce() -> T) -> T {
     result
 }
 
-/// How many of a token's OTPs were used before the backup.
+/// Returns how many of a token's OTPs were used before the backup.
 const fn used_otp_count(number: usize) -> usize {
     number % 4
 }

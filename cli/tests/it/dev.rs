@@ -234,7 +234,7 @@ pub(crate) fn is_ready(port: &str) -> bool {
         && reply.starts_with("HTTP/1.1 200")
 }
 
-/// Uses the printed helpdesk password to look at the demo company.
+/// Logs in with the helpdesk password from the banner and checks the demo company's users.
 fn check_demo_company(banner: &[String], url: &str, home: &Path) {
     let (_, password) = banner.iter().find_map(|line| line.split_once("helpdesk (password ")).unwrap();
     let login = ["--url", url, "--user", "helpdesk", "--password", password.trim_end_matches(')'), "--json"];

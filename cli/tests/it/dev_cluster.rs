@@ -133,7 +133,7 @@ pub(crate) async fn enroll(client: &Client, count: usize) {
             ..InitRequest::default()
         };
         let started = Instant::now();
-        // Enrolling the same token again is harmless.
+        // Retrying is safe, because enrolling the same token again is harmless.
         while let Err(error) = client.init_token(&request).await {
             assert!(
                 error.outcome_is_unknown() && started.elapsed() < WAIT_TIMEOUT,

@@ -1,4 +1,5 @@
-//! `tessera migrate`, against databases that LinOTP and privacyIDEA wrote. The prefixes number the acceptance cases.
+//! Tests `tessera migrate` against databases written by LinOTP and privacyIDEA. The test name prefixes are the numbers
+//! of the acceptance cases.
 
 mod fixture;
 mod reading;

@@ -21,8 +21,8 @@ pub(crate) fn tessera(arguments: &[&str]) -> Command {
     command
 }
 
-/// An address that refuses connections for as long as this value exists: the client end of a connection
-/// reserves the port without listening on it.
+/// An address that refuses connections for as long as this value exists. The port is held by the client end of a
+/// connection, so it is reserved but nothing listens on it.
 pub(crate) struct ClosedPort {
     pub(crate) address: String,
     _sockets: (TcpListener, TcpStream),

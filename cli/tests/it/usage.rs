@@ -1,4 +1,4 @@
-//! Exit codes and help, without a server.
+//! Tests for exit codes and help output, which need no server.
 
 use std::process::Command;
 

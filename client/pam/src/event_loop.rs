@@ -1,7 +1,7 @@
 //! Runs one future, with timers and TCP sockets, and leaves nothing behind in the process.
 //!
-//! Tokio's runtime cannot do that. With the `signal` feature, which any crate in the build can enable, it keeps
-//! a process-wide socket pair and goes on using those descriptor numbers after the host has closed or reused them.
+//! Tokio's runtime cannot guarantee that. With the `signal` feature, which any crate in the build can enable, it keeps
+//! a process-wide socket pair and continues to use those descriptor numbers after the host has closed or reused them.
 
 use std::cell::Cell;
 use std::future::poll_fn;

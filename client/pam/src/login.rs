@@ -110,8 +110,7 @@ impl<A: Application> Login<'_, A> {
     fn check(&self, input: &[u8]) -> Result<Outcome, Failure> {
         reject_dummy(input)?;
         let pin = decode(input)?;
-        // Empty input is sent to the server even if logging in with empty input is not allowed, because it may trigger
-        // a challenge.
+        // Send the input even if it is empty and empty logins are not allowed, because it may trigger a challenge.
         let mut verdict = self.cluster.check(&pin, None)?;
         if !matches!(verdict, Verdict::Accepted { .. } | Verdict::Challenge(_)) {
             return Ok(Outcome::WrongCredentials);
@@ -127,7 +126,7 @@ impl<A: Application> Login<'_, A> {
                 true => self.cluster.wait_for_push(&pin, &challenge.transaction_id)?,
                 false => challenge.transaction_id,
             };
-            // Submit push approvals too. This consumes the approval, so it authorises only one login.
+            // Submit push approvals too. This consumes the approval, so that it authorises only one login.
             verdict = self.cluster.check(&answer, Some(&transaction))?;
         }
         if !verdict.is_accepted() {

@@ -10,17 +10,17 @@ use crate::secret::{Secret, plain};
 /// A token that was read from the old server, with its secrets decrypted.
 #[derive(Clone, Default, Serialize)]
 pub struct MigratedToken {
-    /// The serial, which the token keeps.
+    /// The token's serial, which does not change in the migration.
     pub serial: String,
     /// Tessera's name for the type, such as `hmac`. The name is case-insensitive.
     pub token_type: String,
     /// The description. The server keeps the first 80 characters.
     pub description: String,
-    /// The seed as `token init` takes it: hex for OATH tokens, the password of a `pw` token, or the shared secret of a
-    /// `radius` token as text.
+    /// The seed in the format that `token init` expects: hex for OATH tokens, the password for a `pw` token, or the
+    /// shared secret as text for a `radius` token.
     #[serde(serialize_with = "optional_secret")]
     pub seed: Option<Secret>,
-    /// Replaces `seed` if the password of a `pw` token is hashed. `digits` must then be the password's length.
+    /// Used instead of `seed` if the password of a `pw` token is hashed. `digits` must then be the password's length.
     pub password_hash: Option<ForeignHash>,
     /// The device PIN of an mOTP or OCRA token.
     #[serde(serialize_with = "optional_secret")]
@@ -66,7 +66,7 @@ pub struct MigratedOwner {
     pub user_id: String,
 }
 
-/// The token state that logins change.
+/// The token state that is updated by logins.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct MigratedUsage {
     /// The next acceptable counter or time step, as LinOTP stores it.
@@ -85,7 +85,7 @@ pub struct MigratedUsage {
     pub last_success_at: Option<u64>,
 }
 
-/// A PIN in the form in which the old server has it.
+/// A PIN as stored by the old server.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MigratedPin {
@@ -102,7 +102,7 @@ pub enum MigratedPin {
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ForeignHash {
-    /// LinOTP's SHA-256 of the PIN followed by the salt.
+    /// LinOTP's hash: SHA-256 over the PIN and then the salt.
     SaltedSha256 {
         /// The salt in hex.
         salt: String,

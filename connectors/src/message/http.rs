@@ -235,13 +235,14 @@ pub(super) async fn probe(settings: &Settings) -> Result<(), ProviderError> {
     let client = client(settings).await?;
     let reply = send(&client, client.head(url).headers(headers(settings)?), access).await?;
     match reply.status {
-        // Other redirects may just be how the gateway responds to an empty request.
+        // Only a permanent redirect is an error. Other redirects may just be how the gateway responds to an empty
+        // request.
         301 => reply.reject_redirect().map(|_| ()),
         status => check_probe_status(status),
     }
 }
 
-/// Tests whether the voice service is reachable: it answers an empty request with "bad request".
+/// Tests whether the voice service is reachable. A reachable service answers an empty request with "bad request".
 pub(super) async fn probe_voice(settings: &Settings) -> Result<(), ProviderError> {
     let (url, access) = target(settings, "server_url")?;
     let client = client(settings).await?;

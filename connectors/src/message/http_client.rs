@@ -101,7 +101,8 @@ pub(super) enum HttpAuth {
     Digest { user: String, password: String },
 }
 
-/// Returns the URL (stripped of credentials) and the credentials. Those in the settings override those in the URL.
+/// Returns the URL (stripped of credentials) and the credentials. Credentials in the settings override those in the
+/// URL.
 pub(super) fn target(settings: &Settings, key: &str) -> Result<(Url, HttpAuth), ProviderError> {
     parse_target(settings, key, settings.required(key)?)
 }

@@ -9,7 +9,7 @@ use tessera_core::user::ProviderName;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LastDelivery {
-    /// The provider's settings at that time. The result says nothing about other settings.
+    /// The provider's settings at the time of the delivery. The result no longer applies once the settings change.
     pub definition: Arc<ProviderV1>,
     pub succeeded: bool,
 }

@@ -40,7 +40,8 @@ where
             return Err(ProviderError::Busy(problem));
         }
         tracing::debug!(%problem, ?pause, "retrying a message after a temporary failure");
-        // A retry gets only part of the normal timeout, so the provider is not blocked when a retry times out.
+        // A retry gets only part of the normal timeout. If it times out, report `Busy` so that the provider is not
+        // marked as down.
         timeout_error = ProviderError::Busy(format!("{problem}; the retry timed out"));
         sleep(pause).await;
         delay = (delay * 2).min(delay_max);

@@ -90,7 +90,7 @@ pub(super) async fn probe_vonage(settings: &Settings) -> Result<(), ProviderErro
     send(&client, request, basic_auth(settings, "KEY", "SECRET")?).await?.into_body().map(drop)
 }
 
-/// Vonage reports failures with HTTP status 200, and has one status for each part of a long message.
+/// Vonage reports failures with HTTP status 200, and returns a separate status for each part of a long message.
 fn worst_vonage_status(body: &str) -> Option<u16> {
     let reply: Value = serde_json::from_str(body).ok()?;
     let parts = reply.get("messages")?.as_array()?;

@@ -86,8 +86,8 @@ impl Client {
         if let Ok(permit) = Arc::clone(&limit).try_acquire_owned() {
             return session(permit).await;
         }
-        // Time spent waiting in the local queue does not indicate a server problem, so these timeouts must not block
-        // the provider.
+        // Time spent waiting in the local queue does not indicate a server problem, so these timeouts must not mark the
+        // provider as down.
         let busy = || {
             ProviderError::Busy("timed out because all connections were in use (MAX_CONNECTIONS)".to_owned())
         };

@@ -169,7 +169,8 @@ impl LdapResolver {
             UidType::Dn => Some(entry.dn.clone()),
             UidType::ObjectGuid => entry.first_value("objectGUID"),
             UidType::Attribute(name) => {
-                // Keep using the first value, or existing users would lose their tokens.
+                // If the ID attribute has several values, keep using the first one, or existing users would lose their
+                // tokens.
                 if entry.sorted_values(name).len() > 1
                     && !self.has_warned_about_multiple_ids.swap(true, Ordering::Relaxed)
                 {
@@ -229,7 +230,7 @@ impl LdapResolver {
         self.dn_cache.insert(&user.user_id, &entry.dn);
         let resolves_groups = config.is_active_directory() || groups::primary_group_sid(entry).is_some();
         for name in &config.policy_attributes {
-            // With a truncated value list, a policy could allow a user that it is meant to deny.
+            // If the list of values is truncated, a policy could allow a user that it is meant to deny.
             if entry.is_truncated(name) && !(resolves_groups && config.groups.contains(name)) {
                 return Err(DirectoryError::InvalidResponse("a truncated list of attribute values"));
             }
@@ -365,7 +366,7 @@ fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String
     };
     let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
     let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
-    // If the account status flags cannot be read, disabled accounts could log in.
+    // Also check for the account status attribute: if it cannot be read, disabled accounts could log in.
     let named = named
         .chain(config.filters.active_directory.then_some((account_status::FLAGS_ATTR, "disabled accounts")));
     let is_present = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());

@@ -258,7 +258,7 @@ impl FileState {
                 users = table.user_count(),
                 "password file reloaded"
             ),
-            // Logged once, not at every check while the file stays unusable.
+            // Log this once, rather than at every check while the file stays unusable.
             (Ok(_), Err(error)) => tracing::error!(
                 resolver.name = %self.name,
                 error = %error,

@@ -57,7 +57,7 @@ impl ForwardServers {
         let all = Arc::clone(&self.0);
         let named: Vec<(ServerKey, RemoteServer)> =
             servers.iter().map(|server| (all.server_key(server), server.clone())).collect();
-        // A configured timeout is never shortened, because the server is known to be slow.
+        // Never shorten a configured timeout: it means that the server is known to be slow.
         let max_wait = match login.timeout_seconds {
             Some(_) => Duration::MAX,
             None => all.health.login_timeout(&named, std::time::Instant::now()),

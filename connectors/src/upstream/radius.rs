@@ -159,7 +159,8 @@ struct SignaturePolicy<'a> {
 }
 
 impl SignaturePolicy<'_> {
-    /// Uses the latest state, since a concurrent request may have discovered that the server signs its replies.
+    /// Returns true if a reply is acceptable, given whether it is signed. Checks the latest state, because a concurrent
+    /// request may have discovered that the server signs its replies.
     fn accepts(&self, is_signed: bool) -> bool {
         if is_signed {
             self.signers.add(self.server);

@@ -16,8 +16,8 @@ use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
 use crate::tls::{Trust, TrustError};
 use crate::upstream_health::{ServerHealth, ServerReply};
 
-/// Delay before the request is also sent to the next server. It allows for the fact that a validation server waits up
-/// to one second for its peers.
+/// Delay before the request is also sent to the next server. This allows for a validation server waiting up to one
+/// second for its peers.
 const HEDGE_DELAY: Duration = Duration::from_millis(1500);
 /// Maximum reply size in bytes. A typical reply is about 300 bytes.
 const REPLY_BYTES_MAX: usize = 8 * 1024;

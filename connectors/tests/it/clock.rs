@@ -62,7 +62,8 @@ impl Clock {
 }
 
 impl Drop for Clock {
-    /// Fails the test if `HANG_GUARD` has elapsed, because all timeouts then fire regardless of the test's logic.
+    /// Fails the test if `TEST_TIMEOUT` has elapsed in real time. The clock then auto-advances again, so all timeouts
+    /// fire regardless of the test's logic.
     fn drop(&mut self) {
         let was_stopped = self.0.send(()).is_ok();
         assert!(was_stopped || std::thread::panicking(), "the test hung while the clock was stopped");

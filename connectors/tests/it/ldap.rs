@@ -166,7 +166,8 @@ fn rejecting_server(data: &str) -> u16 {
     })
 }
 
-/// AD returns `invalidCredentials` for account problems too. Single-threaded, because logs are captured per thread.
+/// Active Directory also returns `invalidCredentials` for account problems. The test is single-threaded because logs
+/// are captured per thread.
 #[tokio::test]
 async fn logs_account_problems_but_not_wrong_passwords() {
     let _clock = Clock::stop();
@@ -334,7 +335,7 @@ async fn malformed_responses_fail_cleanly() {
         let problem = resolver.by_login("a").await.unwrap_err();
         assert!(problem.contains(expected), "{problem} should contain {expected}");
     }
-    // The same number of entries is accepted in a user listing.
+    // A user listing, unlike a lookup, may return this many entries.
     let resolver = ldap_resolver(&uri(scripted_server(ENTRY, 100_000, SEARCH_DONE)), &[]);
     assert_eq!(resolver.search(&[]).await.unwrap().len(), 100_000);
 }

@@ -48,7 +48,7 @@ async fn password_check_after_a_lookup_needs_no_search() {
     let slapd = Slapd::start(0, 1, false);
     let resolver = ldap_resolver(&uri(slapd.port), &[("UIDTYPE", "sn")]);
     resolver.by_login("alice").await.unwrap().unwrap();
-    // From here on, a search for the ID finds nothing.
+    // Change the ID attribute, so that a search for the old ID finds nothing.
     slapd.set("uid=alice,dc=example", "sn", "Baker").await;
     assert_eq!(resolver.accepts_id("Adams", "alice-password").await, Ok(true));
     assert_eq!(resolver.accepts_id("Adams", "alice-password").await, Ok(false));

@@ -371,7 +371,7 @@ async fn starttls_requires_a_trusted_certificate() {
         let text = MailText { body: Some(text.into()), ..MailText::default() };
         deliver(Channel::Email, vec![mail], "hans@example.org", MessageBody::Mail(text)).await
     };
-    // This machine does not trust the private CA.
+    // Sending fails unless the private CA is configured, because it is not in the system trust store.
     for wrong in [json!(null), json!(other)] {
         let error = send(&config(&wrong), "wrong").await.unwrap_err();
         assert!(error.contains("certificate") && !error.contains(OTP), "{error}");

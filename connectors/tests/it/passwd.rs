@@ -1,4 +1,4 @@
-//! The passwd resolver on real files.
+//! Tests the passwd resolver against real files.
 
 use std::fs::{self, File};
 use std::io::Write;

@@ -1,4 +1,4 @@
-//! Twilio and Vonage, against local stand-ins for their APIs.
+//! Tests Twilio and Vonage delivery against local mocks of their APIs.
 
 use serde_json::{Value, json};
 use tessera_core::record::Channel;

@@ -114,7 +114,7 @@ async fn persistent_deferral_fails_over() {
     assert_eq!((sent, busy.finish().len(), backup.finish().len()), (Ok(()), 0, 1));
 }
 
-/// The test clock is stopped, so retries never run. The test therefore fails if a message exceeds the server's
+/// The test clock is stopped, so retries never run. The test therefore fails if the node ever exceeds the server's
 /// concurrency limit.
 #[tokio::test]
 #[ignore = "servers: needs aiosmtpd"]

@@ -420,7 +420,8 @@ async fn resolves_sqlite_users() {
         ],
     )
     .await;
-    // A missing column is reported but not fatal. SQLite itself would treat the name as a string literal.
+    // A missing column is reported but not fatal. SQLite itself reports no error, because it treats an unknown quoted
+    // name as a string literal.
     let map = r#"{"userid": "id", "username": "login", "email": "e-mail"}"#;
     let incomplete = sql_resolver("sqlite", 0, &[db_params, &[("Map", map)]].concat());
     assert_eq!(incomplete.by_login("alice").await.unwrap().unwrap().attributes.get("email"), None);
@@ -481,7 +482,7 @@ async fn lookups_on_stale_connections_are_retried() {
     };
     assert_eq!(Box::pin(look_up_users()).await, [true; 4]);
     proxy.drop_connections();
-    // A lookup waits 1.2 s on a pooled connection.
+    // A lookup waits 1.2 s for a response on a pooled connection.
     let started = Instant::now();
     let is_waiting = || started.elapsed() < Duration::from_millis(1300);
     assert_eq!(clock.skip_time_while(is_waiting, look_up_users()).await, [true; 4]);

@@ -29,7 +29,7 @@ const MS_CHAP2_SUCCESS: u8 = 26;
 const ENCRYPTION_ALLOWED: u32 = 1;
 const ENCRYPTION_128_BIT: u32 = 4;
 
-/// A challenge and the user's response. Treat it as a secret: a short credential can be recovered from it.
+/// A challenge and the user's response. Treat them as secret, because a short credential can be recovered from them.
 #[derive(Clone, PartialEq, Eq)]
 pub enum ChapResponse {
     Chap { identifier: u8, challenge: Vec<u8>, hash: [u8; 16] },
@@ -154,7 +154,7 @@ fn encrypt_key(key: &[u8; 16], salt: [u8; 2], request: &Authenticator, secret: &
     [&salt[..], &blocks].concat()
 }
 
-/// Finds one of Microsoft's attributes. Several may share a Vendor-Specific attribute.
+/// Finds a Microsoft vendor attribute. Several of them may be packed into one Vendor-Specific attribute.
 fn microsoft_attribute<'a>(packet: &Packet<'a>, attribute: u8) -> Option<&'a [u8]> {
     packet.all(VENDOR_SPECIFIC).find_map(|value| {
         let mut rest = value.strip_prefix(&MICROSOFT_VENDOR_ID)?;

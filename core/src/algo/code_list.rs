@@ -1,6 +1,6 @@
-//! Single-use codes that another system issued, in the form in which a `tan` token seals them as its seed.
+//! Single-use codes issued by another system, in the format that a `tan` token encrypts and stores as its seed.
 //!
-//! After a header, each line is `salt:hex(SHA-256(code ‖ salt))`. This is how privacyIDEA stores TANs, whose plaintext
+//! After a header, each line is `salt:hex(SHA-256(code ‖ salt))`. This is how privacyIDEA stores TANs; their plaintext
 //! is not available.
 
 use std::collections::BTreeSet;
@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 use crate::secret::{SecretText, constant_time_eq};
 
 const HEADER: &str = "code-list-1\n";
-/// Keeps a list within the size limit of a seed.
+/// Maximum number of codes, chosen so that a list fits within the size limit of a seed.
 pub const CODES_MAX: usize = 200;
 
 fn digest(code: &str, salt: &str) -> String {
@@ -24,7 +24,7 @@ pub fn from_entries(entries: impl Iterator<Item = String>) -> SecretText {
     SecretText::new(lines.iter().fold(HEADER.to_owned(), |list, line| list + line))
 }
 
-/// Builds a list from plaintext codes. It has no salts, so that a repeated import can recognize each code.
+/// Builds a list from plaintext codes. The entries are not salted, so that a repeated import can recognize each code.
 pub(crate) fn from_codes(codes: impl Iterator<Item = impl AsRef<str>>) -> SecretText {
     from_entries(codes.map(|code| format!(":{}", digest(code.as_ref(), ""))))
 }

@@ -74,7 +74,7 @@ impl<H: BlockHash<BLOCK>, const BLOCK: usize> CounterMac<H, BLOCK> {
         }
         H::compress(&mut mac.inner, &pads[0]);
         H::compress(&mut mac.outer, &pads[1]);
-        // `Zeroize` would write byte by byte, which takes longer than the hash.
+        // Use `fill`, because `Zeroize` writes byte by byte and would take longer than the hash itself.
         pads.as_flattened_mut().fill(0);
         optimization_barrier(&pads);
         mac

@@ -48,7 +48,7 @@ mod tests {
     }
 
     /// Checks each day of a month against an arithmetic implementation. For example, `printf 'k210500' | md5sum` ends
-    /// in 0bc5, which is 3013.
+    /// in 0bc5, which is 3013 in decimal.
     #[test]
     fn short_numbers_keep_their_last_digits() {
         for date in 1..=31 {

@@ -130,7 +130,7 @@ mod tests {
         assert_eq!(decrypt(&[0; 16], OTPS[0].0), Err(InvalidOtp::Checksum), "another key");
     }
 
-    /// The prefix is the modhex form of ASCII digits.
+    /// The test input is the modhex encoding of ASCII digits.
     #[test]
     fn decodes_modhex() {
         assert_eq!(decode_modhex("ecebeeejedecebeg").as_deref(), Some(&b"01382015"[..]));

@@ -17,7 +17,7 @@ pub const COUNTED_ACTIONS: [&str; 7] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LoginOutcome {
     Accepted,
-    /// Holds the reason, if the audit row names one.
+    /// The login was rejected. Holds the reason, if the audit row names one.
     Rejected(Option<FailureReason>),
 }
 

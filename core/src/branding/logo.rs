@@ -41,7 +41,7 @@ impl Logo {
     pub fn from_data_url(url: &str) -> Result<Self, LogoError> {
         let parts = url.trim().strip_prefix("data:").and_then(|rest| rest.split_once(";base64,"));
         let (_, data) = parts.ok_or(LogoError::NotDataUrl)?;
-        // The `base64` command wraps its output.
+        // Ignore whitespace, because the `base64` command wraps its output.
         let data: Vec<u8> = data.bytes().filter(|byte| !byte.is_ascii_whitespace()).collect();
         Self::from_file(BASE64.decode(&data).ok().ok_or(LogoError::NotDataUrl)?)
     }

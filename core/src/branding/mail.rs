@@ -5,9 +5,9 @@ use crate::message::template::{Mail, MailText, MessageValues, OTP_PLACEHOLDER};
 use crate::secret::SecretText;
 
 const LINK: &str = "${link}";
-/// Longer values from a directory are truncated.
+/// Values from a user directory are truncated to this many characters.
 const VALUE_CHARS_MAX: usize = 200;
-/// Longer lifetimes are given in days.
+/// Link lifetimes longer than this are shown in days instead of hours.
 const HOURS_MAX: u64 = 72;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,8 +78,8 @@ impl MailKind {
         format!("branding.{}.{}", self.name(), part.name())
     }
 
-    /// Returns the names that a template may use as `${name}`. A notice has no directory attributes, because an
-    /// intruder in the account might be able to edit them.
+    /// Returns the names that a template may use as `${name}`. Notices cannot use directory attributes, because an
+    /// attacker who has taken over the account might be able to edit them.
     #[must_use]
     pub const fn placeholders(self) -> &'static [&'static str] {
         match self {
@@ -103,7 +103,7 @@ impl MailKind {
                 return Err(TemplateError::UnknownPlaceholder(format!("${{{name}")));
             }
         }
-        // Mail programs would treat adjacent characters as part of the link.
+        // A link must be surrounded by whitespace, or mail clients would treat adjacent characters as part of it.
         let separate_links = text.split_whitespace().filter(|word| *word == LINK).count();
         let has_usable_links = separate_links > 0 && separate_links == text.matches(LINK).count();
         match part {
@@ -187,7 +187,8 @@ impl MailTemplate {
         if self.is_german { german } else { english }
     }
 
-    /// Formats a link's lifetime for `${validity}`. Days are rounded down, so that the email never promises too much.
+    /// Formats a link's lifetime for `${validity}`. Days are rounded down, so that the email never overstates the
+    /// lifetime.
     pub(crate) fn validity(&self, hours: u64) -> String {
         let (count, unit) = match hours {
             0 | 1 => (1, ["hour", "Stunde"]),
@@ -198,7 +199,7 @@ impl MailTemplate {
     }
 
     /// Attaches the placeholders' values. They are substituted in a single pass at delivery, so a name that looks like
-    /// a placeholder stays text.
+    /// a placeholder is not expanded.
     pub(crate) fn with_values(&self, values: &[(&str, &str)]) -> MailText {
         let single_line = |value: &str| -> String {
             value.chars().take(VALUE_CHARS_MAX).map(|ch| if ch.is_control() { ' ' } else { ch }).collect()

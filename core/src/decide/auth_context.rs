@@ -63,7 +63,7 @@ impl<'a> AuthContext<'a> {
         Self { entry, user, client: &cx.facts.caller.client, radius_client: None, calling_station: None }
     }
 
-    /// Creates the context for a request that a client may send on behalf of a user.
+    /// Creates the context for a request that a client may be sending on behalf of a user.
     pub(crate) fn new(cx: &Context<'a>, source: &'a LoginSource, user: Option<&'a KnownUser>) -> Self {
         Self {
             radius_client: source.radius_client.as_deref(),

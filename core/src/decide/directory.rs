@@ -92,7 +92,7 @@ pub(crate) fn prefetch_login(cx: &mut Context<'_>, specs: &[&ResolverSpec], logi
     cx.ask_all(questions)
 }
 
-/// Returns the queries that looking up a login name in these resolvers requires.
+/// Returns the queries needed to look up a login name in these resolvers.
 pub(crate) fn login_questions(cx: &mut Context<'_>, specs: &[&ResolverSpec], login: &str) -> Vec<Question> {
     let forms = unicode_forms(login);
     let mut questions = Vec::new();

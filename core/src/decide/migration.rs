@@ -1,7 +1,7 @@
 //! The server side of `tessera migrate`: adopts the tokens, administrators and policies of another server.
 //!
-//! Each adopted item leaves a record with fingerprints of what was written. A later run uses that record to tell a
-//! change on the old server, which it applies, from a change or deletion in Tessera, which it keeps.
+//! Each adopted item leaves a record with fingerprints of what was written. A later run uses that record to distinguish
+//! changes on the old server, which are applied, from changes or deletions in Tessera, which are kept.
 
 mod access;
 pub mod admins;

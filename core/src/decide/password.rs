@@ -1,8 +1,9 @@
 //! Checks resolver passwords without locking the user's directory account.
 //!
 //! Directories count failed binds, so a request sends at most one password per LDAP user. Callers therefore try the
-//! most likely candidate first: a valid OTP shows where the password ends. Without a valid OTP, the input may be a
-//! password or a password plus a mistyped OTP, and [`verify_whole_input`] chooses with the help of [`hints`].
+//! most likely candidate first: a valid OTP shows where the password ends. Without a valid OTP, the input may be either
+//! a password alone or a password plus a mistyped OTP, and [`verify_whole_input`] uses [`hints`] to choose between the
+//! two.
 //!
 //! Hints only select the text to send. A password is accepted only if the resolver accepts it.
 
@@ -145,9 +146,9 @@ pub(crate) fn verify_password_part(
     verify(cx, user, part)
 }
 
-/// Verifies the password that was submitted along with a valid OTP. A user who puts a space or comma between the
-/// password and the OTP does so on every attempt, so such input is not sent to the resolver again once it has been
-/// rejected.
+/// Verifies the password that was submitted along with a valid OTP. Input with a space or comma between the password
+/// and the OTP is not sent to the resolver again once it has been rejected, because a user who types it that way does
+/// so on every attempt.
 pub(crate) fn verify_password_sent_with_otp(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -169,8 +170,8 @@ pub(crate) fn verify_password_sent_with_otp(
 /// Verifies input that consists of the `known` password plus extra characters. Such input is either a new password or a
 /// typo.
 ///
-/// After a failed bind, the known password is sent instead. That resets the directory's count of wrong passwords, so
-/// typos never add up to a lockout.
+/// If an earlier bind has failed, the known password is sent to the directory instead of the input. That resets the
+/// directory's count of wrong passwords, so typos never add up to a lockout.
 fn verify_longer_password(
     cx: &mut Context<'_>,
     user: &KnownUser,

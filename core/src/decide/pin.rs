@@ -26,7 +26,7 @@ pub fn otp_pin_mode(
 ) -> Result<OtpPinMode, Stop> {
     if let Some(user) = auth.user {
         let target = PolicyTarget::user(user);
-        // Administrators of an upgraded cluster may not know the PIN of their token.
+        // Keep the legacy behavior on upgraded clusters, where administrators may not know their token's PIN.
         let is_legacy_mode =
             auth.entry == EntryPoint::Admin && !cx.view.configuration().settings.admins_use_token_pin();
         let mode = if is_legacy_mode {

@@ -1,4 +1,5 @@
-//! Policy lookups for a request. The client, time and user are assembled here, so that no caller can omit one.
+//! Policy lookups for a request. This module supplies the client, time and user, so that callers cannot forget any of
+//! them.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -63,7 +64,8 @@ pub(crate) fn resolve_owner(cx: &mut Context<'_>, token: &TokenV1) -> Result<Opt
 pub(crate) fn realm_of_owner(cx: &mut Context<'_>, token: &TokenV1, owner: &Owner) -> Option<RealmName> {
     let realms = realms_of(cx, owner);
     let common = token.realms.iter().find(|realm| realms.contains(realm));
-    // A role for a directory group adds the admin realm to the realms of every user in that directory.
+    // Pick the admin realm only as a last resort, because a role for a directory group puts every user of that
+    // directory in the admin realm.
     common.or_else(|| realms.iter().min_by_key(|realm| realm.as_str() == ADMIN_REALM)).cloned()
 }
 

@@ -32,7 +32,8 @@ pub use system_wide::{Permission, Right};
 pub(crate) use system_wide::{has_cluster_right, require};
 pub use upgrade_warnings::lost_access_warnings;
 
-/// Actions that reveal or test a token's secrets. They may write nothing, so [`escalation`] does not catch them.
+/// Actions that reveal or test a token's secrets. They do not necessarily write anything, so [`escalation`] does not
+/// catch them.
 const REVEALING_ACTIONS: [&str; 6] = [
     admin::CHECK_STATUS.name,
     admin::COPY_TOKEN_PIN.name,
@@ -167,7 +168,7 @@ impl GrantedRealms {
     /// Checks that the caller may change a token's realms to `realms`.
     ///
     /// The action must be granted in every realm that the token leaves. Otherwise an administrator of one realm could
-    /// take the token away from the administrators of the others.
+    /// take the token away from the administrators of its other realms.
     pub(crate) fn check_realm_change(
         &self,
         action: &str,

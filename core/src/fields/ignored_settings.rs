@@ -14,7 +14,7 @@ const TYPO_DISTANCE_MAX: usize = 2;
 /// The only setting whose value is an object containing nested settings.
 const NESTED_KEY: &str = "twilioConfig";
 
-/// LinOTP settings that have no equivalent here, or that the provider's own timeout replaces.
+/// LinOTP settings that have no equivalent in Tessera, or that are replaced by the provider's own timeout.
 const LINOTP_ONLY: [&str; 4] = ["timeout", "TIMEOUT", "PREFERRED_HTTPLIB", "raise_exception"];
 
 /// Groups of alternative keys. Within each group, only the first key that is set takes effect.
@@ -50,14 +50,14 @@ pub enum Reason {
     /// The setting only applies together with another setting, or with TLS.
     Requires(&'static str),
     ReplacedByOauth,
-    /// A password is set, but the account setting it belongs to (named by this value) is not.
+    /// A password is set, but the corresponding account setting is not. Holds the name of that setting.
     NoAccount(&'static str),
     OverriddenBy(&'static str),
     LinotpOnly,
 }
 
 impl Reason {
-    /// Returns true if LinOTP documents this kind of configuration, in which case saving it must succeed.
+    /// Returns true if LinOTP documents this kind of configuration, in which case Tessera must allow it to be saved.
     #[must_use]
     pub const fn is_tolerated(self) -> bool {
         matches!(self, Self::NoAccount(_) | Self::OverriddenBy(_) | Self::LinotpOnly)
@@ -161,7 +161,8 @@ fn check_value(class: ProviderClass, field: &Field, value: &Value) -> Option<Rea
             (matches!(text.parse::<u16>(), Ok(1..)), "a number from 1 to 65535")
         }
         (_, FieldType::Number) => (text.parse::<u16>().is_ok(), "a number from 0 to 65535"),
-        // Any value other than "true" is treated as off, so alternative spellings of "false" work as intended.
+        // Any value other than "true" is treated as off. Other spellings of "false" therefore work as intended and are
+        // not reported.
         (_, FieldType::Switch) => {
             (["true", "false", "0", "no", "off"].contains(&text.as_str()), "true or false")
         }
@@ -179,7 +180,8 @@ fn check_combination(class: ProviderClass, field: &Field, config: &Value) -> Opt
     let is_certificate =
         matches!(field.role, Some(Role::CaCertificate | Role::ClientCertificate)) && !is_boolean;
     if is_certificate && is_unencrypted(class, config) {
-        // The CA certificate also applies to the OAuth token endpoint.
+        // Without TLS, the CA certificate is still in use if OAuth is configured, because it also applies to the token
+        // endpoint.
         if field.role == Some(Role::ClientCertificate) || !is_active(OAUTH_URL.key) {
             return Some(Reason::Requires("TLS"));
         }
@@ -211,6 +213,6 @@ fn is_unencrypted(class: ProviderClass, config: &Value) -> bool {
     if class.uses_smtp() {
         return text(Role::StartTls) != "true" && text(Role::ImplicitTls) != "true";
     }
-    // The connection to a proxy may use TLS.
+    // If a proxy is set, the connection to the proxy may use TLS even for an `http://` URL.
     text(Role::Server).starts_with("http://") && !is_set(config, "PROXY") && !is_set(config, "proxy")
 }

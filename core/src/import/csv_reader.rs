@@ -42,7 +42,7 @@ const TOTAL_LABELS: [&str; 8] =
 /// Returns true if a row has a label such as `Total`, and otherwise only numbers.
 pub(crate) fn is_total_row(cells: &[impl AsRef<str>]) -> bool {
     let mut words = cells.iter().map(AsRef::as_ref).filter(|cell| cell.contains(char::is_alphabetic));
-    // A lowercase `sum` is more likely a login.
+    // A lowercase `sum` is more likely to be a login name than a label.
     let is_label = |word: &str| word != "sum" && TOTAL_LABELS.contains(&column_name(word).as_str());
     words.next().is_some_and(is_label) && words.next().is_none()
 }

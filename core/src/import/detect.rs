@@ -12,7 +12,7 @@ use crate::seed::key_bytes;
 
 const SAMPLE_BYTES: usize = 64 * 1024;
 
-/// Markers of exports that no parser reads, each with advice.
+/// Strings that identify unsupported export formats, each with advice for the user.
 const UNSUPPORTED_EXPORTS: [(&str, &str); 4] = [
     ("otpauth-migration://", "this is a Google Authenticator transfer code; convert it to otpauth:// URIs"),
     (
@@ -30,7 +30,8 @@ pub fn unsupported_export(text: &str) -> Option<&'static str> {
     UNSUPPORTED_EXPORTS.into_iter().find(|(marker, _)| start.contains(marker)).map(|(_, advice)| advice)
 }
 
-/// Like [`read`], but fails if the file has no tokens, and names the likely format if that is another one.
+/// Like [`read`], but fails if the file has no tokens. If the file appears to be in another format, the error names
+/// that format.
 pub fn read_or_suggest_format(
     format: Format,
     text: &str,
@@ -38,7 +39,8 @@ pub fn read_or_suggest_format(
     random: &mut Random,
 ) -> Result<ParsedTokens, ImportError> {
     let result = read(format, text, options, random);
-    // Almost any text is a valid list of daily passwords, so rows prove nothing about that format.
+    // Almost any text parses as a list of daily passwords, so for that format, finding rows does not confirm the
+    // format.
     if format != Format::Dpw && result.as_ref().is_ok_and(|parsed| parsed.rows.iter().any(has_valid_seed)) {
         return result;
     }
@@ -137,7 +139,7 @@ fn detect_xml_format(text: &str) -> Option<Format> {
     if !document.root.eq_ignore_ascii_case("KeyContainer") {
         return None;
     }
-    // Encryption keys may precede the tokens.
+    // Skip other elements, because encryption keys may precede the tokens.
     while let Ok(Some(element)) = document.next_child() {
         match element.name.to_ascii_lowercase().as_str() {
             "device" => return Some(Format::Feitian),

@@ -40,7 +40,7 @@ pub struct Device {
 #[derive(Clone, Debug)]
 pub enum LastUse {
     Step(u64),
-    /// The OTP of a SHA-1 token, whose time step is unknown.
+    /// The last OTP of a SHA-1 token, when the time step in which it was used is unknown.
     Otp(SecretText),
 }
 
@@ -64,8 +64,8 @@ impl Device {
 
     /// Creates a token with the OATH defaults, for a format that has no serials.
     ///
-    /// The serial depends only on the type, owner and seed. Otherwise a later export of the same token would create a
-    /// second copy, and each OTP would be accepted twice.
+    /// The serial depends only on the type, owner and seed. Otherwise, importing a later export of the same token would
+    /// create a second copy, and each OTP would be accepted twice.
     pub(super) fn for_account(token_type: &str, login: &str, seed: &SecretText) -> Self {
         let prefix = TokenType::find(token_type).map_or("", |known| known.rules().profile().serial_prefix);
         let key = Zeroizing::new(seed.expose().to_ascii_lowercase());

@@ -5,7 +5,7 @@
 use super::notes::ImportWarning;
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, csv_reader, normalize, oath_csv};
 
-/// The properties that the file does not state.
+/// The token properties that a Duo file does not specify.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TokenModel {
     pub is_time_based: Option<bool>,
@@ -40,7 +40,7 @@ pub fn parse(text: &str, model: TokenModel) -> Result<ParsedTokens, ImportError>
     Ok(parsed)
 }
 
-/// Parses a row as an HOTP token, because the type is known only after the last row.
+/// Parses a row, provisionally as an HOTP token. The actual type is known only once all rows have been read.
 fn parse_row(
     line_number: usize,
     [serial, key, number]: [&str; 3],
@@ -56,7 +56,8 @@ fn parse_row(
     Ok(Row { line_number, token, counter, identity: None })
 }
 
-/// Returns true if the third column has only the usual time steps, and false if it has none.
+/// Returns true if every value in the third column is a common time step (30 or 60), and false if none is. A mix is an
+/// error.
 fn has_time_steps(rows: &[Row]) -> Result<bool, ImportError> {
     let has_step = |row: &Row| matches!(row.counter, Some(30 | 60));
     let first = rows.first().is_some_and(has_step);

@@ -81,7 +81,7 @@ impl Block {
             "sccTokenType" => self.append_description(value),
             "sccTokenData" => {
                 for pair in value.split(';') {
-                    // Text without a name is not reported, because it could be a key.
+                    // Skip text that is not a `name=value` pair without reporting it, because it could be a key.
                     let Some((name, value)) = pair.split_once('=') else { continue };
                     self.add_data(line_number, name.trim(), value.trim(), start)?;
                 }

@@ -26,7 +26,7 @@ pub enum Format {
     /// `eToken` and `SafeWord` DAT.
     EToken,
     PrivacyIdeaCsv,
-    /// Vendors' files for Duo.
+    /// Token files that vendors supply for Duo.
     DuoCsv,
     /// A list of `otpauth://` URIs.
     Otpauth,
@@ -94,7 +94,7 @@ pub struct Options {
     pub start_date: String,
     /// `user`: the owner of a `~/.google_authenticator` file.
     pub owner: String,
-    /// `tokentype` and `otplen`: the tokens in a file for Duo.
+    /// `tokentype` and `otplen`: the token type and OTP length for a file in Duo's format, which does not specify them.
     pub model: TokenModel,
 }
 
@@ -260,7 +260,8 @@ mod tests {
         assert_eq!(parsed.failures, []);
     }
 
-    /// Matches LinOTP. The file does not say whether a slot was rewritten or a different key was programmed.
+    /// This matches LinOTP's behavior. The file does not say whether a slot was rewritten or a different YubiKey was
+    /// programmed.
     #[test]
     fn keeps_last_key_without_public_id() {
         let line = |public_id: &str, key: &str| format!("OATH-HOTP,d,1,{public_id},,{key},,,0,0,0,6\n");

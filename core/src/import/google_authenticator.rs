@@ -9,7 +9,7 @@ const SCRATCH_CODE_DIGITS: u8 = 8;
 #[derive(Default)]
 struct Contents<'a> {
     is_time_based: bool,
-    /// The next counter. The PAM module prefers it to `TOTP_AUTH`.
+    /// The next HOTP counter. If it is set, the PAM module ignores `TOTP_AUTH`.
     counter: Option<u64>,
     step: Option<u64>,
     /// The device's clock drift, in time steps.
@@ -46,7 +46,8 @@ pub fn parse(text: &str, owner: &str) -> Result<ParsedTokens, ImportError> {
     }
     parsed.add(Row { line_number, token, counter, identity: None })?;
     if let Some(&(line_number, _)) = scratch_codes.first() {
-        // The serial is derived from the app's key, because the list of codes shrinks as they are used.
+        // Derive the serial from the app's key rather than from the scratch codes, because that list shrinks as codes
+        // are used.
         let token = Device {
             seed: code_list::from_codes(scratch_codes.iter().map(|(_, code)| *code)),
             otplen: Some(SCRATCH_CODE_DIGITS.into()),

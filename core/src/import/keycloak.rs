@@ -61,13 +61,13 @@ struct OtpData {
 
 pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
     let text = text.trim_start_matches('\u{feff}');
-    // Different realms can have different users with the same name, so their tokens must not be mixed.
+    // Accept only one realm, because different realms can have different users with the same name.
     let realm = if text.trim_start().starts_with('[') {
         serde_json::from_str(text).map(|[realm]: [Realm; 1]| realm)
     } else {
         serde_json::from_str(text)
     };
-    // The library's message can quote a value, which may be a secret.
+    // Do not pass on the JSON library's error message, because it can quote a value, which may be a secret.
     let Realm { users: mut parsed, federated_users } = realm.map_err(|error| {
         let column = error.column();
         let problem = format!(
@@ -143,7 +143,7 @@ fn parse_otp(position: usize, user: &User, credential: &Credential) -> Result<Ro
     let secret = SecretText::new(value);
     let data: OtpData = serde_json::from_str(data).map_err(|_| "credentialData is malformed")?;
     let seed = match data.secret_encoding.as_deref() {
-        // By default the characters themselves are the key, even if they look like base32.
+        // By default, the secret's characters are used directly as the key, even if they look like base32.
         None => SecretText::new(HEXLOWER.encode(secret.expose().as_bytes())),
         Some(name) if name.eq_ignore_ascii_case("base32") => {
             normalize::normalize_seed(secret.expose(), true)?

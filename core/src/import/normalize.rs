@@ -29,7 +29,7 @@ pub(super) const OWNER_COLUMN_HEADERS: [&str; 12] = [
 
 pub(super) const PIN_HEADERS: [&str; 3] = ["pin", "otppin", "tokenpin"];
 
-/// Unpadded base32 that ignores trailing bits, because some vendors generate seeds as random characters.
+/// Unpadded base32 that ignores trailing bits, because some vendors generate seeds by picking random base32 characters.
 static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
     let mut form = BASE32_NOPAD.specification();
     form.check_trailing_bits = false;

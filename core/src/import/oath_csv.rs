@@ -73,7 +73,7 @@ impl Columns {
             "schlüssel",
         ])?;
         let serial = find(&normalize::SERIAL_HEADERS)?;
-        // Microsoft's format always uses base32 keys.
+        // A UPN column identifies Microsoft's format, which always uses base32 keys.
         let upn = find(&["upn", "userprincipalname"]);
         let algorithm = find(&["algorithm"]);
         let mut columns = Self {

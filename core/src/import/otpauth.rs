@@ -55,7 +55,8 @@ impl Query {
         Ok(Self(parameters))
     }
 
-    /// Removes a parameter, so that only ignored ones remain. A missing parameter is empty.
+    /// Removes and returns a parameter, so that only the ignored ones are left in the end. Returns an empty string if
+    /// the parameter is missing.
     fn take(&mut self, name: &str) -> SecretText {
         self.0.remove(name).unwrap_or_default()
     }
@@ -63,7 +64,7 @@ impl Query {
 
 fn parse_uri(line_number: usize, line: &str, parsed: &mut ParsedTokens) -> Result<Row, ImportProblem> {
     let rest = strip_scheme(line).unwrap_or_default();
-    // Otherwise the second URI's secret could end up in the description.
+    // Reject a second URI on the same line, because its secret could end up in the description.
     if rest.contains(SCHEME) {
         return Err("the line has more than one URI".into());
     }

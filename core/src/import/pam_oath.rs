@@ -48,14 +48,15 @@ fn parse_entry(line_number: usize, fields: &[&str]) -> Result<Row, ImportProblem
     // `-` means no password, and `+` a password that another PAM module checks.
     token.set_assignment(user, if matches!(*password, "-" | "+") { "" } else { password });
     token.time_step = step;
-    // The module takes the OTP length from its own options, so the last OTP is better evidence than the type.
+    // `pam_oath` takes the OTP length from its own options, so the length of the last OTP is more reliable than the
+    // type field.
     let last_otp = state.get(1).copied();
     token.otplen = last_otp.and_then(|otp| u32::try_from(otp.len()).ok()).or(digits).or(token.otplen);
     let mut counter = None;
     if step.is_some() {
         token.last_use = last_otp.map(|otp| Box::new(LastUse::Otp(SecretText::from(otp))));
     } else if let Some(text) = state.first() {
-        // After a login, the file has the counter of the OTP that was used, not the next one.
+        // After a login, the file stores the counter of the OTP that was used, not the next counter.
         counter = normalize::number::<u64>(text, ImportProblem::InvalidCounter)?
             .map(|stored| stored.saturating_add(last_otp.is_some().into()));
     }

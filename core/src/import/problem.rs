@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use crate::decision::Refusal;
 use crate::seed::SeedError;
 
-/// Why a row was skipped or failed. The common cases have variants, which the admin UI translates.
+/// Why a row was skipped or failed. Common cases have their own variants, so that the admin UI can translate them.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ImportProblem {
     #[error("no key")]
@@ -28,7 +28,7 @@ pub enum ImportProblem {
     InvalidCounter,
     #[error("the file contains no tokens")]
     NoTokens,
-    /// Has the name of the likely format.
+    /// Holds the name of the format that the file probably has.
     #[error("the file appears to have the format {0}; select that format")]
     WrongFormat(&'static str),
     #[error("unknown token type; expected hotp, totp or ocra2")]

@@ -85,7 +85,7 @@ const MAC_ALGORITHMS: [(&str, MacFn); 5] = [
     ("#hmac-sha512", compute_mac::<Hmac<Sha512>>),
 ];
 
-/// The serial of the latest device and the ID of its first key.
+/// The serial of the most recently parsed device, and the ID of that device's first key.
 #[derive(Default)]
 struct FirstKey {
     serial: Box<str>,
@@ -181,7 +181,7 @@ impl Parser<'_> {
         for key in package.children.iter().filter(|child| child.is("Key")) {
             let Some(mut row) = self.parse_key(parsed, package, key).transpose() else { continue };
             if let Ok(Row { token, .. }) = &mut row {
-                // Further keys of a device, such as a YubiKey's second slot, need serials of their own.
+                // A device's additional keys, such as the one in a YubiKey's second slot, need their own serials.
                 let id = key.attribute(self.id).unwrap_or_default().trim();
                 if token.serial != first_key.serial {
                     *first_key = FirstKey { serial: token.serial.clone(), id: id.to_owned() };
@@ -225,10 +225,10 @@ impl Parser<'_> {
         };
         let kind = token_type(key)
             .map_err(|unknown| error(&format!("the algorithm '{unknown}' is not supported")))?;
-        // The algorithms' defaults: 6 digits and SHA-1.
+        // Unless the file says otherwise, the algorithms' defaults apply: 6 digits and SHA-1.
         let parameters = key.child("AlgorithmParameters");
         let mut row = Device::new(kind, serial, &HEXLOWER.encode(&secret));
-        // Drafts of the standard have the format under `Usage`, and call its encoding `Format`.
+        // Drafts of the standard put the format under `Usage`, and name the encoding attribute `Format`.
         let format =
             key.find("AlgorithmParameters/ResponseFormat").or_else(|| key.find("Usage/ResponseFormat"));
         let format_attribute = |name: &str| {
@@ -349,7 +349,7 @@ fn read_privacyidea_clock(
     let whole_seconds = drift.split('.').next().unwrap_or_default();
     let seconds = normalize::number::<i64>(whole_seconds, "Data/TimeDrift is not a number".into())
         .map_err(|problem| ImportError::at(key.line, problem))?;
-    // It records up to one step of drift even for a device whose clock is right.
+    // privacyIDEA records up to one step of drift even if the device's clock is correct, so ignore drift that small.
     token.time_shift = seconds.filter(|seconds| seconds.unsigned_abs() > token.time_step.unwrap_or(30));
     Ok(())
 }

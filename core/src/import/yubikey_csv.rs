@@ -5,7 +5,7 @@ use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, SerialCollisi
 use crate::algo::yubikey::decode_modhex;
 use crate::facts::Random;
 
-/// The log of the personalization tool has no header.
+/// The ignored columns of the personalization tool's log, listed here because the log has no header row.
 const IGNORED_LOG_COLUMNS: &str = "date, private ID, access codes, initial counter, flags";
 
 /// Parses a file. Keys without a public ID get a random serial number.
@@ -78,7 +78,7 @@ fn aes_row(line_number: usize, serial: &str, public_id: &str, key: &str) -> Row 
     Row { line_number, token: row, counter: None, identity: None }
 }
 
-/// Returns `None` for keys that send no public ID.
+/// Builds a YubiKey's identity. Returns `None` for keys that send no public ID.
 fn identity(prefix: &str, public_id: &str, slot: &str) -> Option<Box<YubikeyIdentity>> {
     let public_id = public_id.to_ascii_lowercase();
     let serial = format!("{prefix}{public_id}_{slot}");

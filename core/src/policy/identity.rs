@@ -59,7 +59,7 @@ impl Identity<'_> {
     /// Returns true if the login exists in the resolver called `name`, even if the user was found through a different
     /// resolver.
     pub(super) fn in_resolver(&self, name: &str, directory: &mut dyn Directory) -> Result<bool, Stop> {
-        // A local administrator must still match in the request that deletes the account.
+        // Skip the lookup for local administrators, who must still match during the request that deletes their account.
         if self.resolver == Some(name) && (self.entry.is_some() || name == LOCAL_ADMIN_RESOLVER) {
             return Ok(true);
         }

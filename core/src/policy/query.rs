@@ -68,7 +68,7 @@ pub enum Precedence {
 /// A policy column that determines whether the policy applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Column {
-    /// The action is disabled.
+    /// The policy does not enable the action.
     Action,
     User,
     Realm,
@@ -143,7 +143,7 @@ impl PolicySet {
     ) -> Result<Vec<Match<'s>>, Stop> {
         let mut matches = Vec::new();
         for policy in self.candidates(lookup.scope, lookup.action) {
-            // This cheap prefilter matters when there are many per-user policies.
+            // This cheap prefilter saves time when there are many per-user policies.
             if subject.user.is_some_and(|user| policy.rules_out(&user)) {
                 continue;
             }
@@ -355,7 +355,8 @@ impl Policy {
         self.scope == Some(lookup.scope) && lookup.action.is_none_or(has)
     }
 
-    /// A resolver condition also matches users of the same name in other resolvers. Those must not share a role.
+    /// Returns true if this is a role policy whose holder is in a different resolver than the user. A resolver
+    /// condition also matches users of the same name in other resolvers, and those users must not inherit the role.
     fn is_role_in_other_resolver(&self, identity: &Identity<'_>) -> bool {
         self.role
             .as_ref()
@@ -416,7 +417,7 @@ impl Policy {
                     .specificity(identity, directory)?
                 {
                     None => return Ok(Err(Column::User)),
-                    // All roles have the same precedence, so that they add up.
+                    // All roles have the same precedence, so that their permissions are combined.
                     Some(_) if self.role.is_some() => Some(Specificity::Exact),
                     class => class,
                 }

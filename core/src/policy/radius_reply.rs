@@ -174,7 +174,7 @@ impl Placeholder {
 }
 
 /// Parses an address that is stored as a number: signed in Active Directory, unsigned in SQL databases. Small numbers
-/// are not accepted, because such a number is more likely an ID than an address in 0.0.0.0/8.
+/// are rejected, because they are more likely IDs than addresses in 0.0.0.0/8.
 fn numeric_address(text: &str) -> Option<Ipv4Addr> {
     let octets = text.parse().map(i32::to_be_bytes).or_else(|_| text.parse().map(u32::to_be_bytes)).ok()?;
     (!matches!(octets, [0, ..])).then(|| octets.into())

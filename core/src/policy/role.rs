@@ -1,4 +1,4 @@
-//! Roles: ready-made sets of administrative permissions.
+//! Roles: predefined sets of administrative permissions.
 //!
 //! A role has no record of its own. It is stored as one ordinary policy per scope, and recognized by the policy's name,
 //! which contains the role and a hash of the user column.
@@ -14,11 +14,12 @@ use crate::user::{PolicyName, RealmName};
 
 pub use holder::{GROUP_ATTRIBUTE, Holder};
 
-/// The scopes that are open to every administrator until they have an active policy.
+/// The scopes that are open to every administrator as long as the scope has no active policy.
 pub const PERMISSION_SCOPES: [Scope; 6] =
     [Scope::System, Scope::Admin, Scope::Audit, Scope::Monitoring, Scope::ReportingAccess, Scope::Tools];
 
-/// Omits static passwords and forwarding tokens, which would remove a user's second factor for good.
+/// The help desk role's actions. Enrolling static password and forwarding tokens is excluded, because either would
+/// permanently remove a user's second factor.
 const HELP_DESK_ACTIONS: &str = "show, userlist, tokenowner, checkstatus, getserial, reset, resync, enable, disable, \
     assign, unassign, remove, losttoken, unpair, setOTPPIN, initTOTP, initHMAC, initFIDO2, initPUSH, initQR, initSMS, \
     initEMAIL";
@@ -31,7 +32,8 @@ pub enum Role {
     Administrator,
     HelpDesk,
     Auditor,
-    /// The permissions that an administrator kept when roles were added to hand-written policies. Cannot be assigned.
+    /// The permissions that an administrator already had when roles were introduced alongside hand-written policies.
+    /// This role cannot be assigned.
     Custom,
 }
 

@@ -7,7 +7,7 @@ use crate::secret::Sealed;
 use crate::time::UnixMillis;
 use crate::user::{RealmName, Serial};
 
-/// An invitation job. It passes over its recipients once to invite them, once per reminder, and once to clean up.
+/// An invitation job. It iterates over its recipients once to invite them, once per reminder, and once to clean up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InvitationJobV1 {
     pub id: u32,
@@ -84,7 +84,7 @@ pub enum JobPhase {
 pub struct JobProgressV1 {
     pub total: u32,
     pub sent: u32,
-    /// Recipients who no longer needed an invitation.
+    /// Number of recipients who no longer needed an invitation.
     pub skipped: u32,
     pub failed: u32,
     pub reminders_sent: u32,
@@ -104,7 +104,7 @@ pub struct RecipientV1 {
     pub serial: Option<Serial>,
     /// The last pass that is complete for this recipient.
     pub completed_pass: u32,
-    /// How often the mail server has deferred the current email.
+    /// The number of times the mail server has deferred the current email.
     pub deferrals: u32,
     pub failure: Option<InvitationFailure>,
 }

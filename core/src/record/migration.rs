@@ -14,9 +14,9 @@ pub type Fingerprint = [u8; 8];
 pub struct MigratedTokenV1 {
     /// The cluster key whose PIN key was used for the fingerprints.
     pub key: KeyId,
-    /// The seed as the old server had it.
+    /// Fingerprint of the seed on the old server.
     pub source_seed: Fingerprint,
-    /// The PIN as the old server had it.
+    /// Fingerprint of the PIN as it was on the old server.
     pub source_pin: Fingerprint,
     pub source_fail_count: u32,
     /// One fingerprint for each field of the stored token, in a fixed order.
@@ -27,9 +27,9 @@ pub struct MigratedTokenV1 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MigratedItemV1 {
     pub key: KeyId,
-    /// The item as the old server had it.
+    /// Fingerprint of the item as it was on the old server.
     pub source: Fingerprint,
-    /// The item as Tessera stored it.
+    /// The fingerprint of the item as Tessera stored it.
     pub stored: Fingerprint,
 }
 

@@ -63,7 +63,8 @@ pub enum Pin {
 /// A [`crate::foreign_hash::ForeignHash`] of a PIN, which the first login replaces with a [`PinHash`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ForeignPin {
-    /// The salt for the replacement. It identifies the PIN, so that the replacement does not count as a new PIN.
+    /// The salt for the native hash that will replace this one. The salt identifies the PIN, so replacing the hash does
+    /// not count as a PIN change.
     #[serde(deserialize_with = "crate::encoding::octets")]
     pub salt: [u8; 16],
     pub hash: Sealed,

@@ -1,7 +1,7 @@
 //! `motp`: Mobile-OTP, time-based with a PIN typed into the device.
 //!
-//! Apps interpret the secret in an `otpauth://motp` URI differently. In LinOTP's format it is the text to hash, whereas
-//! Aegis hex-encodes it first. A new token accepts both encodings, and its first OTP settles which one applies.
+//! Apps interpret the secret in an `otpauth://motp` URI differently. LinOTP's format hashes the secret as is, whereas
+//! Aegis hex-encodes it first. A new token accepts both encodings until its first OTP shows which one the app uses.
 
 use data_encoding::{HEXLOWER, HEXUPPER};
 use zeroize::Zeroizing;
@@ -27,7 +27,7 @@ pub(super) struct Motp;
 /// Length of a generated seed in bytes, before it is encoded as uppercase hex.
 const SEED_BYTES: usize = 8;
 
-/// Tessera's usage info key for the app's seed encoding. Tokens without it use `PLAIN`.
+/// The Tessera-specific usage info key that records how the app encodes the seed. Tokens without this key use `PLAIN`.
 const SEED_ENCODING: &str = "seed_encoding";
 const ENCODING_UNDECIDED: &str = "undecided";
 const PLAIN: &str = "plain";

@@ -48,7 +48,8 @@ const ACTIVE: &str = "active";
 /// have this key.
 const PUSH_APP_KEY: &str = "push_app";
 const PRIVACYIDEA_APP: &str = "privacyidea";
-/// Precedes the default prompt. By default, the privacyIDEA Authenticator polls only when it is opened or refreshed.
+/// Prepended to the default prompt, because by default the privacyIDEA Authenticator polls only when it is opened or
+/// refreshed.
 const REFRESH_HINT: &str = "Open the app, or pull down to refresh it.";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -105,7 +105,7 @@ pub(crate) fn foreign_hash(
     parse_foreign(&seed_text(keyring, serial, token).ok()?)
 }
 
-/// Replaces a foreign hash with Tessera's own, if the password has matched it during this request.
+/// Replaces an imported (foreign) hash with Tessera's own, if the password was verified against it during this request.
 pub(crate) fn replace_foreign_hash(cx: &mut Context<'_>, serial: &Serial) -> Result<(), SealError> {
     let Some(token) = cx.view.token(serial) else { return Ok(()) };
     let Some((salt, foreign)) = foreign_hash(cx.facts.keyring, serial, &token) else { return Ok(()) };

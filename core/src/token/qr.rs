@@ -70,7 +70,7 @@ impl TokenRules for Qr {
         let callback =
             Callback::from_policies(cx, &draft.token, &QRTOKEN_PAIRING_URL, Some(&QRTOKEN_PAIRING_SMS))?;
         endpoint::check(QRTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING_PATH)?;
-        // Without a challenge callback, the token could be paired but never used.
+        // Check the challenge callback now. Without one, the token could be paired but never used.
         Callback::from_policies(cx, &draft.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let settings = cx.view.configuration();
         let digits = request.otplen.unwrap_or_else(|| settings.settings.number("QRTokenOtpLen", 8));

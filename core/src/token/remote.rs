@@ -179,7 +179,7 @@ impl Upstream for Remote {
                 add("resConf", text(RES_CONF));
                 (user, "/validate/check")
             }
-            // In this case, the server setting is already a complete URL.
+            // For this case, the `server` setting is already a complete URL, so no path is appended.
             (None, None, Some((login, realm))) => {
                 add("realm", Some(realm));
                 (login, "")

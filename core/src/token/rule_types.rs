@@ -148,7 +148,7 @@ pub struct Proof {
     pub time_shift: Option<i64>,
     pub resync: ResyncUpdate,
     pub info_updates: Vec<InfoUpdate>,
-    /// The lengths of PIN and OTP, if a remote server split them.
+    /// The lengths of the PIN and the OTP, if a remote server split the input.
     pub lengths: Option<Vec<(String, u32)>>,
 }
 

@@ -112,7 +112,7 @@ impl TokenRules for Tan {
     }
 }
 
-/// Gives a new token the codes that another system issued.
+/// Imports codes issued by another system into a new token.
 pub(crate) fn adopt_codes(
     cx: &mut Context<'_>,
     draft: &mut TokenDraft,
@@ -130,7 +130,7 @@ pub(crate) fn adopt_codes(
 }
 
 /// Marks the imported codes that are missing from `remaining` as used, because the other system removes a code when it
-/// is used. Returns true if `remaining` is another state of the same list, rather than a new list.
+/// is used. Returns true if `remaining` is a version of the same list, rather than a new list.
 pub(crate) fn sync_used_codes(
     keyring: &Keyring,
     serial: &Serial,
@@ -176,7 +176,8 @@ fn code_count(usage: &UsageV1) -> usize {
     imported.and_then(|count| usize::try_from(count).ok()).unwrap_or(CODE_COUNT)
 }
 
-/// Writes one digit per index, as earlier versions expect. If any index needs more digits, each ends with a comma.
+/// Writes the indexes as single digits with no separator, as earlier versions expect. If any index has several digits,
+/// every index is followed by a comma.
 fn format_indexes(indexes: &[usize]) -> InfoValue {
     let end = if indexes.iter().all(|index| *index < 10) { "" } else { "," };
     InfoValue::Text(indexes.iter().map(|index| index.to_string() + end).collect::<String>().into())

@@ -167,7 +167,7 @@ impl TokenRules for Totp {
     }
 }
 
-/// The time from the token's point of view.
+/// The current time as seen by the token.
 struct Clock {
     /// Cluster time in seconds, not adjusted for the device's clock drift.
     now: u64,

@@ -82,7 +82,7 @@ impl TokenRules for Yubico {
     }
 }
 
-/// Returns the OTP if it starts with the token's public ID. It is lowercased in case Caps Lock was on.
+/// Returns the OTP if it starts with the token's public ID. The OTP is lowercased in case Caps Lock was on.
 ///
 /// Malformed OTPs are rejected locally, because the server would not sign its reply to them.
 fn matching_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
@@ -123,8 +123,9 @@ fn decode_api_key(secret: &SecretText) -> Option<Zeroizing<Vec<u8>>> {
 /// Returns whether the server accepted the OTP, or `None` if the reply is inconclusive.
 ///
 /// The reply must be signed, match this request and report on the OTP itself (Yubico validation protocol 2.0).
-/// `REPLAYED_REQUEST` is inconclusive: the result went to another request with the same nonce. Yubico's server omits
-/// the OTP and nonce for `BAD_OTP`, and old versions omit them for every status except `OK`.
+/// `REPLAYED_REQUEST` is inconclusive, because the real result was sent in reply to another request with the same
+/// nonce. Yubico's server omits the OTP and nonce for `BAD_OTP`, and old versions omit them for every status except
+/// `OK`.
 #[must_use]
 pub fn verdict(body: &str, otp: &str, nonce: &str, secret: &SecretText) -> Option<bool> {
     let key = decode_api_key(secret).filter(|key| !key.is_empty())?;

@@ -1,6 +1,6 @@
-//! `yubikey`: a Yubikey in AES mode, verified locally.
+//! `yubikey`: a YubiKey in AES mode, verified locally.
 //!
-//! A Yubikey slot in OATH-HOTP mode is an ordinary `hmac` token; its serials begin with `UBOM`.
+//! A YubiKey slot in OATH-HOTP mode is an ordinary `hmac` token, whose serial begins with `UBOM`.
 
 use data_encoding::HEXLOWER;
 use zeroize::Zeroizing;

@@ -21,7 +21,7 @@ pub(crate) struct Authenticator {
     /// The origin of the requesting page.
     pub(crate) origin: String,
     pub(crate) user_handle: Option<String>,
-    /// Text that precedes the JSON of the client data.
+    /// Text to prepend to the client data JSON.
     pub(crate) prefix: &'static str,
 }
 

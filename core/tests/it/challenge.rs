@@ -202,7 +202,7 @@ fn id_length_is_configurable() {
     }
 }
 
-/// LinOTP also counts wrong answers in closed challenges; we do not.
+/// Unlike LinOTP, Tessera does not count wrong answers to closed challenges.
 #[test]
 fn status_tracks_challenge_progress() {
     let mut state = state(false);
@@ -294,7 +294,7 @@ fn yubikey_otp_identifies_its_token() {
     assert_eq!(check("pinccccccccfcniufvgvjturjgvinhebbbertjnihit"), (false, None));
 }
 
-/// PAM leaves the realm out of the second request.
+/// PAM omits the realm from the second request.
 #[test]
 fn answer_without_realm_uses_the_realm_of_the_challenged_user() {
     let mut state = state(false);

@@ -253,7 +253,7 @@ fn uses_the_requested_or_default_realm() {
         let realms: Vec<String> = state.token("A").realms.iter().map(ToString::to_string).collect();
         realms.join(" ")
     };
-    // The token is not added to every realm that has the user's resolver.
+    // The token joins one realm only, not every realm that contains the user's resolver.
     assert_eq!(enrolled("alice", None), "corp");
     assert_eq!(enrolled("alice@second", None), "second");
     assert_eq!(enrolled("alice", Some("SECOND")), "second");

@@ -89,7 +89,7 @@ fn rejects_malicious_files() {
     let line = "x".repeat(20_000_000);
     let billion_laughs =
         "<!DOCTYPE a [<!ENTITY a \"aaaaaaaaaa\"><!ENTITY b \"&a;&a;&a;\">]><KeyContainer>&b;</KeyContainer>";
-    // A pairwise check for duplicate attributes would take an hour.
+    // With this many attributes, a pairwise check for duplicates would take an hour.
     let attributes = format!("<Tokens><Token {}/></Tokens>", "a=\"\" ".repeat(1_000_000));
     for text in [nested.as_str(), line.as_str(), billion_laughs, attributes.as_str()] {
         assert!(pskc::parse(text, &KeyProtection::Plain, false).is_err());

@@ -194,7 +194,7 @@ fn sequential_yubikeys_get_distinct_serials() {
         let created = outcomes(reports);
         assert!(created.iter().all(|(_, _, outcome)| *outcome == ImportOutcome::Created), "{created:?}");
         assert_eq!((created[0].1.as_str(), created[1].1.as_str()), ("UBAM808530744_1", "UBAMecebeeejcccb_1"));
-        // A later batch gets the same serials, although a dry run stores nothing.
+        // A later batch assigns the same serials, even after a dry run that stored nothing.
         let rows = keys(0..50);
         let later =
             state.run(&ImportBatch { rows: rows[7..8].into(), dry_run: true, ..batch(&rows) }).unwrap();
@@ -217,7 +217,8 @@ fn sequential_yubikeys_get_distinct_serials() {
     );
 }
 
-/// Files can be imported in parts and reimported, so the short serial may belong to any Yubikey, not just the first.
+/// A file may be imported in parts and then reimported, so the short serial may already belong to any of its Yubikeys,
+/// not just the first.
 #[test]
 fn reimported_yubikey_keeps_its_serial() {
     for description in ["ecebeeejcccf", "key of alice"] {

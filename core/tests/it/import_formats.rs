@@ -1,4 +1,4 @@
-//! Files from other products, from detection to login. The OTPs are those of RFC 4226 and RFC 6238.
+//! Tests files from other products, from format detection through to login. The OTPs are from RFC 4226 and RFC 6238.
 
 use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::tokens::import::{ImportBatch, ImportOutcome};

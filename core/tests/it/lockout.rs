@@ -276,7 +276,7 @@ fn older_node_keeps_the_lock_and_grants_no_extra_attempts() {
     let mut state = state();
     submit_wrong_guesses(&mut state, 10);
     wait(&mut state, 15 * MINUTE);
-    // The older node still rejects the login.
+    // Simulate an attempt on an older node, which still rejects the login.
     state.change_usage("A", |usage| usage.fail_count += 1);
     submit_wrong_guesses(&mut state, 2);
     // Simulate a third failed attempt that is handled by a node running an older version.

@@ -171,8 +171,9 @@ proptest! {
         prop_assert_eq!(run.login("pin", counter), ahead && within_lower_bound);
     }
 
-    /// Event-based: the first OTP lies in `[Count, Count + SyncWindow)`. Time-based: the first lies in
-    /// `[cur - 1 - S, cur - 1 + S)` and not below `Count`, the second in `[cur - S, cur + S)`.
+    /// With `S` as the sync window and `cur` as the current time step: for event-based tokens, the first OTP must be in
+    /// `[Count, Count + S)`. For time-based tokens, the first must be in `[cur - 1 - S, cur - 1 + S)` and not below
+    /// `Count`, and the second in `[cur - S, cur + S)`.
     #[test]
     fn resync_accepts_exactly_the_otps_in_its_window(
         token_type in select(vec!["hmac", "totp"]),

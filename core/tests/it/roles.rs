@@ -1,4 +1,4 @@
-//! Assigning roles, and the permissions that result.
+//! Tests for assigning roles and for the resulting permissions.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ use crate::state::TestState;
 const GROUP: &str = "cn=IT\\, Berlin,ou=groups,dc=example";
 const LOCAL_PASSWORD: &str = "long enough";
 
-/// Returns a cluster at which `admin` is signed in. `alice` is a member of [`GROUP`].
+/// Returns a cluster in which `admin` is signed in. `alice` is a member of [`GROUP`].
 fn cluster() -> TestState {
     let mut state = TestState::with_users();
     state

@@ -119,7 +119,7 @@ fn user_must_exist_in_the_realm() {
     assert_login_result(&mut state, "alice@corp", "pin870581", true, ALICE_SUCCESS);
 }
 
-/// A user who appears unknown or tokenless may have a token in the unavailable resolver.
+/// A user who appears to be unknown or tokenless may in fact have a token in the unavailable resolver.
 #[test]
 fn resolver_outage_does_not_trigger_pass_through_settings() {
     for setting in ["PassOnUserNotFound", "PassOnUserNoToken"] {

@@ -24,7 +24,7 @@ pub enum ExportVerifyError {
 pub struct ExportVerifier {
     key: PublicKey,
     last: HistoryHead,
-    /// Rows that the next signature may cover.
+    /// Hashes of the rows that the next signature may cover.
     recent_hashes: BTreeMap<u64, ChainHash>,
     seals: u64,
     last_signed_row: u64,

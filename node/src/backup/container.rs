@@ -376,7 +376,8 @@ impl<R: Read> Decryptor<R> {
         };
         self.chunk = match opened(last) {
             Ok(chunk) => chunk,
-            // The chunk is missing, or is valid but not marked as the last one.
+            // The final chunk is missing: either no complete chunk was read, or the chunk is valid but not marked as
+            // the last one.
             Err(_) if last && (current.len() < TAG_LEN || opened(false).is_ok()) => {
                 return Err(ContainerError::Truncated);
             }

@@ -64,7 +64,7 @@ pub struct ClusterSection {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JoinToken {
     Text(SecretText),
-    /// A file that only its owner may access. It is read when needed and may be deleted afterwards.
+    /// A file that must be accessible only to its owner. It is read when needed and may be deleted afterwards.
     File(PathBuf),
 }
 

@@ -1,7 +1,7 @@
 //! Parses TOML and environment variables into values with source locations, collecting all errors.
 //!
-//! Problems name the key, and the line or environment variable it was given in; they never contain a value or a part of
-//! a line, because that may be a password.
+//! Each error names the key and the line or environment variable where it was set. Errors never quote a value or any
+//! part of a line, because it could be a password.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use tessera_core::facts::Question;
 
-/// Allows for the queue of slow hashes that builds up when many users log in for the first time after a migration.
+/// Extra time for verifying a foreign hash. These slow hashes queue up when many users log in for the first time after
+/// a migration.
 const FOREIGN_HASH_TIME: Duration = Duration::from_secs(10);
 
 /// Returns how much time a question gets in addition to the usual timeouts.

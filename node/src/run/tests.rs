@@ -132,7 +132,8 @@ fn question(password: &str) -> Question {
     Question::VerifyPasswordHash { hash: SecretText::from("hash"), password: SecretText::from(password) }
 }
 
-/// Reads the record, asks one question, and replies with the revision it saw and the entropy it was given.
+/// A test request that reads the record, makes one external query, and replies with the revision it saw and the entropy
+/// it was given.
 struct Probe;
 
 impl Request for Probe {
@@ -268,7 +269,7 @@ async fn list_computation_does_not_count_towards_deadline() {
     assert!(started.elapsed() >= search.0 + runner.request_timeout + COMMIT_GRACE);
 }
 
-/// Without a quorum, neither commits nor barriers complete.
+/// The reply must use neither a commit nor a barrier, because neither completes without a quorum.
 #[tokio::test(start_paused = true)]
 async fn read_only_reply_needs_no_quorum() {
     let runner = runner(MockStore::new([]));
@@ -325,7 +326,7 @@ async fn decisive_answer_does_not_wait_for_other_servers() {
     assert_eq!(runner.connectors.calls.load(Ordering::SeqCst), 2);
 }
 
-/// Forwards a login to a server that is down, with a timeout above all the usual ones.
+/// Forwards a login to a server that is down, using a timeout that is longer than any of the usual ones.
 struct SlowForward;
 
 impl Request for SlowForward {

@@ -12,7 +12,7 @@ use super::page::Separator;
 pub(super) struct Separators {
     keys: Vec<Separator>,
     common_prefix: Box<[u8]>,
-    /// The first eight bytes after the common prefix of each key.
+    /// For each key, the first eight bytes after the common prefix.
     abbreviated_keys: Box<[u64]>,
 }
 

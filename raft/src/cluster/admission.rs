@@ -17,7 +17,7 @@ use crate::proto::order_request::Order;
 use crate::raft_metrics::server_metrics;
 use crate::type_config::NodeId;
 
-/// Must exceed the time that the remote node may take to decide on a join request.
+/// Timeout for a join request. It must exceed the time that the remote node may take to decide on the request.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Must exceed the duration of three leadership transfer attempts.
 const ADMIN_COMMAND_TIMEOUT: Duration = Duration::from_secs(15);

@@ -31,10 +31,11 @@ const SNAPSHOT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Upper bound on the per-node snapshot delay, which keeps nodes from all building snapshots at the same time.
 const SNAPSHOT_STAGGER: Duration = Duration::from_secs(20);
 
-/// Spawns the tasks on the current runtime. They must not hold the `Store`, because dropping it is what stops them.
+/// Spawns the tasks on the current runtime. The tasks must not hold the `Store`, because they stop only when it is
+/// dropped.
 pub(super) fn start(context: &Arc<NodeContext>) {
     spawn_job(context, "audit log repair", history_repair::run);
-    // Right after boot, all clocks may be wrong until NTP corrects them.
+    // Right after boot, all clocks may be wrong until NTP corrects them, so do not move cluster time backwards yet.
     let no_rewind_until = Instant::now() + context.config.clock_grace_period;
     spawn_critical(&context.raft, clock_loop(context.clone(), no_rewind_until));
     spawn_job(context, "snapshots", snapshot_loop);

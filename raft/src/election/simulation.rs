@@ -47,7 +47,7 @@ enum Step {
     ChangeVoters(Vec<NodeId>),
 }
 
-/// Generates a step and the delay that follows it, in milliseconds. Most delays end before the step has completed.
+/// Generates a step and the delay that follows it, in milliseconds. Most delays are too short for the step to complete.
 fn step() -> impl Strategy<Value = (Step, u64)> {
     let node = || 1..=5_u64;
     let target = || prop_oneof![Just(Target::Leader), node().prop_map(Target::Node)];
@@ -213,7 +213,7 @@ async fn run(seed: u64, steps: Vec<(Step, u64)>, order: &[NodeId], dir: &Path) -
         cluster.execute(step).await;
         sleep(Duration::from_millis(pause)).await;
     }
-    // The logs must not change while the quorum is chosen.
+    // Stop all nodes, so that their logs cannot change while the majority is chosen.
     for id in NODES {
         cluster.crash(id).await;
     }

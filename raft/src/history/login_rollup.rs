@@ -18,7 +18,7 @@ use super::{HistoryError, HistoryReader};
 use crate::mutex::locked;
 
 const HOUR_MS: u64 = 3_600_000;
-/// Roll-ups of older segments are dropped from memory.
+/// Roll-ups of segments older than this are dropped from memory.
 const RETAINED_MS: u64 = 32 * 24 * HOUR_MS;
 /// Maximum number of realms per segment, because clients can send any realm name. Logins in the least frequent realms
 /// are counted without a realm.
@@ -84,7 +84,7 @@ impl HistoryReader {
         Ok(())
     }
 
-    /// Returns the roll-up of those `rows` that belong to the segment. The rows must already be indexed.
+    /// Returns the roll-up of the part of `rows` that lies in segment `number`. The rows must already be indexed.
     fn rollup(&self, number: u64, rows: &RangeInclusive<u64>) -> Result<Arc<Rollup>, HistoryError> {
         let (first, last) = row_range(number).into_inner();
         let rows = first.max(*rows.start())..=last.min(*rows.end());

@@ -215,7 +215,7 @@ fn compact(dir: &Path, opened: &OpenDatabase) -> Result<(), HistoryError> {
     catch_sled_panic(|| {
         let target = open_sled_database(&new)?;
         let (rows, meta) = (target.open_tree("rows")?, target.open_tree("meta")?);
-        // The first live row may be in the middle of a block.
+        // The first live row may be in the middle of a block, so copy from the start of that block.
         let first = key(opened.reader.anchor().number.saturating_add(1), u16::MAX);
         let block = opened.reader.rows.range(..=first).next_back().transpose()?;
         let first = block.and_then(|(key, _)| row_number(&key)).unwrap_or_default();

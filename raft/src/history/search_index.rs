@@ -145,7 +145,7 @@ impl SegmentBuilder {
         segment.kinds.push(kind_code(kind));
         segment.hash = row.hash;
         for ((texts, value_ids), value) in segment.columns.iter_mut().zip(&mut self.value_ids).zip(values) {
-            // Most columns repeat the previous row's value.
+            // Fast path: in most columns, the value is the same as in the previous row.
             let repeated =
                 texts.rows.last().filter(|last| texts.value(**last).map(str::as_bytes) == Some(value));
             let id = match repeated.or_else(|| value_ids.get(value)) {

@@ -70,7 +70,7 @@ impl Writer {
             Request::Flush(reply) => (self.flush(), reply),
             Request::Close => return false,
         };
-        // The caller may have gone away.
+        // The caller may have stopped waiting for the result.
         let _ = reply.send(result);
         true
     }
@@ -87,8 +87,8 @@ impl Writer {
                 }
                 Ok(other) => deferred = Some(other),
                 Err(TryRecvError::Empty) if !has_waited => {
-                    // Blocking on the queue would wake this thread for every log entry. Urgent requests unpark it
-                    // instead.
+                    // Park instead of blocking on the queue, which would wake this thread for every log entry. Urgent
+                    // requests unpark the thread.
                     thread::park_timeout(LINGER);
                     has_waited = true;
                 }

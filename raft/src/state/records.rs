@@ -226,8 +226,8 @@ impl Records {
         self.put_index_meta(&prefix, index, revision, members.saturating_add(added).saturating_sub(removed));
     }
 
-    /// Stores the metadata of an index. An empty index is removed and reverts to revision 0, which is safe because a
-    /// decision that saw it empty is still valid.
+    /// Stores the metadata of an index. An empty index is removed and reverts to revision 0. This is safe, because a
+    /// decision that saw the index empty earlier is still valid.
     fn put_index_meta(&mut self, prefix: &[u8], index: &IndexKey, revision: Revision, members: u64) {
         if matches!(index, IndexKey::Configuration) {
             self.configuration = if members == 0 { Revision(0) } else { revision };
@@ -329,7 +329,7 @@ impl Records {
                 codec::write_plain(&head, to)
             })?;
         }
-        // Index members are sorted by the index that they belong to.
+        // Members are sorted by index, so members and indexes can be walked in step.
         let mut heads = self.index_meta.iter();
         let (mut prefix, mut index): (&[u8], &[u8]) = (&[], &[]);
         for (member, _) in self.members.iter() {

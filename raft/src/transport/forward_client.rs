@@ -90,7 +90,7 @@ impl LeaderLink {
         while let Ok(Some(message)) = replies.message().await {
             for reply in message.replies {
                 if let Some(sender) = self.take_reply_sender(reply.id) {
-                    // The caller may have gone away.
+                    // The caller may have stopped waiting for the result.
                     let _ = sender.send(reply.reply.unwrap_or(Reply::Unknown(true)));
                 }
             }

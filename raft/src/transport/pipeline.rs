@@ -35,7 +35,7 @@ use crate::round_trip::IN_FLIGHT_MAX;
 
 /// A commit index update does not ask for a response if it is sent within this time after a regular request.
 const COMMIT_NOTICE_WINDOW: Duration = Duration::from_millis(10);
-/// Maximum number of requests in flight. Allows one heartbeat or commit update per entry.
+/// Maximum number of requests in flight. Leaves room for one heartbeat or commit update for each entry.
 const MAX_IN_FLIGHT_REQUESTS: usize = 2 * IN_FLIGHT_MAX as usize;
 
 /// Metadata for a request that is awaiting its response.

@@ -195,7 +195,7 @@ impl RaftNetwork<TypeConfig> for Connection {
             bytes,
         };
         let (sender, frames) = mpsc::channel(4);
-        // A read error ends the stream early, which the receiver notices.
+        // A read error ends the stream early, which the receiver detects.
         let reader = tokio::task::spawn_blocking(move || send_file(file, start, &sender));
         let sent = tokio::select! {
             closed = cancel => return Err(closed.into()),

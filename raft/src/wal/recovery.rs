@@ -317,7 +317,7 @@ fn find_later_write(bytes: &[u8], bad_sequence: u64) -> Option<u64> {
     (1..bytes.len()).find_map(|at| {
         let rest = bytes.get(at..)?;
         let claimed = peek_sequence(rest)?;
-        // No segment has this many records. The bound only avoids needless checksum computations.
+        // No segment has 2^32 records. This bound only serves to avoid needless checksum computations.
         let is_plausible = claimed > bad_sequence && claimed - bad_sequence < 1 << 32;
         let decoded = is_plausible.then(|| Record::decode(rest).ok())??;
         let write_start = decoded.sequence.saturating_sub(u64::from(decoded.index_in_write));

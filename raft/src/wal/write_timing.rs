@@ -48,8 +48,8 @@ impl DiskActivity {
         latency_allowance(self.last_write_duration())
     }
 
-    /// This node's last log write was triggered by a leader or candidate. Estimates when that node will have finished
-    /// its own writes.
+    /// Estimates when the leader or candidate that triggered this node's last log write will have finished its own
+    /// writes.
     pub(crate) fn busy_until(&self) -> Option<Instant> {
         let writes = *locked(&self.0);
         match writes.running_since {

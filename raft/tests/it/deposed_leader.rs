@@ -9,7 +9,7 @@ use crate::support::{
     short_log_policy, wait_until,
 };
 
-/// The replication backoff is capped at one second.
+/// Long enough for the replication backoff to reach its cap of one second.
 const TIME_TO_REACH_MAX_BACKOFF: Duration = Duration::from_millis(1600);
 const LONGER_THAN_MAX_BACKOFF: Duration = Duration::from_millis(1500);
 

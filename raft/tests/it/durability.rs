@@ -378,7 +378,8 @@ fn missing_segment_is_rejected() {
         let count = u64::try_from(paths.len()).unwrap();
         fs::remove_file(&paths[usize::try_from(random.next_below(count)).unwrap()]).unwrap();
     });
-    // The deleted segment may have contained only purged entries, which is harmless.
+    // Not every copy is rejected, because the deleted segment may have contained only purged entries, which is
+    // harmless.
     assert!(counts.rejected > 0, "{counts:?}");
 }
 

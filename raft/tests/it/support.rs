@@ -176,7 +176,7 @@ impl TestCluster {
 
     /// Returns a restore target for node 1, with an empty data directory.
     pub(crate) async fn restore_target(&mut self) -> RestoreTarget {
-        // The address is known only once the node listens.
+        // Start the node once, because its address is known only after it has started listening.
         self.start(1).await;
         self.kill(1).await;
         std::fs::remove_dir_all(self.data_dir(1)).unwrap();

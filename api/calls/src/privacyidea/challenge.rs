@@ -45,8 +45,9 @@ pub(super) fn detail(entries: &[Value]) -> Value {
 
 /// Builds the `detail` for the PAM module.
 ///
-/// If all challenges are pushes, the module polls silently, so the user would never see which button to press. An entry
-/// of another type makes the module show the message as a prompt and start polling after the user presses Enter.
+/// If all challenges are pushes, the module polls silently, so the user would never see which button to press. Adding
+/// an entry of another type makes the module show the message as a prompt and start polling after the user presses
+/// Enter.
 pub(super) fn detail_for_pam(verdict: &Verdict, mut entries: Vec<Value>) -> Value {
     let names_button = |token: &&ChallengedToken| {
         token.effective_type() == Some(TokenType::Push) && !parse_push_prompt(&token.message).0.is_empty()

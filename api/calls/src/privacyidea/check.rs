@@ -58,7 +58,8 @@ pub(crate) const RADIUSCHECK: Doc =
         .statuses(&[(204, "Accepted."), (400, "Not accepted.")]);
 
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
-    // FreeRADIUS's `rest` module does not double-encode parameters, unlike the plugin with the same user agent.
+    // No extra decoding is needed: FreeRADIUS's `rest` module does not double-encode parameters, unlike the plugin with
+    // the same user agent.
     let mut call = call.audited_as("validate/check");
     let request = PrivacyideaCheck { credential: read_credential(&mut call).await?, supports_offline: false };
     Ok(match run(&call, request).await?.verdict.accepted {

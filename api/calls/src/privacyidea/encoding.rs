@@ -9,8 +9,8 @@ use tessera_api_http::params::Params;
 
 use super::plugin::Plugin;
 
-/// Parameters that contain user-entered text. WebAuthn parameters are not listed: the Java client exempts them from its
-/// encoding, so they cannot be used to detect it.
+/// Parameters that contain user-entered text. WebAuthn parameters are not listed: the Java client does not apply its
+/// extra encoding to them, so they do not help to detect that encoding.
 const FREE_TEXT_PARAMS: [&str; 6] = ["user", "pass", "username", "password", "pin", "realm"];
 
 pub(super) fn decode(params: &mut Params, plugin: Plugin) {

@@ -41,7 +41,7 @@ pub(super) enum Plugin {
     FreeRadius,
     /// A plugin built on the Java client before 1.6, which form-encodes its parameters twice.
     LegacyJava,
-    /// Another caller that is known to encode its parameters once.
+    /// Any other caller that is known to encode its parameters only once.
     SingleEncoding,
     Unknown,
 }

@@ -1,4 +1,4 @@
-//! `/system/previewLostRights`: what a policy change would take from the caller.
+//! `/system/previewLostRights`: the permissions that the caller would lose through a policy change.
 
 use std::collections::BTreeMap;
 

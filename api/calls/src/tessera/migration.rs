@@ -24,7 +24,8 @@ const MIB: usize = 1024 * 1024;
 const TOKEN_LIMITS: BatchLimits = BatchLimits { items: 500, mebibytes: 16 };
 const ADMIN_LIMITS: BatchLimits = BatchLimits { items: 500, mebibytes: 1 };
 const POLICY_LIMITS: BatchLimits = BatchLimits { items: 2000, mebibytes: 1 };
-/// A batch with more bytes of seeds and token info than this is split, so that each transaction fits into the log.
+/// Maximum bytes of seeds and token info per transaction. Larger batches are split, so that each transaction fits in
+/// the log.
 const TRANSACTION_BYTES: usize = MIB;
 
 const FILE: Param = required("file", File, "a JSON array, as described in the migration reference");

@@ -39,7 +39,8 @@ fn admins(table: RouteTable) -> RouteTable {
         Post "/admins/password", requires_action(&access::WRITE) => admins::{set_password, SET_PASSWORD};
         Post "/admins/remove", requires_action(&access::WRITE) => admins::{remove, REMOVE};
         Get "/admins/roles", requires_action(&access::READ) => roles::{list, LIST};
-        // Unlike `/admins/add`, this path fails at a node of an older version, which would ignore the role.
+        // An older node would silently ignore the role in `/admins/add`. It does not know this path, so the request
+        // fails instead.
         Post "/admins/roles/add", requires_action(&access::WRITE) => admins::{add, ADD};
         Post "/admins/roles/set", requires_action(&access::WRITE) => roles::{set, SET};
         Post "/admins/roles/remove", requires_action(&access::WRITE) => roles::{remove, REMOVE};

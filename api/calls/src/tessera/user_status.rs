@@ -39,7 +39,7 @@ struct UserWithStatus<'a> {
     realm: &'a str,
     name: String,
     email: &'a str,
-    /// Null without the `show` permission in the user's realm.
+    /// Null if the caller lacks the `show` permission in the user's realm.
     status: Option<&'static str>,
     /// The types of the user's tokens.
     methods: Vec<&'static str>,

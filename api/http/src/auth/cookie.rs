@@ -30,7 +30,8 @@ pub struct CookieOptions {
 pub struct CookieNames {
     /// Distinguishes this cluster's cookies from those of others.
     cluster: String,
-    /// Whether to also set the cookies under LinOTP's names. False if another cluster's session is using those.
+    /// Whether to also set the cookies under LinOTP's names. False if another cluster's session is already using those
+    /// names.
     pub(crate) sets_linotp_names: bool,
 }
 
@@ -51,8 +52,8 @@ impl CookieNames {
         common.into_iter().chain([self.cluster_specific_names()]).collect()
     }
 
-    /// Returns the session tokens from two cookies: the one with the cluster-specific name, and the one with the name
-    /// that all clusters share.
+    /// Returns the session tokens from the cluster-specific cookie and from the cookie whose name is the same for all
+    /// clusters.
     pub fn tokens<'a>(&self, headers: &'a HeaderMap) -> [Option<&'a str>; 2] {
         let [own, _] = self.cluster_specific_names();
         [read(headers, &own), read(headers, SESSION_COOKIE_NAME)]
@@ -106,7 +107,7 @@ pub fn clear(reply: Reply, names: &CookieNames) -> Reply {
 }
 
 pub(crate) fn with_cookie(reply: Reply, line: &str) -> Reply {
-    // Tokens are base64url and UUIDs, so the line is always a legal header value.
+    // Cookie values are base64url strings or UUIDs, so the line is always a valid header value.
     match HeaderValue::from_str(line) {
         Ok(value) => reply.header(SET_COOKIE, value),
         Err(_) => reply,

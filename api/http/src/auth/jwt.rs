@@ -127,7 +127,7 @@ pub(crate) fn verify_token_of_kind(
 ) -> Result<Claims, InvalidToken> {
     let claims: Claims = serde_json::from_slice(&verified_payload(token, key)?).map_err(|_| InvalidToken)?;
     // When the leader changes, cluster time may jump backwards by as much as the clock skew between nodes. Therefore
-    // accept tokens whose `nbf` is up to `MAX_CLOCK_SKEW` in the future.
+    // accept tokens whose `nbf` is up to `MAX_CLOCK_SKEW_SECS` in the future.
     let early = claims.nbf > now.saturating_add(MAX_CLOCK_SKEW_SECS);
     let late = claims.exp.is_some_and(|end| end <= now);
     if early || late || claims.kind != kind { Err(InvalidToken) } else { Ok(claims) }

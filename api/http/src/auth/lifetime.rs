@@ -42,8 +42,8 @@ impl Claims {
         lifetime.deadline(self.started_at()) <= now.seconds()
     }
 
-    /// Returns the latest time at which any token for this session could expire. Another node, possibly configured with
-    /// a longer session lifetime, may have just renewed the session.
+    /// Returns the latest time at which any token for this session could expire. This allows for the possibility that
+    /// another node, perhaps configured with a longer session lifetime, has just renewed the session.
     pub fn latest_expiry(&self, now: UnixMillis, lifetime: Lifetime) -> UnixMillis {
         match self.exp {
             Some(end) if lifetime.expires > 0 => {

@@ -55,8 +55,8 @@ pub struct Session {
 
 /// Validates the request's session. `state` must be up to date so that no logout is missed.
 ///
-/// Fails if the administrator was removed, was signed out or has changed their password. For administrators from
-/// resolvers, [`super::admin_recheck`] checks this.
+/// Fails if the administrator was removed, was signed out or has changed their password. For administrators who come
+/// from a resolver, that check is done in [`super::admin_recheck`].
 pub(crate) fn resume(
     state: &dyn StateRead,
     keyring: &Keyring,
@@ -276,9 +276,9 @@ pub struct RequestCredentials<'a> {
 impl RequestCredentials<'_> {
     /// Validates the session. `state` must be up to date so that no logout is missed.
     ///
-    /// If both session cookies are valid, the newer one wins. Otherwise, reads and writes could run as different
-    /// administrators, because older versions update only the cookies with LinOTP's names, while pages use the newest
-    /// CSRF token.
+    /// If both session cookies are valid, the newer one wins. Older versions update only the cookies with LinOTP's
+    /// names, while pages use the newest CSRF token, so reads and writes could otherwise run as different
+    /// administrators.
     pub fn check(self, state: &dyn StateRead, key: &[u8], now: UnixMillis) -> Result<Session, InvalidToken> {
         let mut names = CookieNames::new(key);
         let tokens = names.tokens(self.headers);
@@ -317,9 +317,9 @@ impl RequestCredentials<'_> {
 
     /// Returns true if the request came from one of our pages.
     ///
-    /// If another cluster on this host set the cookies whose names all clusters share, our pages read that cluster's
-    /// CSRF token. Sending that token in a header still proves that the request is same-origin, because a cross-site
-    /// form cannot set headers.
+    /// Some cookie names are shared by all clusters. If another cluster on this host set those cookies, our pages read
+    /// that cluster's CSRF token. Sending that token in a header still proves that the request is same-origin, because
+    /// a cross-site form cannot set headers.
     fn csrf_matches(self, expected: &str, names: &CookieNames) -> bool {
         let same = |presented: &[u8], expected: &str| presented.ct_eq(expected.as_bytes()).into();
         match self.headers.get(CSRF_HEADER).map(http::HeaderValue::as_bytes) {

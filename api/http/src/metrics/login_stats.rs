@@ -55,7 +55,7 @@ impl LoginCountsSnapshots {
 }
 
 impl Metrics {
-    /// Returns the load since the latest reading that is old enough to serve as a baseline.
+    /// Returns the load measured since the baseline, which is the most recent reading that is old enough.
     pub fn load(&self) -> Load {
         let mut reading = LoginCountsSnapshot::default();
         for path in LOGIN_ENDPOINTS {

@@ -196,7 +196,7 @@ impl ParamsBuilder {
             let (part, next) = split_once(part, separator.as_bytes()).ok_or(DecodeError::Multipart)?;
             // A part without a blank line has no body, which RFC 2046 section 5.1.1 allows.
             let (head, content) = split_once(part, b"\r\n\r\n").unwrap_or((part, b""));
-            // Only the content of a file matters, so its name may have any encoding.
+            // Only the file's content matters, so its name may be in any encoding.
             let (head, is_utf8) = utf8_or_latin1(head);
             match parse_part_header(&head) {
                 Some((name, None)) => {

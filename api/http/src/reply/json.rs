@@ -24,7 +24,8 @@ pub fn to_single_line_json<T: Serialize>(value: &T) -> Vec<u8> {
     write(value, AsciiFormatter(SingleLineFormatter), 128)
 }
 
-/// Returns an empty buffer on error. Only maps with non-string keys can fail, and no reply has one.
+/// Serializes `value`, or returns an empty buffer on error. Serialization fails only for maps with non-string keys, and
+/// no reply contains one.
 fn write<T: Serialize, F: Formatter>(value: &T, formatter: F, capacity: usize) -> Vec<u8> {
     let mut out = Vec::with_capacity(capacity);
     if value.serialize(&mut Serializer::with_formatter(&mut out, formatter)).is_err() {

@@ -56,8 +56,8 @@ impl Page {
         }
     }
 
-    /// Renders this page on a single line, holding the permits until the reply is sent. `queried` counts the rows up to
-    /// the end of the page.
+    /// Renders this page of results as a single line of JSON, holding the permits until the reply is sent. The
+    /// `queried` field counts the rows up to the end of the page.
     pub fn render<R, T>(self, rows: Vec<R>, convert: fn(&R) -> T, permits: ListPermits) -> Reply
     where
         R: Send + 'static,

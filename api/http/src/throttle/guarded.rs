@@ -1,5 +1,5 @@
 //! Runs a request under the rate limits. All client requests reach the node through [`run`], so no endpoint can bypass
-//! them.
+//! the limits.
 //!
 //! | request | when over the limit |
 //! |---|---|
@@ -40,7 +40,7 @@ pub async fn run<R: Request>(
     Ok(reply)
 }
 
-/// Wraps a request and aborts it if its user turns out to be over a limit.
+/// Wraps a request and aborts it if the user turns out to have exceeded a rate limit.
 ///
 /// The caller then cannot learn whether a guess was correct, and no OTP is consumed.
 struct GuardedRequest<'a, R> {
@@ -167,7 +167,7 @@ impl Attempt {
         let write = match outcome {
             AttemptOutcome::Undecided => return,
             AttemptOutcome::Replied if is_success && is_login => {
-                // Refund the write that this login's challenge counted against the write limit.
+                // Refund the write that was charged to the write limit when this login's challenge was issued.
                 if !std::mem::replace(&mut self.is_refunded, true) {
                     shared.write_limiter.refund(&limit_state.client, change);
                 }

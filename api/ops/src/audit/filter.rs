@@ -135,7 +135,7 @@ pub fn read_zone(params: &Params) -> Result<Option<Zone>, Refusal> {
     params.non_empty("zone").map(parse).transpose()
 }
 
-/// Adds the search's filters to the query. Days are those of `zone`, by default the cluster's zone.
+/// Adds the search's filters to the query. Dates are interpreted in `zone`, which defaults to the cluster's time zone.
 pub fn apply(query: Query, search: &Search, node: &Node, zone: Option<&Zone>) -> Query {
     let written = time_range(search, zone.unwrap_or(&node.configuration().time_zone), node.store().now());
     let query = Query { filter: filter(search), time_range: written, ..query };

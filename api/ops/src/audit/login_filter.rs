@@ -12,7 +12,7 @@ const REALMS_MAX: usize = 256;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LoginFilter {
-    /// A rejection without a reason selects all rejected logins.
+    /// The outcome to match. A rejection with no reason given matches all rejected logins.
     pub outcome: LoginOutcome,
     /// An empty list selects all realms.
     pub realms: Vec<String>,

@@ -1,4 +1,4 @@
-//! Caches the findings for the dashboard, and the number of serious ones for every admin page.
+//! Caches the findings for the dashboard, and the number of serious findings, which every admin page shows.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -66,7 +66,7 @@ impl DoctorCache {
         let mut last = self.lock_last_run();
         last.findings.clone_from(&findings);
         last.checked_revision = Some(revision);
-        // The cache is shared with administrators who may not list tokens.
+        // Remove the serials, because the cache is shared with administrators who may not list tokens.
         for finding in &mut last.findings {
             if let Finding::UnlimitedPairing(tokens) | Finding::StaticTokens(tokens) = finding {
                 tokens.serials.clear();

@@ -21,7 +21,7 @@ const STEPS_MAX: u64 = 31;
 const STEP_DAYS: [u64; 4] = [1, 7, 30, 365];
 /// The default period length.
 const DEFAULT_DAYS: u64 = 30;
-/// The hard limit on the number of intervals in a trend.
+/// The maximum number of intervals in a trend. Only yearly intervals can reach it.
 const YEARS_MAX: u64 = 100;
 
 /// A period of whole UTC days, divided into equal steps.
@@ -95,7 +95,7 @@ pub struct Trend {
 /// Accumulates a realm's reports.
 #[derive(Default)]
 struct TrendBuilder {
-    /// The peak and final count of each step that has a report.
+    /// The peak count and the final count for each step that has a report.
     steps: BTreeMap<usize, (u64, u64)>,
     /// The period's peak count.
     highest: Option<(u64, UnixMillis)>,

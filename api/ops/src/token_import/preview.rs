@@ -6,7 +6,7 @@ use tessera_core::serial;
 
 const PREVIEW_ROWS: usize = 5;
 
-/// Returns the first rows without secrets, omitting fields that the file does not set.
+/// Returns the first few rows, omitting secrets and any fields that the file does not set.
 pub fn first_rows(rows: &[Row]) -> Vec<Value> {
     rows.iter().take(PREVIEW_ROWS).map(preview_row).collect()
 }

@@ -1,4 +1,4 @@
-//! Token lifecycle.
+//! Tests for the token lifecycle.
 
 use serde_json::json;
 

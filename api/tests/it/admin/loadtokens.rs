@@ -177,7 +177,7 @@ pub(crate) async fn refusals_are_json_or_xml(server: &Server) {
     assert!(code == -311 && message.contains("'import'"), "{message}");
 }
 
-/// Only administrators may send a body above the ordinary limit.
+/// Only administrators may send a body that exceeds the normal size limit.
 pub(crate) async fn uploading_a_large_file_requires_a_session(server: &Server) {
     let admin = server.admin().await;
     let file = "#\n".repeat(1_000_000);

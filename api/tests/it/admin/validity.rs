@@ -1,4 +1,4 @@
-//! `/admin/setValidity`.
+//! Tests for `/admin/setValidity`.
 
 use serde_json::json;
 
@@ -21,7 +21,7 @@ pub(crate) async fn set_validity(server: &Server) {
     assert_eq!(info().await["count_auth_success_max"], 1);
     let login = |otp: &str| format!("serial=H1&pass={otp}");
     assert_eq!(server.post("/validate/check_s", &login(OTPS[0])).await.value(), false);
-    // A plain value is treated as a single serial.
+    // A value that is not a list is treated as a single serial.
     let unlimited = "tokens=H1&validityPeriodEnd=unlimited&countAuthSuccessMax=unlimited";
     assert_eq!(admin.post("/admin/setValidity", unlimited).await.value(), json!(["H1"]));
     assert!(info().await.get("validity_period_end").is_none());

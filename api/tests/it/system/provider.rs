@@ -15,7 +15,8 @@ fn broken_gateway() -> String {
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
-            // The client reports a different error if the connection closes before the request is sent.
+            // Wait for the request, because the client reports a different error if the connection closes before the
+            // request is sent.
             stream.read_exact(&mut [0]).unwrap();
             // Closing a socket with unread data would send a TCP reset.
             stream.shutdown(Shutdown::Write).unwrap();

@@ -1,4 +1,4 @@
-//! Logins while a resolver is down.
+//! Tests for logins while a resolver is down.
 
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The public URL and the self-enrollment switch.
+//! Settings for the public URL and for turning self-enrollment on or off.
 
 pub(crate) mod handler;
 mod view;

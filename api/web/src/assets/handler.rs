@@ -17,7 +17,8 @@ pub(crate) async fn scripts(call: Call) -> Result<Reply, Failure> {
     Ok(serve_asset(&call, &SCRIPTS))
 }
 
-/// Allows caching only if this node has the requested version. The page may come from a node with another one.
+/// Allows caching only if this node has the requested version of the asset. The page may have been served by a node
+/// with a different version.
 pub(crate) fn cache_control(call: &Call, version: &str) -> HeaderValue {
     let is_same_version = call.params.text("v") == Some(version);
     HeaderValue::from_static(if is_same_version { "public, max-age=31536000, immutable" } else { "no-store" })

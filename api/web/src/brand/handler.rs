@@ -33,7 +33,7 @@ pub(crate) async fn logo(call: Call) -> Result<Reply, Failure> {
         .header(CACHE_CONTROL, cache_control(&call, &logo_version(data_url))))
 }
 
-/// `GET /static/accent.css`. The colour comes from the URL, so a node that lags behind returns the same styles.
+/// `GET /static/accent.css`. The colour is taken from the URL, so that even a lagging node returns the same styles.
 pub(crate) async fn accent(call: Call) -> Result<Reply, Failure> {
     let styles = call.params.text("colour").and_then(Colour::parse).map(palette::stylesheet);
     Ok(Reply::new(HeaderValue::from_static(STYLES.media_type), styles.unwrap_or_default())

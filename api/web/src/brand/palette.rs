@@ -11,11 +11,11 @@ const WHITE: Colour = Colour([255; 3]);
 const BLACK: Colour = Colour([0; 3]);
 /// `--surface` of the dark scheme in `tokens.css`.
 const DARK_SURFACE: Colour = Colour([0x1c, 0x1f, 0x23]);
-/// No background of the light scheme is darker than this colour.
+/// No background in the light theme is darker than this colour.
 const DARKEST_LIGHT_BACKGROUND: Colour = Colour([0xea; 3]);
 /// No background of the dark scheme is lighter than this colour.
 const LIGHTEST_DARK_BACKGROUND: Colour = Colour([0x3a; 3]);
-/// WCAG 2.2, success criterion 1.4.3.
+/// Minimum contrast ratio for text (WCAG 2.2, success criterion 1.4.3).
 const TEXT_CONTRAST: f64 = 4.5;
 /// WCAG 2.2, success criterion 1.4.11.
 const SHAPE_CONTRAST: f64 = 3.0;

@@ -10,7 +10,7 @@ pub(crate) fn is_privacyidea_link(url: &str) -> bool {
     url.starts_with("otpauth://pipush/")
 }
 
-/// Names the apps that can use an enrollment or pairing link.
+/// Returns the names of the apps that can use an enrollment or pairing link.
 pub(crate) fn suitable_apps(language: Language, url: &str) -> &'static str {
     match OtpParameters::from_uri(url) {
         None if is_privacyidea_link(url) => language.say(

@@ -53,7 +53,7 @@ pub(crate) fn field(
     }
 }
 
-/// Describes a refusal for a form, without the API's error numbers and parameter syntax.
+/// Formats a refusal for display in a form, without the API's error codes and parameter syntax.
 pub(crate) fn problem_text(refusal: &Refusal) -> String {
     let mut text = if let Refusal::InvalidParameter { name, problem } = refusal {
         format!("{}: {problem}", name.replace('_', " "))

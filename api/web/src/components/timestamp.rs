@@ -44,12 +44,12 @@ pub(crate) fn format_month_day(language: Language, month: u8, day: u8) -> String
     say!(language, "{day} {english}", "{day}. {german}")
 }
 
-/// Names the time zone of a page's times.
+/// Renders a note that names the time zone in which the page's times are shown.
 pub(crate) fn zone_note(language: Language, zone: &str) -> Markup {
     html! { span.soft { (language.say("Time zone: ", "Zeitzone: ")) (zone) } }
 }
 
-/// Formats a time that stays unambiguous when it is passed on, such as `6 Jan 2027 23:59 (UTC)`.
+/// Formats an absolute time that stays unambiguous when shared, such as `6 Jan 2027 23:59 (UTC)`.
 pub(crate) fn format_absolute(language: Language, zone: &Zone, at: UnixMillis) -> String {
     let WallTime { year, month, day, hour, minute, .. } = zone.wall_time(at);
     let [month, day] = [month, day].map(|number| u8::try_from(number).unwrap_or_default());

@@ -121,7 +121,7 @@ pub(crate) fn code_list(language: Language, codes: &[String]) -> Markup {
     html! {
         div.question data-secret {
             ol.card.codes { @for code in codes { li.code { (format_code(code)) } } }
-            // A script reveals these buttons.
+            // These buttons stay hidden until a script reveals them.
             div.buttons {
                 button.button type="button" hidden data-codes="copy" data-done=(language.say("Copied", "Kopiert")) { (language.say("Copy", "Kopieren")) }
                 button.button type="button" hidden data-codes="download" { (language.say("Download", "Herunterladen")) }

@@ -26,7 +26,8 @@ const PROVIDERS: [(Channel, &str, &str); 4] = [
     (Channel::Push, "PushProvider", "push_provider"),
 ];
 
-/// First segments of keys that are migrated as something other than a setting, or are LinOTP's own bookkeeping.
+/// First segments of keys that are not migrated as settings, because they are migrated as something else or are
+/// LinOTP's own bookkeeping.
 const NOT_SETTINGS: &str = "Policy Provider SMSProvider SMSProviderConfig EmailProvider EmailProviderConfig \
     VoiceProvider PushProvider DefaultRealm Config sql_data_model_version welcome_screen \
     utf8_conversion license";
@@ -52,7 +53,8 @@ pub(super) fn load(rows: &[Row], installation: &mut Installation, report: &mut R
             continue;
         }
         report.entry(Kind::Setting, key).leave_out("the value is incomplete or cannot be decrypted");
-        // Without one of its conditions, a policy would apply to more users. Its action sorts first and is loaded by now.
+        // A policy that is missing a condition would apply to too many users, so remove its action as well. The
+        // action's key sorts first, so it has already been loaded.
         if let Some((policy, _)) = key.rsplit_once('.').filter(|_| key.starts_with("Policy.")) {
             installation.config.remove(&format!("{policy}.action"));
         }
@@ -60,7 +62,8 @@ pub(super) fn load(rows: &[Row], installation: &mut Installation, report: &mut R
     secret_keys
 }
 
-/// Returns a value and its type. A long value continues in `KEY__[1:N]` to `KEY__[N:N]`; the last row has the type.
+/// Returns a value and its type. A long value is continued in the rows `KEY__[1:N]` to `KEY__[N:N]`, the last of which
+/// holds the type.
 fn join_chunks<'a>(first: &'a Row, rows: &BTreeMap<&str, &'a Row>) -> Option<(String, &'a str)> {
     let (mut value, mut last) = (first.text("Value").to_owned(), first);
     if first.text("Type") == "C" {
@@ -94,7 +97,7 @@ pub(super) fn resolvers(
     }
     for ((name, kind), mut parameters) in resolvers {
         if parameters.get("Table").is_some_and(|table| table.expose() == "imported_user") {
-            // A renamed resolver keeps its group, which its filter names.
+            // A renamed resolver keeps its original group ID, so take the ID from the `Where` filter.
             let group = parameters.get("Where").and_then(|filter| filter.expose().split('\'').nth(1));
             let members = users.iter().filter(|user| user.text("groupid") == group.unwrap_or(name));
             let file: String =
@@ -103,7 +106,7 @@ pub(super) fn resolvers(
             continue;
         }
         if kind == type_name(ResolverKind::Ldap) {
-            // Resolvers that predate these options enforce neither, whereas Tessera's default is to enforce both.
+            // Older LinOTP resolvers lack these options and enforce neither, whereas Tessera enforces both by default.
             for option in ["EnforceTLS", "only_trusted_certs"] {
                 parameters.entry(option.to_owned()).or_insert_with(|| {
                     plan.report

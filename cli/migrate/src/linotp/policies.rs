@@ -58,7 +58,7 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
     }
 }
 
-/// Replaces each `encsecret=` with `secret=`, which the server seals with its own key.
+/// Replaces each `encsecret=` with a plaintext `secret=`, which the server then encrypts with its own key.
 fn decrypt_secrets(action: &str, key: &Key) -> Result<String, String> {
     let mut parts = action.split("encsecret=");
     let mut result = parts.next().unwrap_or_default().to_owned();
@@ -80,7 +80,7 @@ fn supported_actions(scope: Scope, action: String, entry: &mut Entry) -> Result<
         if matches!(scope, Scope::Ocra | Scope::Ocra2) || check_action(scope, name, value, true).is_ok() {
             supported.push(format_action(name, value));
         } else if action.contains("forward_server") {
-            // The name could be the rest of a secret that contains a comma.
+            // Do not report the action's name, which could be the remainder of a secret that contains a comma.
             entry.lose_part("an action next to forward_server is not supported");
         } else {
             entry.lose_part(format!("the action {name} or its value is not supported"));

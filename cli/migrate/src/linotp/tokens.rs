@@ -15,10 +15,10 @@ use crate::report::Kind;
 use crate::source_token::SourceToken;
 use crate::token_fields::{self, decode_hex_text, non_empty, optional_number, unix_seconds};
 
-/// This IV, the text `:1:`, marks a seed column that holds a password hash.
+/// An IV with this value (`:1:` in hex) indicates that the seed column holds a password hash.
 const HASHED_PASSWORD_IV: &str = "3a313a";
 
-/// Token information that logins change. It is either sent as usage or expires within minutes.
+/// Token information that logins modify. Each entry is either migrated as usage data or expires within minutes.
 const VOLATILE_INFO: [&str; 6] =
     ["timeShift", "count_auth", "count_auth_success", "otp1c", "dueDate", "until"];
 

@@ -1,4 +1,5 @@
-//! LinOTP's `qr`, `push`, `u2f` and `fido2` tokens. Tessera uses the same token info keys, so little changes.
+//! LinOTP's `qr`, `push`, `u2f` and `fido2` tokens. Tessera uses the same token info keys, so they need little
+//! conversion.
 
 use std::collections::BTreeMap;
 
@@ -53,8 +54,10 @@ fn phone(source: &SourceToken, config: &Config, token: &mut MigratedToken) -> Re
         let state = if source.token_type == "qr" { "pairing_url_sent" } else { "unpaired" };
         token.info.insert("state".into(), state.into());
         // LinOTP's pairing URLs have no secret and never expire, so anyone who knows the serial could pair a phone.
+        // Mark the pairing as expired.
         token.info.insert("pairing_until".into(), 0.into());
-        // LinOTP leaves a token enabled when it is unpaired. Its owner must not count as a user without a token.
+        // LinOTP leaves a token enabled when it is unpaired. Disable it, but mark it as previously paired, so that its
+        // owner does not count as a user without a token.
         if std::mem::take(&mut token.active) {
             token.info.insert("was_paired".into(), "true".into());
         }

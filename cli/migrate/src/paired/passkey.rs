@@ -49,7 +49,8 @@ impl Passkey {
     }
 }
 
-/// Adds the curve to a COSE key with four fields. privacyIDEA has stored the keys of some U2F devices without it.
+/// Adds the missing curve to a COSE key that has only four fields. privacyIDEA stored the keys of some U2F devices that
+/// way.
 fn with_p256_curve(key: &[u8]) -> Option<Vec<u8>> {
     const MAP_OF_FOUR: &[u8] = &[0xa4];
     const MAP_OF_FIVE_STARTING_WITH_P256: &[u8] = &[0xa5, 0x20, 0x01];

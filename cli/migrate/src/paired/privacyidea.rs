@@ -18,7 +18,8 @@ const TAN_PREFIX: &str = "tan.tan";
 const SERVER_KEY: &str = "private_key_server";
 const PHONE_KEY: &str = "public_key_smartphone";
 
-/// Token info that is secret, changes with each login, or is stored under another name.
+/// Token info keys that are dropped because the value is secret, changes with each login, or is stored under another
+/// name.
 const DROPPED_KEYS: &[&str] = &[
     SERVER_KEY,
     PHONE_KEY,
@@ -47,7 +48,7 @@ pub(super) fn translate(source: &SourceToken, token: &mut MigratedToken) -> Resu
 }
 
 fn passkey(source: &SourceToken) -> Option<Passkey> {
-    // The seed column has the credential ID. The two types encode it differently.
+    // The seed column holds the credential ID, which `passkey` and `webauthn` tokens encode differently.
     let id = std::str::from_utf8(&source.secret).ok()?;
     let is_passkey = source.token_type == "passkey";
     let (id, public_key, counter) = if is_passkey {
@@ -65,7 +66,8 @@ fn passkey(source: &SourceToken) -> Option<Passkey> {
     Some(Passkey { id, public_key, rp_id: source.info("relying_party_id")?, counter, details })
 }
 
-/// The phone has pinned a server key that belongs to this token alone. It becomes the seed, which is stored encrypted.
+/// Converts a push token. The phone has pinned a server key that is specific to this token. That key becomes the
+/// token's seed, so that it is stored encrypted.
 fn push(source: &SourceToken, token: &mut MigratedToken) -> Result<(), String> {
     let phone_key = pem_body(source, PHONE_KEY);
     if !PhoneKey::new(&phone_key).is_usable() {

@@ -13,7 +13,7 @@ use crate::plan::Plan;
 use crate::report::{Entry, Kind};
 use crate::server_config::ServerConfig;
 
-/// Resolvers and realms under their old names.
+/// Resolvers and realms, under the names they had on the old server.
 #[derive(Default)]
 pub(super) struct Directory {
     /// The resolvers of each realm, in search order.
@@ -92,7 +92,8 @@ impl Directory {
         plan.add_external_resolver(name, resolver.text("rtype"), parameters);
     }
 
-    /// Converts a user ID. privacyIDEA formats an `objectGUID` as Windows does; Tessera uses the order of its bytes.
+    /// Converts a user ID. privacyIDEA formats an `objectGUID` in Windows GUID notation, whereas Tessera hex-encodes
+    /// the raw bytes in their stored order.
     pub(super) fn user_id(&self, resolver: &str, id: &str) -> String {
         match uuid::Uuid::try_parse(id) {
             Ok(guid) if self.guid_resolvers.contains(resolver) => {

@@ -1,5 +1,5 @@
-//! In privacyIDEA, a token says whether its phone number or e-mail address comes from the resolver. In Tessera, a policy
-//! for the token's owner does.
+//! In privacyIDEA, a flag on the token decides whether its phone number or e-mail address comes from the resolver. In
+//! Tessera, a policy for the token's owner decides this, so this module generates such policies.
 
 use tessera_client::migration::MigratedToken;
 use tessera_core::policy::Scope;

@@ -21,7 +21,8 @@ use crate::plan::Plan;
 use crate::policies::{format_action, global_policy};
 use crate::report::{Entry, Kind};
 
-/// Scopes without a counterpart in privacyIDEA. Administrators who may write policies get all their rights.
+/// Scopes without a counterpart in privacyIDEA. Administrators who may write policies are granted every right in these
+/// scopes.
 const OWNER_SCOPES: [Scope; 3] = [Scope::Tools, Scope::Monitoring, Scope::ReportingAccess];
 
 struct SourcePolicy<'a> {
@@ -104,7 +105,7 @@ fn translate_actions(
             "authorized" => translate_authorized(policy, all),
             // This action becomes a setting, which has no conditions.
             "passOnNoUser" if policy.applies_always() => continue,
-            // Tessera cannot limit this right to some realms.
+            // Tessera cannot restrict this right to specific realms.
             "auditlog" if policy.scope == "admin" && !is_unrestricted(&policy.conditions.realm) => None,
             _ if is_overridden(policy, name, all, entry) => continue,
             _ => actions::translate(policy.scope, name, value, servers),
@@ -137,7 +138,8 @@ fn translate_actions(
     by_scope
 }
 
-/// Tessera's `authorize` denies everyone whom it does not match. That equals grants on top of a denial for everyone.
+/// Translates privacyIDEA's `authorized`. Tessera's `authorize` denies everyone it does not match, which is equivalent
+/// to `grant_access` policies that override a `deny_access` for everyone.
 fn translate_authorized(
     policy: &SourcePolicy<'_>,
     all: &[SourcePolicy<'_>],
@@ -156,7 +158,8 @@ fn translate_authorized(
         .then(Vec::new)
 }
 
-/// Returns true if another policy always wins for this action. Tessera has no priorities, so other overlaps are reported.
+/// Returns true if another policy always wins for this action. Any other overlap is added to the report, because
+/// Tessera has no policy priorities.
 fn is_overridden(
     policy: &SourcePolicy<'_>,
     action: &str,
@@ -236,7 +239,8 @@ fn add(policy: &SourcePolicy<'_>, by_scope: &ActionsByScope, directory: &Directo
     }
 }
 
-/// `login_mode` also protects the administrators of the realms that it covers.
+/// Builds the `mfa_login` policy for administrators. In privacyIDEA, `login_mode` also applies to the administrators of
+/// the realms that the policy covers.
 fn second_factor_for_administrators(policy: &SourcePolicy<'_>, directory: &Directory) -> Option<PolicyV1> {
     let realms = directory.admin_realms.iter().filter(|realm| policy.covers_realm(realm));
     let resolvers = realms.filter_map(|realm| directory.realms.get(realm)).flatten();

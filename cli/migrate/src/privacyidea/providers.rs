@@ -25,7 +25,7 @@ const SMPP_OPTIONS: [(&str, &str); 9] = [
     ("D_ADDR_NPI", "dest_addr_npi"),
 ];
 
-/// The names of the same SMTP settings in an e-mail provider and in an SMS provider.
+/// The SMTP setting names for an e-mail provider. `SMS_KEYS` lists the corresponding names for an SMS provider.
 const EMAIL_KEYS: [&str; 7] =
     ["SMTP_SERVER", "SMTP_PORT", "SMTP_USER", "SMTP_PASSWORD", "EMAIL_FROM", "START_TLS", "USE_SSL"];
 const SMS_KEYS: [&str; 7] =
@@ -83,7 +83,7 @@ fn smtp_settings(server: &Row, names: [&str; 7], key: &Key) -> Result<Map<String
     Ok(names.map(str::to_owned).into_iter().zip(values).collect())
 }
 
-/// Options without an equivalent keep their names, so that the validation of the provider reports them.
+/// Options with no equivalent keep their names, so that provider validation reports them.
 fn sms_gateway(
     gateway: &Row,
     rows: &[Row],

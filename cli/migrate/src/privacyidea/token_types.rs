@@ -26,7 +26,8 @@ pub(super) fn tessera_type(old: &str) -> Option<&'static str> {
     TYPES.iter().find(|(name, _)| name.eq_ignore_ascii_case(old)).map(|(_, new)| *new)
 }
 
-/// Returns the type as policies spell it. A rule for a narrow type is not widened to the general type that replaces it.
+/// Returns the type name as used in policies. Returns `None` for `paper` and `registration`, so that a rule for one of
+/// them is not widened to the more general type that replaces it.
 pub(super) fn policy_type(old: &str) -> Option<String> {
     let is_narrow = ["paper", "registration"].iter().any(|name| name.eq_ignore_ascii_case(old));
     tessera_type(old).filter(|_| !is_narrow).map(str::to_uppercase)

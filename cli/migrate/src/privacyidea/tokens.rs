@@ -19,7 +19,8 @@ use crate::report::Kind;
 use crate::source_token::SourceToken;
 use crate::token_fields::{self, decode_hex_text, non_empty, optional_number, timestamp, unix_seconds};
 
-/// Token information that is sent in another field, or that only privacyIDEA's own bookkeeping needs.
+/// Token info keys to omit, because their values are sent in another field or only matter to privacyIDEA's own
+/// bookkeeping.
 const OMITTED_INFO: [&str; 10] = [
     "timeShift",
     "count_auth",
@@ -128,7 +129,7 @@ fn read_columns(
     };
     for InfoRow { key, value, is_encrypted } in info {
         if is_encrypted {
-            // Tessera stores token information unencrypted, so these values are not passed on.
+            // Encrypted values are not copied to the new token, because Tessera stores token information unencrypted.
             let value = installation
                 .keys
                 .config
@@ -183,11 +184,12 @@ fn translate_type(
             let step = seconds("timeStep").unwrap_or(30);
             // privacyIDEA stores the last time step that was used.
             token.usage.next_counter = source.counter.saturating_add((source.counter > 0).into());
-            // It records the position within the time step as drift, even for a device with an exact clock.
+            // privacyIDEA records the position within the time step as drift, even if the device's clock is exact, so
+            // discard small values.
             if token.usage.time_shift.unsigned_abs() <= u64::from(step) {
                 token.usage.time_shift = 0;
             }
-            // Its tolerance is in seconds, whereas Tessera counts time steps.
+            // privacyIDEA measures the window in seconds, whereas Tessera counts time steps.
             token.count_window =
                 seconds("timeWindow").unwrap_or(180).checked_div(step).map(|steps| steps.max(1));
         }

@@ -134,7 +134,7 @@ fn warn_about_other_policies(assigned: &RoleAssignment) {
     }
 }
 
-/// Reports if a new administrator's permissions are likely to be a surprise.
+/// Warns if a new administrator has no role, or gets permissions from policies other than the role.
 pub(super) async fn review_new_admin(client: &Client, login: &str) {
     // The account exists by now, so a failed listing must not fail the command.
     let roles = client.list_roles().await.unwrap_or_default();

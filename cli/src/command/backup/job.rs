@@ -46,8 +46,8 @@ impl Job {
 /// Returns `connection` configured with the first `--ca` value that allows a connection to a ready node, waiting up to
 /// `--connect-retry`.
 ///
-/// If no node is ready, returns a value with which a node replied, or else the first value. The request itself then
-/// reports the cause.
+/// If no node is ready, falls back to a value for which a node at least replied, or else to the first value. The
+/// subsequent request then reports the actual error.
 pub(super) async fn select_ca(
     connection: Connection,
     ca_files: &[Option<PathBuf>],

@@ -1,16 +1,15 @@
 //! The bootstrap marker is a Kubernetes `ConfigMap` that records the existence of a cluster. It survives even if all
 //! volumes are lost.
 //!
-//! A machine without data cannot distinguish a first start from total data loss, and would bootstrap an empty
-//! cluster that looks healthy. The bootstrapping machine (the founder) therefore creates the marker first.
-//! Kubernetes rejects duplicate objects, so only one machine succeeds.
+//! A machine without data cannot distinguish a first start from total data loss, and would bootstrap an empty cluster
+//! that looks healthy. The bootstrapping machine (the founder) therefore creates the marker first. Kubernetes rejects
+//! duplicate objects, so only one machine succeeds.
 //!
-//! The marker is created before the cluster, because a cluster must never exist without one. To survive a
-//! crash between the two steps, the marker holds a random nonce that is also stored next to the founder's
-//! data directory. Only the pod with that volume may resume the bootstrap, however often it restarts. Once
-//! the volume holds a member's data, the nonce is deleted and no machine can bootstrap again. If the volume
-//! is lost between the two steps, an operator has to delete the marker. The error message explains how, and
-//! no data exists yet at that point.
+//! The marker is created before the cluster, because a cluster must never exist without one. To survive a crash between
+//! the two steps, the marker holds a random nonce that is also stored next to the founder's data directory. Only the
+//! pod with that volume may resume the bootstrap, however often it restarts. Once the volume holds a member's data, the
+//! nonce is deleted and no machine can bootstrap again. If the volume is lost between the two steps, an operator has to
+//! delete the marker. The error message explains how. This is safe, because no data exists yet at that point.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -122,7 +121,8 @@ impl Marker {
         if created == Ok(true) {
             return Ok(());
         }
-        // A failure such as an exceeded quota does not reveal whether the marker exists.
+        // Read the marker, because a failure to create it (an exceeded quota, for example) does not reveal whether it
+        // exists.
         let found = self.read().await;
         if found.is_err() && self.known_founder.is_some() {
             return Ok(());
@@ -390,7 +390,8 @@ mod tests {
         }
         let refused = server.marker(second.path()).claim().await.unwrap_err();
         assert!(refused.contains("a cluster already exists") && refused.contains("otp-founded"), "{refused}");
-        // Once the machine is a member, an empty data directory means data loss.
+        // The nonce is deleted once the machine is a member. After that, an empty data directory means data loss, so
+        // the claim must fail.
         server.marker(first.path()).delete_nonce().unwrap();
         assert_eq!(server.marker(first.path()).claim().await, Err(refused));
         // Simulate an operator deleting the marker to start over.

@@ -86,7 +86,8 @@ impl Shrink {
         admin.finish()
     }
 
-    /// With `--on-stop`, checks a node that was reported as unreachable, because it may only have been slow to reply.
+    /// With `--on-stop`, probes a node directly if it was reported as unreachable, because it may only have been slow
+    /// to reply.
     async fn responds_directly(&self, connection: &Connection, node: &NodeStatus) -> anyhow::Result<bool> {
         if !self.on_stop {
             return Ok(false);
@@ -106,8 +107,8 @@ impl Shrink {
         missing(file) && missing(ca)
     }
 
-    /// Connects and fetches the cluster status. With `--until-now`, retries until the cluster is considered
-    /// down.
+    /// Connects and fetches the cluster status. With `--until-now`, retries for a limited time if the cluster is
+    /// unreachable.
     async fn fetch_status(&self, connection: &Connection) -> anyhow::Result<(AdminClient, ClusterStatus)> {
         let deadline = Instant::now() + UNREACHABLE_TIMEOUT.min(Duration::from_secs(self.wait));
         loop {
@@ -129,11 +130,11 @@ impl Shrink {
         }
     }
 
-    /// Handles an unreachable cluster without blocking the deployment, because the purpose of the deployment may be to
-    /// start or repair the cluster.
+    /// Handles an unreachable cluster without blocking the deployment, which may be meant to start or repair the
+    /// cluster.
     ///
-    /// Fails only if members would be dropped: a member that disappears without leaving still counts towards
-    /// the quorum, which goes unnoticed until the next node fails.
+    /// Fails only if members would be dropped. A member that disappears without leaving still counts towards the
+    /// quorum, and the problem goes unnoticed until the next node fails.
     fn handle_unreachable(&self, connection: &Connection, error: anyhow::Error) -> anyhow::Result<()> {
         let Some(file) = &self.until_now else { return Err(error) };
         let dropped_nodes: Vec<String> =

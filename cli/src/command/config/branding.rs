@@ -15,7 +15,8 @@ use tessera_core::text_encoding::decode_text;
 
 use crate::output::{self, Format};
 
-/// Exceeds the limits for logos and templates, so a truncated file is always rejected as too large.
+/// Maximum number of bytes to read from a file. This exceeds the size limits for logos and templates, so a truncated
+/// file is always rejected as too large.
 const READ_BYTES_MAX: u64 = 1024 * 1024;
 
 #[derive(Args, Debug)]

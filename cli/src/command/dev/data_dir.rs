@@ -61,7 +61,7 @@ pub(super) struct DevDir {
 pub(super) struct DemoSeeds {
     pub(super) hotp_seed: String,
     pub(super) totp_seed: String,
-    /// Absent in directories from before the demo had a helpdesk account.
+    /// Absent in directories that were created before the demo had a helpdesk account.
     #[serde(default)]
     pub(super) helpdesk_password: Option<String>,
 }

@@ -26,11 +26,11 @@ pub(super) const PIN: &str = "1234";
 /// The hash of the password `demo`.
 const PASSWORD_HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
 const BANNER: &str = "Demo data: tessera dev created these users and tokens, and made their first logins.";
-/// Concurrent requests share commits, which shortens the first start.
+/// Number of concurrent requests. They share commits, which speeds up the first startup.
 const CONCURRENCY: usize = 8;
 const WEEK_SECONDS: u64 = 7 * 86_400;
 
-/// What has happened to a user so far.
+/// The state and history to simulate for a demo user.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Story {
     UsesApp,
@@ -78,7 +78,7 @@ const USERS: &[(Story, &[&str])] = &[
     (Story::NotEnrolled, &["Diego Silva", "Freya Hansen", "Omar Saleh", "Xenia Pappas", "Zoe Clarke"]),
 ];
 
-/// Returns each user's ID, username, full name and story.
+/// Returns each user's ID, username, full name and demo scenario (`Story`).
 fn users() -> impl Iterator<Item = (u32, String, &'static str, Story)> {
     let all = USERS.iter().flat_map(|(story, names)| names.iter().map(|name| (*name, *story)));
     (2001..)
@@ -86,7 +86,7 @@ fn users() -> impl Iterator<Item = (u32, String, &'static str, Story)> {
         .map(|(id, (name, story))| (id, name.split(' ').next().unwrap_or(name).to_lowercase(), name, story))
 }
 
-/// Returns the portal's base URL. It uses `localhost`, because browsers offer no passkeys on an IP address.
+/// Returns the portal's base URL. It uses `localhost`, because browsers do not support passkeys on an IP address.
 pub(super) fn public_url(directory: &DevDir) -> String {
     directory.node(*directory.node_ids().start()).url.replace("127.0.0.1", "localhost")
 }
@@ -103,7 +103,8 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
     client.set_realm(REALM, &[&passwd_resolver_spec(REALM)]).await?;
     post(client, "/system/setConfig", &[(BANNER_KEY, BANNER), ("token.last_access", "True")]).await?;
     client.set_self_enrollment(true, Some(&public_url(directory))).await?;
-    // `mfa_login` affects all realms, but visitors have no device for the demo tokens and must still be able to sign in.
+    // Remove `mfa_login`, which affects all realms. People trying the demo have no device for its tokens, but must
+    // still be able to sign in.
     for policy in client.list_policies(&PolicyFilter::default()).await? {
         if policy.name.starts_with("self_enrollment") {
             let actions: Vec<_> =
@@ -128,7 +129,7 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
 
 pub(super) async fn add_helpdesk(client: &Client, password: &str, realms: &[&str]) -> anyhow::Result<()> {
     let password = Secret::new(password);
-    // The account exists if an earlier start was interrupted.
+    // The account already exists if an earlier start was interrupted.
     if client.list_admins().await?.iter().any(|login| login == HELPDESK) {
         client.set_admin_password(HELPDESK, &password).await?;
     } else {
@@ -137,7 +138,7 @@ pub(super) async fn add_helpdesk(client: &Client, password: &str, realms: &[&str
     Ok(())
 }
 
-/// Returns a number from a range that is reserved for fiction.
+/// Returns a phone number from a range that is reserved for fictional use.
 fn phone(id: u32) -> String {
     format!("+1 202 555 01{:02}", id % 100)
 }

@@ -45,7 +45,7 @@ fn show_progress(text: &str) {
     }
 }
 
-/// Visits every token that the cluster has or had.
+/// Calls `visit` for every token that exists in the cluster or has been deleted from it.
 pub(super) async fn for_each_change(
     client: &Client,
     mut visit: impl FnMut(TokenChange),

@@ -73,7 +73,8 @@ pub(super) async fn write_realms(client: &Client, plan: &Plan) -> anyhow::Result
     Ok(())
 }
 
-/// Appends to the administrators' realm, so that the cluster's own administrators keep their access.
+/// Adds the migrated resolvers to the administrators' realm instead of replacing its resolvers, so that the cluster's
+/// own administrators keep their access.
 pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::Result<()> {
     let Some(resolvers) = plan.realms.get(ADMIN_REALM) else { return Ok(()) };
     let realm = client.list_realms().await?.into_iter().find(|realm| realm.is_admin).unwrap_or_default();
@@ -85,7 +86,7 @@ pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::
     Ok(())
 }
 
-/// Reports the items that the server rejects as left out.
+/// Writes the providers and settings. Items that the server rejects are reported as left out.
 pub(super) async fn write_providers_and_settings(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
     let mut record = |kind, name: &str, result| match result {
         Err(ClientError::Api { message, .. }) => {

@@ -19,9 +19,10 @@ pub(super) async fn resolve_references(client: &Client, plan: &mut Plan) -> anyh
     Ok(())
 }
 
-/// Removes the items that the cluster already has from the plan, and reports those that differ.
+/// Removes from the plan any items that the cluster already has, and reports those that differ.
 pub(super) async fn skip_existing(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
-    // The configuration is written before the first token. Once tokens exist, the operator's changes take precedence.
+    // The configuration is written before the first token, so existing tokens mean that this is a repeat run. In that
+    // case, the operator's changes take precedence.
     let is_repeat = client.migration_status().await?.tokens > 0;
     skip_resolvers(client, plan).await?;
     for realm in client.list_realms().await?.into_iter().filter(|realm| !realm.is_admin) {

@@ -13,7 +13,7 @@ pub(super) async fn run(client: &Client, format: Format) -> anyhow::Result<()> {
         format!("logins accepted under forward_learn: {} (users: {})", status.forwarded_logins, status.users),
         format!("further logins that Tessera could not check, such as push: {}", status.unchecked_logins),
     ];
-    // Rounds down, so that 100% means every login.
+    // Round down, so that 100% is shown only if every login matched.
     if let Some(permille) = status.matched_logins.saturating_mul(1000).checked_div(status.forwarded_logins) {
         let share = format!("{}.{}%", permille / 10, permille % 10);
         lines.push(format!(

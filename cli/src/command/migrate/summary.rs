@@ -12,7 +12,7 @@ use crate::output::{self, Format};
 const LISTED_ENTRIES_MAX: usize = 30;
 const NOTE_CHARS_MAX: usize = 200;
 
-/// The number of tokens for each result of writing them.
+/// The number of tokens written, grouped by result.
 pub(super) type TokenCounts = BTreeMap<&'static str, usize>;
 
 pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: Format) -> anyhow::Result<()> {

@@ -23,7 +23,7 @@ const LISTED_LOSSES_MAX: usize = 30;
 pub(crate) struct Transfer {
     #[command(flatten)]
     pub(super) source: Source,
-    /// Items that may be left out: KIND:NAME as in the report, KIND:PREFIX*, KIND or all
+    /// Items that may be left out: KIND:NAME (as shown in the report), KIND:PREFIX*, KIND, or `all`
     #[arg(long, value_name = "ITEM", value_delimiter = ',')]
     accept: Vec<Acceptance>,
     /// File for the full report
@@ -67,7 +67,8 @@ impl Transfer {
         Ok(())
     }
 
-    /// Writes the tokens even if a loss has not been accepted, because stale counters would allow replays.
+    /// Writes the tokens even if the operator has not accepted the losses in the report, because stale counters would
+    /// allow replays.
     pub(super) async fn sync(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (_, mut plan) = self.source.read().await?;
         anyhow::ensure!(

@@ -3,12 +3,12 @@
 use tessera_client::{Client, Policy, PolicyFilter};
 use tessera_core::policy::Scope;
 
-/// Scopes in which administrators are unrestricted until a policy exists. For `system`, the server itself
-/// prevents a lockout.
+/// Scopes in which administrators are unrestricted until a policy exists. `system` is omitted because the server itself
+/// prevents a lockout there.
 const UNRESTRICTED_BY_DEFAULT: [Scope; 6] =
     [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::ReportingAccess, Scope::Tools];
 
-/// Returns a warning if setting this policy restricts administrators who were unrestricted.
+/// Returns a warning if setting this policy would restrict administrators who are currently unrestricted.
 pub(super) async fn warning(client: &Client, policy: &Policy) -> Option<String> {
     // Write access to policies implies read access. If listing fails anyway, skip the warning.
     let existing = client.list_policies(&PolicyFilter::default()).await.ok()?;

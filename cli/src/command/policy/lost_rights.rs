@@ -1,4 +1,4 @@
-//! Warns before a policy change takes permissions from the administrator who makes it.
+//! Warns before a policy change removes permissions from the administrator who is making the change.
 
 use tessera_client::{Client, PolicyChange};
 
@@ -13,7 +13,7 @@ pub(super) async fn confirm(
     change: PolicyChange<'_>,
     is_confirmed: bool,
 ) -> anyhow::Result<()> {
-    // LinOTP has no preview, and the change itself reports any other error.
+    // Ignore errors: LinOTP does not support previews, and any other error is reported when the change is applied.
     let lost = client.preview_lost_rights(change).await.unwrap_or_default();
     if lost.is_empty() {
         return Ok(());

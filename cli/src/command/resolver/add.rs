@@ -131,7 +131,7 @@ impl Add {
             ResolverType::Ad => {
                 ("ldapresolver", ResolverKind::Ldap, self.ldap_preset("sAMAccountName", "user", "objectGUID"))
             }
-            // Match the LDAP presets, which do not truncate user lists.
+            // Set no limit, to match the LDAP presets, which do not truncate user lists.
             ResolverType::Sql => (
                 "sqlresolver",
                 ResolverKind::Sql,

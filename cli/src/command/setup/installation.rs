@@ -60,8 +60,8 @@ impl Installation {
         Ok(Self { config_dir, data_dir, owner, created: Vec::new(), has_unfinished_data: false })
     }
 
-    /// Writes everything that does not depend on the cluster first, so that most failures happen before the single-use
-    /// setup token is redeemed.
+    /// Writes everything that does not depend on the cluster. This is done first, so that most failures happen before
+    /// the single-use setup token is redeemed.
     pub(super) fn prepare(&mut self, machine: &Machine) -> anyhow::Result<()> {
         for dir in [self.config_dir.clone(), self.data_dir.clone()] {
             let missing: Vec<&Path> = dir.ancestors().take_while(|dir| !dir.exists()).collect();

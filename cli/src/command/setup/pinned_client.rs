@@ -16,8 +16,8 @@ use tessera_node::setup_token::SetupToken;
 use tessera_node::tls;
 use zeroize::Zeroizing;
 
-/// Longer than the longest commit timeout, so that the client does not give up on a slow cluster after its single-use
-/// setup token has been consumed.
+/// Request timeout. It exceeds the longest commit timeout, so that the client does not give up on a slow cluster after
+/// its single-use setup token has been consumed.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(70);
 const REPLY_BYTES_MAX: usize = 1024 * 1024;
 const INFO_PATH: &str = "/cluster/setup";

@@ -183,7 +183,7 @@ impl Import {
         progress.ensure_complete()
     }
 
-    /// Returns the given or detected format. Fails if that format would ignore an option.
+    /// Returns the specified or detected format. Fails if an option was given that this format would ignore.
     fn file_format(&self, content: &[u8]) -> anyhow::Result<FileFormat> {
         let format = self.format.map_or_else(|| FileFormat::detect(content, self.encoding.as_deref()), Ok)?;
         if self.owner.is_some() && format != FileFormat::GoogleAuthenticator {

@@ -142,10 +142,10 @@ impl TypeOptions {
     }
 }
 
-/// The length of an 80-bit key. Shorter text is more likely mistyped hexadecimal than base32.
+/// The length of an 80-bit key in base32. A shorter string is more likely to be mistyped hex than base32.
 const BASE32_LEN_MIN: usize = 16;
 
-/// Sets an option to its value in a URI. Fails if the command line has another value.
+/// Sets an option to the value from the URI. Fails if the command line specifies a different value.
 fn merge_option<T: PartialEq>(flag: &str, option: &mut Option<T>, in_uri: Option<T>) -> Result<(), String> {
     if option.is_some() && *option != in_uri {
         return Err(format!("the URI contradicts {flag}"));
@@ -236,7 +236,7 @@ impl Init {
         let (seed, url) = (display(&token.otpkey), display(&token.enrollment_url));
         let extra_fields = extra_fields(&token.detail);
         let parameters = url.as_deref().and_then(OtpParameters::from_uri);
-        // A supplied seed usually belongs to a hardware token.
+        // Warn only for a generated seed. A supplied seed usually belongs to a hardware token, not to an app.
         if request.genkey && parameters.is_some_and(|parameters| !parameters.is_default()) {
             output::note(&format!("warning: {APP_WARNING}"));
         }

@@ -145,7 +145,7 @@ impl Selection {
     /// if none of the tokens is active.
     fn blocked_user(&self, change: Change) -> Option<UserRef> {
         let removes_access = matches!(change, Change::Disable | Change::Remove | Change::Unassign);
-        // Pass `Remove`, because `is_filter` would always return true for `Unassign` here.
+        // Pass `Remove` instead of `change`, because `is_filter` always returns true for `Unassign` without a serial.
         self.owner.user().filter(|_| {
             removes_access && !self.dry_run && self.serial.is_none() && !self.is_filter(Change::Remove)
         })
@@ -235,10 +235,11 @@ impl Selection {
     }
 }
 
-/// Ends the sessions of a user whose tokens are being unassigned, since `/admin/unassign` takes no user.
+/// Ends the sessions of a user whose tokens are being unassigned. This is a separate call because `/admin/unassign` has
+/// no user parameter.
 ///
-/// Unassigning an active token also ends the sessions, so a failure here, such as a missing permission, is
-/// only reported.
+/// Unassigning an active token also ends the sessions, so a failure here, such as a missing permission, is reported but
+/// is not fatal.
 async fn end_sessions(client: &Client, user: &UserRef) {
     if let Err(problem) = client.end_sessions(user).await {
         output::note(&format!("failed to end the sessions of {}: {problem}", user.login));

@@ -32,7 +32,7 @@ pub(crate) enum Invitations {
         #[arg(long)]
         wait: bool,
     },
-    /// Send a job's unused links again.
+    /// Resend a job's unused links.
     #[command(after_help = "Example:\n  tessera user invitations remind 1")]
     Remind {
         /// ID of the job

@@ -65,7 +65,7 @@ impl Sample {
         self.execute(&format!("UPDATE token SET {assignment} WHERE {column} = '{serial}'")).await;
     }
 
-    /// Replaces a part of the configuration values.
+    /// Replaces `old` with `new` in all configuration values.
     pub(super) async fn replace(&self, old: &str, new: &str) {
         let tables: &[&str] =
             if self.is_linotp { &["Config"] } else { &["resolverconfig", "smsgatewayoption"] };
@@ -106,7 +106,8 @@ impl Migration {
     pub(super) async fn start(name: &str) -> Self {
         let old = Sample::copy(name);
         old.replace("/srv/users.passwd", sample_file("stores/users.passwd").to_str().unwrap()).await;
-        // No login may contact the servers of these tokens, and no test may depend on the date or the hour.
+        // Disable the tokens that would contact an external server, and remove any dependence on the current date or
+        // time.
         old.execute(if old.is_linotp {
             "UPDATE Token SET LinOtpIsactive = 0 WHERE LinOtpTokenType IN ('remote', 'radius', 'yubico');
              UPDATE Token SET LinOtpTokenInfo = replace(replace(LinOtpTokenInfo, '/30 ', '/68 '), '/26 ', '/20 ')"
@@ -178,7 +179,7 @@ impl Migration {
         matches!(self.client.check(&request).await.unwrap(), Verdict::Accepted { .. })
     }
 
-    /// Repeats the logins that the original server was tested with. Returns their number.
+    /// Repeats the logins that the original server was tested with, and returns how many there were.
     pub(super) async fn assert_expected_logins(&self) -> usize {
         let mut count = 0;
         for (serial, token) in self.old.expected["tokens"].as_object().unwrap() {
@@ -204,7 +205,7 @@ impl Migration {
     }
 }
 
-/// Returns the names of the findings of one kind that are left out.
+/// Returns the names of the items of one kind that the report lists as left out.
 pub(super) fn left_out<'a>(output: &'a Value, kind: &str) -> Vec<&'a str> {
     let findings = output["findings"].as_array().unwrap().iter();
     findings

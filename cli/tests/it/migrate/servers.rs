@@ -4,7 +4,7 @@
 #[path = "../../../../connectors/tests/it/sql_server.rs"]
 mod sql_server;
 
-/// The helpers that `sql_server` expects next to it.
+/// The helpers that `sql_server` expects in a sibling `support` module.
 mod support {
     pub(super) use crate::support::WAIT_TIMEOUT as TEST_TIMEOUT;
 
@@ -134,7 +134,7 @@ async fn mg20_mg25_users_and_administrators_log_in_through_the_migrated_resolver
     }
 }
 
-/// Answers one request as the sample's SMS gateway, and returns the request's body.
+/// Acts as the sample's SMS gateway for one request, and returns the request body.
 async fn receive_sms(gateway: &TcpListener) -> String {
     let mut stream = BufReader::new(gateway.accept().await.unwrap().0);
     let mut head = String::new();
@@ -161,7 +161,7 @@ async fn mg26_messages_use_the_old_providers_and_texts() {
         let migration = Migration::start_without_servers(name).await;
         let (old, mail) = (&migration.old, MailServer::start(&json!({})));
         let gateway = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        // LinOTP encrypts the whole configuration of a provider, so it is replaced in order to change the port.
+        // LinOTP encrypts a provider's whole configuration, so changing the port means replacing the entire value.
         for (key, provider) in old.expected["providers"].as_object().into_iter().flatten() {
             let config = provider["config"].to_string().replace("29521", &mail.port.to_string());
             old.execute(&format!(

@@ -64,7 +64,7 @@ async fn mg23_mg24_a_privacyidea_pin_is_rehashed_and_a_revoked_token_is_rejected
     assert!(!migration.accepts("OATH0014", 0).await);
 }
 
-/// Kills a run of `extra` more tokens once it has started to write, and repeats it twice.
+/// Adds `extra` tokens to the source, kills the migration once it has started writing, and then reruns it twice.
 async fn interrupt_and_repeat(extra: u64) {
     let migration = Migration::start_without_servers("linotp").await;
     let columns = "LinOtpKeyEnc, LinOtpKeyIV, LinOtpIsactive";

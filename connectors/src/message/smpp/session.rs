@@ -1,8 +1,8 @@
 //! Sessions with an SMS centre, or SMSC (SMPP 3.4, sections 2 and 3).
 //!
-//! Operators allow few concurrent sessions per account, often just one, so a node sends all messages over one session.
-//! Because other nodes may be waiting to open a session for the same account, the session is closed once it is idle or
-//! a few seconds old.
+//! Operators allow only a few concurrent sessions per account, often just one, so a node sends all messages over one
+//! session. Because other nodes may be waiting to open a session for the same account, the session is closed once it is
+//! idle or a few seconds old.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -12,8 +12,8 @@ use tokio::time::{Instant, sleep};
 const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum number of idle connections per resolver.
 const IDLE_MAX: usize = 128;
-/// How long connection reuse is suspended after an attempt to reuse a connection fails. Some proxies allow only one
-/// bind per connection.
+/// How long to stop reusing connections after a reused connection fails. Some proxies allow only one bind per
+/// connection.
 const REUSE_SUSPENSION_PERIOD: Duration = Duration::from_secs(600);
 
 #[derive(Debug)]

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tessera_core::user::UserId;
 use tokio::time::Instant;
 
-/// Kept short, because an entry can be renamed and its DN given to another user.
+/// Maximum age of a cached DN. It is short, because an entry can be renamed and its DN given to another user.
 const AGE_MAX: Duration = Duration::from_secs(1);
 /// When this limit is reached, all entries are dropped.
 const ENTRIES_MAX: usize = 4096;

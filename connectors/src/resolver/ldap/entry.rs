@@ -1,4 +1,4 @@
-//! Directory entries as they arrive over the wire. Parsing does not assume that a server sends valid data.
+//! Parses directory entries as they arrive over the wire, without assuming that the server sends valid data.
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use ldap3::asn1::{PL, StructureTag, parse_tag};

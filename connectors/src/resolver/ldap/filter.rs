@@ -24,7 +24,7 @@ pub(super) struct Filters {
     pub(super) user: String,
     /// `LDAPSEARCHFILTER`: conditions that every user must meet, without the enclosing `(&…)`.
     pub(super) list: String,
-    /// Whether times use the Active Directory format.
+    /// Whether the directory is Active Directory, which has its own time format.
     pub(super) active_directory: bool,
 }
 
@@ -163,7 +163,7 @@ mod tests {
             let filter = filters().for_login(login);
             assert!(parse_filter(&filter).is_ok(), "{filter}");
             let count_parens = |text: &str| text.matches('(').count();
-            // The time placeholder contains a parenthesis, which is escaped too.
+            // The parentheses in the time placeholder are escaped too.
             assert_eq!(count_parens(&filter), count_parens(&filters().for_login("x")), "{filter}");
         }
     }

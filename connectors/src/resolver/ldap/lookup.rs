@@ -79,7 +79,7 @@ impl LdapResolver {
         }
     }
 
-    /// Replaces a connection that is slow or broken. If it was broken, it has already been discarded.
+    /// Replaces a slow or broken connection. A broken connection has already been discarded by the time this is called.
     async fn replace_connection(
         &self,
         slow: &Connection,

@@ -1,7 +1,8 @@
 //! Lists all users of a directory with their groups.
 //!
-//! Directories record membership in the user (`memberOf`), in the group (`member`, `uniqueMember`, `memberUid`) or in
-//! both, so both sides are read. The result only filters lists; policies look up a user's groups themselves.
+//! Directories record membership on the user entry (`memberOf`), on the group entry (`member`, `uniqueMember`,
+//! `memberUid`) or on both, so both sides are read. The result is only used to filter user lists; policies look up a
+//! user's groups separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -50,7 +51,7 @@ impl LdapResolver {
             if let Ok(user) = self.to_user(&entry) {
                 users.push((RosterUser::new(&user), entry));
             }
-            // Logins share this thread.
+            // Yield periodically, because logins run on this thread too.
             tokio::task::consume_budget().await;
         }
         Ok(Box::new(move || {
@@ -69,7 +70,7 @@ impl LdapResolver {
 struct GroupGraph {
     /// Each group's display name: its `cn`, or its DN if several groups have that `cn`.
     names: BTreeMap<Arc<str>, Arc<str>>,
-    /// The groups that directly contain the user or group with this DN.
+    /// Maps the DN of a user or group to the groups that directly contain it.
     parents: BTreeMap<Arc<str>, Vec<Arc<str>>>,
     by_member_login: BTreeMap<String, Vec<Arc<str>>>,
     by_sid: BTreeMap<Vec<u8>, Arc<str>>,
@@ -99,7 +100,8 @@ impl GroupGraph {
         graph
     }
 
-    /// Returns the names of a user's groups, including nested groups. A group that is unreadable is named by its DN.
+    /// Returns the names of a user's groups, including nested groups. If a group cannot be read, its DN is used as its
+    /// name.
     fn groups_of(&self, user: &Entry, login: &str) -> Vec<Arc<str>> {
         let mut queue = member_of(user);
         let listed = [self.parents.get(&normalize(&user.dn)), self.by_member_login.get(login)];

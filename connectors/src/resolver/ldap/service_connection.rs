@@ -38,7 +38,7 @@ const AUTH_RETRY_DELAY: Duration = Duration::from_secs(10);
 /// The component that a timeout is attributed to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TimeoutSource {
-    /// No timeout is recorded, because the connection broke, or the request had too little time left.
+    /// No timeout is recorded, because the connection broke or the request had too little time left.
     Neither,
     /// The connection or its IP address is at fault. The next connection uses another address, if there is one.
     Connection,
@@ -357,7 +357,7 @@ mod tests {
     use crate::test_servers::slapd::{Slapd, parameters};
     use crate::test_servers::support::{keyring, resolver};
 
-    /// A firewall may have dropped the connection, which would delay the first logins of the day.
+    /// A firewall may have dropped an idle connection. Reusing it would delay the first logins of the day.
     #[tokio::test]
     #[ignore = "servers: needs slapd"]
     async fn idle_connection_is_replaced() {

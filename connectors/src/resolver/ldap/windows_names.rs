@@ -45,7 +45,7 @@ struct Domain {
     netbios_name: String,
 }
 
-/// The domains of the forest, and when they were read.
+/// The cached domains of the Active Directory forest, and the time they were fetched.
 #[derive(Debug, Default)]
 pub(super) struct DomainCache(Mutex<Option<(Instant, Arc<[Domain]>)>>);
 

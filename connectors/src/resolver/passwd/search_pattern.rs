@@ -117,7 +117,7 @@ mod tests {
         for (pattern, value, expected) in [
             (">=1000", "1000", true),
             (">=1000", "999", false),
-            // LinOTP treats this as `<`.
+            // Unlike Tessera, LinOTP treats `<=` as `<`.
             ("<=1000", "1000", true),
             ("<=1000", "1001", false),
             (">1000", "1001", true),
@@ -127,7 +127,7 @@ mod tests {
             ("=1000", "1000", true),
             ("=1000", "1001", false),
             ("= 1000 ", "1000", true),
-            // LinOTP fails on a bare number.
+            // Unlike Tessera, LinOTP fails on a bare number.
             ("1000", "1000", true),
             ("1000", "10000", false),
             ("between 1000,1002", "1000", true),

@@ -76,7 +76,7 @@ pub(super) struct Gecos<'a> {
 
 impl<'a> Gecos<'a> {
     /// Parses `full name,…,mobile,phone,…`. Phone numbers are used only if all four parts are present. The e-mail
-    /// address is the last remaining part that looks like one.
+    /// address is the last of the remaining parts that looks like an address.
     pub(super) fn parse(gecos: &'a str) -> Self {
         let mut parts = gecos.split(',');
         let full_name = parts.next().unwrap_or_default();
@@ -143,14 +143,14 @@ impl User {
     }
 }
 
-/// All users of a file.
+/// All users in a file.
 ///
 /// Users are identified by ID. If several lines share an ID, the last one wins and all their logins map to it. A login
 /// shared by different IDs is ambiguous and authenticates no one, so that no user gets another's tokens. Such a login
 /// is still recorded, because otherwise the same login in another resolver would appear to be unique.
 ///
-/// Logins and names are normalised to Unicode form NFC, both in the file and in searches. Ids are left as they are,
-/// since tokens are stored with them.
+/// Logins and names are normalised to Unicode form NFC, both in the file and in searches. IDs are not normalised,
+/// because stored tokens refer to them.
 pub(super) struct Table {
     /// In the order in which their IDs first appear in the file.
     users: Vec<User>,
@@ -338,7 +338,7 @@ impl Criterion {
     /// Returns the criteria for a term. At least one of them must match.
     fn alternatives(term: &SearchTerm) -> Vec<Self> {
         let fields: &[&str] = match term.field.as_str() {
-            // `email` searches the same text as `description`.
+            // `email` is not listed because it searches the same text as `description`.
             ANY_FIELD => &["username", "userid", "description"],
             field => &[field],
         };

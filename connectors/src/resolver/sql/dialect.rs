@@ -120,8 +120,8 @@ impl Dialect {
 }
 
 impl Column {
-    /// Returns whether the column is numeric. SQLite's driver reports types it does not know, such as `DECIMAL`, as
-    /// `NULL`.
+    /// Returns whether the column is numeric. The SQLite driver reports `NULL` for types that it does not know, such as
+    /// `DECIMAL`.
     pub(super) fn is_number(&self) -> bool {
         matches!(
             self.kind.as_str(),

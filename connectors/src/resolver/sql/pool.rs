@@ -213,7 +213,7 @@ impl Database {
     async fn session(self: &Arc<Self>, permit: &Arc<OwnedSemaphorePermit>) -> Result<Session, DatabaseError> {
         // Whatever broke the last connection probably broke all pooled ones.
         self.pool().sessions.clear();
-        // Another request may have blocked the server in the meantime.
+        // Another request may have put the server into backoff in the meantime.
         self.check_backoff()?;
         self.check_auth_backoff()?;
         let (database, permit) = (Arc::clone(self), Arc::clone(permit));
@@ -253,7 +253,7 @@ impl Database {
         }
     }
 
-    /// Fails if the server is blocked.
+    /// Fails if the server is in backoff after a recent failure.
     fn check_backoff(&self) -> Result<(), DatabaseError> {
         if let Some(left) = self.backoff.remaining_block_time(&self.address, Instant::now()) {
             let text = format!("{} failed and will be retried in {} s", self.address, left.as_secs() + 1);

@@ -9,7 +9,7 @@ use tessera_core::algo::radius::{
 use tessera_core::facts::RemoteReply;
 use tessera_core::secret::SecretText;
 
-/// The request could not be built. An unresponsive server is not an error.
+/// An error while building a request. An unresponsive server is not reported as an error.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RadiusError {
     #[error("failed to get random bytes")]

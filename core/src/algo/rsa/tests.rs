@@ -53,7 +53,7 @@ fn verifies_phone_signatures() {
             && !phone.verify(&accept, "")
             && !phone.verify("", ACCEPT_SIGNATURE)
     );
-    // For these signatures, only the hashes are known.
+    // For these signatures, the test vectors contain only a hash of each signature.
     let secret = key(PHONE_PRIVATE_KEY);
     for (text, expected) in [
         (

@@ -63,7 +63,8 @@ pub fn is_signed_out(state: &dyn StateRead, session: &AdminSession) -> bool {
 /// Returns the timestamp for a sign-in or sign-out: normally the current time, but always later than the last sign-out,
 /// even if the nodes' clocks differ.
 pub(crate) fn next_timestamp(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis {
-    // Every key read here ends up in the Raft log, so skip the read while older members cannot decode the key.
+    // Every record key that is read here ends up in the Raft log, so skip the read while there are older members that
+    // cannot decode this key.
     if format_level(cx) < GUARDS_LEVEL {
         return cx.facts.now;
     }

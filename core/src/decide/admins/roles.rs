@@ -31,7 +31,8 @@ pub struct SetRole {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RemoveRole(pub HolderParams);
 
-/// Creates a local administrator together with their role, so that the account never has other permissions.
+/// Creates a local administrator together with their role, so that the account never exists without the role's
+/// restrictions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AddAdminWithRole {
     pub account: AddAdmin,

@@ -92,7 +92,8 @@ impl AdminLogin {
         let resolvers = resolvers.unwrap_or_default();
         let mut checked_accounts = Vec::new();
         for (position, spec) in resolvers.iter().enumerate() {
-            // Query the remaining resolvers concurrently, in case this one is down or does not know the login.
+            // If this resolver's answer is not known yet, query the remaining resolvers at the same time, in case this
+            // one is down or does not know the login.
             if prefetch_login(cx, &[spec], &self.login).is_err() {
                 let all: Vec<&ResolverSpec> = resolvers.iter().skip(position).collect();
                 prefetch_login(cx, &all, &self.login)?;
@@ -159,8 +160,8 @@ impl AdminLogin {
             return Ok(None);
         }
         let at = next_timestamp(cx, &owner);
-        // Read the stored credential before checking the password. If the password changes in between, the session then
-        // ends immediately instead of surviving the change.
+        // Read the stored credential before checking the password. That way, if the password changes in between, the
+        // session ends immediately instead of surviving the change.
         let credential = credential(cx, &owner)?;
         let Some(resolver) = resolver_ref(cx, spec) else { return Ok(None) };
         let (user_id, password) = (owner.user_id.clone(), self.password.clone());
@@ -173,7 +174,8 @@ impl AdminLogin {
         }))
     }
 
-    /// Verifies the password of a migrated administrator. If it is right, replaces the old server's hash.
+    /// Verifies the password of a migrated administrator. If it is correct, replaces the old server's hash with
+    /// Tessera's own.
     fn verify_and_replace(&self, cx: &mut Context<'_>, hash: ForeignHash) -> Result<bool, Stop> {
         if foreign_pin::verify(cx, hash, self.password.expose())? != Some(true) {
             return Ok(false);
@@ -271,7 +273,8 @@ pub enum AdminStatus {
     Inactive,
     Unknown,
     /// The account is valid. Contains the administrator data that a new login would return. This can differ from the
-    /// start of the session, when the administrator may have had fewer permissions or a differently spelled login.
+    /// data at the start of the session, when the administrator may have had fewer permissions or a differently spelled
+    /// login.
     Active(AuthenticatedAdmin),
 }
 
@@ -335,8 +338,8 @@ pub fn cluster_secret(
     keyring.open(Purpose::Cluster, name, &secret.secret).map(Some)
 }
 
-/// Returns true for a directory user without any permission, if roles are in use. A role for one group puts the whole
-/// resolver into the admin realm.
+/// Returns true if roles are in use and a directory user has no permissions at all. This can happen because assigning a
+/// role to one group puts the whole resolver into the admin realm.
 fn lacks_role(cx: &mut Context<'_>, administrator: &Administrator) -> Result<bool, Stop> {
     let configuration = cx.view.configuration();
     if is_local_admin_resolver(&administrator.resolver) || !configuration.policies.has_roles() {

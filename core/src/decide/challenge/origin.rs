@@ -1,8 +1,8 @@
 //! Binds a transaction to the login that opened it.
 //!
 //! A response must match the original entry point, user, realm, RADIUS client and Calling-Station-Id. The client's
-//! address may differ, because login servers run in pools; the transaction ID is a secret known only to the original
-//! caller.
+//! address may differ, because login servers run in pools. This is safe because the transaction ID is a secret known
+//! only to the original caller.
 //!
 //! A challenge has no origin if it was created by an admin enrollment or predates `GUARDS_LEVEL`.
 
@@ -25,7 +25,8 @@ pub(crate) enum Responder {
     /// The client that the user is logging in through.
     #[default]
     Client,
-    /// A push app. It always answers at the push endpoint, and the client that started the login polls for the result.
+    /// A push app. It always responds through the push endpoint, and the client that started the login polls for the
+    /// result.
     Phone,
     /// `validate/check_t`, which is also used by QR and OCRA apps.
     ClientOrApp,
@@ -83,8 +84,9 @@ pub(crate) fn eligible_challenges(
     let mut found = unexpired_for_token(cx, serial, token, transaction);
     found.retain(|challenge| {
         let Some(origin) = load(cx, &challenge.id) else { return true };
-        // Without a transaction, the request carries both PIN and code, which is a complete credential. Some
-        // deployments let the user request the code on a web page and enter it at the VPN login.
+        // A request without a transaction ID carries both the PIN and the code, so it may answer a challenge from
+        // another login endpoint. Some deployments let the user request the code on a web page and enter it at the VPN
+        // login.
         if transaction.is_none() && origin.entry.is_login() && auth.entry.is_login() {
             return true;
         }

@@ -37,7 +37,8 @@ impl Request for AppendSignature {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        // This read is a precondition, because the signature is useless if the secret has since been replaced.
+        // Reading the secret makes the transaction conditional on it, because the signature is useless if the secret
+        // has since been replaced.
         if cx.view.get(&Key::ClusterSecret(SECRET_NAME.into())).is_none() {
             return Err(Refusal::Other("the audit log has no signing key".to_owned()).into());
         }

@@ -19,7 +19,7 @@ use crate::user::Serial;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Restore {
-    /// Describes the backup in the audit log.
+    /// A description of the backup for the audit log.
     pub origin: String,
     /// Number of OTPs to skip per token. If set, past time steps are also invalidated. `None` changes no counters.
     pub otps_to_skip: Option<u64>,
@@ -256,8 +256,8 @@ mod tests {
         assert!(check(&mut state, "M1", "502a59"), "a later time slot is valid");
     }
 
-    /// Uses the OTPs for counters 256, 512 and 513. An OTP used after the backup may have been the first OTP generated
-    /// after the YubiKey was plugged in.
+    /// The three OTPs have counters 256, 512 and 513. The second must be rejected: it is the first OTP after the
+    /// YubiKey is plugged in again, so it may have been used since the backup.
     #[test]
     fn yubikey_margin_advances_the_usage_counter() {
         let mut state = TestState::with_users();

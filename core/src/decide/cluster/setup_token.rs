@@ -1,8 +1,8 @@
 //! Setup tokens, which `tessera setup join` exchanges for the cluster's keys.
 //!
-//! A setup token is stored as an invitation with a different kind of hash. Redeeming it stores the ordinary hash, which
-//! turns it into the new node's join token. A setup token can therefore be exchanged for the keys only once, and a join
-//! token can never be exchanged for them.
+//! A setup token is stored as an invitation, but with a different kind of hash than a join token. Redeeming it replaces
+//! that hash with the ordinary one, which turns the setup token into the new node's join token. A setup token can
+//! therefore be exchanged for the keys only once, and a join token can never be exchanged for them.
 
 use sha2::{Digest, Sha256};
 
@@ -31,8 +31,8 @@ pub struct RedeemSetupToken {
     pub raft_addr: String,
 }
 
-/// Hashes a setup token with a prefix. [`token_hash`] converts its input to lowercase, so it never hashes this prefix,
-/// and no join token can have the same hash as a setup token.
+/// Hashes a setup token with an uppercase prefix. [`token_hash`] converts its input to lowercase, so it never hashes
+/// this prefix, and no join token can have the same hash as a setup token.
 fn hash_setup_token(token: &SecretText) -> [u8; 32] {
     Sha256::new().chain_update("SETUP ").chain_update(token.expose()).finalize().into()
 }

@@ -27,7 +27,7 @@ pub const TOKEN_REALMS_MIGRATION: &str = "token-realms";
 /// The migration that encrypts passwords in URLs.
 pub const URL_PASSWORDS_MIGRATION: &str = "url-passwords";
 
-/// The name of the upgrade step that reports, once, which operations now require a permission.
+/// The migration that reports, once, which operations now require a permission.
 pub const RIGHTS_MIGRATION: &str = "rights";
 
 pub const ALL: [&str; 3] = [TOKEN_REALMS_MIGRATION, URL_PASSWORDS_MIGRATION, RIGHTS_MIGRATION];
@@ -123,7 +123,8 @@ pub fn records_with_urls(state: &dyn StateRead) -> Vec<Key> {
     keys
 }
 
-/// Reports once in the audit log which operations now require a permission, and how to grant it.
+/// Writes a one-time notice to the audit log that lists the operations that now require a permission, and how to grant
+/// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReportLostRights;
 

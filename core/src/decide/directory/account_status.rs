@@ -39,7 +39,8 @@ impl BlockReason {
 
     /// Checks every resolver that contains the user. One disabled account is enough to block the login.
     pub(crate) fn check_user(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Self>, Stop> {
-        // For an administrator's request, the user entries may have come from the user cache.
+        // For an administrator's request, the user entries may have come from the user cache, so look up each account
+        // again.
         if cx.may_use_cache() {
             for owner in user.owners() {
                 if let Some(block_reason) = Self::check_owner(cx, owner)? {

@@ -28,7 +28,7 @@ pub(crate) fn check_length(parameter: &str, text: &str) -> Result<(), Refusal> {
 pub(crate) struct SearchWords {
     /// The words for searching a roster.
     pub(crate) folded: Vec<String>,
-    /// The words for searching the resolver itself.
+    /// The search terms for querying the resolver directly.
     pub(crate) terms: Vec<SearchTerm>,
     /// Whether a word had the form `login@realm` for this realm.
     pub(crate) names_realm: bool,

@@ -86,8 +86,8 @@ impl Request for SecondFactor {
         cx.audit.user = self.administrator.login.as_str().into();
         cx.audit.realm = self.administrator.realm.as_str().into();
         cx.audit.administrator = audit_name(&self.administrator).into();
-        // The session is bound to the password hash, which the first step may have replaced. This read conflicts until a
-        // follower has applied that change.
+        // The session is bound to the password hash, which the first step may have replaced. Reading the record makes
+        // the commit conflict until this node has applied that change.
         cx.view.read(&Key::Admin(self.administrator.login.as_str().into()));
         if !cx.view.configuration().policies.mentions(MFA_LOGIN.scope, MFA_LOGIN.name) {
             return Ok(second_factor_not_required(cx));

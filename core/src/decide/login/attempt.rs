@@ -161,10 +161,10 @@ struct TokenChecker<'a> {
     candidates: Vec<CheckedToken>,
     /// The most recent reason for skipping a token.
     skip_reason: Option<FailureReason>,
-    /// Whether upstream OTP servers may be queried, and slow PIN hashes computed for all tokens.
+    /// Whether the checker may query upstream OTP servers and compute slow PIN hashes for all tokens.
     may_query_upstream: bool,
-    /// `Some` while the entire input must not be tried as the password. The set collects the tokens that requested such
-    /// a password check.
+    /// `Some` during the pass in which the entire input must not yet be tried as the password. The set collects the
+    /// tokens that need such a password check.
     awaiting_password: Option<BTreeSet<Serial>>,
 }
 

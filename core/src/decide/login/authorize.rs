@@ -81,8 +81,8 @@ impl LoginUser {
 
     /// Like [`Self::find`], for a request that may answer a challenge.
     ///
-    /// Some clients omit the realm when answering. If this client opened the challenge, the login name is resolved to
-    /// the owner of the challenged token. For any other client, the name is resolved in the default realm, and the
+    /// Some clients omit the realm when answering. If the same client opened the challenge, the login name is resolved
+    /// to the owner of the challenged token. For any other client, the name is resolved in the default realm, and the
     /// response must not authenticate a different user who has the same name there.
     pub(crate) fn find_for_transaction(
         cx: &mut Context<'_>,

@@ -99,8 +99,9 @@ pub(crate) fn try_with_password(
     assign(cx, user, hit, pin)
 }
 
-/// For a user without tokens, returns the verified password if the submitted text is the password alone, as opposed to
-/// the password plus a mistyped OTP for `autoassignment`. A response that was entered separately is ignored.
+/// For a user without tokens, returns the verified password if the submitted text is just the password, rather than the
+/// password plus a mistyped OTP for `autoassignment`. If the password and a response were entered separately, the
+/// response is ignored.
 pub(super) fn verified_password<'c>(
     cx: &mut Context<'_>,
     user: &KnownUser,
@@ -118,8 +119,7 @@ pub(super) fn verified_password<'c>(
         formats.dedup();
     }
     let text = submitted.expose();
-    // With `passthru`, failed password attempts are counted only by the user directory, so wrong passwords must be sent
-    // to it.
+    // With `passthru`, only the user directory counts failed password attempts, so wrong passwords must be sent to it.
     let is_answer = !is_set(cx, &PASSTHRU, PolicyTarget::user(user))?
         && is_probably_challenge_response(cx, user, check.transaction_id.as_deref(), text);
     let result = password::verify_whole_input(
@@ -239,8 +239,8 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
         let pin = SecretText::from(parts.pin);
         candidates.push((question, TokenMatch { serial, token, usage, proof: Proof::NO_COUNTER, pin }));
     }
-    // Only one candidate password may be tried, so put the shortest password (and thus the longest OTP) first. The end
-    // of a long OTP would also look like a valid short OTP.
+    // Only one candidate password may be tried, so put the shortest password (and thus the longest OTP) first.
+    // Otherwise the last digits of a long OTP could be mistaken for a short OTP.
     candidates.sort_by_key(|(_, hit)| hit.pin.expose().len());
     let mut claims = Vec::with_capacity(candidates.len());
     for (question, hit) in candidates {

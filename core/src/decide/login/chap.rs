@@ -29,7 +29,7 @@ use crate::user_input::unicode_forms;
 
 /// Maximum number of OTPs to try on each side of a token's current position.
 const WINDOW_MAX: u32 = 100;
-/// Stands in for a wrong credential, so that the failure is counted as usual. No part of it is a valid OTP.
+/// A placeholder for a wrong credential, so that the failure is counted as usual. No part of it is a valid OTP.
 const WRONG_CREDENTIAL: &str = "\0no credential matches the response\0";
 
 /// The PIN and OTP of one possible credential.

@@ -92,7 +92,7 @@ pub(super) fn credential_parts(
     };
     let Some((password, answer)) = text.rsplit_once(separator) else { return Ok(None) };
     let answer = answer.trim();
-    // Otherwise the separator is just a character of the password.
+    // If the text after the separator does not look like an answer, the separator is just part of the password.
     let is_answer = find_method(answer).is_some() || OtpFormat::any_fits(&otp_formats(cx, user), answer);
     Ok(is_answer.then(|| CredentialParts { password: password.into(), answer: answer.into() }))
 }

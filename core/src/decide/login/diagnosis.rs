@@ -290,7 +290,7 @@ fn find_pin_mode(cx: &mut Context<'_>, user: &KnownUser) -> Result<OtpPinMode, S
     let auth = AuthContext::direct(cx, EntryPoint::Validate, Some(user));
     match otp_pin_mode(cx, auth, &[]) {
         Ok(mode) => Ok(mode),
-        // Without a client address, policies for different clients can conflict.
+        // Without a client address, policies for different clients can conflict, so fall back to the default mode.
         Err(Stop::Refuse(_)) => Ok(OtpPinMode::TokenPin),
         Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
     }

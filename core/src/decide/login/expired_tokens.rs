@@ -1,4 +1,4 @@
-//! Handles a token that is used after reaching its limits.
+//! Disables or deletes an expired or used-up token when a login is attempted with it.
 
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;

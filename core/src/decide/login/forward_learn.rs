@@ -1,4 +1,5 @@
-//! The `forward_learn` policy: after the old server has accepted a login, the local token with that OTP follows.
+//! The `forward_learn` policy: after the old server accepts a login, the local token that generates that OTP is
+//! advanced to match.
 //!
 //! Learning never changes the reply, counts a failure or sends a message. For that reason it does not use
 //! [`super::attempt`].
@@ -27,7 +28,7 @@ use crate::user::Serial;
 /// How long a user's statistics are kept after their last forwarded login.
 const STATISTICS_SECONDS: u64 = 90 * 86_400;
 
-/// What Tessera would have done without the old server.
+/// The result that Tessera would have reached on its own, without the old server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
     Accepted,
@@ -92,7 +93,7 @@ fn check_locally(
     };
     let mut candidates: Vec<Candidate> =
         serials.into_iter().filter_map(|serial| Candidate::load(cx, serial)).collect();
-    // Static credentials come last, because checking one may take a slow hash.
+    // Static credentials come last, because checking one may require a slow hash.
     candidates.sort_by_key(Candidate::is_static);
     let outcome = learner.check_candidates(cx, &candidates)?;
     learner.pins.take_verified_pins().replace_hashes(cx)?;
@@ -125,7 +126,8 @@ impl Candidate {
 enum OtpCheck {
     Valid(Proof),
     Wrong,
-    /// The check needs the old server's challenge, or an upstream server that has already used up the OTP.
+    /// The OTP cannot be checked, because that would require the old server's challenge, or an upstream server on which
+    /// the OTP has already been used.
     Impossible,
 }
 
@@ -133,7 +135,7 @@ struct Learner<'a> {
     user: &'a KnownUser,
     check: &'a Check,
     submitted: &'a str,
-    /// Whether the request answers a challenge of the old server.
+    /// Whether the request answers a challenge issued by the old server.
     is_response: bool,
     pins: PinCheck<'a>,
 }
@@ -166,8 +168,8 @@ impl<'a> Learner<'a> {
         })
     }
 
-    /// Searches the resync window, for a token that was used directly at the old server. A chance match would move the
-    /// counter past the device for good, so this is the last resort and it requires the PIN.
+    /// Searches the resync window, in case the token was used directly against the old server. An accidental match
+    /// would leave the counter permanently ahead of the device, so this is a last resort and requires the PIN.
     fn catch_up(&mut self, cx: &mut Context<'_>, candidates: &[Candidate]) -> Result<Outcome, Stop> {
         for candidate in candidates {
             let token = &candidate.otp_token;
@@ -253,7 +255,7 @@ impl<'a> Learner<'a> {
 
     fn accepts_pin(&mut self, cx: &mut Context<'_>, candidate: &Candidate) -> Result<bool, Stop> {
         let split = self.split(cx, candidate);
-        // The PIN was in the request that triggered the challenge.
+        // The PIN was already sent in the request that triggered the challenge.
         if self.is_response && split.pin.is_empty() {
             return Ok(true);
         }

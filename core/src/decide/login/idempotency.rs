@@ -23,8 +23,8 @@ use crate::secret::SecretText;
 use crate::token::challenge::Attribute;
 use crate::user::{Serial, TransactionId};
 
-/// How long a reply is stored. Just long enough to cover retries, because anyone who captured the request could also
-/// fetch the reply.
+/// How long a reply is stored. This is just long enough to cover retries, because anyone who captured the request could
+/// also fetch the reply.
 pub const REPLY_TTL_SECONDS: u32 = 60;
 
 /// Returns an unambiguous encoding of everything the reply depends on, including secrets.

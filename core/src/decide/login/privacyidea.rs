@@ -104,8 +104,8 @@ impl Request for PrivacyideaCheck {
                 (add_detail(cx, &login_user, verdict)?, serial, login_user.as_known_user().cloned(), None)
             }
             Credential::Passkey(check) => {
-                // Plugins read only the login name from the reply, so a user of the same name in another realm must be
-                // rejected.
+                // Plugins read only the login name from the reply, so a user with the same name in another realm must
+                // be rejected.
                 let mut check = check.clone();
                 if check.user.user.is_empty() && check.user.realm().is_none() {
                     check.user.realm =

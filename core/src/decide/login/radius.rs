@@ -54,8 +54,8 @@ pub(crate) fn find_radius_client<'c>(
     found.ok_or_else(|| Refusal::Other(format!("RADIUS client {name} not found")))
 }
 
-/// Returns the name of the RADIUS client that sent an audited login. The row format has no column for the name, so a
-/// login records it as its first note.
+/// Returns the name of the RADIUS client that sent an audited login. The row format has no column for the name, so it
+/// is recorded as the row's first note.
 #[must_use]
 pub fn audited_client_name(row: &AuditRowV1) -> Option<&str> {
     row.info.strip_prefix("gateway ").filter(|_| row.action == ACTION)?.split([',', ';', '/']).next()
@@ -105,7 +105,7 @@ impl Request for RadiusLogin {
 
 impl RadiusLogin {
     /// Returns the name that challenges and cached logins are bound to. A NAS-Identifier with its own policies counts
-    /// as a separate gateway, so that a login cannot start under one set of rules and finish under another.
+    /// as a separate RADIUS client, so that a login cannot start under one set of rules and finish under another.
     fn effective_client_name(&self, cx: &mut Context<'_>) -> String {
         match self.nas_identifier.as_ref().zip(cx.nas) {
             Some((identifier, nas)) if cx.view.configuration().policies.mentions_nas(nas) => {

@@ -21,7 +21,7 @@ use crate::token::phone::WAS_PAIRED_KEY;
 use crate::user::UNIQUE_ID_LENGTH;
 use crate::user::{Owner, Serial};
 
-/// The realms in which a person has tokens. Variants are ordered from least to most restrictive.
+/// Where a person has tokens, relative to the current realm. Variants are ordered from least to most restrictive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum TokenOwnership {
     #[default]
@@ -35,8 +35,7 @@ pub(crate) enum TokenOwnership {
 }
 
 impl TokenOwnership {
-    /// Returns true if this user is subject to the settings for users without a token. Those settings never apply to
-    /// administrators.
+    /// Returns true if the settings for tokenless users apply to this user. They never apply to administrators.
     pub(crate) fn is_tokenless(self, user: &KnownUser) -> bool {
         self == Self::NoTokens && !user.is_administrator()
     }
@@ -116,7 +115,8 @@ impl Enrollment {
         for resolver in resolvers.filter(|spec| user.owners().all(|owner| owner.resolver != **spec)) {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
             let mut found = match_login(cx, resolver, &user.submitted_login)?;
-            // A name such as `CORP\anna` is unknown to other resolvers, which may still have an `anna`.
+            // Other resolvers do not know a name such as `CORP\anna`, but may have a user `anna`, so retry with the
+            // plain login.
             if found == LoginMatch::One(UserLookup::Absent) && user.submitted_login.contains(['\\', '@']) {
                 found = match_login(cx, resolver, &user.login)?;
             }
@@ -155,7 +155,7 @@ impl Enrollment {
         Ok(())
     }
 
-    /// Adds the tokens that the person has in a resolver of this realm.
+    /// Adds the tokens that the user has through an account in one of this realm's resolvers.
     fn add_owner_tokens(&mut self, cx: &mut Context<'_>, user: &KnownUser, owner: &Owner) {
         let owner_realms = realms_of(cx, owner);
         for (serial, token) in tokens(cx, owner) {

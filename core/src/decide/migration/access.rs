@@ -6,7 +6,8 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::IMPORT;
 
-/// Requires an owner's permissions, because a migration can set the credentials of any user or administrator.
+/// Requires the permissions of the owner role, because a migration can set the credentials of any user or
+/// administrator.
 pub(super) fn require_owner(cx: &mut Context<'_>) -> Result<(), Stop> {
     require_system_right(cx, SystemRight::Read)?;
     require_system_right(cx, SystemRight::Write)?;

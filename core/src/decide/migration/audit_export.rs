@@ -1,4 +1,5 @@
-//! `migration/audit`: links the old server's exported audit log to Tessera's, so that later changes to the file show.
+//! `migration/audit`: links the old server's exported audit log to Tessera's audit log, so that later changes to the
+//! exported file can be detected.
 
 use super::access::require_owner;
 use crate::context::{Context, Request};

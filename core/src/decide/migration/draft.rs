@@ -43,11 +43,11 @@ const USER_ID_BYTES_MAX: usize = 1024;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum References {
     Required,
-    /// Nothing is written, and a real run may still create them.
+    /// For dry runs, which write nothing. The real run may still create the missing objects.
     Optional,
 }
 
-/// The records that a token of the old server becomes.
+/// The records that a token from the old server is converted to.
 pub(super) struct ConvertedToken {
     pub(super) serial: Serial,
     pub(super) token: TokenV1,
@@ -111,7 +111,7 @@ fn enroll(
         && references == References::Optional
         && token_info::text(info, FORWARD_SERIAL)
             .is_some_and(|target| cx.view.token(&target.into()).is_none());
-    // Enrolling these types would start a new pairing or generate new codes.
+    // Skip normal enrollment for these types, because it would start a new pairing or generate new codes.
     if matches!(token_type, Fido2 | U2f | Qr | Push | Tan) || is_target_pending {
         draft.seed.clone_from(&source.seed);
         if token_type == Tan {
@@ -122,12 +122,12 @@ fn enroll(
     }
     let mut request = enrollment_request(source, info)?;
     if token_type == Voice {
-        // The seed of a voice token never leaves the server, so a new one works as well.
+        // A voice token's seed never leaves the server, so a newly generated seed works just as well.
         request.seed.provided = None;
     }
     token_type.rules().enroll(cx, &request, draft)?;
     check_parameters(&request, draft)?;
-    // The device is already set up, so the state that prepares its first login does not apply.
+    // The device is already set up, so discard the state that enrollment created for its first login.
     draft.usage.info.clear();
     draft.token.info.retain(|key, _| !RECIPIENT_KEYS.contains(&&**key));
     Ok(())
@@ -140,7 +140,8 @@ fn enrollment_request(source: &SourceToken, info: &TokenInfo) -> Result<Init, Re
         Ok(Some(number)) if number >= 0 => Ok(Some(number.unsigned_abs())),
         Ok(Some(_)) | Err(_) => Err(Refusal::invalid(key, "expected a number of seconds")),
     };
-    // Enrollment requires a recipient. The caller replaces the placeholder with the real value, if there is one.
+    // Enrollment requires a recipient, so pass a placeholder. The caller replaces it with the real value, if there is
+    // one.
     let [phone, email_address] = RECIPIENT_KEYS.map(|key| Some(key.to_owned()));
     Ok(Init {
         seed: SeedSource { provided: source.seed.clone(), generate: false },
@@ -241,7 +242,7 @@ fn convert_owner(
     }
     let kind = match configuration.resolvers.get(&ResolverName::from(owner.resolver.as_str())) {
         Some(resolver) => resolver.kind,
-        // The owner is not stored, so any kind will do.
+        // The owner will not be stored, so any resolver kind will do.
         None if references == References::Optional => ResolverKind::Sql,
         None => return Err(Refusal::UnknownResolver(owner.resolver.clone())),
     };
@@ -252,7 +253,7 @@ fn convert_pin(cx: &mut Context<'_>, serial: &Serial, pin: &SourcePin) -> Result
     Ok(match pin {
         SourcePin::Unset => Pin::Unset,
         SourcePin::Plain(pin) if pin.expose().is_empty() => Pin::Unset,
-        // The PIN stays reversible, because the `otp_pin_encrypt` policy is migrated only after the tokens.
+        // Store the PIN reversibly, because the `otp_pin_encrypt` policy is migrated only after the tokens.
         SourcePin::Plain(pin) => store_pin(cx, serial, pin.expose(), true)?,
         SourcePin::Hashed(hash) => {
             hash.validate().map_err(|error| Refusal::invalid("pin", error.to_string()))?;

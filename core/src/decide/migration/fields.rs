@@ -62,7 +62,7 @@ impl Field {
     }
 }
 
-/// Compares versions of the token with one serial.
+/// Compares different versions of the token that has this serial.
 #[derive(Clone, Copy)]
 pub(super) struct FieldReader<'a> {
     pub(super) keyring: &'a Keyring,
@@ -74,7 +74,7 @@ impl FieldReader<'_> {
         Ok(constant_time_eq(&self.value(field, left)?, &self.value(field, right)?))
     }
 
-    /// Returns the record that describes `source` and the token that it has become.
+    /// Builds the migration baseline: fingerprints of the `source` token and of the `token` created from it.
     pub(super) fn baseline(
         self,
         source: &SourceToken,
@@ -179,8 +179,8 @@ pub(super) fn encode(value: &impl Serialize) -> Zeroizing<Vec<u8>> {
     Zeroizing::new(serde_json::to_vec(value).unwrap_or_default())
 }
 
-/// Fingerprints a value with a PIN key, because PIN keys survive key rotation. Including the item's name hides which
-/// items have the same value.
+/// Computes a fingerprint of a value. Uses a PIN key, because PIN keys survive key rotation. The item's name is
+/// included so that equal values in different items have different fingerprints.
 pub(super) fn fingerprint(
     keyring: &Keyring,
     key: KeyId,

@@ -103,7 +103,8 @@ fn migrate(cx: &mut Context<'_>, writer: &mut PolicyWriter, policy: &SourcePolic
             }
             Outcome::Updated
         }
-        // The policy was created in Tessera. It is adopted only if writing it changes nothing.
+        // The policy was created in Tessera. It is treated as migrated only if writing the old server's version changes
+        // nothing.
         (Some(_), _) => Outcome::Unchanged,
     };
     let source = policy_fingerprint(keyring, key, name, &record)?;

@@ -15,7 +15,7 @@ use crate::token::pw;
 use crate::user::Serial;
 
 const EXAMPLES_MAX: usize = 100;
-/// The number of tokens on a page of changes.
+/// The number of tokens per page in the list of changes.
 pub const PAGE_LEN: usize = 1000;
 
 #[derive(Clone, Copy, Debug, Default)]

@@ -89,7 +89,7 @@ pub(super) struct ExistingToken {
     is_changed_locally: bool,
     /// The fields in which the two tokens differ.
     pub(super) differences: Vec<Field>,
-    /// The token's usage, including the logins at the old server if both tokens have the same seed.
+    /// The token's usage. Includes logins on the old server if both tokens have the same seed.
     merged_usage: UsageV1,
     /// Whether `merged_usage` differs from the stored usage.
     pub(super) is_behind: bool,
@@ -155,8 +155,8 @@ impl ExistingToken {
     }
 }
 
-/// Handles TAN lists, from which the old server removes each code that is used. Returns true if the old server has the
-/// remainder of the stored list, and marks the missing codes as used.
+/// Synchronizes a TAN list, from which the old server removes each code once it is used. If the old server's list is
+/// what remains of the stored list, marks the removed codes as used and returns true.
 fn follow_seed(
     cx: &Context<'_>,
     converted: &ConvertedToken,

@@ -67,7 +67,7 @@ impl<'a> Hints<'a> {
         !self.current.rejected.is_empty()
     }
 
-    /// Records an ambiguous input. Returns true if it repeats the previous one.
+    /// Records an ambiguous input. Returns true if it is the same as the previous input.
     pub(super) fn record_input(&mut self, text: &str) -> Result<bool, SealError> {
         let tag = self.tag(text)?;
         self.start_attempt_window();

@@ -4,7 +4,7 @@ use crate::record::{TokenType, TokenV1};
 
 /// The maximum number of characters to consider as an OTP. A YubiKey OTP has at most 64 characters.
 const OTP_CHARS_MAX: usize = 72;
-/// Longer OTPs from a remote server are not assumed to be numeric.
+/// OTPs for a remote server are assumed to be numeric only up to this length.
 const NUMERIC_CHARS_MAX: usize = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

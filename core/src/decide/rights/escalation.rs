@@ -21,7 +21,8 @@ use crate::user::{RealmName, ResolverSpec};
 
 pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
     let Some(caller) = &cx.facts.caller.administrator else { return Ok(()) };
-    // A service account that passes on a login changes tokens on behalf of their owner.
+    // When a service account submits a user's login, any token changes are made on that user's behalf, so they are
+    // exempt from these checks.
     if !cx.subjects.is_empty() || !cx.changes_state() {
         return Ok(());
     }
@@ -66,7 +67,8 @@ pub(crate) fn pending_policies(cx: &mut Context<'_>) -> PolicyChanges {
     keys.into_iter().filter_map(change).collect()
 }
 
-/// Fails if roles exist and a scope would be left without a policy, which would grant that scope to every role.
+/// Fails if roles exist and a scope would be left without a policy. A scope without policies is unrestricted, so every
+/// role would gain access to it.
 fn require_closed_scopes(cx: &mut Context<'_>, changes: &PolicyChanges) -> Result<(), Refusal> {
     if changes.is_empty() {
         return Ok(());

@@ -72,7 +72,7 @@ impl Grants {
         for action in scopes().flat_map(definitions) {
             let lookup = Lookup { skip_false_actions: true, ..Lookup::strict(action.scope, action.name) };
             match policies.select(&lookup, subject, cx) {
-                // A policy that cannot be parsed blocks its actions.
+                // A policy that cannot be parsed denies its actions.
                 Err(Stop::Refuse(_)) => {}
                 matches => {
                     matches?.iter().for_each(|found| grants.add(action.scope, action.name, found.policy));
@@ -82,7 +82,7 @@ impl Grants {
         Ok(grants.with_implied(policies))
     }
 
-    /// Returns an upper bound of what an account may do, at any time and from any address.
+    /// Returns an upper bound on what an account may do, at any time and from any address.
     pub(crate) fn at_most(
         cx: &mut Context<'_>,
         policies: &PolicySet,
@@ -99,7 +99,7 @@ impl Grants {
         Ok(grants.with_implied(policies))
     }
 
-    /// Returns an upper bound for all users of a resolver, without querying it.
+    /// Returns an upper bound on the permissions of any user of a resolver, without querying the resolver.
     pub(super) fn at_most_in_resolver(policies: &PolicySet, resolver: &str) -> Self {
         let mut grants = Self::default();
         for policy in policies.iter().filter(|policy| policy.fields.active) {
@@ -129,7 +129,7 @@ impl Grants {
         other.beyond(self).next().is_none()
     }
 
-    /// Returns the actions that this set permits in a realm in which `other` does not.
+    /// Returns the actions that this set permits in at least one realm where `other` does not permit them.
     pub(crate) fn beyond(&self, other: &Self) -> impl Iterator<Item = (Scope, &'static str)> {
         self.0.iter().filter_map(|(action, realms)| {
             let is_included =

@@ -1,4 +1,4 @@
-//! Protects each administrator from those who lack one of that administrator's permissions.
+//! Protects an administrator's account from any administrator who lacks one of that account's permissions.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,13 +17,13 @@ use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::token_info::{self, FORWARD_SERIAL};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UNIQUE_ID_LENGTH, UserEntry, UserId};
 
-/// Maximum number of single user lookups per request, which must stay below the limit on questions.
+/// Maximum number of individual user lookups per request. It must stay below the limit on the number of `Question`s.
 const LOOKUPS_MAX: usize = 400;
 const CONCURRENT_LOOKUPS: usize = 16;
 
-/// Returns the permissions that limit an administrator, or `None` if nothing does.
+/// Returns the permissions that an administrator is limited to, or `None` if the administrator is unrestricted.
 ///
-/// As in LinOTP, an administrator who may write the configuration is unlimited, unless there is a local Owner. This
+/// As in LinOTP, an administrator who may write the configuration is unrestricted, unless there is a local Owner. This
 /// ensures that some administrator can always repair the policies.
 pub(super) fn limits_of(cx: &mut Context<'_>, administrator: &Administrator) -> Result<Option<Grants>, Stop> {
     let configuration = cx.view.configuration();
@@ -49,7 +49,7 @@ pub(super) fn limits_of(cx: &mut Context<'_>, administrator: &Administrator) -> 
     Ok(None)
 }
 
-/// Returns true if the caller is an Owner or equivalent to one. The node's own requests are.
+/// Returns true if the caller is an Owner or has equivalent rights. The node's own requests always have all rights.
 pub(crate) fn has_all_rights(cx: &mut Context<'_>) -> Result<bool, Stop> {
     let Some(administrator) = &cx.facts.caller.administrator else { return Ok(true) };
     Ok(limits_of(cx, administrator)?.is_none())
@@ -65,8 +65,8 @@ pub(crate) fn require_all_rights(cx: &mut Context<'_>, operation: &str) -> Resul
     .into())
 }
 
-/// Returns the users who have an administrative permission that `actor` lacks. Without an actor, returns those who
-/// have any. Fails if a resolver of the admin realm is needed and unavailable.
+/// Returns the users who have an administrative permission that `actor` lacks, or any administrative permission if
+/// `actor` is `None`. Fails if a resolver of the admin realm is needed but unavailable.
 pub(crate) fn protected_owners(
     cx: &mut Context<'_>,
     actor: Option<&Administrator>,
@@ -78,7 +78,8 @@ pub(crate) fn protected_owners(
     let resolvers = configuration.realms.get(&realm).map_or(&[][..], |realm| &realm.resolvers);
     let mut protected = BTreeSet::new();
     for resolver in resolvers {
-        // Admin sign-in also accepts the tokens that the same person has in other directory resolvers.
+        // Consider owners from every directory resolver, because admin sign-in also accepts tokens that the same person
+        // has in another one.
         let is_local = is_local_admin_resolver(resolver);
         let candidates = owners.iter().filter(|owner| is_local_admin_resolver(&owner.resolver) == is_local);
         let ids: BTreeSet<&UserId> = candidates.clone().map(|owner| &owner.user_id).collect();
@@ -142,7 +143,7 @@ fn look_up(
     if is_local_admin_resolver(spec) || (ids.len() > CONCURRENT_LOOKUPS && !needs_attributes) {
         return Ok(users_by_id(cx, spec, ids, None)?.ok_or_else(unavailable)?);
     }
-    // One resolver of the admin realm is the local one.
+    // Split the lookup budget among the admin realm's resolvers, not counting the local one.
     let limit = LOOKUPS_MAX / admin_resolvers.saturating_sub(1).max(1);
     if ids.len() > limit {
         let problem = format!("only an Owner can change the tokens of more than {limit} users at once");
@@ -179,7 +180,8 @@ pub(super) fn require_unprotected_users(cx: &mut Context<'_>, owners: &BTreeSet<
     }
 }
 
-/// Fails if a user who is protected from the caller can log in with one of the tokens, directly or by forwarding.
+/// Fails if one of the tokens, or a forward token that targets it, belongs to an administrator who has a permission
+/// that the caller lacks.
 pub(crate) fn require_unprotected_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(), Stop> {
     if serials.is_empty() || has_all_rights(cx)? {
         return Ok(());
@@ -187,7 +189,7 @@ pub(crate) fn require_unprotected_tokens(cx: &mut Context<'_>, serials: &[Serial
     let state = cx.view.untracked_state();
     let mut owners = BTreeSet::new();
     for serial in serials {
-        // Both the stored owner and the one that this request assigns count.
+        // Check both the stored owner and the owner that this request assigns.
         if let Some(Record::Token(stored)) = cx.view.read(&Key::Token(serial.clone())).map(|slot| slot.record)
         {
             owners.extend(stored.owner.clone());

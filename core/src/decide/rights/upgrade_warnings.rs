@@ -108,7 +108,8 @@ fn policies_granting<'a>(
         .filter(grants)
 }
 
-/// The administrators listed in a set of policies. A list with exclusions counts as a single name.
+/// The administrators listed in a set of policies. A user list that contains exclusions is not split, and counts as a
+/// single name.
 struct Grantees<'a>(BTreeSet<&'a str>);
 
 impl<'a> Grantees<'a> {

@@ -1,4 +1,4 @@
-//! The administrator's requests for invitation jobs: start, list, remind and cancel.
+//! Administrator requests for invitation jobs: start, list, remind and cancel.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ use crate::user::RealmName;
 pub const EMAILS_PER_MINUTE_MAX: u32 = 60_000;
 pub const VALID_DAYS_MAX: u32 = 30;
 pub const REMINDERS_MAX: u32 = 5;
-/// The limits on a job's recipients and on the total length of their logins keep the list within one log entry.
+/// Limits on the number of a job's recipients and on the total length of their logins. They ensure that the recipient
+/// list fits in one log entry.
 const RECIPIENTS_MAX: usize = 100_000;
 const LOGIN_BYTES_MAX: usize = 2 << 20;
 /// Limit on stored jobs, including the finished ones that are still listed.
@@ -185,7 +186,7 @@ fn reserve_id(cx: &mut Context<'_>, realm: &RealmName) -> Result<u32, Refusal> {
         )));
     }
     let id = jobs.first().map_or(1, |newest| newest.id.saturating_add(1));
-    // Two concurrent requests choose the same ID, so this read makes one of them conflict.
+    // Concurrent requests would choose the same ID. Reading the key makes one of them conflict at commit.
     cx.view.read(&job_key(id));
     Ok(id)
 }
@@ -237,7 +238,7 @@ pub struct JobDetails {
 impl Request for ShowInvitationJob {
     type Reply = JobDetails;
 
-    /// Progress displays poll this request, which would flood the audit log.
+    /// Not audited, because progress displays poll this request and would flood the audit log.
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
 
@@ -308,7 +309,7 @@ impl Request for ChangeInvitationJob {
 
 fn cancel(cx: &mut Context<'_>, job: &mut InvitationJobV1) {
     if job.phase == JobPhase::Inviting {
-        // A user whose email was never sent must not be listed as invited.
+        // Revoke the links of users whose email was never sent, so that they are not listed as invited.
         for recipient in
             read_chunk(cx, job).recipients.iter().filter(|recipient| recipient.completed_pass == 0)
         {

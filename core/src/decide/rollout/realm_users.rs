@@ -159,7 +159,8 @@ impl RealmUsers {
 
     /// Returns the users that match the search and, unless `group` is empty, belong to that group.
     ///
-    /// Accounts that are disabled in the directory appear only in searches, so that they do not lower the coverage.
+    /// Accounts that are disabled in the directory appear only in searches, so that they do not lower the enrollment
+    /// coverage.
     pub(super) fn matching(&self, group: &str, now: UnixMillis) -> Vec<(&RosterUser, UserStatus)> {
         let mut found = Vec::new();
         for (index, source) in self.sources.iter().enumerate() {

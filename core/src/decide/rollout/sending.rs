@@ -17,10 +17,11 @@ use crate::record::{InvitationFailure, InvitationJobV1, JobPhase, RecipientV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
 
-/// A batch holds one second's worth of emails, up to this limit. A leader change repeats at most one batch.
+/// A batch holds one second's worth of emails, up to this limit. After a leader change, at most one batch is sent
+/// again.
 const BATCH_SIZE_MAX: u32 = 25;
 const RETRY_DELAY_SECONDS: u64 = 30;
-/// An email fails after this many deferrals, so that one mailbox cannot block the job.
+/// An email counts as failed after this many deferrals, so that one mailbox cannot block the job.
 const DEFERRALS_MAX: u32 = 5;
 
 /// Returns the IDs of the jobs whose next step is due.
@@ -33,7 +34,7 @@ fn is_due(job: &InvitationJobV1, now: UnixMillis) -> bool {
     job.phase != JobPhase::Finished && job.due_at <= now
 }
 
-/// Identifies the recipients of a batch, so that a late or repeated result cannot be applied to others.
+/// Identifies the recipients of a batch, so that a late or repeated result cannot be applied to other recipients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchId {
     job: u32,
@@ -147,7 +148,7 @@ const fn complete(job: &InvitationJobV1, recipient: &mut RecipientV1) {
     (recipient.completed_pass, recipient.deferrals) = (job.pass, 0);
 }
 
-/// Records a failure. A failed reminder leaves the link valid, because the user has already received it.
+/// Records a failure. If only a reminder failed, the link stays valid, because the user has already received it.
 fn fail(
     cx: &mut Context<'_>,
     job: &mut InvitationJobV1,
@@ -174,7 +175,7 @@ pub enum Delivery {
     Sent,
     /// The mail server works, but rejected this email permanently.
     Rejected(String),
-    /// The mail server works, but did not accept this email yet.
+    /// The mail server works, but rejected this email temporarily.
     Deferred(String),
     /// The mail server is unreachable or rejects the credentials.
     ServerUnavailable(String),

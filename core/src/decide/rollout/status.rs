@@ -7,13 +7,13 @@ use crate::state::{ReadUsage, StateRead};
 use crate::time::UnixMillis;
 use crate::validity_date::parse_validity;
 
-/// If a user's tokens and links imply several statuses, the greatest one applies.
+/// A user's enrollment status. If the user's tokens and links imply several statuses, the one declared last applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum UserStatus {
     NotEnrolled,
     /// The user has a valid enrollment link, but no token yet.
     Invited,
-    /// The user's tokens are all disabled or expired, or the directory account is.
+    /// All of the user's tokens are disabled or expired, or the user's directory account is disabled or expired.
     Disabled,
     /// A token is locked after too many failures, and no other token is usable.
     Locked,

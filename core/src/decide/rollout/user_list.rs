@@ -56,7 +56,7 @@ pub struct ListUserStatus {
     pub status: Option<UserStatus>,
     pub offset: usize,
     pub limit: usize,
-    /// Whether to list the resolvers again instead of using cached rosters.
+    /// Whether to fetch the users from the resolvers again instead of using the cached user lists.
     pub refresh: bool,
 }
 

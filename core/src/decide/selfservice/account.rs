@@ -60,7 +60,7 @@ pub struct Account {
     pub types: Vec<TokenType>,
     /// The PIN requirements. `None` if the user may not set a PIN or logins do not use one.
     pub pin_rule: Option<PinRule>,
-    /// Whether a new passkey needs a token PIN, if other tokens do.
+    /// Whether a new passkey needs a token PIN, assuming that other tokens need one.
     pub passkeys_need_pin: bool,
     /// Whether the user must verify a second factor before changing login methods.
     pub needs_step_up: bool,
@@ -255,7 +255,8 @@ fn to_own_tokens(cx: &mut Context<'_>, tokens: Vec<(Serial, Arc<TokenV1>)>) -> V
     for (serial, token) in tokens {
         let Some(mut row) = row_without_owner(cx, &serial) else { continue };
         row.info.0.retain(|key, _| !HIDDEN_INFO_PREFIXES.iter().any(|prefix| key.starts_with(prefix)));
-        // This field contains the resolver's file path or server, which only administrators may see.
+        // Replace this field, because it contains the resolver's file path or server, which only administrators may
+        // see.
         row.resolver_id =
             token.owner.as_ref().map(|owner| owner.resolver.resolver().to_string()).unwrap_or_default();
         let rules = token.token_type.rules();

@@ -152,7 +152,8 @@ fn enroll(cx: &mut Context<'_>, session: &Session, params: &Init) -> Result<Enro
         .into());
     }
     if let Some(serial) = non_empty(params.serial.as_deref()) {
-        // Re-enrolling could take over another user's token or bypass the delete permission.
+        // Reject an existing serial, because re-enrolling could take over another user's token or bypass the delete
+        // permission.
         if cx.view.token(&crate::serial::parse(serial)?).is_some() {
             return Err(Refusal::Other(format!("serial {serial} is already in use")).into());
         }

@@ -69,8 +69,8 @@ impl LoginPageInfo {
             realms: settings.flag("selfservice.realmbox", false).then(|| realms.cloned().collect()),
             requires_mfa: allows(cx, any_user, MFA_LOGIN.name)?,
             has_code_field: allows(cx, any_user, MFA_3_FIELDS.name)?,
-            // LinOTP reads these two policy actions from the `selfservice` scope, although they take effect in
-            // `enrollment`.
+            // LinOTP reads these two policy actions from the `selfservice` scope here, although it enforces them in the
+            // `enrollment` scope.
             auto_assigns: allows(cx, any_user, AUTOASSIGNMENT.name)?,
             auto_enrolls: allows(cx, any_user, AUTOENROLLMENT.name)?,
             footer: value(cx, &FOOTER_TEXT, any_user)?,

@@ -116,8 +116,8 @@ pub(super) fn can_choose_pin(cx: &mut Context<'_>, session: &Session) -> Result<
         && value(cx, &OTPPIN, session.policy_subject())?.unwrap_or_default() == OtpPinMode::TokenPin)
 }
 
-/// Returns false if logins require the passkey to verify its user. Otherwise, without a token PIN, whoever finds a
-/// security key could log in with it.
+/// Returns true unless logins require the passkey to verify its user. Without user verification or a token PIN, anyone
+/// who finds a security key could log in with it.
 pub(super) fn passkeys_need_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
     let requirement = match value(cx, &FIDO2_USER_VERIFICATION, session.policy_subject()) {
         Err(Stop::Refuse(_)) => None,

@@ -139,7 +139,7 @@ impl SignInFields {
             cx.record_failure_reason(account_status::password_failure(cx, Some(&user)));
             return Ok(None);
         }
-        // The login page needs this before the user is known, so it cannot vary by user.
+        // The login page must know whether MFA is required before the user is known, so this cannot vary by user.
         let requires_mfa = allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
         let ownership = Enrollment::of(cx, &user)?.completed;
         let has_factor = ownership != TokenOwnership::NoTokens;

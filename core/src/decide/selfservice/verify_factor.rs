@@ -225,7 +225,8 @@ impl VerifyFactor {
             (VerifyPurpose::FinishOcra, _) if token.token_type == TokenType::Ocra2 => {
                 session.require_permission(cx, &rights::enroll_action(TokenType::Ocra2))
             }
-            // Anyone who knows the serial can pair LinOTP's app, so activation is the step that adds a login method.
+            // Anyone who knows the serial can pair LinOTP's app, so it is activation, not pairing, that adds a login
+            // method and must be protected.
             (VerifyPurpose::Activate | VerifyPurpose::Test, Some(right)) if is_unfinished => {
                 session.require_permission(cx, right)?;
                 session.require_recent_mfa(cx)
@@ -252,12 +253,14 @@ impl VerifyFactor {
                 cx.record_failure_reason(reason.reason().unwrap_or(FailureReason::NoMatchingToken));
                 continue;
             }
-            // Set a message only for devices with a display. For SMS tokens, it would replace the text from the policy.
+            // Set a message only for devices with a display. For SMS tokens, this message would override the text set
+            // by the policy.
             if matches!(
                 without_pin::effective_token(cx, token).token_type,
                 TokenType::Push | TokenType::Qr | TokenType::Ocra2
             ) {
-                // An OCRA challenge derived from this text would always be the same, and so would its response.
+                // Use a random challenge. An OCRA challenge derived from the fixed text below would always be the same,
+                // and so would its response.
                 options.insert("challenge_type".to_owned(), "random".to_owned());
                 options.entry("data".to_owned()).or_insert_with(|| match self.purpose {
                     VerifyPurpose::SignIn => format!("Selfservice Login Request\nUser: {login}"),
@@ -302,7 +305,8 @@ impl VerifyFactor {
         }
         let is_other_transaction = transaction.is_some()
             && transaction != session.record.pending_challenge.as_ref().map(TransactionId::as_str);
-        // An approved push authenticates anyone who supplies its transaction id, regardless of the input.
+        // An approved push would authenticate anyone who supplies its transaction ID, regardless of the input, so only
+        // the session's own transaction is accepted.
         let is_push = tokens
             .iter()
             .any(|(_, token)| without_pin::effective_token(cx, token).token_type == TokenType::Push);
@@ -343,7 +347,7 @@ fn collect_phone_response(
             continue;
         }
         if effective_type == TokenType::Push {
-            // This consumes the confirmation.
+            // The check consumes the push confirmation.
             let auth = session.auth_context(cx);
             return without_pin::check(
                 cx,

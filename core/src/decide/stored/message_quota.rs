@@ -93,8 +93,8 @@ impl Quota {
     }
 
     fn read(&self, cx: &mut Context<'_>) -> Option<QuotaV1> {
-        // A transaction's read set is written to the log, and members that run an older version cannot decode the key
-        // of the quota record.
+        // Do not even read the quota at lower format levels: a transaction's read set is written to the log, and
+        // members that run an older version cannot decode the quota record's key.
         if format_level(cx) < GUARDS_LEVEL {
             return None;
         }

@@ -9,7 +9,7 @@ use crate::user::TransactionId;
 /// Maximum number of attempts to generate an unused ID.
 const ATTEMPTS_MAX: u32 = 100;
 
-/// Returns an unused numeric id with no leading zero, `suffix_len` digits shorter than the configured length.
+/// Returns an unused numeric ID with no leading zero. The ID is `suffix_len` digits shorter than the configured length.
 ///
 /// # Errors
 /// Fails if the configured length is not between 12 and 17.

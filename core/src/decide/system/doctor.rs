@@ -24,7 +24,8 @@ use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
 
-/// `system/doctor`: records that the findings were viewed. The checks run on every page load and are not audited.
+/// `system/doctor`: records that the findings were viewed. The checks themselves run on every page load and are not
+/// audited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ViewFindings;
 

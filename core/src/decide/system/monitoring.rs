@@ -292,7 +292,7 @@ mod tests {
         assert!(matches!(state.run(&unknown), Err(Refusal::NotAllowed(_))));
     }
 
-    /// LinOTP combines the conditions with AND, so no token matches.
+    /// LinOTP combines the statuses with AND, so no token matches a contradictory pair.
     #[test]
     fn contradictory_statuses_are_ignored() {
         for status in ["assigned&unassigned", "active & inactive&assigned"] {

@@ -1,8 +1,8 @@
 //! Writing policies: `setPolicy`, `delPolicy`, `importPolicy`.
 //!
-//! Every change goes through [`PolicyWriter::write`], which runs its checks in a fixed order. The transaction commits only if
-//! the configuration is unchanged. If two concurrent changes would together lock out all administrators, the second one
-//! therefore conflicts, and is rejected when it is retried.
+//! Every change goes through [`PolicyWriter::write`], which runs its checks in a fixed order. The transaction commits
+//! only if the configuration is unchanged. So if two concurrent changes would together lock out all administrators, the
+//! second one conflicts and is then rejected on retry.
 
 mod conditional_update;
 mod effective;
@@ -188,7 +188,8 @@ impl PolicyWriter {
     }
 }
 
-/// Formats an error without leaking secrets. If a secret contains a comma, the rest of it is parsed as an action name.
+/// Formats an error without leaking secrets. If a secret contains a comma, the part after the comma is parsed as an
+/// action name and would appear in the error.
 fn redacted_error(error: &InvalidAction, action: &str) -> String {
     let has_userinfo = action.contains("://") && action.contains('@');
     match error {

@@ -156,8 +156,8 @@ impl SetProvider {
             before.and_then(|before| serde_json::from_slice(&before).ok()).unwrap_or_default();
         let config = self.config(&before)?;
         check_format_level(cx, known_class, &config)?;
-        // Legacy scripts set the provider class in a separate request, possibly after they have set the provider's
-        // settings.
+        // Legacy scripts set the provider class in a separate request, possibly after the settings, so accept settings
+        // that are valid for any class.
         let fits_any_class = || {
             ProviderClass::of_channel(channel)
                 .any(|class| check_settings(class, &config, &Value::Null).is_ok())

@@ -1,4 +1,5 @@
-//! The switch that lets users enroll their first token in the portal. The switch writes ordinary policies.
+//! The self-enrollment switch, which lets users enroll their first token in the portal. It works by writing ordinary
+//! policies.
 
 use std::net::IpAddr;
 
@@ -18,8 +19,8 @@ use crate::record::TokenType;
 use crate::token::fido2::domain_of;
 use crate::user::PolicyName;
 
-/// Lets users without a token sign in with their password. Turning the switch off deletes only this policy, so that
-/// the portal still requires a second factor and passkeys keep working.
+/// The policy that lets users without a token sign in with their password. Disabling self-enrollment deletes only this
+/// policy, so the portal still requires a second factor and passkeys keep working.
 const FIRST_TOKEN_POLICY: &str = "self_enrollment";
 const FIRST_TOKEN_ACTIONS: &str = "mfa_login, mfa_passOnNoToken";
 const PORTAL_POLICY: &str = "self_enrollment_portal";
@@ -33,7 +34,7 @@ pub struct SelfEnrollment {
     pub is_enabled: bool,
     /// The cluster's public URL.
     pub url: Option<String>,
-    /// The domain of passkeys, or `None` if passkeys cannot be enrolled at the public URL.
+    /// The passkey domain, or `None` if passkeys cannot be enrolled at the public URL.
     pub passkey_domain: Option<String>,
     /// Policies that also allow enrollment in the portal, and that the switch does not control.
     pub other_policies: Vec<PolicyName>,
@@ -146,7 +147,7 @@ impl Request for SetSelfEnrollment {
     }
 }
 
-/// Fails if an unrelated policy has one of the names that the switch uses.
+/// Fails if an unrelated policy has one of the names that the self-enrollment switch uses for its own policies.
 fn check_policy_names(policies: &PolicySet) -> Result<(), Refusal> {
     let is_unrelated = |policy: &Policy| {
         let has_only = |scope, names: &str| {
@@ -172,11 +173,12 @@ fn check_policy_names(policies: &PolicySet) -> Result<(), Refusal> {
     }
 }
 
-/// Returns the actions of the portal policy, keeping an administrator's edits.
+/// Returns the actions for the portal policy, preserving any edits made by an administrator.
 fn portal_actions(policies: &PolicySet) -> String {
     match policies.get(&PORTAL_POLICY.into()) {
         Some(existing) => existing.record.action.to_string(),
-        // Two policies with different values for one action would conflict.
+        // Leave out `fresh_factor` if another policy sets it, because two different values for one action would
+        // conflict.
         None if active(policies).any(|policy| value(policy, &FRESH_FACTOR).is_some()) => {
             PORTAL_ACTIONS.to_owned()
         }
@@ -184,7 +186,8 @@ fn portal_actions(policies: &PolicySet) -> String {
     }
 }
 
-/// Uses the URL's host as the passkey domain, unless an administrator has chosen a domain or passkeys depend on it.
+/// Sets the passkey domain to the URL's host, unless an administrator has chosen a domain or existing passkeys depend
+/// on the current one.
 fn set_passkey_domain(cx: &mut Context<'_>, policies: &PolicySet, url: &str) -> Result<(), Stop> {
     let domain = domain_of(url);
     let is_set_elsewhere = active(policies).any(|policy| {

@@ -78,9 +78,9 @@ pub enum SetConfig {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetConfigReply {
-    /// The keys of the reply object, whose values are all `true`.
+    /// The keys of the reply object. Each maps to `true`.
     pub names: Vec<String>,
-    /// The current local time if the policy time zone was set, so that a wrong zone is easy to spot.
+    /// The current local time, if this request set the policy time zone, so that a wrong zone is easy to spot.
     pub policy_clock: Option<WallTime>,
 }
 
@@ -204,7 +204,8 @@ impl Request for SetConfig {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SetConfigReply, Stop> {
-        // Rejected requests are audited too, so only masked values are added to the audit row.
+        // Secret values must be masked before they are added to the audit row, which is written even if the request is
+        // rejected.
         let names = match self {
             Self::Single { key, value, kind, description } => {
                 let key = required(Some(key), "key")?;

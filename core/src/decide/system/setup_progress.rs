@@ -16,7 +16,7 @@ pub struct SetupProgress {
     pub has_public_url: bool,
     pub has_mail_provider: bool,
     pub has_self_service: bool,
-    /// Whether any administrator has a token. The doctor checks each administrator.
+    /// Whether any administrator has a token. The doctor, by contrast, checks each administrator individually.
     pub has_admin_token: bool,
     pub requires_admin_mfa: bool,
     pub has_radius_client: bool,

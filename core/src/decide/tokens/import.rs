@@ -33,7 +33,7 @@ pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
 use owners::{ResolvedOwners, Rights};
 
-/// The plausible time steps in seconds. A smaller number is more likely an OTP length in the wrong column.
+/// The range of plausible time steps, in seconds. A smaller number is probably an OTP length in the wrong column.
 const TIME_STEPS: std::ops::RangeInclusive<u64> = 10..=86_400;
 
 /// Token rows in file order.
@@ -260,7 +260,7 @@ fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditR
         ImportOutcome::Unchanged => "already imported".to_owned(),
         ImportOutcome::Failed(problem) => format!("line {}: {problem}", row.line_number),
     };
-    // An existing token keeps its owner.
+    // An unchanged token keeps its owner, so do not audit the user named in the file.
     let user =
         target.owners.for_row(row).ok().flatten().filter(|_| report.outcome != ImportOutcome::Unchanged);
     let realm = user.map(|user| &user.realm).or(target.realm.as_ref());
@@ -275,8 +275,8 @@ fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditR
     }
 }
 
-/// Rejects an unusable seed, OTP length or time step. `admin/init` has narrower ranges, because its QR code must suit
-/// authenticator apps, whereas hardware tokens may have seven digits or a time step of 90 seconds.
+/// Rejects an unusable seed, OTP length or time step. `admin/init` accepts narrower ranges, because its QR code must
+/// work with authenticator apps, whereas hardware tokens may have seven digits or a time step of 90 seconds.
 pub(crate) fn check_parameters(init: &Init, draft: &TokenDraft) -> Result<(), Refusal> {
     let token_type = draft.token.token_type;
     let Some(seed) = &draft.seed else { return Ok(()) };

@@ -23,7 +23,7 @@ use crate::{seed, token_info};
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
 const ORIGIN_KEY: &str = "begun_by";
 const REPLACES_KEY: &str = "replaces";
-/// Marks a pending token that cannot be set up once its owner has another token.
+/// Marks a pending token whose setup can only be completed while its owner has no other token.
 const FIRST_FACTOR_KEY: &str = "first_factor_only";
 /// LinOTP's token info key for the challenge lifetime.
 const VALIDITY_KEY: &str = "challenge_validity_time";
@@ -97,8 +97,8 @@ pub(crate) fn mark_pending(
     });
 }
 
-/// Allows a pending token only as its owner's first token. A bulk invitation stays in a mailbox for weeks, and must not
-/// bypass a token that the user has obtained in the meantime.
+/// Lets a pending token be activated only if it is its owner's first token. A bulk invitation can sit in a mailbox for
+/// weeks, and must not offer a way around a token that the user has obtained in the meantime.
 pub(crate) fn restrict_to_first_factor(cx: &mut Context<'_>, serial: &Serial) {
     change_token(cx, serial, |token| {
         token.info.insert(FIRST_FACTOR_KEY.into(), InfoValue::Integer(1));

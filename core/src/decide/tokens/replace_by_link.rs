@@ -51,7 +51,8 @@ impl Request for ReplaceByLink {
         change_token(cx, serial, |token| token.owner = None);
         let invitation = Invite { token, send_email: true }.decide(cx)?;
         change_token(cx, serial, |token| token.owner.clone_from(&lost.owner));
-        // A policy may already have set a random PIN. The PIN of a `spass` token is the lost secret itself.
+        // Copy the old PIN, unless a policy has already set a random one. Never copy the PIN of a `spass` token,
+        // because that PIN is the secret that was lost.
         let has_pin = cx.view.token(&invitation.serial).is_some_and(|token| token.pin != Pin::Unset);
         if !has_pin && lost.token_type != TokenType::Spass {
             let pin = copy_pin(cx, serial, &lost, &invitation.serial)?;

@@ -56,7 +56,8 @@ pub(crate) fn revoke_changed_tokens(cx: &mut Context<'_>) -> Result<(), Stop> {
     revoked.apply(cx)
 }
 
-/// Revokes inactive or unfinished tokens that an administrator disables or reports as lost. Call before changing them.
+/// Revokes inactive or unfinished tokens that an administrator disables or reports as lost. Call this before changing
+/// the tokens.
 ///
 /// `revoke_changed_tokens` misses these tokens because their state does not change. They must still be revoked: an
 /// attacker who is still signed in may have disabled the token, and an unfinished token could be activated later.

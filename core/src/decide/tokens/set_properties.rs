@@ -467,7 +467,7 @@ mod tests {
         assert_eq!(state.token("T1").pin, Pin::Unset);
     }
 
-    /// LinOTP also stores the time step for every token type.
+    /// As in LinOTP, the time step is stored for every token type.
     #[test]
     fn time_step_is_stored_for_other_token_types() {
         let mut state = state();

@@ -16,7 +16,7 @@ use crate::validity_date::format_validity;
 /// The parameter value that removes a limit.
 const UNLIMITED: &str = "unlimited";
 
-/// Dates are stored with a two-digit year, and 69 or above means the 1900s.
+/// Dates are stored with a two-digit year, in which 69 and above mean the 1900s.
 const VALID_YEARS: std::ops::RangeInclusive<u64> = 1970..=2068;
 
 /// Maps lower-case parameter names to token info keys.

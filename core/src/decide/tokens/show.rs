@@ -204,8 +204,8 @@ pub(crate) fn row_without_owner(cx: &mut Context<'_>, serial: &Serial) -> Option
 }
 
 impl ShowTokens {
-    /// Checks the realm filter against the administrator's permissions. If it matches no accessible realm, the filter
-    /// is dropped, or rejected in strict mode.
+    /// Checks the realm filter against the administrator's permissions. If the filter matches no accessible realm, it
+    /// is dropped (or, in strict mode, rejected).
     fn restrict_realms(
         &self,
         realms: RealmFilter,

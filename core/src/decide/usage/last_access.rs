@@ -81,7 +81,7 @@ impl FormatFields {
             (false, false, _) => 0,
         };
         DateTime {
-            // Year 0 is not a date; without a year there is nothing useful to record.
+            // Without a year there is nothing useful to record, so use year 0, which is not a valid date.
             year: keep(self.has_year, time.year, 0),
             month: keep(self.has_month, time.month, 1),
             day: keep(self.day, time.day, 1),

@@ -64,8 +64,8 @@ impl Lock {
     }
 }
 
-/// Returns the effective fail counter. Once a lock has expired, the effective counter is a few attempts below the
-/// limit.
+/// Returns the effective fail counter. Once a lock has expired, this is slightly below the limit, which allows a few
+/// more attempts.
 #[must_use]
 pub fn effective_fail_count(limit: u32, usage: &UsageV1, now: UnixMillis) -> u32 {
     let has_ended = usage.fail_count >= limit && stored_expiry(limit, usage).is_some_and(|end| end <= now);

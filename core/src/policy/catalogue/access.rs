@@ -75,7 +75,7 @@ actions! { GET_TOKEN in GetToken;
 }
 
 actions! { NOTIFICATION in Notification;
-    /// The provider that notifies users of an automatically enrolled token: `email::<provider>`. The token gets a
+    /// The provider (`email::<provider>`) that notifies users of an automatically enrolled token. The token gets a
     /// random PIN.
     AUTOENROLLMENT: Text = "autoenrollment";
     /// The provider that notifies users of a new token: `email::<provider>`.

@@ -32,7 +32,8 @@ actions! { DEFINITIONS in Authentication;
     FORWARD_SERVER: Text = "forward_server";
     /// Logins are forwarded only for users without a token.
     FORWARD_ON_NO_TOKEN: bool = "forward_on_no_token";
-    /// When `forward_server` accepts a login, the user's token in Tessera follows, so that it can take over later.
+    /// When `forward_server` accepts a login, the user's token in Tessera is updated to match, so that Tessera can take
+    /// over later.
     FORWARD_LEARN: bool = "forward_learn";
     /// How many seconds to wait for `forward_server`. The default is 3.6.
     FORWARD_TIMEOUT: i64 = "forward_timeout", Range(1, 15);
@@ -64,11 +65,11 @@ actions! { DEFINITIONS in Authentication;
 actions! { MESSAGES in Authentication;
     /// After a successful login with an SMS token the next OTP is sent immediately.
     AUTOSMS: bool = "autosms";
-    /// A check by serial may use the 'challenge' parameter to trigger an SMS without the PIN.
+    /// When validating by serial, the `challenge` parameter may be used to trigger an SMS without the PIN.
     TRIGGER_SMS: bool = "trigger_sms";
     /// Text of an SMS, with the placeholders `<otp>`, `<serial>` and `<transactionid>`.
     SMSTEXT: Text = "smstext";
-    /// The request may not replace the text of an SMS.
+    /// A request cannot override the text of an SMS.
     ENFORCE_SMSTEXT: bool = "enforce_smstext";
     /// Space-separated SMS providers, tried in order.
     SMS_PROVIDER: Text = "sms_provider";
@@ -100,8 +101,8 @@ actions! { APPS in Authentication;
     QRTOKEN_PAIRING_URL: Text = "qrtoken_pairing_callback_url";
     /// The SMS number that receives pairing responses for QR tokens.
     QRTOKEN_PAIRING_SMS: Text = "qrtoken_pairing_callback_sms";
-    /// The URL that receives challenge responses for QR tokens. Enrollment and challenges require this or the SMS
-    /// number.
+    /// The URL that receives challenge responses for QR tokens. Either this URL or the callback SMS number must be set
+    /// in order to enroll a token or issue a challenge.
     QRTOKEN_CHALLENGE_URL: Text = "qrtoken_challenge_callback_url";
     /// The SMS number that receives challenge responses for QR tokens.
     QRTOKEN_CHALLENGE_SMS: Text = "qrtoken_challenge_callback_sms";

@@ -11,7 +11,7 @@ actions! { DEFINITIONS in Authorization;
     AUTHORIZE: bool = "authorize";
     /// Space-separated token types that users may log in with; '*' means all types.
     TOKENTYPE: Text = "tokentype";
-    /// A regular expression that must match within the serial of the token used to log in.
+    /// A regular expression that must match somewhere in the serial of the token used to log in.
     SERIAL: Text = "serial";
     /// Overrides the realm in which the user is looked up.
     SETREALM: Text = "setrealm";

@@ -85,7 +85,7 @@ fn parse_network(text: &str) -> Option<IpNet> {
 }
 
 impl ClientCondition {
-    /// Parses the column; an empty one matches nothing.
+    /// Parses the client column. An empty column matches nothing.
     pub fn parse(text: &str) -> Result<Self, InvalidClient> {
         let mut condition = Self::default();
         for entry in entries(text, ',') {

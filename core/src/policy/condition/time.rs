@@ -33,7 +33,7 @@ pub enum InvalidTime {
     /// A range of years that ends before it begins.
     #[error("the year range {0} ends before it begins")]
     ReversedYearRange(Box<str>),
-    /// Each field is valid, but no day matches them all.
+    /// Each field is valid, but no date satisfies all of them.
     #[error("'{0}' never matches: no date satisfies all of its fields")]
     NeverMatches(Box<str>),
 }

@@ -24,7 +24,6 @@ pub enum InvalidUser {
     Resolver(Box<str>),
     #[error("'{0}' has no attribute name after the '#'")]
     NoAttribute(Box<str>),
-    /// An attribute condition has several operators.
     #[error("'{0}' has more than one of the operators ==, != and ~=")]
     Operators(Box<str>),
 }

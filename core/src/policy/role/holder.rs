@@ -5,7 +5,7 @@ use std::fmt;
 use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
 
 pub const GROUP_ATTRIBUTE: &str = "memberOf";
-/// The realm and resolver under which policies see API keys.
+/// The pseudo realm and resolver name that API keys have when policies are matched.
 const API_KEYS: &str = "api-keys";
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,7 +36,7 @@ impl Holder {
         }
     }
 
-    /// Returns the resolver, unless the holder is stored in the cluster itself.
+    /// Returns the holder's resolver, or `None` for local administrators and API keys.
     #[must_use]
     pub fn directory(&self) -> Option<&str> {
         (!matches!(self, Self::Local(_) | Self::ApiKey(_))).then(|| self.resolver())
@@ -93,8 +93,8 @@ impl fmt::Display for Holder {
     }
 }
 
-/// Escapes a name, because user conditions are regular expressions in which `,`, `@`, `:`, `#` and a leading `-` are
-/// special too.
+/// Escapes a name for use in a user condition. Conditions are regular expressions in which `,`, `@`, `:`, `#` and a
+/// leading `-` are also special.
 fn escape(name: &str) -> String {
     let escape =
         |(position, c): (usize, char)| match c.is_alphanumeric() || c == '_' || (c == '-' && position > 0) {

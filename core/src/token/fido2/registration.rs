@@ -87,7 +87,8 @@ impl RegistrationPolicy {
         }
         let rp_name = value(cx, &FIDO2_RP_NAME, subject)?.filter(|name| !name.trim().is_empty());
         let WordList(kinds) = value(cx, &FIDO2_AUTHENTICATOR_TYPES, subject)?.unwrap_or_default();
-        // Requesting attestation causes an extra prompt in some browsers.
+        // By default, request attestation only if there is an allowlist, because some browsers show an extra prompt for
+        // it.
         let has_allowlist = !merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?.is_empty();
         Ok(Self {
             rp_id,

@@ -62,7 +62,8 @@ pub(super) fn finish(token: &TokenV1) -> Option<TokenV1> {
     Some(token)
 }
 
-/// Phase 2: after too many wrong answers the activation has to be repeated.
+/// In phase 2, returns the token reset to phase 1 after too many wrong answers, so that the activation has to be
+/// repeated.
 pub(super) fn reset_activation(token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
     let rolling_out = token_info::text(&token.info, ROLLOUT) == Some("2");
     if !rolling_out || wrong_answers < settings.number("OcraMaxChallengeRequests", 3) {

@@ -1,4 +1,4 @@
-//! Detects a pairing URL that leads to an endpoint which the app cannot use.
+//! Detects pairing URLs that point to an endpoint that the app cannot use.
 
 use crate::decision::Refusal;
 

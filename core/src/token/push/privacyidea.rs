@@ -209,7 +209,8 @@ impl PhoneEnrollment<'_> {
         if is_retry {
             return Ok(Some((token, server)));
         }
-        // The new phone pins the cluster's key, not the one that a migrated token brought along.
+        // The newly paired phone pins the cluster's key, so drop the per-token key that a migrated token has as its
+        // seed.
         token.seed = None;
         token.info.remove(CREDENTIAL);
         if format_level(cx) >= GUARDS_LEVEL {
@@ -230,7 +231,8 @@ pub(crate) struct Phone<'a> {
 }
 
 impl Phone<'_> {
-    /// Returns the URL to which the phone responds. A migrated token has none, because privacyIDEA keeps it in a policy.
+    /// Returns the URL to which the phone responds. A migrated token has no stored URL, because privacyIDEA keeps it in
+    /// a policy, so this falls back to the pairing URL policy.
     fn callback_url(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         if let Some(url) = token_info::text(&self.token.info, URL) {
             return Ok(url.to_owned());
@@ -239,7 +241,8 @@ impl Phone<'_> {
         normalize_url(&callback.url.unwrap_or_default())
     }
 
-    /// Returns the server key that the phone trusts. privacyIDEA has one per token, which is migrated as the seed.
+    /// Returns the server key that the phone trusts. privacyIDEA has a separate key for each token, which migration
+    /// stores as the token's seed.
     fn pinned_key(&self, cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
         if self.token.seed.is_none() {
             return signing_key(cx);

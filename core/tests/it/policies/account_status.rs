@@ -60,7 +60,7 @@ impl Site {
         self.state.put(Key::Realm(realm.into()), Record::Realm(RealmV1 { resolvers }.into()));
     }
 
-    /// Sets the status of all accounts. Later requests come from a client and not from an administrator.
+    /// Sets the status of all accounts, and makes subsequent requests run as a client rather than an administrator.
     fn set_account_statuses(&mut self, account: AccountStatus) {
         self.state.caller.administrator = None;
         for user in self.state.directory.iter_mut().filter(|user| user.resolver == directory()) {

@@ -294,7 +294,7 @@ cases! {
         assert_eq!((again.reply, site.sent_sms_texts().len()), (first.reply, 1));
     }
 
-    /// `SMSProviderTimeout` is 300 seconds unless configured.
+    /// `SMSProviderTimeout` defaults to 300 seconds.
     sms_otp_expires(site) {
         site.with_message_token("sms").challenge(&request("hans", "1234"));
         site.wait(301);

@@ -1,5 +1,5 @@
-//! A password alone must never grant access. The attacker in these tests has hans's password and PIN, but none of the
-//! devices.
+//! A password alone must never grant access. The attacker in these tests has the password and PIN of the user `hans`,
+//! but none of that user's devices.
 
 mod administrators;
 mod challenges;

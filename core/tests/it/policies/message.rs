@@ -231,7 +231,8 @@ cases! {
         }
     }
 
-    /// A separate test checks that action validation rejects a policy whose unquoted text contains a comma.
+    /// Action validation is turned off here, because it would reject unquoted text that contains a comma. A separate
+    /// test covers that.
     an_unquoted_text_ends_at_the_comma(site) {
         site.state.set("policy_action_validation", "False");
         site.with_phones().policy(policy_with_action("smstext=Hello, your otp is <otp>"));

@@ -47,7 +47,7 @@ impl Site {
         self.state.run(&MigrateTokens { tokens: vec![source(changes)], dry_run: false }).unwrap().remove(0)
     }
 
-    /// Makes the server of [`FORWARD_AND_LEARN`] answer one login.
+    /// Makes the upstream server in [`FORWARD_AND_LEARN`] answer one login.
     pub(super) fn old_server_replies(&mut self, (user, realm): (&str, &str), pass: &str, reply: RemoteReply) {
         let servers =
             vec![RemoteServer::Http { url: "https://old.example.org/".to_owned(), verify_tls: true }];

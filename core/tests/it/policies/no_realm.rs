@@ -11,7 +11,7 @@ use tessera_core::token::init::Init;
 use crate::state::TestState;
 use crate::tokens::{SEED, add_policy, alice_with_token, init};
 
-/// Alice has the token `A` in `corp`, and the caller has every right in these realms.
+/// Returns a state in which Alice has token `A` in `corp`, and the caller has all permissions in `realms`.
 fn helpdesk_state(realms: &str) -> TestState {
     let mut state = alice_with_token();
     add_policy(&mut state, "helpdesk", "admin", "*", realms);

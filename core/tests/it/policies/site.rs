@@ -252,7 +252,7 @@ pub(super) const fn enrollment_policy(action: &str) -> P<'_> {
     policy_with_action(action).named("E").scope("enrollment")
 }
 
-/// Returns what hans types to log in with H1 at this counter.
+/// Returns the PIN and OTP that `hans` types to log in with `H1` at this counter.
 pub(super) fn pin_and_otp(counter: usize) -> String {
     format!("1234{}", HOTP_CODES[counter])
 }

@@ -89,7 +89,7 @@ fn target_must_exist_and_not_be_a_forward_token() {
     assert!(state.last_audit().info.contains("token A: the target token does not exist"));
 }
 
-/// LinOTP resets the target's counter to 0 here; we do not.
+/// LinOTP resets the target's counter to 0 in this case; Tessera does not.
 #[test]
 fn target_challenge_is_issued_and_answered() {
     const SUITE: &str = "OCRA-1:HOTP-SHA256-8:C-QN08";

@@ -137,7 +137,7 @@ fn qr_response_is_bound_to_its_challenge() {
     assert!(!answer(&mut state, &second, &phone.read(&other, 8).2).accepted);
 }
 
-/// Administrators can see challenges, and must not be able to answer them.
+/// Administrators can see challenges, but must not be able to answer them.
 #[test]
 fn the_expected_code_is_not_in_the_challenge() {
     let (mut state, phone) = with_qr_phone();

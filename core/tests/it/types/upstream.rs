@@ -326,7 +326,7 @@ fn local_match_skips_upstream_servers() {
     let mut state = state_with_local_token();
     login(&mut state, &format!("pin{}", RFC_OTPS[0]), true);
     assert_eq!((query_count(&state), &*state.last_audit().serial), (0, "B"));
-    // This OTP could be valid for the upstream tokens.
+    // This OTP does not match the local token, so the upstream servers must check it.
     login(&mut state, "pin000000", false);
     assert_eq!(
         (query_count(&state), state.max_concurrent_questions),
@@ -407,7 +407,7 @@ fn one_accepting_server_is_enough() {
     mock_reply(&mut state, serial_query("654321"), REJECT_BODY);
     assert_eq!(result_while_pending(&state, "pin123456", &radius_question("123456", None)), Some(true));
     assert_eq!(result_while_pending(&state, "pin654321", &radius_question("654321", None)), None);
-    // The order does not matter.
+    // It does not matter which server responds first.
     state.answers.push((radius_question("123456", None), Answer::Remote(RemoteReply::Accepted)));
     assert_eq!(result_while_pending(&state, "pin123456", &serial_query("123456")), Some(true));
     login(&mut state, "pin123456", true);

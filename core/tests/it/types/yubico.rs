@@ -33,7 +33,7 @@ fn state(status: &str, signature: &str) -> TestState {
     assert_eq!(state.token("A").digits, 44);
     state.set("yubico.url", "https://one.example/verify, https://two.example/verify");
     state.set("yubico.id", "87");
-    // base64 of `secret`
+    // The Base64 encoding of `secret`.
     state.set("yubico.secret", "c2VjcmV0");
     let body = match status {
         // Yubico's server omits the OTP and nonce for this status.

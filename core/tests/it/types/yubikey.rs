@@ -96,7 +96,7 @@ fn otp_without_a_public_id_has_32_characters() {
     login(&mut state, &format!("pin{OTP_AT_COUNTER_256}"), false);
 }
 
-/// LinOTP stores the private id before it has checked the PIN; we do not.
+/// Unlike Tessera, LinOTP stores the private ID before it has checked the PIN.
 #[test]
 fn private_id_is_stored_only_after_a_successful_login() {
     let mut state = state(None);

@@ -126,7 +126,7 @@ fn filter_combines_with_conditions() {
     let dir = tempfile::tempdir().unwrap();
     let history = populated_history(dir.path());
     let is = |column, pattern| Filter::Is(like(column, pattern));
-    // The conditions below restrict this to user1 and user3.
+    // The filter matches user1 and user2, and the conditions match user1 and user3, so only user1 remains.
     let filter = Filter::All(vec![
         Filter::Any(vec![is(Column::User, "user1"), is(Column::User, "user2")]),
         Filter::except(is(Column::Info, "info 3")),

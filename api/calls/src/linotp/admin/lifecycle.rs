@@ -55,7 +55,7 @@ pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<b
     .notes("The tokens are added to all of the user's realms. Without a user, they are unassigned.")
     .with_params(&[&[required("serial", List, "serial numbers")], USER, &[NEW_PIN]]);
 
-/// The `id` of the reply is the number of serials, or 0 on errors.
+/// Sets the reply's `id` to the number of serials, or to 0 on error.
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
     let pin = call.params.take_secret("pin");
     let request = Assign { serials: call.params.list("serial"), user: call.user(), pin };

@@ -67,7 +67,7 @@ struct TokenChangeRow {
     /// The next acceptable counter or time step.
     next_counter: u64,
     count_auth_success: Option<u32>,
-    /// Whether the token has a new seed, so that its counter does not apply to the old server's token.
+    /// Whether the token has a new seed, in which case its counter does not apply to the old server's token.
     reenrolled: bool,
     /// The names of the fields that were changed in Tessera.
     changed: Vec<&'static str>,

@@ -100,7 +100,8 @@ fn unsafe_methods_require_the_csrf_token() {
     assert!(!is_accepted(&Method::GET, &HeaderMap::new(), None, &no_revocations));
 }
 
-/// Version 0.1.0 knows only the cookie names that all clusters share, and leaves the other cookies unchanged.
+/// Version 0.1.0 sets only the cookies whose names are common to all clusters, so a request can carry two different
+/// sessions.
 #[test]
 fn newest_session_wins_for_all_methods() {
     let eve = Administrator { login: "eve".to_owned(), ..admin() };

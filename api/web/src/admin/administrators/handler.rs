@@ -193,7 +193,8 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
             realm: ADMIN_REALM.to_owned(),
             resolver,
         });
-        // Evaluating another administrator's permissions writes no audit entry in their name.
+        // Using another administrator as the caller is safe here, because `rights_of` writes no audit entry in their
+        // name.
         let caller = Caller { administrator, ..call.caller.clone() };
         let rights = call.shared.node.rights_of(&caller).await?.unwrap_or_default();
         let is_caller = local_admin_username(call) == Some(&login);
@@ -239,7 +240,7 @@ fn summarize_rights(rights: &AdminView) -> AdminRights {
 async fn admin_resolvers(call: &Call, ctx: &AdminContext) -> Result<Vec<AdminResolver>, Failure> {
     let specs: Vec<ResolverSpec> =
         resolvers(call).await?.into_iter().filter(|spec| !is_local_admin_resolver(spec)).collect();
-    // With roles, being a user of these resolvers does not make anyone an administrator.
+    // When roles are in use, users of these resolvers are not automatically administrators.
     if specs.is_empty() || call.shared.node.configuration().policies.has_roles() {
         return Ok(Vec::new());
     }

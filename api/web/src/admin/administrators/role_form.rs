@@ -46,7 +46,7 @@ impl RoleForm {
         }
     }
 
-    /// Returns the selection. Nothing has a default, so that an incomplete form grants nothing.
+    /// Returns the selection. No field has a default, so that an incomplete form grants nothing.
     pub(super) fn selection(&self, language: Language) -> Result<RoleParams, Refusal> {
         let problem = |english, german| Refusal::Other(language.say(english, german).to_owned());
         let role = self.role.ok_or_else(|| problem("Choose a role.", "Wählen Sie eine Rolle."))?;

@@ -102,7 +102,8 @@ impl AdministratorsPage<'_> {
     pub(super) fn change_role_dialog(&self, language: Language) -> Markup {
         let holder = self.form.holder.parse().ok();
         let local = self.local_admins.iter().find(|local| holder == Some(Holder::Local(local.login.clone())));
-        // A crafted link must not be able to prefill the dialog with a holder of its own.
+        // Accept only an existing administrator or role holder, so that a crafted link cannot prefill the dialog with
+        // an arbitrary name.
         let Some(holder) = holder.filter(|holder| local.is_some() || self.role_of(holder).is_some()) else {
             return html! { @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } } };
         };

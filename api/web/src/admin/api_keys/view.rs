@@ -94,7 +94,8 @@ pub(crate) enum Dialog {
 #[derive(Clone, Debug)]
 pub(crate) struct ApiKeysPage<'a> {
     pub(crate) keys: &'a [Key],
-    /// `None` if the caller may not view the audit log.
+    /// How many days of the audit log were searched for each key's last use, or `None` if the caller may not view the
+    /// log.
     pub(crate) lookback_days: Option<u64>,
     pub(crate) dialog: &'a Dialog,
     pub(crate) problem: Option<&'a str>,

@@ -1,4 +1,4 @@
-//! Renders the filter that a link from the dashboard applies to the audit log.
+//! Renders the audit log filter that is applied when following a link from the dashboard.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;

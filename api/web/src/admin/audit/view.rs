@@ -145,7 +145,7 @@ impl AuditPage<'_> {
     }
 
     fn buttons(&self, language: Language) -> Markup {
-        // The endpoint includes read-only events by default.
+        // `/audit/search` includes read-only events by default.
         let reads_param = if self.search.include_reads { "" } else { "looked=false&" };
         let zone = self.zone.as_deref().map(|zone| format!("&zone={}", url_encode(zone))).unwrap_or_default();
         let export = format!(
@@ -180,7 +180,7 @@ impl AuditPage<'_> {
     }
 }
 
-/// Hidden from screen readers, which read each entry as one line.
+/// Renders the column headings. They are hidden from screen readers, which read each entry as one line.
 fn column_heads(language: Language) -> Markup {
     html! {
         div.columns.soft.small aria-hidden="true" {

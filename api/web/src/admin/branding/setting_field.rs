@@ -19,7 +19,8 @@ pub(super) struct SettingField {
 }
 
 impl SettingField {
-    /// Reads the submitted value, or else the stored one. Values in a link are ignored.
+    /// Reads the submitted value, falling back to the stored one. Values are accepted only from a POST, not from a
+    /// link.
     pub(super) fn read(call: &Call, key: &str) -> Self {
         let stored = stored_value(call, key);
         let submitted = |name: &str| {
@@ -30,7 +31,7 @@ impl SettingField {
         Self { key: key.to_owned(), original, value, problem: None }
     }
 
-    /// Returns the change to save, if any. The default is not stored.
+    /// Returns the change to save, if any. A value that equals the default is not stored.
     pub(super) fn change(&self, default: &str) -> Option<SettingChange> {
         let value = Some(self.value.clone()).filter(|value| !value.is_empty() && value != default);
         (value.as_deref().unwrap_or_default() != self.original).then(|| SettingChange {
@@ -57,7 +58,7 @@ pub(super) fn stored_value(call: &Call, key: &str) -> String {
     call.shared.node.configuration().settings.text(key).unwrap_or_default().to_owned()
 }
 
-/// Saves the changes in one transaction. Returns false, with the problem in its field, if a value is rejected.
+/// Saves the changes in one transaction. If a value is rejected, records the problem in that field and returns false.
 pub(super) async fn save(
     call: &Call,
     changes: Vec<SettingChange>,
@@ -73,7 +74,7 @@ pub(super) async fn save(
         && let Some(field) = fields.iter_mut().find(|field| field.key == *name)
     {
         field.problem = Some(problem.clone());
-        // The administrator has now been told of any concurrent change, so saving again may overwrite it.
+        // The administrator has now been warned about any concurrent change, so saving again may overwrite it.
         field.original = stored_value(call, name);
         return Ok(false);
     }

@@ -62,7 +62,7 @@ pub(crate) async fn compare_node_data(call: Call) -> Result<Reply, Failure> {
             None => unreachable += 1,
         }
     }
-    // The cluster page shows which nodes have diverged.
+    // On a mismatch, redirect to the cluster page, which shows which nodes have diverged.
     if results.contains(&false) {
         return Ok(see_other(PAGE));
     }

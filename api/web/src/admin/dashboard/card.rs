@@ -27,7 +27,8 @@ impl<T> Loaded<T> {
     }
 }
 
-/// Marks missing data. The script reloads the enclosing section, and without scripts the link reloads the page.
+/// Renders a placeholder for data that is still loading. The page's JavaScript reloads the enclosing section; without
+/// JavaScript, the link reloads the page.
 pub(super) fn pending_link(language: Language) -> Markup {
     html! { a.soft data-pending href="/manage/?wait=true" { (language.say("Loading…", "Wird geladen…")) } }
 }
@@ -56,7 +57,7 @@ pub(super) fn svg_percent(part: u64, whole: u64) -> String {
     format!("{}.{:02}%", hundredths / 100, hundredths % 100)
 }
 
-/// Formats a share, rounded down so that 100% means all.
+/// Formats a share as a percentage. It is rounded down, so that 100% is shown only if `part` equals `whole`.
 pub(super) fn percent(language: Language, part: u64, whole: u64) -> String {
     let sign = language.say("%", "\u{a0}%");
     match part.saturating_mul(100) / whole.max(1) {

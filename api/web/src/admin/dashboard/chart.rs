@@ -13,10 +13,10 @@ const STEPS: u64 = 4;
 const LABELS_MAX: u64 = 8;
 /// The height of the plot, in the units that bars are measured in.
 const HEIGHT: u64 = 1000;
-/// Keeps a few logins visible beside thousands.
+/// Minimum bar height, so that a bar for a few logins stays visible next to one for thousands.
 const BAR_HEIGHT_MIN: u64 = 8;
 
-/// Returns the smallest round step with which the axis reaches `highest`.
+/// Returns the smallest round step size that makes the axis reach `highest`.
 fn axis_step(highest: u64) -> u64 {
     let needed = highest.div_ceil(STEPS).max(1);
     let magnitude = 10_u64.pow(needed.ilog10());

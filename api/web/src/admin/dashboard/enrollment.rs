@@ -91,7 +91,7 @@ pub(super) fn token_types_card(language: Language, counts: &BTreeMap<TokenType, 
     card("token-types", language.say("Tokens by type", "Token nach Typ"), &content)
 }
 
-/// Returns a distinct label for each type. The token list uses one label for several related types.
+/// Returns a distinct label for each type, unlike the token list, which uses one label for several related types.
 fn type_label(language: Language, token_type: TokenType) -> &'static str {
     let labels = [
         (TokenType::Totp, language.say("Time-based (TOTP)", "Zeitbasiert (TOTP)")),

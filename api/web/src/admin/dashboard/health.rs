@@ -20,7 +20,8 @@ const FINDINGS_MAX: usize = 4;
 pub(super) struct ProviderHealth {
     pub(super) channel: Channel,
     pub(super) name: String,
-    /// `None` if this node has not used the provider since the node started or the provider changed.
+    /// Whether the last delivery succeeded. `None` if this node has not used the provider since the node started or the
+    /// provider changed.
     pub(super) last_delivery_succeeded: Option<bool>,
 }
 

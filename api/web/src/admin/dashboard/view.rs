@@ -16,7 +16,7 @@ use super::logins::Logins;
 use crate::components::{Icon, button};
 use crate::layout::Section;
 
-/// A field is `None` if the administrator may not see that part.
+/// The dashboard's contents. A field is `None` if the administrator may not see that part.
 pub(super) struct Dashboard<'a> {
     pub(super) checklist: Option<Checklist<'a>>,
     pub(super) logins: Option<Logins>,

@@ -69,7 +69,8 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     let realm =
         realm.ok_or_else(|| Refusal::NotAllowed("you may not enroll tokens in this realm".to_owned()))?;
     filter.realm = realm.to_string();
-    // The job reads the directory again, so the number that the administrator confirms must not come from the cache.
+    // Bypass the cache: the job reads the directory afresh, so the count that the administrator confirms must be
+    // current too.
     let request = ListUserStatus {
         filter: filter.clone(),
         status: Some(UserStatus::NotEnrolled),

@@ -41,7 +41,7 @@ pub(super) fn method_name(language: Language, token_type: TokenType) -> String {
     if token_type == TokenType::Hmac {
         return language.say("Counter-based app (HOTP)", "Zählerbasierte App (HOTP)").to_owned();
     }
-    // A generated serial selects the label for an app rather than a hardware token.
+    // Pass a serial that looks generated, to get the label for an app rather than for a hardware token.
     TokenTypeLabel::of(token_type.name(), "TOTP").name(language).to_owned()
 }
 

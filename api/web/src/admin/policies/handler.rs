@@ -189,7 +189,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     }
     let request = PreviewLostRights { saved: Some(draft.policy.clone()), ..PreviewLostRights::default() };
     let lost = call.run_as_action("system/previewLostRights", request).await?;
-    // Saving fails if no administrator could change policies afterwards, so there is nothing to confirm.
+    // Skip the confirmation if no administrator could change policies afterwards, because saving will fail anyway.
     let locks_out = dry_run.writers.as_ref().is_some_and(|writers| writers.is_empty());
     let is_accepted = call.params.text(lost_rights::ACCEPTED_FIELD) == Some(&lost_rights::summary(&lost));
     if !lost.is_empty() && !is_accepted && !locks_out {

@@ -1,4 +1,4 @@
-//! The warning that a policy change would take permissions from the administrator who makes it.
+//! Warns administrators when a policy change would remove some of their own permissions.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
@@ -9,10 +9,10 @@ use tessera_core::policy::Scope;
 use crate::components::{Icon, hidden_input};
 
 const LISTED_ACTIONS_MAX: usize = 5;
-/// The form field that records which losses the administrator has been shown.
+/// The form field that records which lost permissions the administrator has already been warned about.
 pub(super) const ACCEPTED_FIELD: &str = "accepted_loss";
 
-/// Returns the value of [`ACCEPTED_FIELD`], so that a different loss gets a new warning.
+/// Summarizes the lost permissions for [`ACCEPTED_FIELD`], so that the warning is shown again if they change.
 pub(super) fn summary(lost: &LostRights) -> String {
     lost.iter().map(|(scope, actions)| format!("{scope}:{}", actions.join(","))).collect::<Vec<_>>().join(";")
 }

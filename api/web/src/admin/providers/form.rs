@@ -84,7 +84,7 @@ pub(crate) struct Provider<'a> {
     /// Whether this is the channel's only provider.
     pub(crate) is_only_provider: bool,
     pub(crate) used_by: &'a [ProviderUsage],
-    /// `None` if the provider is password-protected.
+    /// The form's values, or `None` if the provider is password-protected.
     pub(crate) form: Option<&'a FormValues>,
     pub(crate) problem: Option<&'a Problem>,
     pub(crate) test_result: Option<&'a TestResult>,
@@ -346,7 +346,7 @@ impl TestResult {
 fn text_area(name: &str, value: &str, is_code: bool) -> Markup {
     let rows = value.lines().count().clamp(2, 16);
     html! {
-        // Browsers strip a leading newline from a textarea.
+        // Add a leading newline, because browsers strip the first one from a textarea.
         textarea.input.code[is_code] name=(name) id=(name) rows=(rows) spellcheck="false" { "\n" (value) }
     }
 }

@@ -24,7 +24,7 @@ use crate::layout::Section;
 
 const PAGE: &str = "/manage/reports";
 const DAY_MS: u64 = 86_400_000;
-/// Default age in days beyond which report data is deleted.
+/// Age in days of the cutoff date that the dialog for deleting old reports suggests.
 const DEFAULT_RETENTION_DAYS: u64 = 365;
 /// Matches all realms, and tokens without a realm.
 const ALL_REALMS: &str = "*";

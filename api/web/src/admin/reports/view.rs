@@ -23,8 +23,8 @@ pub(crate) struct TrendChart {
     pub(crate) realm: String,
     /// The peak count in each interval; `None` where there is no data.
     pub(crate) steps: Vec<Option<u64>>,
-    /// The highest count in the period and the time it was reached. The time is `None` if that was before the period
-    /// began.
+    /// The highest count in the period and the time it was reached. The time is `None` if the count was reached before
+    /// the period began.
     pub(crate) highest: Option<(u64, Option<Timestamp>)>,
     pub(crate) all_time_peak: Option<u64>,
 }

@@ -25,7 +25,7 @@ const LDAP_DEFAULTS: [(&str, &str); 6] = [
     ),
     ("TIMEOUT", "5"),
 ];
-/// Overrides of the LDAP defaults for Active Directory.
+/// Defaults for Active Directory, which override the generic LDAP defaults.
 const AD_DEFAULTS: [(&str, &str); 5] = [
     ("LOGINNAMEATTRIBUTE", "sAMAccountName"),
     ("LDAPSEARCHFILTER", "(sAMAccountName=*)(objectClass=user)"),
@@ -148,8 +148,8 @@ pub(crate) fn to_parameters(
     Ok(all)
 }
 
-/// Turns bare hostnames into URLs. A list of URLs is left untouched, since any change requires re-entering the
-/// password.
+/// Turns bare hostnames into URLs. A list that contains only URLs is left untouched, because any change to it would
+/// force the administrator to re-enter the password.
 fn ldap_urls(text: &str) -> String {
     let is_bare_host = |server: &str| !server.trim().is_empty() && !server.contains("://");
     if !text.split(',').any(is_bare_host) {

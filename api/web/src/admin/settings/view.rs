@@ -72,7 +72,7 @@ pub(crate) struct Row {
     pub(crate) default: String,
     /// Whether the value differs from the default.
     pub(crate) is_changed: bool,
-    /// False if each new cluster starts with its own value.
+    /// False if the initial value differs from cluster to cluster.
     pub(crate) has_default: bool,
     pub(crate) has_secret: bool,
     pub(crate) problem: Option<String>,
@@ -337,7 +337,7 @@ impl Row {
             }
             SettingType::Zone => html! {
                 (line("text", None, None))
-                // The signs of the `Etc/GMT+1` names are the opposite of what people expect.
+                // Omit the `Etc/GMT+1` style of name, whose sign is the opposite of what people expect.
                 datalist #zones { @for name in Zone::iana_names().filter(|name| !name.starts_with("Etc/")) { option value=(name) {} } }
             },
             SettingType::Secret if self.has_secret => line(

@@ -176,7 +176,8 @@ fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Optio
     keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))
 }
 
-/// Returns the realms that the administrator may import into. "No realm" requires the permission in all realms.
+/// Returns the realms that the administrator may import into. Importing without a realm is offered only if the
+/// administrator has the permission in all realms.
 fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
     let right = "admin/import";
     let none = ctx

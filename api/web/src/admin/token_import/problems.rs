@@ -11,7 +11,7 @@ const MAX_LISTED_ERRORS: usize = 50;
 /// Translates a parser error, falling back to English.
 fn reason(language: Language, problem: &ImportProblem) -> Markup {
     match (language, problem, german(problem)) {
-        // The API's message names a parameter, which this page calls by its label.
+        // The API's message names a request parameter, so use this page's label for that option instead.
         (Language::English, ImportProblem::UnknownOwnerWithDomain { login, realm }, _) => html! {
             "user " (login) " not found in realm " (realm) "; try “Assign tokens, ignoring @domain”"
         },

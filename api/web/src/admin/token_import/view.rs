@@ -38,7 +38,7 @@ pub(crate) struct UploadOptions {
     pub(crate) enable: bool,
     /// The owner of a `.google_authenticator` file.
     pub(crate) user: String,
-    /// The type and OTP length of the tokens in a file for Duo.
+    /// The type and OTP length of the tokens in a Duo CSV file.
     pub(crate) token_type: String,
     pub(crate) digits: String,
 }

@@ -71,7 +71,8 @@ pub(crate) struct TokenDetail<'a> {
     pub(crate) locked_until: Option<Timestamp>,
     pub(crate) fail_count: u32,
     pub(crate) created: Timestamp,
-    /// `None` if the caller may not view the audit log.
+    /// How many days of the audit log were searched for each key's last use, or `None` if the caller may not view the
+    /// log.
     pub(crate) events: Option<&'a [Event]>,
     pub(crate) settings: &'a Settings,
     pub(crate) dialog: Dialog,

@@ -1,4 +1,4 @@
-//! The page that follows the creation of an enrollment link.
+//! The page shown after an enrollment link has been created.
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;

@@ -98,7 +98,8 @@ impl UsersPage<'_> {
 
     fn filter_form(&self, language: Language) -> Markup {
         let UserFilter { realm, group, search } = self.filter;
-        // Choosing another realm does not reload this form, and that realm may have groups.
+        // With several realms, always show the filters: choosing another realm does not reload this form, and that
+        // realm may have groups.
         let has_filters = self.realms.len() > 1 || !self.found.groups.is_empty() || !group.is_empty();
         html! {
             form #user-filter .filters role="search" action="/manage/users" data-live="found" {
@@ -127,7 +128,7 @@ impl UsersPage<'_> {
     fn results(&self, language: Language) -> Markup {
         let url = list_url(self.filter, self.status);
         html! {
-            // These parts of the filter form change with the results.
+            // These inputs belong to the filter form, but are rendered here because they change with the results.
             input type="hidden" form="user-filter" name="status" value=(self.status.map_or("", UserStatus::name));
             datalist #groups { @for name in self.found.groups.iter().take(SUGGESTED_GROUPS_MAX) { option value=(&**name) {} } }
             div.toolbar {
@@ -136,7 +137,7 @@ impl UsersPage<'_> {
                     (button("bare", &format!("{url}&refresh=true"), None, language.say("Refresh", "Aktualisieren")))
                     (button("", &format!("{url}&outform=csv"), None, language.say("Export CSV", "CSV exportieren")))
                     @if self.may_invite && self.found.counts.not_enrolled > 0 {
-                        // A job covers one realm, so a total over several realms would be misleading.
+                        // An invitation job covers one realm, so a total across several realms would be misleading.
                         @let is_one_realm = self.realms.len() == 1 || !self.filter.realm.is_empty();
                         @let count = is_one_realm.then(|| format!(" ({})", language.number(self.found.counts.not_enrolled)));
                         (button("main", &format!("/manage/invitations/new?{}", filter_query(self.filter)), None,

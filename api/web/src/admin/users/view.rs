@@ -60,7 +60,8 @@ pub(crate) struct UserPage<'a> {
     pub(crate) tokens: &'a [UserToken],
     /// The effective policies; `None` if the caller may not view policies.
     pub(crate) rules: Option<&'a [Rule]>,
-    /// `None` if the caller may not view the audit log.
+    /// How many days of the audit log were searched for each key's last use, or `None` if the caller may not view the
+    /// log.
     pub(crate) events: Option<&'a [Event]>,
     pub(crate) permissions: TokenPermissions,
     pub(crate) csrf: &'a str,

@@ -26,7 +26,7 @@ impl PortalContext {
         let account = &self.account;
         let is_offered = |code: &&str| match TokenType::find(code) {
             None => account.is_permitted(&ASSIGN),
-            // Recovery codes are only a fallback for another method.
+            // Offer recovery codes only if the user has another method, because they are just a fallback.
             Some(TokenType::Tan) if !account.tokens.iter().any(OwnToken::is_finished) => false,
             Some(token_type) => {
                 account.may_add(token_type) && account.address(token_type) != Some(("", false))

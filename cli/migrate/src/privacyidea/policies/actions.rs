@@ -12,7 +12,7 @@ use crate::privacyidea::token_types::{TYPES, policy_type};
 /// Maps action names to values. A switch has an empty value.
 pub(super) type Actions = BTreeMap<String, String>;
 
-/// Actions that keep their value: the old scope, the new scope, and a list of `name` or `old>new`.
+/// Actions whose value carries over unchanged: the old scope, the new scope, and a list of `name` or `old>new`.
 const EQUIVALENTS: [(&str, Scope, &str); 7] = [
     (
         "admin",
@@ -22,7 +22,7 @@ const EQUIVALENTS: [(&str, Scope, &str); 7] = [
          importtokens>import getchallenges>checkstatus",
     ),
     ("admin", Scope::Audit, "auditlog>view"),
-    // Write access includes policies, so no lesser right may grant it.
+    // Tessera's `write` also allows editing policies, so only `policywrite` may map to it.
     ("admin", Scope::System, "configread>read policyread>read resolverread>read policywrite>write"),
     (
         "user",
@@ -57,7 +57,7 @@ fn equivalents(old_scope: &str) -> impl Iterator<Item = (&'static str, Scope, &'
     })
 }
 
-/// Parses an action column, in which `\,` is a literal comma. Wildcards and exclusions among rights are expanded.
+/// Parses an action column, in which `\,` is a literal comma. Wildcards and exclusions in permissions are expanded.
 pub(super) fn parse(scope: &str, column: &str) -> Actions {
     let mut actions = Actions::new();
     for item in column.replace("\\,", "\0").split(',').filter(|item| !item.trim().is_empty()) {
@@ -157,7 +157,8 @@ pub(super) fn translate(
     }
 }
 
-/// Unknown types stay in the list, where they match no token. Removing them all would lift the restriction.
+/// Unknown types stay in the list, where they match no token. Dropping them could leave the list empty, which would
+/// lift the restriction.
 fn token_types(list: &str) -> String {
     let types = list.split_whitespace().map(|name| policy_type(name).unwrap_or_else(|| name.to_uppercase()));
     types.collect::<Vec<_>>().join(" ")

@@ -104,7 +104,7 @@ fn users(
     let mut conditions = Vec::new();
     for login in split_list(if is_unrestricted(logins) { "*" } else { logins }) {
         let login = login.strip_prefix("regex:").unwrap_or(login);
-        // These characters have another meaning in Tessera.
+        // The characters `*`, `@`, `#` and `:` have a different meaning in Tessera.
         let has_repetition = login != "*" && login.replace(".*", "").contains('*');
         let has_domain = login.contains('@') && (!resolvers.is_empty() || login.contains('*'));
         if has_repetition || has_domain || login.contains(['#', ':']) {
@@ -126,14 +126,14 @@ fn attribute_test(condition: &Row) -> Result<String, String> {
     let [section, key, comparator, value] =
         ["section", "Key", "comparator", "Value"].map(|column| condition.text(column));
     let unsupported = || format!("the condition '{section} {key} {comparator}' has no equivalent");
-    // A comma starts another condition in Tessera, except within a distinguished name.
+    // In Tessera, a comma starts a new condition, except within a distinguished name.
     let would_split = value.contains(',') && !value.split(',').all(|part| part.contains('='));
     if section != "userinfo" || would_split {
         return Err(unsupported());
     }
-    // For a user who lacks the attribute, only `!=` is true in Tessera.
+    // In Tessera, if a user lacks the attribute, `!=` is true and all other comparisons are false.
     match (comparator, condition.text("handle_missing_data") == "condition_is_true") {
-        // `contains` tests for an element of a list, not for a substring.
+        // privacyIDEA's `contains` tests for an element of a list, not for a substring.
         ("equals" | "contains", false) => Ok(format!("#{key} == {value}")),
         ("!equals" | "!contains", true) => Ok(format!("#{key} != {value}")),
         ("matches", false) => Ok(format!("#{key} ~= ^{value}$")),

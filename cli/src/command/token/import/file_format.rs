@@ -43,9 +43,9 @@ impl FileFormat {
     pub(super) fn detect(content: &[u8], encoding: Option<&str>) -> anyhow::Result<Self> {
         let text = SecretText::new(decode_text(content.to_vec(), encoding.unwrap_or_default())?);
         match detect_format(text.expose()).and_then(|format| Self::from_str(format.name(), false).ok()) {
-            // Any text with two words on a line looks like this format.
+            // Any text with two words per line is detected as `dpw`, so do not trust this result.
             Some(Self::Dpw) => {
-                // A spreadsheet may have damaged every row of a CSV file.
+                // This may really be a CSV file in which a spreadsheet has mangled every row.
                 let csv = duo_csv::parse(text.expose(), duo_csv::TokenModel::default()).unwrap_or_default();
                 match csv.failures.first() {
                     Some(error) => bail!("failed to detect the file format; read as duo-csv, {error}"),

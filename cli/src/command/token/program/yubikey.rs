@@ -114,8 +114,8 @@ impl ProgramYubikeys {
         }
     }
 
-    /// Enrolls the token as disabled first, so that no slot is overwritten if enrollment fails. Enables the
-    /// token once the key is programmed.
+    /// Enrolls the token in a disabled state before programming the key, so that no slot is overwritten if enrollment
+    /// fails. Enables the token once the key is programmed.
     async fn program_one(&self, client: &Client) -> anyhow::Result<String> {
         let found = run(&self.program, &["list".to_owned(), "--serials".to_owned()], "")?;
         let serials: Vec<u32> = found.split_whitespace().filter_map(|serial| serial.parse().ok()).collect();
@@ -250,7 +250,7 @@ fn base32(bytes: &[u8]) -> String {
 mod tests {
     use super::*;
 
-    /// The key from RFC 4226.
+    /// The input is the test key from RFC 4226.
     #[test]
     fn seeds_are_written_in_base32() {
         assert_eq!(base32(b"12345678901234567890"), "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ");

@@ -1,4 +1,5 @@
-//! Lists roles, with anything that makes a holder's permissions differ from the role.
+//! Lists role assignments, along with any edits or other policies that make a holder's permissions differ from the
+//! role's.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +23,8 @@ pub struct RoleEntry {
     pub realms: Vec<RealmName>,
     /// Whether the role's policies have been edited or deleted by hand.
     pub is_modified: bool,
-    /// The other policies that grant permissions to the holder, apart from those for a user's groups.
+    /// The other policies that grant permissions to the holder, not counting policies that apply through group
+    /// membership.
     pub other_policies: Vec<PolicyName>,
 }
 
@@ -66,7 +68,7 @@ pub(super) fn other_policies(
     policies: &PolicySet,
     holder: &Holder,
 ) -> Result<Vec<PolicyName>, Stop> {
-    // A nameless user represents the members of a group or resolver.
+    // A user with an empty login stands in for the members of a group or resolver.
     let (login, groups) = match holder {
         Holder::Local(login) | Holder::User { login, .. } | Holder::ApiKey(login) => {
             (login.as_str(), BTreeMap::new())

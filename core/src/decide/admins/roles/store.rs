@@ -44,8 +44,8 @@ pub(crate) fn remove(cx: &mut Context<'_>, holder: &Holder) -> Result<bool, Stop
     Ok(had_role)
 }
 
-/// Gives a new API key the role that its scopes need, if all permissions come from roles. With hand-written policies,
-/// a key has no permissions until a policy names it.
+/// Gives a new API key the role that its scopes require, provided that the cluster uses only roles. If there are
+/// hand-written policies, the key has no permissions until a policy names it.
 pub(crate) fn assign_to_new_key(cx: &mut Context<'_>, name: &str, scopes: &[String]) -> Result<(), Stop> {
     let holder = Holder::ApiKey(name.to_owned());
     // An expired key of the same name may have left its role behind.
@@ -92,7 +92,8 @@ pub(super) fn resulting_policies(cx: &mut Context<'_>) -> PolicySet {
     cx.view.configuration().policies.with_changes(&changes)
 }
 
-/// Closes the scopes that have no policy yet, by granting them to everyone who can use them now.
+/// Preserves access to the scopes that are still open because they have no policy. Grants them explicitly to everyone
+/// who can use them now, other than `except`.
 fn keep_existing_permissions(cx: &mut Context<'_>, except: &Holder) {
     let configuration = cx.view.configuration();
     let open: Vec<&str> = configuration.policies.open_permission_scopes().map(Scope::name).collect();
@@ -135,7 +136,8 @@ fn delete_policies(cx: &mut Context<'_>, holder: &Holder) -> bool {
     configuration.policies.role_of(holder).is_some()
 }
 
-/// Keeps a local administrator in control, because only local administrators can sign in while resolvers are down.
+/// Fails if the change would leave no local administrator who can edit policies, or would remove the last local Owner.
+/// Only local administrators can sign in while resolvers are down.
 fn check_lockout(cx: &mut Context<'_>, changed: &Holder) -> Result<(), Stop> {
     let Holder::Local(changed_login) = changed else { return Ok(()) };
     let configuration = cx.view.configuration();

@@ -116,8 +116,8 @@ impl RealmEvidence {
         };
     }
 
-    /// Returns each token with its origin. Tokens of unknown origin come last, so that a migration that is interrupted
-    /// and restarted is unlikely to report them twice.
+    /// Returns each token with its origin. Tokens of unknown origin come last, so that an interrupted and restarted
+    /// migration is unlikely to report them twice.
     #[must_use]
     pub fn tokens(mut self) -> Vec<(Serial, Option<RealmOrigin>)> {
         let origin = |serial: Serial| {

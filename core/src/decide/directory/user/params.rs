@@ -87,8 +87,8 @@ impl UserParams {
         }
     }
 
-    /// Splits the input into login name and domain if the domain would normally select the realm, but no realm with
-    /// that name exists.
+    /// If the input contains a domain that would normally select the realm, but no such realm exists, returns the login
+    /// name and the domain.
     pub(crate) fn split_unknown_domain(&self, configuration: &Configuration) -> Option<(&str, &str)> {
         let (login, domain) = split_login(self.user.trim());
         let domain = domain.filter(|domain| !domain.is_empty() && self.realm().is_none())?;

@@ -158,7 +158,7 @@ fn different_ids_in_two_resolvers_are_ambiguous() {
     );
 }
 
-/// There is no way to tell which of the two users is logging in.
+/// With duplicate logins, there is no way to tell which of the two users is logging in.
 #[test]
 fn duplicate_login_in_one_resolver_is_ambiguous_in_the_whole_realm() {
     for resolvers in [["staff", "guests"], ["guests", "staff"]] {

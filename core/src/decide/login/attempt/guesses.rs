@@ -26,7 +26,8 @@ impl TokenChecker<'_> {
         let any = |is: fn(&CheckResult) -> bool| candidates.iter().any(|candidate| is(&candidate.result));
         let is_answer = self.ignores_pin() && any(|result| matches!(result, CheckResult::WrongAnswer));
         let is_poll = any(is_unconfirmed_push) && !any(|result| matches!(result, CheckResult::Unavailable));
-        // Anyone can make up a transaction ID. Only a pending push shows that the sender knows the PIN.
+        // Anyone can make up a transaction ID, so the input may be a PIN guess unless a pending push shows that the
+        // sender already knows the PIN.
         let may_guess_pin = !any(|result| matches!(result, CheckResult::Undecided(Some(_))))
             && self.login.submitted.expose().chars().count() > ACKNOWLEDGEMENT_CHARS_MAX;
         for candidate in candidates {

@@ -30,7 +30,8 @@ pub(crate) struct LoginInput<'a> {
     /// The challenge being answered, if it is stateless (not stored on the server).
     pub(crate) stateless_challenge: Option<AnsweredChallenge<'a>>,
     pub(crate) responder: Responder,
-    /// Whether the user's password has already been verified. If so, the caller selects the tokens, from any realm.
+    /// Whether the user's password has already been verified. If so, the caller selects the tokens, which may come from
+    /// any realm.
     pub(crate) is_second_step: bool,
 }
 

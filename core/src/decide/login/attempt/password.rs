@@ -1,4 +1,5 @@
-//! Orders the checks of a login whose PIN is the resolver password, because only one password can be tried.
+//! Orders the checks for a login whose PIN is the resolver password. The order matters because only one password can be
+//! tried.
 //!
 //! In the first pass, a password is checked only if it is accompanied by a valid OTP. If no token matches, a second
 //! pass checks the tokens that would respond to the password alone.
@@ -77,8 +78,7 @@ impl TokenChecker<'_> {
     }
 }
 
-/// Returns the format of the token's OTPs if the user might be entering an OTP from this token, even if the token is
-/// locked.
+/// Returns the token's OTP format if the user might be entering an OTP from this token. This includes locked tokens.
 fn expected_format(cx: &mut Context<'_>, serial: &Serial) -> Option<OtpFormat> {
     let token = cx.view.token(serial)?;
     let token = forward::find(cx, &token).ok().flatten().map_or(token, |target| target.token);

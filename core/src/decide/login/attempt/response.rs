@@ -99,8 +99,8 @@ impl TokenChecker<'_> {
         Ok(CheckResult::WrongAnswer)
     }
 
-    /// Checks the PIN that accompanies a response. A resolver password is checked only if the response is right,
-    /// because the input may not contain a password at all.
+    /// Checks the PIN that accompanies a response. A resolver password is checked only if the response is correct,
+    /// because the input might not contain a password at all.
     fn accepts_response_pin(
         &mut self,
         cx: &mut Context<'_>,

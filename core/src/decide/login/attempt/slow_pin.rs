@@ -1,7 +1,8 @@
 //! Avoids computing the slow hashes of migrated PINs for tokens that the user is not logging in with.
 //!
-//! A token that needs a slow hash is deferred, unless the input has its OTP. If another token matches, the deferred
-//! token is never checked. Otherwise it is checked as usual, so failures count exactly as they do for other PINs.
+//! A token that needs a slow hash is deferred, unless the input contains a valid OTP for it. If another token matches,
+//! the deferred token is never checked. Otherwise it is checked as usual, so failures count exactly as they do for
+//! other PINs.
 
 use super::{CandidateToken, CheckResult, Context, Interruption, TokenChecker};
 use crate::decide::login::verdict::Verdict;
@@ -11,8 +12,9 @@ use crate::record::TokenType;
 use crate::token::{Attempt, Verification, pw};
 
 impl TokenChecker<'_> {
-    /// Decides the login. If it is accepted or challenged, replaces the foreign hashes that have matched. Replacing them
-    /// after a rejection would reveal the right PIN through the speed of the next attempt.
+    /// Decides the login. If the login is accepted or challenged, replaces the foreign hashes that matched. They are
+    /// not replaced after a rejection, because the next attempt would then be faster, revealing that the PIN was
+    /// correct.
     pub(super) fn finish(mut self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         let pins = self.pin_check.take_verified_pins();
         let verdict = self.combine_results(cx)?;
@@ -27,7 +29,7 @@ impl TokenChecker<'_> {
         Ok(verdict)
     }
 
-    /// Checks a PIN, or defers the token.
+    /// Checks a PIN, or defers the token if the check needs a slow foreign hash that is not yet allowed.
     pub(super) fn check_pin(
         &mut self,
         cx: &mut Context<'_>,

@@ -57,7 +57,8 @@ pub(super) fn initial_credentials(
             ..passkey_credentials(token)
         }));
     }
-    // A login served from `auth_cache` has already received its offline codes.
+    // Issue codes only for the HOTP code that was just consumed. A login served from `auth_cache` has already received
+    // its offline codes.
     if token.token_type != TokenType::Hmac
         || consumed_code_position(cx, (serial, token), submitted, 1)?.is_none()
     {
@@ -77,8 +78,8 @@ pub struct Refill {
 }
 
 impl Request for Refill {
-    /// `None` if the client may no longer use the token. The client then discards its copy of a passkey, so transient
-    /// failures are returned as errors instead.
+    /// `None` if the client may no longer use the token. Because `None` makes the client discard its copy of a passkey,
+    /// transient failures are returned as errors instead.
     type Reply = Option<OfflineCredentials>;
 
     fn queue_key(&self) -> Option<String> {

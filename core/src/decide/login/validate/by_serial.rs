@@ -33,7 +33,7 @@ pub(super) fn find_by_serial(cx: &mut Context<'_>, pattern: &str) -> Vec<Serial>
     });
     match owners.as_slice() {
         [Some(owner)] => {
-            // A concurrently added token could also match.
+            // Depend on the owner's token index, because a concurrently added token could also match.
             cx.view.depend_on(IndexKey::TokensOfOwner(owner.clone()));
             serials
         }

@@ -152,7 +152,8 @@ fn covers(mfa_login: &Policy, policy: &Policy) -> bool {
         && (applies_at_all_times(mfa_login) || mfa_login.fields.time == policy.fields.time)
 }
 
-/// Returns true if the action also applies to users with a token in another realm, provided the policy names a realm.
+/// Returns true if the action also applies to users who have a token in another realm, provided that the policy names a
+/// realm explicitly.
 const fn ignores_other_realms(risk: &PolicyRisk) -> bool {
     match risk {
         PolicyRisk::Passthru { .. }

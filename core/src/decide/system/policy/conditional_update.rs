@@ -67,7 +67,8 @@ impl Request for UpdatePolicy {
     }
 }
 
-/// Checks that an actual administrator keeps write access. [`super::SetPolicy`] only checks that some policy grants it.
+/// Checks that an existing administrator keeps write access. [`super::SetPolicy`] only checks that some policy grants
+/// it.
 fn check_lockout(cx: &mut Context<'_>, writer: &PolicyWriter) -> Result<(), Stop> {
     let configuration = cx.view.configuration();
     let before = writers(cx)?;

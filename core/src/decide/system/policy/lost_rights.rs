@@ -1,4 +1,4 @@
-//! Finds the permissions that a policy change would take from the administrator who makes it.
+//! Finds the permissions that an administrator would lose through their own policy change.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -67,9 +67,10 @@ pub struct ActionEffect {
 /// An estimate of how many users a policy affects, made without querying resolvers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PolicyImpact {
-    /// Number of token owners in the policy's realms, capped if the policy lists individual logins.
+    /// Number of token owners in the policy's realms. If the policy lists individual logins, this is capped at the
+    /// number of logins times the number of resolvers.
     pub owner_count: usize,
-    /// Whether the policy applies to all token owners counted in `owners`, at any time and from any address.
+    /// Whether the policy applies to all token owners counted in `owner_count`, at any time and from any address.
     pub applies_to_all: bool,
     /// Whether the policy also affects users without a token, who are not counted.
     pub affects_tokenless_users: bool,
@@ -77,7 +78,7 @@ pub struct PolicyImpact {
 
 impl Request for PreviewPolicy {
     type Reply = PolicyPreview;
-    /// Previews run while a form is being edited, so only user lookups are audited.
+    /// Previews run continually while a form is being edited, so a preview is audited only if it looks up a user.
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);

@@ -134,7 +134,7 @@ mod tests {
         }
     }
 
-    /// Only the resolver knows whether such an administrator exists.
+    /// Only the resolver can tell whether an external administrator with a given name exists.
     #[test]
     fn unknown_names_may_match_external_administrators() {
         let mut state = state_with_admins();

@@ -10,7 +10,8 @@ use crate::import::Row;
 use crate::policy::catalogue::admin;
 use crate::user::RealmName;
 
-/// The caller's permissions. Both are required, as if each token were imported and then assigned.
+/// The caller's permissions to import and to assign. Both are required, as if each token were imported and then
+/// assigned.
 pub(super) struct Rights<'a> {
     pub(super) import: &'a GrantedRealms,
     pub(super) assign_realms: &'a GrantedRealms,

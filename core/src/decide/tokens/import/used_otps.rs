@@ -1,4 +1,4 @@
-//! Invalidates the OTPs that a file shows to have been used before the import.
+//! Invalidates OTPs that, according to the import file, have already been used.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ pub(super) fn advance_counter(cx: &mut Context<'_>, serial: &Serial, token: &Tok
 fn last_used_step(cx: &Context<'_>, token: &TokenV1, row: &Row) -> Option<u64> {
     let last_use = row.token.last_use.as_deref()?;
     let seconds = u64::try_from(token_info::integer(&token.info, "timeStep").ok()??).ok()?;
-    // Steps of another length cannot be compared, and could put the counter decades ahead.
+    // Time steps of different lengths are not comparable; mixing them could put the counter decades ahead.
     if row.token.time_step.is_some_and(|in_file| in_file != seconds) {
         return None;
     }

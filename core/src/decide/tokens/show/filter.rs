@@ -262,7 +262,7 @@ fn user_tokens(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>,
         users.extend(unique_user(cx, &params)?);
     }
     if users.is_empty() {
-        // The login may include the realm.
+        // Try again without a realm, because the login may include one.
         let params = UserParams { realm: None, ..params.clone() };
         users.extend(unique_user(cx, &params)?);
     }

@@ -58,7 +58,8 @@ impl SortBy {
         })
     }
 
-    /// Returns a token's numeric sort key and a string for breaking ties. For strings, the key encodes a prefix.
+    /// Returns a token's numeric sort key and a string for breaking ties. When sorting by a text column, the numeric
+    /// key encodes the first bytes of the text.
     ///
     /// `sort_page` fills in keys that depend on other tokens or on resolvers.
     pub(super) fn sort_key<'a>(

@@ -16,7 +16,7 @@ use crate::record::ResolverKind;
 
 /// Pages with more rows than this are streamed.
 pub const ROWS_MAX: usize = 1000;
-/// Rows per batch, few enough that their owners can be looked up by ID.
+/// Rows per batch. A batch is small enough that its owners can be looked up by ID.
 const BATCH_ROWS: usize = 500;
 
 /// Like `ShowTokens`, for callers that can stream a large page. A request for a large page must first acquire a
@@ -73,8 +73,8 @@ impl Request for StreamTokens {
 
 /// Looks up the names of all token owners on the page before streaming starts.
 ///
-/// Doing this per batch could send half a million queries to an LDAP or SQL server. Passwd resolvers with many owners
-/// are skipped here: their data is in memory, so per-batch lookups are cheap.
+/// Looking them up batch by batch could send half a million queries to an LDAP or SQL server. Passwd resolvers with
+/// many owners are skipped here: their data is in memory, so per-batch lookups are cheap.
 fn look_up_owner_names(
     cx: &mut Context<'_>,
     page: &Arc<SerialPage>,

@@ -66,7 +66,8 @@ impl ResolverField {
         if previous.as_ref() == Some(&parameter) {
             return Ok(());
         }
-        // `linotpadm` creates a resolver one field at a time, in any order.
+        // `linotpadm` creates a resolver one field at a time, in any order, so adding a new field to an unused resolver
+        // must not clear its secrets.
         if let Some(before) = &before
             && (previous.is_some() || self.is_in_use(cx, before))
         {

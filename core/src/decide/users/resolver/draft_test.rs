@@ -14,7 +14,8 @@ use crate::resolver_failure::ResolverFailure;
 use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
-/// The resolver name for drafts. It is too short to be a valid name, so drafts never affect stored resolvers.
+/// The resolver name used for drafts. It is too short to be a valid name, so a draft can never collide with a stored
+/// resolver.
 const DRAFT_RESOLVER_NAME: &str = "new";
 const SAMPLE_SIZE: usize = 5;
 const SERVER_PARAMETERS: [&str; 4] = ["LDAPURI", "Server", "Database", "Connect"];
@@ -165,8 +166,8 @@ mod tests {
         assert_eq!(state.run(&elsewhere), Err(Refusal::MissingParameter("BINDPW")));
     }
 
-    /// Without the probe, a wrong certificate in an unsaved resolver definition would make the node back off from the
-    /// production server.
+    /// A failed draft test makes the node back off from the server. Without the probe, a wrong certificate in an
+    /// unsaved resolver definition would therefore block a production resolver on that server.
     #[test]
     fn failed_draft_test_probes_resolvers_on_the_same_server() {
         let mut state = TestState::with_users();

@@ -37,8 +37,8 @@ pub(super) fn move_tokens(
     to: &ResolverSpec,
     ids: Option<&UserIdMap>,
 ) -> Result<MoveCounts, Stop> {
-    // A concurrent assignment adds a token to one of the resolver's realms, which makes this decision conflict and
-    // retry.
+    // Depend on the token index of each of the resolver's realms, so that a concurrent assignment causes a conflict and
+    // this decision is retried.
     let configuration = cx.view.configuration();
     for (name, _) in configuration.realms.iter().filter(|(_, realm)| realm.resolvers.contains(from)) {
         cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));

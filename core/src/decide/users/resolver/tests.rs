@@ -471,7 +471,7 @@ fn configure(state: &mut TestState, fields: &[(&str, &str)]) -> Result<(), Refus
     state.run(&SetConfig::Bulk(fields.iter().map(entry).collect())).map(|_| ())
 }
 
-/// This is how `linotpadm` creates and deletes resolvers.
+/// `linotpadm` creates and deletes resolvers one field at a time.
 #[test]
 fn fields_can_be_written_and_deleted_one_by_one() {
     let mut state = TestState::with_users();

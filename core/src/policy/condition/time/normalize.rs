@@ -291,7 +291,7 @@ mod tests {
         }
     }
 
-    /// Columns stored by older versions keep their meaning but produce a warning.
+    /// Time columns stored by older versions keep their meaning but produce a warning.
     #[test]
     fn impossible_legacy_windows_warn_and_never_match() {
         let midnight = WallTime { minute: 0, hour: 0, day: 18, month: 12, weekday: 0, year: 2026 };

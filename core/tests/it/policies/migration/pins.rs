@@ -21,7 +21,6 @@ fn take_hash_count(site: &mut Site) -> usize {
 }
 
 cases! {
-    /// MG-23.
     only_the_first_login_takes_a_slow_hash(site) {
         site.policy(policy_with_action("challenge_response=*"));
         for (serial, token_type) in [("A1", "hmac"), ("A2", "sms"), ("A3", "spass"), ("Z1", "totp")] {

@@ -1,4 +1,4 @@
-//! Writing, repeating and comparing batches of tokens.
+//! Tests for writing, rewriting and comparing batches of tokens.
 
 use serde_json::{Value, json};
 use tessera_core::decide::migration::compare::{CompareTokens, Comparison};

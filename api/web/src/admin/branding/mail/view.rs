@@ -67,7 +67,7 @@ pub(super) struct MailPage<'a> {
     pub(super) kind: MailKind,
     pub(super) subject: &'a SettingField,
     pub(super) body: &'a SettingField,
-    /// `None` if a field has a problem.
+    /// The email preview, or `None` if a field is invalid.
     pub(super) preview: Option<Mail>,
     pub(super) may_write: bool,
     pub(super) csrf: &'a str,
@@ -107,7 +107,7 @@ impl MailPage<'_> {
 
     fn form(&self, language: Language) -> Markup {
         let Self { subject, body, .. } = self;
-        // The live preview replaces these elements, so they exist even without a problem.
+        // The live preview replaces these elements, so they must exist even when there is no error to show.
         let problem = |id: &str, field: &SettingField| {
             html! { div id=(id) { @if let Some(text) = &field.problem { p.problem role="alert" { (text) } } } }
         };

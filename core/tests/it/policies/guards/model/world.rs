@@ -16,13 +16,14 @@ pub(super) const SAME_NAME_USER_PIN: &str = "other-pin";
 pub(super) struct World {
     pub(super) site: Site,
     random: Random,
-    /// The realm of the owner's tokens, and their serials.
+    /// The realm of the owner's tokens.
     pub(super) home_realm: &'static str,
     pub(super) tokens: Vec<&'static str>,
     /// The PIN or password that precedes an OTP.
     pub(super) secret: &'static str,
     pub(super) has_mfa_login: bool,
-    /// Other realms in which a policy explicitly allows logins without a token, or auto-enrolls a token.
+    /// Other realms in which a policy explicitly allows logins without a token. `autoenroll_realms` lists those in
+    /// which a policy auto-enrolls a token.
     pub(super) waived_realms: Vec<&'static str>,
     pub(super) autoenroll_realms: Vec<&'static str>,
     /// The kinds of success that have occurred.
@@ -53,7 +54,8 @@ impl World {
         world
     }
 
-    /// Generates the realms. `res1` and `mirror` have hans under the same id; `res2` has a different user named hans.
+    /// Generates the realms. In `res1` and `mirror`, `hans` has the same ID; `res2` has a different user who is also
+    /// named `hans`.
     fn generate_realms(&mut self) {
         self.site.state.delete(Key::Token("H1".into()));
         self.site.add_hans_to_second_resolver();
