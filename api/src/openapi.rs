@@ -183,7 +183,7 @@ fn responses(route: &RouteSpec, generator: &mut SchemaGenerator) -> Map<String, 
     if route.access.is_administrative() {
         add(
             403,
-            json!({ "description": "The API key lacks the scope, or (`/api/v2`) a permission is missing.", "content": error_content }),
+            json!({ "description": "The API key lacks the required scope, or a permission is missing (`/api/v2`).", "content": error_content }),
         );
     }
     let allows_anonymous_writes =

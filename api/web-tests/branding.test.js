@@ -38,7 +38,7 @@ test("a logo and a pale accent reach the portal of another node, and text stays 
   await admin.fill("Banner", "Test system");
   await chooseLogo("%PDF-1.7");
   await admin.press("Save");
-  await admin.expectText("not in one of these formats");
+  await admin.expectText("file format is not supported");
   await chooseLogo(LOGO);
   await admin.press("Save");
   await admin.expectText("Branding saved");

@@ -114,7 +114,7 @@ fn bench_policies(c: &mut Criterion) {
     let generators: [(&str, PolicyGenerator); 3] = [
         ("ten per realm", per_realm_policy),
         ("one per user", per_user_policy),
-        ("one expression each", regex_policy),
+        ("one regex each", regex_policy),
     ];
     for (name, generator) in generators {
         let set = build_policy_set(generator);

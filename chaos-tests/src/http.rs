@@ -35,7 +35,7 @@ async fn exchange(url: &str, path: &str, form: Option<&str>) -> Result<Response>
             form.len()
         ),
     };
-    stream.write_all(message.as_bytes()).await.context("the connection broke while sending")?;
+    stream.write_all(message.as_bytes()).await.context("failed to send the request")?;
     let mut bytes = Vec::new();
     stream.read_to_end(&mut bytes).await.context("failed to read the response")?;
     let (status, body) = parse_response(&bytes)?;

@@ -43,7 +43,7 @@ pub fn ensure_holds(invariant: &str, violations: &[String]) -> Result<()> {
         return Ok(());
     }
     let first: Vec<&str> = violations.iter().take(10).map(String::as_str).collect();
-    bail!("invariant {invariant} is violated {} times:\n  {}", violations.len(), first.join("\n  "))
+    bail!("invariant {invariant} was violated {} times:\n  {}", violations.len(), first.join("\n  "))
 }
 
 /// Checks that every login was accepted, as is required during planned maintenance.

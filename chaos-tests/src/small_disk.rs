@@ -41,7 +41,7 @@ impl SmallDisk {
     /// Fills all remaining space.
     pub fn fill(&self) -> Result<()> {
         let mut file =
-            File::create(self.mount_point.join(FILLER_FILE)).context("failed to create the ballast file")?;
+            File::create(self.mount_point.join(FILLER_FILE)).context("failed to create the filler file")?;
         // Write large blocks first, then fill the remainder with small ones.
         for size in [1 << 20, 1 << 12] {
             let block = vec![0x5a; size];

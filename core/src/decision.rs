@@ -109,7 +109,7 @@ pub enum Refusal {
     UnknownSerial(String),
     #[error("more than one token matches {0}")]
     AmbiguousSerial(String),
-    #[error("several tokens have this OTP")]
+    #[error("several tokens match this OTP")]
     SeveralTokens,
     #[error(
         "no domain is configured for passkeys: set fido2_rp_id (for example example.org) in an enrollment policy"
@@ -141,7 +141,7 @@ pub enum Refusal {
     /// The client's `Idempotency-Key` was used for another request.
     #[error("the Idempotency-Key was used for another request within the last {0} seconds")]
     KeyReused(u32),
-    #[error("a resolver {0} exists already")]
+    #[error("resolver {0} already exists")]
     ResolverExists(String),
     /// LinOTP's frontend matches this text exactly, including the double space.
     #[error("The token you want to assign is  not contained in your realm!")]

@@ -183,7 +183,7 @@ pub enum FileError {
     TotalRow(usize),
     /// The header is not the first row. The rows above it cannot be skipped, because they could be users rather than
     /// titles.
-    #[error("line {0}: this row names the columns, but is not the first; remove the rows above it")]
+    #[error("line {0}: the header must be the first row; remove the rows above it")]
     MisplacedHeader(usize),
     /// The file has content but no users.
     #[error("the file contains no users")]

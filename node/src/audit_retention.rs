@@ -43,7 +43,7 @@ pub enum RetentionError {
     Corrupt(ChainError),
     #[error(transparent)]
     Run(#[from] RunError),
-    #[error("the request was refused: {0}")]
+    #[error("the request was rejected: {0}")]
     Refused(Refusal),
     #[error("the node is stopping")]
     Stopping,

@@ -244,7 +244,7 @@ impl NodeConfig {
         match self.members.iter().find(|member| member.id == self.node.id) {
             None if self.node.id != 0 => reader.reject("members", "must include this node (node.id)"),
             Some(own) if own.cluster != self.cluster.advertised_address => {
-                reader.reject("members", "this node's `cluster` differs from cluster.advertise");
+                reader.reject("members", "this node's `cluster` address differs from cluster.advertise");
             }
             _ => {}
         }

@@ -88,7 +88,7 @@ async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
     }
     node.run_internal("upgrade", CompleteMigration { name: URL_PASSWORDS_MIGRATION }).await??;
     if sealed > 0 {
-        tracing::info!(sealed, "encrypted the passwords in token and policy URLs");
+        tracing::info!(sealed, "encrypted the URL passwords stored in tokens and policies");
     }
     Ok(())
 }

@@ -90,7 +90,7 @@ impl Node {
         }
         let mut problems = Vec::new();
         for (nodes, problem) in [
-            (missing, "it is missing on"),
+            (missing, "the key is missing on"),
             (different, "its id refers to a different key on"),
             (unreachable, "there is no response from"),
         ] {

@@ -75,7 +75,7 @@ impl NodeMetrics {
             requests,
             conflicts: counter(
                 "tessera_node_conflicts_total",
-                "Decisions that conflicted with another transaction and were retried.",
+                "Requests that conflicted with another transaction and were retried.",
             )?,
             otp_results: counters(
                 "tessera_otp_results_total",
@@ -98,7 +98,7 @@ impl NodeMetrics {
             disk_size: int_gauge("tessera_node_disk_bytes", "Size of this node's data disk.")?,
             certificate_days_left: int_gauge(
                 "tessera_node_certificate_days",
-                "Days until the first of this node's certificates expires.",
+                "Days until the earliest expiry of this node's certificates.",
             )?,
             unreachable_voters: int_gauge(
                 "tessera_cluster_unreachable_voters",

@@ -86,12 +86,12 @@ pub enum RunDefect {
     #[error(transparent)]
     Decision(#[from] Defect),
     /// The request exceeded the limit on connector queries.
-    #[error("too many questions in one request")]
+    #[error("too many external lookups in one request")]
     TooManyQuestions,
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
     /// The store does not know this node's session and did not open a new one.
-    #[error("the store lost its session")]
+    #[error("this node's session with the replicated store was lost")]
     Session,
     /// The transaction is larger than the log accepts.
     #[error("the transaction is too large")]

@@ -57,7 +57,8 @@ impl StartRequest {
             Err(error) => return Err(error),
         };
         let invalid = || {
-            let source = io::Error::new(io::ErrorKind::InvalidData, "not written by `tessera cluster`");
+            let source =
+                io::Error::new(io::ErrorKind::InvalidData, "the file was not written by `tessera cluster`");
             FileError::Io { action: "read", path: path.clone(), source }
         };
         let text = std::str::from_utf8(&content).map_err(|_| invalid())?;

@@ -54,7 +54,7 @@ enum LogStoreError {
     Gap { last: u64, found: u64 },
     #[error("entry {index} is not in the log, which contains entries {first:?} to {last:?}")]
     MissingEntry { index: u64, first: Option<u64>, last: Option<u64> },
-    #[error("cannot truncate the log at index {from}: entries up to {purged_index} are already purged_index")]
+    #[error("cannot truncate the log at index {from}: entries up to {purged_index} are already purged")]
     TruncatePurged { from: u64, purged_index: u64 },
     #[error("the log writer thread exited without replying")]
     WriterExited,

@@ -414,7 +414,7 @@ impl proto::store_server::Store for Service {
         let header = self.check_cluster(request.header.take())?;
         let sender = check_sender(sender, header.from)?;
         if sender == self.context.node {
-            return Err(Status::failed_precondition(format!("node {sender} cannot join itself")));
+            return Err(Status::failed_precondition(format!("node {sender} sent a join request to itself")));
         }
         Ok(Response::new(self.context.join_queue.decide(&self.context.identity, sender, request).await))
     }

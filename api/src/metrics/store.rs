@@ -92,7 +92,12 @@ fn raft_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<MetricLine>
     let lag = status.last_log_index.saturating_sub(status.applied_index);
     vec![
         ("raft_term", Gauge, "The current term.", status.term),
-        ("raft_leader", Gauge, "1 on the leader.", u64::from(status.leader == Some(status.node_id))),
+        (
+            "raft_leader",
+            Gauge,
+            "1 if this node is the leader.",
+            u64::from(status.leader == Some(status.node_id)),
+        ),
         ("raft_quorum", Gauge, "1 while this node can reach a quorum.", u64::from(status.has_quorum)),
         ("raft_lag_entries", Gauge, "Log entries not yet applied on this node.", lag),
         ("raft_applied_index", Gauge, "Index of the last entry applied.", metrics.applied_index),
@@ -216,7 +221,12 @@ fn consistency_metrics(metrics: &StoreMetrics, status: &LocalStatus) -> Vec<Metr
             "Nodes whose state differed from this node's when last compared. Alert if nonzero.",
             metrics.diverged_nodes,
         ),
-        ("raft_divergences_total", Counter, "Comparisons that found a difference.", metrics.divergences),
+        (
+            "raft_divergences_total",
+            Counter,
+            "State comparisons that found a difference between nodes.",
+            metrics.divergences,
+        ),
         (
             "raft_format_level",
             Gauge,

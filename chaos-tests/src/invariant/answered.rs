@@ -18,7 +18,7 @@ pub fn violations(record: &Record) -> Vec<String> {
         let is_exempt = record.outages.iter().any(|outage| is_explained_by_outage(outage, attempt));
         match &attempt.outcome {
             Outcome::Unanswered(_) | Outcome::NotSent if !is_exempt => {
-                found.push(format!("not answered by a node that was up: {attempt}"));
+                found.push(format!("no response from a running node: {attempt}"));
             }
             Outcome::Unexpected(_) => found.push(format!("unexpected response: {attempt}")),
             Outcome::Unanswered(_)

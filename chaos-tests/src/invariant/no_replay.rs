@@ -34,7 +34,7 @@ fn token_violations(accepted: &[(u64, &Attempt)]) -> Vec<String> {
             let is_out_of_order = (other_counter < counter && attempt.ended_at < other_attempt.started)
                 || (counter < other_counter && other_attempt.ended_at < attempt.started);
             if counter == other_counter {
-                found.push(format!("accepted twice: {attempt}; and {other_attempt}"));
+                found.push(format!("OTP accepted twice: {attempt}; and {other_attempt}"));
             } else if is_out_of_order {
                 found.push(format!("OTP accepted after a later one: {attempt}; and {other_attempt}"));
             }

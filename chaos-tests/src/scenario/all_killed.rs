@@ -62,7 +62,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     summary.add("rounds", ROUNDS);
     summary.add("acknowledged enrollments", record.enrollments.iter().filter(|one| one.acknowledged).count());
     summary.add(
-        "enrollments of unknown outcome",
+        "enrollments with unknown outcome",
         record.enrollments.iter().filter(|one| !one.acknowledged).count(),
     );
     summary.set_outcomes(&record);

@@ -45,30 +45,30 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     wait::until("another leader", || async { cluster.current_leader().await.filter(|now| *now != leader) })
         .await?;
     cluster.restart(&[leader]).await?;
-    users.log_in(&node_clients, "after the leader's death").await?;
+    users.log_in(&node_clients, "after the leader was killed").await?;
 
     // Restart all nodes, so that none remembers the cluster time.
     let all = cluster.ids();
     cluster.kill(&all).await?;
     cluster.restart(&all).await?;
-    users.log_in(&node_clients, "after a start with one wrong clock").await?;
+    users.log_in(&node_clients, "after restarting with one skewed clock").await?;
     cluster.clear_fault(successor, "clock-step-ms")?;
     wait::pause(SETTLE_TIME).await;
 
     // This must run right after the restart: a node never moves cluster time backwards in its first minute of uptime.
     for node in cluster.ids() {
         for step in [90 * SECOND, 5 * HOUR, DAY, -DAY] {
-            scenario::report_progress(cluster, &format!("the clock of node {node} steps by {step} ms"));
+            scenario::report_progress(cluster, &format!("stepping the clock of node {node} by {step} ms"));
             step_clock(cluster, node, step)?;
-            users.log_in(&node_clients, "right after the step").await?;
+            users.log_in(&node_clients, "right after the clock step").await?;
             wait::pause(SETTLE_TIME).await;
-            users.log_in(&node_clients, "with a wrong clock").await?;
+            users.log_in(&node_clients, "with a skewed clock").await?;
         }
         cluster.clear_fault(node, "clock-step-ms")?;
         users.log_in(&node_clients, "after the clock was corrected").await?;
     }
     wait::pause(SETTLE_TIME).await;
-    users.log_in(&node_clients, "before all clocks go wrong").await?;
+    users.log_in(&node_clients, "before skewing all clocks").await?;
     let record = cluster.history().record();
     summary.set_outcomes(&record);
     invariant::check_history(&record)?;
@@ -76,8 +76,10 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for node in cluster.ids() {
         step_clock(cluster, node, DAY)?;
     }
-    wait::until("the cluster to follow its clocks", || users.outcome(&node_clients, Outcome::Rejected))
-        .await?;
+    wait::until("cluster time to follow the skewed clocks", || {
+        users.outcome(&node_clients, Outcome::Rejected)
+    })
+    .await?;
     for node in cluster.ids() {
         cluster.clear_fault(node, "clock-step-ms")?;
     }
@@ -87,7 +89,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let elapsed = cluster.history().now().saturating_sub(started);
     summary.add("recovery time after all clocks were a day ahead", format!("{:.1} s", elapsed.as_secs_f64()));
     wait::pause(SETTLE_TIME).await;
-    users.log_in(&node_clients, "after all clocks were wrong").await
+    users.log_in(&node_clients, "after correcting all clocks").await
 }
 
 /// Restarts all nodes a day later. One of the first two nodes to start has a clock that is an hour behind.

@@ -62,7 +62,7 @@ async fn scenario(
     summary.add("message", text.lines().last().unwrap_or_default());
     ensure!(!status.success(), "expected a startup failure, but the node exited with {status}");
     for part in EXPECTED_PHRASES {
-        ensure!(text.contains(part), "the message does not say {part:?}:\n{text}");
+        ensure!(text.contains(part), "the message does not contain {part:?}:\n{text}");
     }
     ensure!(!text.contains("panicked"), "the node panicked:\n{text}");
 
@@ -73,7 +73,7 @@ async fn scenario(
     fs::remove_dir_all(cluster.data_dir(follower)?)?;
     let survivors: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != follower).collect();
     let new = operator::replace_node(cluster, &survivors, follower).await?;
-    summary.add("came back as node", new);
+    summary.add("rejoined as node", new);
     let node_clients = cluster.node_clients().await?;
     let listing = invariant::liveness::check(&node_clients, "replaced", rng).await?;
     invariant::equal_digests::check(&node_clients, 3).await?;

@@ -36,20 +36,19 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         let killed_at = cluster.history().now();
         cluster.kill(&[leader]).await?;
         let history = cluster.history().clone();
-        wait::until("a success after the leader was killed", || async {
+        wait::until("a successful login after the leader was killed", || async {
             history.accepted_since(killed_at).then_some(())
         })
         .await?;
         wait::pause(Duration::from_secs(2)).await;
         let record = history.record();
         let gap = record.longest_gap(killed_at);
-        summary
-            .add(&format!("kill {kill}: longest time without a success"), format!("{} ms", gap.as_millis()));
-        let slowest = record.slowest_login(killed_at);
         summary.add(
-            &format!("kill {kill}: slowest login that succeeded"),
-            format!("{} ms", slowest.as_millis()),
+            &format!("kill {kill}: longest gap in successful logins"),
+            format!("{} ms", gap.as_millis()),
         );
+        let slowest = record.slowest_login(killed_at);
+        summary.add(&format!("kill {kill}: slowest successful login"), format!("{} ms", slowest.as_millis()));
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;

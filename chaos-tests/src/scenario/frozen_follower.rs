@@ -57,7 +57,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             .iter()
             .find(|client| client.node == Some(follower))
             .context("no client for the follower")?;
-        wait::until("the thawed node to list tokens", || async { follower_client.tokens().await.ok() })
+        wait::until("the resumed node to list tokens", || async { follower_client.tokens().await.ok() })
             .await?;
         wait::pause(Duration::from_secs(1)).await;
     }

@@ -146,8 +146,8 @@ pub async fn reported_before_flush(injected: DefectInjected) -> Result<ScenarioR
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
         let mut counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
         counts.durability_violations = counts.durability_violations.saturating_add(lost);
-        summary.add("kills of all nodes", kills);
-        summary.add("acknowledged changes lost with the last kill", lost);
+        summary.add("full-cluster kills", kills);
+        summary.add("acknowledged changes lost in the last kill", lost);
         check_detection(injected, &counts, &[("nothing_lost", lost)])
     };
     let options = options(injected, EARLY_ACK_FAULT);

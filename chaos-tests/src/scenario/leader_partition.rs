@@ -46,7 +46,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             .with_context(|| format!("fault: {}", cut.name()))?;
         let elapsed = cluster.history().now().saturating_sub(started);
         summary.add(
-            &format!("{}: first login elsewhere after", cut.name()),
+            &format!("{}: time to first login on another node", cut.name()),
             format!("{} ms", elapsed.as_millis()),
         );
         wait::pause(Duration::from_secs(1)).await;

@@ -62,7 +62,7 @@ pub async fn rolling_restart(times: usize) -> Result<ScenarioReport> {
             }
         }
         clients.stop().await?;
-        report_downtime(summary, "longest time without a success around each restart", gaps);
+        report_downtime(summary, "longest gap in successful logins around each restart", gaps);
         finish(cluster, &node_clients, rng, summary).await
     };
     scenario::run_with("rolling_restart", 3, &options(), body).await
@@ -110,13 +110,13 @@ async fn stop_leaders(
         let gap = history.record().longest_gap(stopped_at);
         scenario::report_progress(
             cluster,
-            &format!("{time} of {times}: {} ms without a success", gap.as_millis()),
+            &format!("run {time} of {times}: {} ms without a successful login", gap.as_millis()),
         );
         gaps.push(gap);
         cluster.restart(&[leader]).await?;
     }
     clients.stop().await?;
-    report_downtime(summary, "longest time without a success after each stop", gaps);
+    report_downtime(summary, "longest gap in successful logins after each stop", gaps);
     finish(cluster, &node_clients, rng, summary).await
 }
 
@@ -146,7 +146,7 @@ pub(super) async fn finish(
 ) -> Result<()> {
     let record = cluster.history().record();
     summary.set_outcomes(&record);
-    summary.add("correct OTPs refused", no_false_rejection::violations(&record).len());
+    summary.add("valid OTPs rejected", no_false_rejection::violations(&record).len());
     summary.add("requests with no definite result", count_indeterminate(&record));
     invariant::check_all(cluster.history(), node_clients, rng).await
 }

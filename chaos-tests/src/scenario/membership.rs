@@ -160,7 +160,7 @@ impl ScenarioState<'_> {
             format!("{first} and {second} do not respond"),
         ];
         for part in &expected {
-            ensure!(stderr.contains(part), "the error does not say {part:?}: {stderr}");
+            ensure!(stderr.contains(part), "the error does not contain {part:?}: {stderr}");
         }
         ensure!(stderr.contains("tessera cluster replace"), "the error does not say what to do: {stderr}");
         self.cluster.restart(&[*first, *second]).await?;

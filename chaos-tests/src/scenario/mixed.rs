@@ -76,13 +76,13 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     result?;
     clients.stop().await?;
 
-    scenario::report_progress(cluster, "the faults are over");
+    scenario::report_progress(cluster, "fault injection finished");
     load::replay_otps(&node_clients, &tokens.all(), &cluster.history().record(), REPLAYED_OTPS, rng).await;
     let listing = invariant::liveness::check(&node_clients, "mixed", rng).await?;
     let compared = invariant::equal_digests::check(&node_clients, cluster.ids().len()).await?;
     let compared = if compared == 0 { "not reported".to_owned() } else { compared.to_string() };
-    summary.add("nodes with equal digests", compared);
-    scenario::report_progress(cluster, "the nodes agree");
+    summary.add("nodes with matching digests", compared);
+    scenario::report_progress(cluster, "consistency checks passed");
     let record = cluster.history().record();
     // Free the CPU for the checks below.
     cluster.kill(&cluster.running()).await?;
@@ -90,7 +90,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let lost = nothing_lost::violations(&record, &listing);
     add_statistics(summary, &record);
     summary.add("OTPs accepted twice", no_replay::violations(&record).len());
-    summary.add("fresh OTPs refused", invariant::no_false_rejection::violations(&record).len());
+    summary.add("fresh OTPs rejected", invariant::no_false_rejection::violations(&record).len());
     summary.add("acknowledged changes lost", lost.len());
     summary.add(
         "tokens with a linearizable history",
@@ -103,7 +103,10 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     );
     invariant::ensure_holds("nothing_lost", &lost)?;
     invariant::check_history(&record)?;
-    ensure!(report.undecided * 20 <= report.linearizable, "too many histories could not be decided");
+    ensure!(
+        report.undecided * 20 <= report.linearizable,
+        "the linearizability check was inconclusive for too many tokens"
+    );
     Ok(())
 }
 

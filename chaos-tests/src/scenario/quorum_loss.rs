@@ -46,11 +46,9 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         tokens.first().map(|token| token.serial.as_str()).unwrap_or_default()
     );
     let answer = http::request(&url, "/validate/check_s", Some(&form)).await?;
-    summary.add(
-        "answer without a majority",
-        format!("{} after {} ms", answer.status, answer.elapsed.as_millis()),
-    );
-    ensure!(answer.status == 503 && answer.body.is_empty(), "not an empty 503: {answer:?}");
+    summary
+        .add("response without quorum", format!("{} after {} ms", answer.status, answer.elapsed.as_millis()));
+    ensure!(answer.status == 503 && answer.body.is_empty(), "expected an empty 503, got {answer:?}");
     ensure!(answer.elapsed > COMMIT_TIMEOUT / 2, "got 503 after only {} ms", answer.elapsed.as_millis());
     let ready = http::request(&url, "/readyz", None).await?;
     ensure!(ready.status == 503, "the survivor reports ready: {}", ready.status);

@@ -49,8 +49,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     summary.add("losses found", lost.len());
     summary.add("replays found", replays.len());
     // Five enrollments and five counter updates are lost, and five OTPs are replayed.
-    ensure!(lost.len() == 10, "not every loss was found: {lost:?}");
-    ensure!(replays.len() == 5, "not every replay was found: {replays:?}");
+    ensure!(lost.len() == 10, "not all lost changes were detected: {lost:?}");
+    ensure!(replays.len() == 5, "not all replays were detected: {replays:?}");
     Ok(())
 }
 

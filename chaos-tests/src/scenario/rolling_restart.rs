@@ -67,7 +67,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         summary.add(
             &format!("restart of {role} {id}"),
             format!(
-                "stopped within {} ms, longest time without a success {} ms",
+                "stopped within {} ms, longest gap in successful logins {} ms",
                 stopped_at.saturating_sub(started).as_millis(),
                 gap.as_millis()
             ),
@@ -78,7 +78,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         let added = log.strip_prefix(before).unwrap_or(log);
         ensure!(
             !added.contains("ERROR") && !added.contains("openraft"),
-            "a planned restart logged:\n{added}"
+            "a planned restart produced unexpected log output:\n{added}"
         );
     }
     let record = cluster.history().record();

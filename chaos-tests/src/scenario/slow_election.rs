@@ -65,11 +65,11 @@ async fn scenario(
     match election {
         ElectionLength::WithinCommitTimeout => check_stays_ready(&urls).await?,
         ElectionLength::BeyondCommitTimeout => {
-            wait::until("no node to be ready", || async {
+            wait::until("all nodes to report not ready", || async {
                 (count_ready(&urls).await.ok()? == 0).then_some(())
             })
             .await?;
-            summary.add("ready without a leader", format!("{} ms", started.elapsed().as_millis()));
+            summary.add("time ready without a leader", format!("{} ms", started.elapsed().as_millis()));
             others.iter().try_for_each(|id| cluster.clear_fault(*id, "sync-delay-ms"))?;
         }
     }
@@ -78,7 +78,7 @@ async fn scenario(
     let client = cluster.client_for(&others).await?;
     let outcome = client.login(tokens.first().context("there is no token")?, 0).await;
     ensure!(outcome == Outcome::Accepted, "a login after the election returned {outcome:?}");
-    summary.add("first login after", format!("{} ms", started.elapsed().as_millis()));
+    summary.add("time to first login", format!("{} ms", started.elapsed().as_millis()));
     cluster.restart(&[leader]).await
 }
 
@@ -91,7 +91,10 @@ async fn check_stays_ready(urls: &[String]) -> Result<()> {
     let started = Instant::now();
     while started.elapsed() < OBSERVATION_PERIOD {
         wait::pause(Duration::from_millis(50)).await;
-        ensure!(count_ready(urls).await? > 0, "no node is ready before the commit timeout expired");
+        ensure!(
+            count_ready(urls).await? > 0,
+            "all nodes reported not ready before the commit timeout expired"
+        );
     }
     Ok(())
 }

@@ -37,7 +37,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     cluster.network().update_all_links(|link| link.bytes_per_second = Some(LOW_BANDWIDTH));
     let started = Instant::now();
     cluster.restart(&[follower]).await?;
-    summary.add("ready over 4 Mbit/s after", format!("{} ms", started.elapsed().as_millis()));
+    summary.add("time to ready at 4 Mbit/s", format!("{} ms", started.elapsed().as_millis()));
     let newest = tokens.pop().context("there is no token")?;
     let outcome = slow_client.login(&newest, 0).await;
     ensure!(outcome == Outcome::Accepted, "the ready follower returned {outcome:?} for the newest token");

@@ -78,7 +78,7 @@ async fn scenario(
     summary.add("resent twice because the leader was also killed", repeated);
     let millis = |wait: Option<&Duration>| wait.map_or(0, Duration::as_millis);
     let (median, worst) = (millis(waits.get(waits.len() / 2)), millis(waits.last()));
-    summary.add("from the first attempt to the next", format!("median {median} ms, worst {worst} ms"));
+    summary.add("delay before the first retry", format!("median {median} ms, worst {worst} ms"));
     Ok(())
 }
 

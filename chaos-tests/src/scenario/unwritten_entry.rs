@@ -55,5 +55,5 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             return invariant::check_history(&cluster.history().record());
         }
     }
-    bail!("no login reached the others before the leader had written it")
+    bail!("no login was replicated to the followers before the leader wrote it to disk")
 }

@@ -56,7 +56,7 @@ pub async fn run(old_program: &Path) -> Result<ScenarioReport> {
         cluster.wait_for_logins(LOGINS_PER_STEP).await?;
         clients.stop().await?;
         invariant::ensure_all_accepted(&cluster.history().record())?;
-        report.add("nodes with equal digests", invariant::equal_digests::check(&node_clients, 3).await?);
+        report.add("nodes with matching digests", invariant::equal_digests::check(&node_clients, 3).await?);
         measure::finish(cluster, &node_clients, rng, report).await
     };
     scenario::run_with("upgrade", 3, &options, body).await
@@ -81,7 +81,7 @@ async fn restart_from_snapshot(cluster: &mut Cluster, leader: u64, follower: u64
             return Ok(());
         }
     }
-    bail!("node {leader} sent no snapshot to node {follower}; are both programs debug builds?")
+    bail!("node {leader} sent no snapshot to node {follower}; are both binaries debug builds?")
 }
 
 async fn snapshots_received(cluster: &Cluster, node: u64) -> Result<u64> {

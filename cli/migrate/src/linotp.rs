@@ -46,7 +46,8 @@ pub(crate) async fn read(
         plan.add_admin(admin.text("username"), admin.text("password"), "");
     }
     if version < "3.2" {
-        let reason = "the web server authenticated administrators; create them with `tessera admin add`";
+        let reason =
+            "administrator accounts were kept in the web server; recreate them with `tessera admin add`";
         plan.report.entry(Kind::Administrator, "web-server").leave_out(reason);
     }
     tokens::read(database, installation, &admins, plan).await

@@ -103,7 +103,7 @@ impl Plan {
             );
             self.report
                 .entry(Kind::Resolver, name)
-                .leave_out(format!("Tessera has no {old_kind}"))
+                .leave_out(format!("Tessera has no resolver type {old_kind}"))
                 .note(advice);
             return;
         };

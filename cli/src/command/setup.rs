@@ -18,8 +18,8 @@ use super::connection::{self, Connection};
     args_conflicts_with_subcommands = true,
     after_help = "Examples:\n  sudo tessera setup\n  \
     sudo tessera setup --host otp1.example.com --radius --admin-password-file FILE\n\n\
-    Creates a cluster on this machine, starts it, and prints a join command for each further machine. On a \
-    terminal, it asks for what the options leave open."
+    Creates a cluster on this machine, starts it, and prints a join command for each additional machine. On a \
+    terminal, it prompts for any missing options."
 )]
 pub(crate) struct Setup {
     #[command(subcommand)]

@@ -77,10 +77,7 @@ fn print(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&st
     output::line(&summary(diagnosis, code));
     let unreported = password_problem.filter(|problem| *problem != diagnosis.reason);
     if let Some(problem) = unreported.and_then(FailureReason::from_code) {
-        output::line(&format!(
-            "{}, so the portal and other logins with the password fail",
-            problem.sentence()
-        ));
+        output::line(&format!("{}, so password logins, including the portal, will fail", problem.sentence()));
     }
     if !diagnosis.rules.is_empty() {
         output::line(&format!("these rules may still allow the login: {}", diagnosis.rules.join(", ")));
@@ -176,7 +173,7 @@ fn failure_hint(code: Option<&str>) -> &'static str {
             ": it was outside the account's logon hours in Active Directory"
         }
         Some(FailureReason::WorkstationNotAllowed) => {
-            ": the account is restricted to certain workstations; add the domain controllers to them"
+            ": the account is restricted to certain workstations; add the domain controllers to that list"
         }
         Some(FailureReason::WrongOtp) => {
             ": the PIN was correct, but the OTP was mistyped or already used, or the device is out of sync \

@@ -141,7 +141,7 @@ fn token_init_takes_base32_and_uris(operator: &Operator<'_>) {
         assert_eq!(code == Some(0), expected, "{serial} {otp}");
     }
     let (_, _, problem) = operator.run_script(&["token", "init", "--type", "totp", "--otpkey", &uri]);
-    assert!(problem.contains("the URI contradicts --type"), "{problem}");
+    assert!(problem.contains("the URI conflicts with --type"), "{problem}");
 }
 
 fn policy_import_previews_changes(files: &ImportFixture<'_>) {

@@ -203,8 +203,10 @@ impl UserIdResolver for PasswdResolver {
                 problems.push(format!("invalid lines: {count}, starting at line {line} ({reason})"));
             }
             if table.ambiguous_logins() > 0 {
-                problems
-                    .push(format!("duplicate logins (these cannot log in): {}", table.ambiguous_logins()));
+                problems.push(format!(
+                    "duplicate logins (these users cannot log in): {}",
+                    table.ambiguous_logins()
+                ));
             }
             Ok(if problems.is_empty() {
                 ResolverTest::RowCount(rows)

@@ -149,7 +149,7 @@ async fn last_line_wins_and_shared_login_is_ambiguous() {
     let ResolverTest::RowsWithWarning { rows: 3, problem } = resolver.test().await.unwrap() else {
         panic!("expected a partial result")
     };
-    assert!(problem.ends_with("(these cannot log in): 1"), "{problem}");
+    assert!(problem.ends_with("(these users cannot log in): 1"), "{problem}");
     assert_eq!(uid_of(&resolver, "b").await.as_deref(), Some("2"));
     let two = resolver.find_by_uid(&UserId::from("2")).await.unwrap().unwrap();
     assert_eq!((two.login.as_str(), two.attributes["description"].as_str()), ("c", "other login"));

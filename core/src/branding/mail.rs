@@ -47,7 +47,7 @@ impl MailPart {
 pub enum TemplateError {
     #[error("the text is longer than {0} characters")]
     TooLong(usize),
-    #[error("{0} is not a placeholder of this email")]
+    #[error("{0} is not a valid placeholder for this email")]
     UnknownPlaceholder(String),
     #[error("the body must contain {LINK}, with a space or line break on both sides")]
     MissingLink,

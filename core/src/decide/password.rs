@@ -122,7 +122,7 @@ pub(crate) fn verify_whole_input(
         probe(cx, user, &mut hints, part.text)?;
     }
     hints.store(cx);
-    cx.note("the input was not tried as a password, because it may include an OTP");
+    cx.note("the input was not checked as a password because it may include an OTP");
     Ok(PasswordResult::NotAccepted)
 }
 
@@ -190,7 +190,7 @@ fn verify_longer_password(
         hints.clear_attempts();
     }
     hints.store(cx);
-    cx.note("the input was not tried as a password, because it may include a typo");
+    cx.note("the input was not checked as a password because it may include a typo");
     Ok(if result == PasswordResult::Unavailable { result } else { PasswordResult::NotAccepted })
 }
 

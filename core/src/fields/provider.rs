@@ -69,13 +69,13 @@ const API_URL: Field = Field::new("API_URL", Text, "API base URL").role(Role::Se
 const FROM: Field = Field::new("FROM", Text, "Sender")
     .required()
     .role(Role::Sender)
-    .help("A phone number or sender ID of your account.");
+    .help("A phone number or sender ID registered to your account.");
 
 /// The default is Exchange Online's limit for one mailbox.
 pub const MAX_CONNECTIONS: Field = Field::new("MAX_CONNECTIONS", Number, "Concurrent connections per node")
     .with_default("3")
     .advanced()
-    .help("Further messages wait for a free connection.");
+    .help("Additional messages wait for a free connection.");
 pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, "OAuth token endpoint")
     .mark_as_destination()
     .advanced()
@@ -119,11 +119,11 @@ const HTTP_SMS: &[Field] = &[
     PASSWORD,
     Field::new("SMS_PHONENUMBER_KEY", Text, "Parameter for the phone number").with_default("phone"),
     Field::new("SMS_TEXT_KEY", Text, "Parameter for the text").with_default("sms"),
-    Field::new("RETURN_SUCCESS", Text, "Start of a successful response")
+    Field::new("RETURN_SUCCESS", Text, "Success response prefix")
         .help("If empty, every response with status 2xx counts as success."),
-    Field::new("RETURN_FAIL", Text, "Start of a failed response").advanced(),
-    Field::new("RETURN_SUCCESS_REGEX", Text, "Pattern of a successful response").advanced(),
-    Field::new("RETURN_FAIL_REGEX", Text, "Pattern of a failed response").advanced(),
+    Field::new("RETURN_FAIL", Text, "Failure response prefix").advanced(),
+    Field::new("RETURN_SUCCESS_REGEX", Text, "Success response regex").advanced(),
+    Field::new("RETURN_FAIL_REGEX", Text, "Failure response regex").advanced(),
     Field::new("PARAMETER", Mapping, "Additional parameters").advanced(),
     HEADERS,
     Field::new("HTTP_Method", Choice(&["POST", "GET"]), "HTTP method").with_default("POST").advanced(),
@@ -141,9 +141,9 @@ const REST_SMS: &[Field] = &[
     PASSWORD,
     Field::new("PAYLOAD", Json, "Request body")
         .help("<phone> and <message> are replaced with the number and the text."),
-    Field::new("SMS_PHONENUMBER_KEY", Text, "Path of the phone number")
+    Field::new("SMS_PHONENUMBER_KEY", Text, "Phone number JSON path")
         .help("For example to or messages[0].to"),
-    Field::new("SMS_TEXT_KEY", Text, "Path of the text").help("For example text or messages[0].text"),
+    Field::new("SMS_TEXT_KEY", Text, "Text JSON path").help("For example text or messages[0].text"),
     TIMEOUT.with_default("3,30").help("In seconds: one value, or separate connect and read timeouts."),
     HEADERS,
     Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), "Authentication")

@@ -43,7 +43,7 @@ const LDAP: &[Field] = &[
         .required()
         .advanced()
         .help("Finds one user; %s is replaced with the login."),
-    Field::new("LDAPSEARCHFILTER", Text, "Search filter").required().advanced().help("Matches all users."),
+    Field::new("LDAPSEARCHFILTER", Text, "Search filter").required().advanced().help("Must match all users."),
     Field::new("USERINFO", Mapping, "Attribute mapping")
         .required()
         .advanced()

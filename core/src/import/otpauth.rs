@@ -75,7 +75,7 @@ fn parse_uri(line_number: usize, line: &str, parsed: &mut ParsedTokens) -> Resul
     let (label_issuer, account) = label.split_once(':').unwrap_or(("", &label));
     let mut query = Query::parse(query)?;
     if !query.take("encoder").expose().is_empty() {
-        return Err("the URI has an encoder, but only decimal OTPs are supported".into());
+        return Err("the URI has an 'encoder' parameter, but only decimal OTPs are supported".into());
     }
     let seed = normalize::normalize_seed(query.take("secret").expose(), true)?;
     let mut token = Device::for_account(kind, account.trim(), &seed);

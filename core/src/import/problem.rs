@@ -29,7 +29,7 @@ pub enum ImportProblem {
     #[error("the file contains no tokens")]
     NoTokens,
     /// Holds the name of the format that the file probably has.
-    #[error("the file appears to have the format {0}; select that format")]
+    #[error("the file appears to be in {0} format; select that format")]
     WrongFormat(&'static str),
     #[error("unknown token type; expected hotp, totp or ocra2")]
     UnknownTokenType,
@@ -37,7 +37,7 @@ pub enum ImportProblem {
     UnknownHash,
     #[error("{}", SeedError::NotHex)]
     SeedNotHex,
-    #[error("a later line overwrites the same slot")]
+    #[error("a later line overwrites the same YubiKey slot")]
     SlotOverwritten,
     #[error(
         "user {login} not found in realm {realm}; if users log in without the domain part, use \

@@ -197,7 +197,7 @@ pub(super) fn check_uri_digits(token: &TokenV1) -> Result<(), Refusal> {
     if matches!(token.digits, 6 | 8) {
         return Ok(());
     }
-    Err(Refusal::invalid("otplen", format!("{} is neither 6 nor 8", token.digits)))
+    Err(Refusal::invalid("otplen", format!("must be 6 or 8, not {}", token.digits)))
 }
 
 /// Builds the `otpauth` URI for an OATH token.

@@ -105,7 +105,7 @@ impl TokenRules for Sms {
         let counter = cx.view.usage(serial).next_counter;
         let trigger = Trigger { serial, token, options, transaction_id: &id, auth };
         match send_sms(cx, &trigger, counter, DeliveryMode::Background) {
-            Err(Stop::Refuse(refusal)) => cx.note(&format!("no automatic SMS: {refusal}")),
+            Err(Stop::Refuse(refusal)) => cx.note(&format!("automatic SMS not sent: {refusal}")),
             outcome => {
                 outcome?;
             }

@@ -227,7 +227,7 @@ fn auto_resync(attempt: &Attempt<'_>, hotp: &Hotp, clock: &Clock) -> Verificatio
 const INVALID_STEP: InvalidTokenInfo = InvalidTokenInfo { key: "timeStep", expected: "a number of seconds" };
 
 fn invalid_step(seconds: u64) -> Refusal {
-    Refusal::invalid("timeStep", format!("{seconds} is neither 30 nor 60"))
+    Refusal::invalid("timeStep", format!("must be 30 or 60, not {seconds}"))
 }
 
 /// Returns the token's own time step in seconds, at least 1.

@@ -66,7 +66,7 @@ pub enum SignAuditError {
     History(#[from] HistoryError),
     #[error(transparent)]
     Run(#[from] RunError),
-    #[error("the signature was refused: {0}")]
+    #[error("the signature was rejected: {0}")]
     Refused(Refusal),
 }
 

@@ -101,7 +101,7 @@ fn decide_restore(
     let facts = Facts { now: options.now, entropy: &entropy, keyring: &ring, caller: &caller, answers: &[] };
     let history = hex(&header.history_hash);
     let origin = format!(
-        "restored from revision {} of cluster {}, whose audit trail had {} rows with the chain hash {history}",
+        "restored from revision {} of cluster {}, whose audit log had {} rows with the chain hash {history}",
         header.revision, header.cluster, header.history_number
     );
     let request = Restore { origin, otps_to_skip: options.otps_to_skip };

@@ -58,7 +58,7 @@ pub(super) fn detail_for_pam(verdict: &Verdict, mut entries: Vec<Value>) -> Valu
         && entries.iter().all(|entry| entry.get("type").is_some_and(|name| name == "push"))
     {
         let instruction = detail.get("message").and_then(Value::as_str).unwrap_or_default();
-        let message = format!("{instruction}, then Enter here: ");
+        let message = format!("{instruction}, then press Enter: ");
         entries.push(interactive_entry(
             issued.transaction_id().as_str(),
             push.serial.as_str(),

@@ -75,7 +75,7 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const COMPARE: Doc = Doc::new(
-    "Compares up to 500 tokens from another server with their copies.",
+    "Compares up to 500 tokens from another server with their migrated copies.",
     &[value::<Vec<TokenComparison>>()],
 )
 .with_params(&[&[FILE]])

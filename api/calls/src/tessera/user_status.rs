@@ -66,7 +66,7 @@ pub(crate) const LIST: Doc =
                 optional("status", OneOf(&["not_enrolled", "invited", "enrolled", "locked", "disabled"]), "only users with this status"),
                 optional("offset", Number, "number of users to skip"),
                 optional("limit", Number, "number of users to return (default: 100, at most 10,000)"),
-                optional("refresh", Flag, "list the resolvers again first"),
+                optional("refresh", Flag, "reload the users from the resolvers first"),
                 optional("outform", OneOf(&["json", "csv"]), "`csv` exports all matching users"),
             ],
         ])

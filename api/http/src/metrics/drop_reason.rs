@@ -74,7 +74,7 @@ impl DropReason {
             Self::Unsigned => ("the Message-Authenticator is missing", "der Message-Authenticator fehlt"),
             Self::Malformed => ("the packet is malformed", "das Paket ist fehlerhaft"),
             Self::UnsupportedCode => (
-                "this port does not serve this type of request",
+                "this type of request is not accepted on this port",
                 "dieser Port bedient diese Art von Anfrage nicht",
             ),
             Self::Handshake => (

@@ -38,7 +38,7 @@ pub const PARAMS: &[Param] = &[
     optional(
         "zone",
         Text,
-        "Tessera extension: time zone of the dates instead of the site's, such as `Europe/Berlin`",
+        "Tessera extension: time zone for the dates, such as `Europe/Berlin` (default: the site's)",
     ),
     optional("looked", Flag, "Tessera extension: `false` omits read-only events"),
     optional(
@@ -47,8 +47,8 @@ pub const PARAMS: &[Param] = &[
         "Tessera extension: logins that were `accepted`, `rejected`, or failed with this reason code",
     ),
     optional("logins_realms", Text, "Tessera extension: comma-separated realms for `logins`"),
-    optional("logins_since", Number, "Tessera extension: start for `logins`, in Unix seconds"),
-    optional("logins_before", Number, "Tessera extension: exclusive end for `logins`, in Unix seconds"),
+    optional("logins_since", Number, "Tessera extension: start time for `logins`, in Unix seconds"),
+    optional("logins_before", Number, "Tessera extension: exclusive end time for `logins`, in Unix seconds"),
 ];
 
 /// Actions that change nothing and reveal no secrets.

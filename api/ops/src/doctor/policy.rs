@@ -122,7 +122,7 @@ const fn describe_risk_effect(language: Language, risk: &PolicyRisk) -> &'static
             "erzeugt Token, für die Microsoft Authenticator und einige andere Apps falsche Codes anzeigen",
         ),
         PolicyRisk::SharedPairingKey => language.say(
-            "makes qr and push tokens share one server key, so only the serial protects a pairing",
+            "makes qr and push tokens share one server key, so pairing is protected only by the serial",
             "verwendet für QR- und Push-Token denselben Serverschlüssel, sodass nur die Seriennummer eine Kopplung schützt",
         ),
     }

@@ -79,7 +79,7 @@ impl Worker {
             if sent >= schedule.end {
                 return Ok(stats);
             }
-            let step = self.plan.next().context("ran out of accounts; use more accounts or fewer seconds")?;
+            let step = self.plan.next().context("ran out of accounts; use more accounts or a shorter run")?;
             let since = due.filter(|_| self.latency_from_due).unwrap_or(sent);
             let node = self.target_node(&step);
             let outcome = self.send(node, &step).await;

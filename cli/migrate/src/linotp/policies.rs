@@ -81,7 +81,7 @@ fn supported_actions(scope: Scope, action: String, entry: &mut Entry) -> Result<
             supported.push(format_action(name, value));
         } else if action.contains("forward_server") {
             // Do not report the action's name, which could be the remainder of a secret that contains a comma.
-            entry.lose_part("an action next to forward_server is not supported");
+            entry.lose_part("one of the other actions in this forward_server policy is not supported");
         } else {
             entry.lose_part(format!("the action {name} or its value is not supported"));
         }
@@ -90,7 +90,7 @@ fn supported_actions(scope: Scope, action: String, entry: &mut Entry) -> Result<
         }
     }
     if supported.is_empty() {
-        return Err("no action remains".to_owned());
+        return Err("none of the policy's actions is supported".to_owned());
     }
     Ok(if supported.len() == items.len() { action } else { supported.join(", ") })
 }

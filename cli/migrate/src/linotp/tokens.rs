@@ -51,7 +51,7 @@ pub(super) async fn read(
         let entry = plan.report.entry(Kind::Token, &token.serial);
         if version >= "3.1" && installation.keys.tokens.old_paddings.get() > old_paddings {
             entry.note(
-                "LinOTP's upgrade to 3.1 left a secret of this token unreadable; the token works again",
+                "the LinOTP 3.1 upgrade made one of this token's secrets unreadable; the token works again in Tessera",
             );
         }
         if token.token_type == "dpw" {

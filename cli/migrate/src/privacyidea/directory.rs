@@ -45,13 +45,13 @@ impl Directory {
             let entry = plan.report.entry(Kind::Realm, &name);
             let is_admin_realm = directory.admin_realms.contains(&name);
             if name == ADMIN_REALM && !is_admin_realm {
-                entry.leave_out("in Tessera, the users of a realm with this name are administrators");
+                entry.leave_out("Tessera reserves this realm name for administrators");
                 continue;
             }
             let mut members = Vec::new();
             for link in links.iter().filter(|link| link.text("realm_id") == realm.text("id")) {
                 if !link.text("node_uuid").is_empty() {
-                    entry.lose_part("a resolver for a single node now applies on all nodes");
+                    entry.lose_part("a node-specific resolver now applies to all nodes");
                 }
                 let resolver =
                     resolvers.iter().find(|resolver| resolver.text("id") == link.text("resolver_id"));

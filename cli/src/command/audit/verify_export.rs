@@ -109,7 +109,7 @@ fn print(outcome: &Verification, last_event: u64, format: Format) -> anyhow::Res
     if let Some(error) = error {
         output::line(error);
     }
-    output::line(&format!("good up to row {last}, signed up to row {signed} by {signatures} signatures"));
+    output::line(&format!("good up to row {last}, signed up to row {signed} ({signatures} signatures)"));
     if *signed < last_event && error.is_none() {
         output::line(&format!(
             "rows after row {signed} are unsigned and may have been modified; export the log again"

@@ -70,7 +70,7 @@ pub(super) fn quorum_summary(status: &ClusterStatus) -> String {
         Some(number) => format!("{number} more can fail without losing quorum"),
     };
     let even_count_note = if voters % 2 == 0 && voters > 0 {
-        format!(" (an even number of voters tolerates no more failures than {})", voters - 1)
+        format!(" (an even number of voters is no more fault-tolerant than {})", voters - 1)
     } else {
         String::new()
     };
@@ -105,8 +105,8 @@ mod tests {
             (
                 Some(0),
                 &[node(true), node(true)],
-                "2 of 2 voters reachable; one more failure loses quorum (an even number of voters tolerates no \
-                 more failures than 1)",
+                "2 of 2 voters reachable; one more failure loses quorum (an even number of voters is no more \
+                 fault-tolerant than 1)",
             ),
         ] {
             assert_eq!(sentence(tolerates, nodes), expected);

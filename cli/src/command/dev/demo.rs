@@ -121,7 +121,7 @@ pub(super) fn company_lines(directory: &DevDir) -> Vec<String> {
     let (realm, url) = (demo_company::REALM, demo_company::public_url(directory));
     vec![
         format!("The realm {realm} has more demo users, halfway through a roll-out:"),
-        format!("  help them as the administrator {HELPDESK} (password {password})"),
+        format!("  sign in as the helpdesk administrator {HELPDESK} (password {password})"),
         format!("  enroll at {url}/selfservice/ as {NEW_USER}@{realm} (password demo)"),
     ]
 }

@@ -25,7 +25,7 @@ pub(super) const NEW_USER: &str = "zoe";
 pub(super) const PIN: &str = "1234";
 /// The hash of the password `demo`.
 const PASSWORD_HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
-const BANNER: &str = "Demo data: tessera dev created these users and tokens, and made their first logins.";
+const BANNER: &str = "Demo data: these users, tokens and initial logins were created by tessera dev.";
 /// Number of concurrent requests. They share commits, which speeds up the first startup.
 const CONCURRENCY: usize = 8;
 const WEEK_SECONDS: u64 = 7 * 86_400;

@@ -37,7 +37,8 @@ impl Back {
         batches::for_each_change(client, visit).await?;
         std::fs::write(&self.sql, format!("BEGIN;\n{}COMMIT;\n", statements.concat()))
             .with_context(|| format!("failed to write {}", self.sql.display()))?;
-        let mut lines = vec![format!("counters to raise with {}: {}", self.sql.display(), statements.len())];
+        let mut lines =
+            vec![format!("SQL written to {}; counters to raise: {}", self.sql.display(), statements.len())];
         lines.extend((!manual.is_empty()).then(|| "The statements do not cover these changes:".to_owned()));
         lines.extend(manual.iter().map(|(serial, step)| format!("  {serial}: {step}")));
         output::print_results(format, lines, &json!({ "counters": statements.len(), "changes": manual }))
@@ -54,11 +55,11 @@ fn manual_step(token: &TokenChange, old: Option<&MigratedToken>) -> Option<Strin
     };
     let mut steps: Vec<String> = token.changed.iter().map(|field| format!("{field} changed")).collect();
     if old.token_type == "tan" {
-        steps.push("TANs that were used in Tessera are valid again".to_owned());
+        steps.push("TANs used in Tessera are still valid on the old server".to_owned());
     }
     let has_new_logins = token.count_auth_success.unwrap_or(0) > old.usage.count_auth_success.unwrap_or(0);
     if has_new_logins && old.info.contains_key("count_auth_success_max") {
-        steps.push("logins in Tessera do not count toward the usage limit".to_owned());
+        steps.push("logins in Tessera do not count toward the old server's usage limit".to_owned());
     }
     (!steps.is_empty()).then(|| steps.join(", "))
 }

@@ -39,7 +39,7 @@ pub(super) async fn skip_existing(client: &Client, plan: &mut Plan) -> anyhow::R
         if planned.is_some_and(|planned| members.ne(planned)) {
             plan.report
                 .entry(Kind::Realm, &realm.name)
-                .leave_out("Tessera keeps its own realm, which has other resolvers");
+                .leave_out("the realm already exists in Tessera with different resolvers");
         }
     }
     if let Some(resolvers) = plan.realms.get(ADMIN_REALM) {
@@ -84,8 +84,7 @@ async fn skip_resolvers(client: &Client, plan: &mut Plan) -> anyhow::Result<()> 
                 .is_some_and(|stored| has_same_parameters(definition, &stored)),
         };
         if !is_same {
-            let reason =
-                "Tessera keeps its own, different resolver; its user IDs must identify the same people";
+            let reason = "a different resolver with this name exists in Tessera; its user IDs must identify the same users";
             plan.report.entry(Kind::Resolver, &planned.old_name).leave_out(reason).weakens_security = true;
         }
     }
@@ -123,7 +122,7 @@ fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut 
         let Some(current) = stored.get(key) else { return true };
         let differs = current != setting.value.expose();
         if is_repeat && differs && !setting.is_secret {
-            plan.report.entry(Kind::Setting, key).note("Tessera keeps its own, different value");
+            plan.report.entry(Kind::Setting, key).note("Tessera has a different value, which is kept");
         }
         differs && !is_repeat
     });

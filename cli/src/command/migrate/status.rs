@@ -11,13 +11,13 @@ pub(super) async fn run(client: &Client, format: Format) -> anyhow::Result<()> {
         format!("tokens with an old PIN or password hash: {}", status.foreign_pins),
         format!("administrators with an old password hash: {}", status.foreign_admin_passwords),
         format!("logins accepted under forward_learn: {} (users: {})", status.forwarded_logins, status.users),
-        format!("further logins that Tessera could not check, such as push: {}", status.unchecked_logins),
+        format!("other logins that Tessera could not check, such as push: {}", status.unchecked_logins),
     ];
     // Round down, so that 100% is shown only if every login matched.
     if let Some(permille) = status.matched_logins.saturating_mul(1000).checked_div(status.forwarded_logins) {
         let share = format!("{}.{}%", permille / 10, permille % 10);
         lines.push(format!(
-            "logins that Tessera would have accepted alone: {} ({share})",
+            "logins that Tessera would have accepted on its own: {} ({share})",
             status.matched_logins
         ));
         lines.push(format!(

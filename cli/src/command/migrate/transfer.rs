@@ -48,7 +48,7 @@ impl Transfer {
         let (_, mut plan) = self.source.read().await?;
         plan.drop_dangling_references(BTreeSet::new());
         output::note(
-            "no server specified; after `tessera login`, this command also finds what your cluster would reject",
+            "no server specified; run `tessera login` first to also check what your cluster would reject",
         );
         self.finish_check(&mut plan, format)
     }
@@ -103,7 +103,7 @@ impl Transfer {
         let items = match losses.len() {
             0 => return None,
             1..=LISTED_LOSSES_MAX => format!("'{}'", losses.join(",").replace('\'', "'\\''")),
-            count => format!("for each of the {count} items, or for their kinds"),
+            count => format!("with each of the {count} items (KIND:NAME) or their kinds (KIND)"),
         };
         Some(format!("some items cannot be migrated; read the report, then pass --accept {items}"))
     }
@@ -172,8 +172,8 @@ fn record(entry: &mut Entry, result: &MigrationResult) -> &'static str {
         MigrationOutcome::Updated => return "updated",
         MigrationOutcome::Unchanged => return "unchanged",
         MigrationOutcome::Failed => return "failed",
-        MigrationOutcome::ChangedInTessera => ("kept", "Tessera keeps its own, different version"),
-        MigrationOutcome::DeletedInTessera => ("skipped", "deleted in Tessera and not created again"),
+        MigrationOutcome::ChangedInTessera => ("kept", "changed in Tessera and not overwritten"),
+        MigrationOutcome::DeletedInTessera => ("skipped", "deleted in Tessera and not recreated"),
     };
     entry.note(note);
     name
@@ -237,8 +237,10 @@ async fn report_unknown_owners(client: &Client, plan: &mut Plan) {
             let unknown: BTreeSet<String> = page.rows.into_iter().map(|row| row.serial).collect();
             for token in plan.tokens.iter().filter(|token| unknown.contains(&token.serial)) {
                 if let Some(owner) = &token.owner {
-                    let note =
-                        format!("the resolver {} does not know the owner {}", owner.resolver, owner.user_id);
+                    let note = format!(
+                        "resolver {} has no user with the owner's ID {}",
+                        owner.resolver, owner.user_id
+                    );
                     plan.report.entry(Kind::Token, &token.serial).note(note);
                 }
             }

@@ -23,7 +23,7 @@ pub(super) async fn confirm(
         count => format!("{scope} ({count} actions)"),
     };
     let scopes: Vec<String> = lost.iter().map(describe).collect();
-    output::note(&format!("warning: this change takes permissions from you: {}", scopes.join(", ")));
+    output::note(&format!("warning: you would lose these permissions: {}", scopes.join(", ")));
     let proceeds = is_confirmed || !prompt::is_interactive() || prompt::ask_yes_no("Continue?")?;
     anyhow::ensure!(proceeds, "cancelled; nothing was changed");
     Ok(())

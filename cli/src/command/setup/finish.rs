@@ -65,7 +65,7 @@ impl NewNode {
             match doctor_file::receive(&self.config.node.data_dir).await {
                 Ok(received) => report = Some(received),
                 Err(error) => {
-                    output::note(&format!("failed to run the doctor: {}", exit::explain_error(&error)));
+                    output::note(&format!("failed to run `tessera doctor`: {}", exit::explain_error(&error)));
                 }
             }
         }
@@ -124,21 +124,22 @@ impl NewNode {
         let ca = cluster.tls.ca.display();
         let mut lines = vec![
             "Open these ports:".to_owned(),
-            format!("  TCP {} to the other nodes only", cluster.listen.port()),
-            format!("  TCP {} to clients and joining machines", http.listen.port()),
+            format!("  TCP {} from the other nodes only", cluster.listen.port()),
+            format!("  TCP {} from clients and joining machines", http.listen.port()),
         ];
-        lines.extend(radius.listen.map(|address| format!("  UDP {} to RADIUS clients", address.port())));
+        lines.extend(radius.listen.map(|address| format!("  UDP {} from RADIUS clients", address.port())));
         if self.has_generated_https_certificate() {
             lines.push(format!("HTTPS clients need the CA certificate {ca}"));
         }
-        lines.push("\nBack up these files once, and store them apart from your data backups:".to_owned());
+        lines
+            .push("\nBack up these files once, and store them separately from your data backups:".to_owned());
         lines.push(format!("  {} (without it, all tokens and backups are lost)", cluster.key_file.display()));
         lines.extend(
             cluster.renewal.iter().map(|renewal| format!("  {ca} and {}", renewal.ca_key_file.display())),
         );
         lines.push("Then schedule daily data backups:\n  sudo tessera backup enable".to_owned());
         if !self.invitations.is_empty() {
-            lines.push("\nWithin an hour, run one of these commands on each further machine:".to_owned());
+            lines.push("\nWithin an hour, run one of these commands on each additional machine:".to_owned());
             lines.extend(self.invitations.iter().map(|invitation| format!("  {}", invitation.command())));
             lines.push(WARNING.to_owned());
         }

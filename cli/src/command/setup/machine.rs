@@ -14,7 +14,7 @@ use crate::exit::UsageError;
 pub(super) const HTTP_PORT: u16 = 7480;
 pub(super) const CLUSTER_PORT: u16 = 7580;
 pub(super) const RADIUS_PORT: u16 = 1812;
-pub(super) const HOST_PROMPT: &str = "Name or address of this machine for nodes and clients";
+pub(super) const HOST_PROMPT: &str = "Name or address that nodes and clients use to reach this machine";
 
 #[derive(Args, Debug)]
 pub(super) struct MachineOptions {

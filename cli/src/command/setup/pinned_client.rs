@@ -62,7 +62,7 @@ impl PinnedClient {
         let unverified = builder().use_preconfigured_tls(tls_config(None, true)?).build()?;
         let claimed: ClusterInfo =
             send(unverified.get(format!("https://{server}{INFO_PATH}"))).await.with_context(|| {
-                format!("failed to get the cluster's CA from {server}, which is not verified yet")
+                format!("failed to get the cluster's CA from {server} (identity not yet verified)")
             })?;
         anyhow::ensure!(
             token.matches_ca(&claimed.ca),

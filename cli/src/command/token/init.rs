@@ -148,7 +148,7 @@ const BASE32_LEN_MIN: usize = 16;
 /// Sets an option to the value from the URI. Fails if the command line specifies a different value.
 fn merge_option<T: PartialEq>(flag: &str, option: &mut Option<T>, in_uri: Option<T>) -> Result<(), String> {
     if option.is_some() && *option != in_uri {
-        return Err(format!("the URI contradicts {flag}"));
+        return Err(format!("the URI conflicts with {flag}"));
     }
     *option = in_uri;
     Ok(())

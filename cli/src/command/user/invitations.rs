@@ -127,7 +127,7 @@ impl Start {
         };
         let id = client.start_invitations(&filter, &options).await?.id;
         output::note(&format!(
-            "Job {id} runs in the cluster. Check it with `tessera user invitations show {id}`."
+            "Job {id} is running in the background. Check it with `tessera user invitations show {id}`."
         ));
         show(client, format, id, self.wait).await
     }

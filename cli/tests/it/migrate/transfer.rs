@@ -31,7 +31,7 @@ async fn mg20_mg21_mg22_mg24_linotp_tokens_behave_as_before() {
     let migration = Migration::start_without_servers("linotp").await;
     migration.old.update_token("TOTP0004", "LinOtpCount = 1").await;
     let output = migration.migrate_ok(&["run", "--accept=resolver"]);
-    assert!(output.to_string().contains("portalsql does not know the owner 504"), "{output:#}");
+    assert!(output.to_string().contains("portalsql has no user with the owner's ID 504"), "{output:#}");
     // Without the drift of 400 seconds, this time step would be outside the window.
     assert!(migration.accepts("TOTP0004", (UNIX_EPOCH.elapsed().unwrap().as_secs() + 400) / 30).await);
     assert!(migration.assert_expected_logins().await >= 20);

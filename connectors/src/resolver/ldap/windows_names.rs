@@ -137,7 +137,7 @@ impl LdapResolver {
         if domains.is_empty() {
             tracing::warn!(
                 resolver.name = %self.config().name,
-                "failed to read the domain's NetBIOS name; let the service account read {base}"
+                "failed to read the domain's NetBIOS name; grant the service account read access to {base}"
             );
         }
         self.domain_cache.set(Arc::clone(&domains));

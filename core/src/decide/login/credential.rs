@@ -51,7 +51,7 @@ pub(super) fn decode<'c>(
         return Ok(chap::decode(cx, check, user, response)?.map(Cow::Owned));
     }
     if check.pass.as_ref().is_some_and(|pass| is_sshd_dummy_password(pass.expose())) {
-        cx.note("sshd replaced the input, because the account may not log in to that host");
+        cx.note("sshd sent its dummy password because the account is not allowed on that host");
         cx.record_failure_reason(FailureReason::UnreadableInput);
         return Ok(None);
     }

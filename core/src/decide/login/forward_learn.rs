@@ -184,7 +184,7 @@ impl<'a> Learner<'a> {
                 return Ok(Outcome::Rejected("the token was out of sync, and has now caught up"));
             }
         }
-        Ok(Outcome::Rejected("no token has this OTP"))
+        Ok(Outcome::Rejected("no token matches this OTP"))
     }
 
     /// Consumes the OTP, even if Tessera would have rejected the login for another reason.
@@ -198,7 +198,11 @@ impl<'a> Learner<'a> {
         }
         if !self.accepts_pin(cx, candidate)? {
             let is_unknown = self.pins.last_hash_failed() || self.pins.resolver_unavailable();
-            return Ok(if is_unknown { Outcome::Unchecked } else { Outcome::Rejected("the PIN differs") });
+            return Ok(if is_unknown {
+                Outcome::Unchecked
+            } else {
+                Outcome::Rejected("the PIN does not match")
+            });
         }
         let mut usage = Arc::unwrap_or_clone(cx.view.usage(&candidate.serial));
         lockout::clear_lockout(&mut usage);

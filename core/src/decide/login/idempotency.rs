@@ -86,7 +86,7 @@ pub(super) fn with_idempotency(
             return Err(Refusal::KeyReused(REPLY_TTL_SECONDS).into());
         }
         cx.audit.success = stored.accepted;
-        cx.note("repeated request, answered as before");
+        cx.note("repeated request; returned the original reply");
         return Ok(drop_undelivered(cx, from_record(&stored)));
     }
     let verdict = decide(cx)?;

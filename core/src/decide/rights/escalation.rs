@@ -81,7 +81,7 @@ fn require_closed_scopes(cx: &mut Context<'_>, changes: &PolicyChanges) -> Resul
     let open = after.open_permission_scopes().next().filter(|_| after.has_roles());
     open.map_or(Ok(()), |scope| {
         Err(Refusal::Other(format!(
-            "scope {scope} would have no active policy, which would open it to every role; give another \
+            "scope {scope} would have no active policy, so every role would have full access to it; give another \
              administrator the Owner role first"
         )))
     })

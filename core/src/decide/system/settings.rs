@@ -164,9 +164,11 @@ impl Entry<'_> {
         let is_iana_zone =
             key == TIME_ZONE_KEY && Zone::parse(&value).is_some_and(|zone| zone.iana_name().is_some());
         if is_iana_zone && format_level(cx) < IANA_ZONES_LEVEL {
-            return Err(
-                Refusal::invalid(self.key, "zone names can be used once all nodes run this version").into()
-            );
+            return Err(Refusal::invalid(
+                self.key,
+                "time zone names can be used once all nodes run this version",
+            )
+            .into());
         }
         if self.is_unchanged_secret() {
             return Ok(());

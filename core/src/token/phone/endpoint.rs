@@ -27,7 +27,7 @@ pub(in crate::token) fn check(action: &str, url: Option<&str>, expected: &str) -
     let normalized = without_query.trim_end_matches('/').to_ascii_lowercase();
     match KNOWN_ENDPOINTS.into_iter().find(|endpoint| normalized.ends_with(endpoint)) {
         Some(found) if found != expected => Err(Refusal::Other(format!(
-            "policy action {action}: this token's app pairs at {expected}, but the URL leads to {found}"
+            "policy action {action}: this token's app must pair at {expected}, but the URL points to {found}"
         ))),
         Some(_) | None => Ok(()),
     }

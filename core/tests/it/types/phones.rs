@@ -497,7 +497,10 @@ fn fraud_report_can_disable_the_token() {
             answer: None,
         };
         assert!(state.run(&request).unwrap().is_accepted);
-        assert_eq!(&*state.last_audit().action_detail, "declined on the phone: it was not me");
+        assert_eq!(
+            &*state.last_audit().action_detail,
+            "declined on the phone: the user did not start this login"
+        );
         assert_eq!(state.token("P1").active, !disables);
     }
 }

@@ -52,7 +52,9 @@ async fn set_active(call: Call, active: bool) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<bool>()])
-    .notes("The tokens are added to all of the user's realms. Without a user, they are unassigned.")
+    .notes(
+        "The tokens are added to all of the user's realms. If no user is given, the tokens are unassigned.",
+    )
     .with_params(&[&[required("serial", List, "serial numbers")], USER, &[NEW_PIN]]);
 
 /// Sets the reply's `id` to the number of serials, or to 0 on error.

@@ -20,7 +20,7 @@ pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::I
         SESSION,
         &[
             required("type", Text, "token type"),
-            optional("pin", Secret, "required if the user has `setOTPPIN`, otherwise rejected"),
+            optional("pin", Secret, "token PIN; required if the user has `setOTPPIN`, otherwise rejected"),
         ],
         QR_PARAMS,
     ])

@@ -105,7 +105,7 @@ pub(crate) async fn info(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const REDEEM: Doc = Doc::new(
-    "Exchanges a setup token for the cluster's keys, once.",
+    "Exchanges a single-use setup token for the cluster's keys.",
     &[value::<SetupKeys<'static>>(), Content::Failure],
 )
 .with_params(&[&[

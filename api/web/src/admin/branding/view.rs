@@ -97,8 +97,9 @@ impl BrandingPage<'_> {
                 "This file is too large. Scale the image down to a height of about 100 pixels.",
                 "Die Datei ist zu groß. Verkleinern Sie das Bild auf etwa 100 Pixel Höhe.",
             ),
-            LogoError::UnknownFormat | LogoError::NotDataUrl => language
-                .say("This file is not in one of these formats.", "Die Datei hat keines dieser Formate."),
+            LogoError::UnknownFormat | LogoError::NotDataUrl => {
+                language.say("This file format is not supported.", "Die Datei hat keines dieser Formate.")
+            }
         });
         let input = html! {
             input.input #logo type="file" name="logo" accept=".png,.jpg,.jpeg,.gif,.webp,.svg" aria-describedby="logo-help";

@@ -210,7 +210,7 @@ const PHRASES: &[Phrase] = &[
         ["PINs can have at most {} characters", "Eine PIN hat höchstens {} Zeichen"],
         &[],
     ),
-    phrase(SELFSERVICE, "otp_pin_contents", ["A PIN contains {}", "Eine PIN enthält {}"], &[]),
+    phrase(SELFSERVICE, "otp_pin_contents", ["PINs must contain {}", "Eine PIN enthält {}"], &[]),
     phrase(
         SELFSERVICE,
         "fresh_factor",

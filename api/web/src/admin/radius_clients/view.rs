@@ -222,7 +222,7 @@ impl TestResult {
             (field("pass", label, language.say("This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
                 "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch."), None, &password("pass")))
             (text_field("nas_identifier", &self.nas_identifier, "NAS-Identifier",
-                language.say("Leave empty to use the client’s.", "Leer lassen, um den des Clients zu verwenden.")))
+                language.say("Defaults to the client’s NAS-Identifier.", "Leer lassen, um den des Clients zu verwenden.")))
         }
     }
 }

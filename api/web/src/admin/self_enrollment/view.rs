@@ -25,7 +25,7 @@ impl SelfServicePage<'_> {
                 (self.summary(language))
                 @if !self.status.other_policies.is_empty() {
                     p {
-                        (language.say("These policies allow enrollment regardless of the switch: ",
+                        (language.say("These policies allow enrollment even if self-enrollment is off: ",
                             "Diese Richtlinien erlauben die Einrichtung unabhängig vom Schalter: "))
                         @for (position, name) in self.status.other_policies.iter().enumerate() {
                             @if position > 0 { ", " }
@@ -127,9 +127,9 @@ fn explanation(language: Language) -> Markup {
                 "Benutzer aller Realms können eine Authenticator-App, einen Passkey und Notfallcodes einrichten. Sobald \
                  ein Token existiert, verlangt das Portal es bei jeder Anmeldung.")) }
             p { (language.say(
-                "The first token needs only the password, so anyone who has stolen that password could enroll first. \
-                 Turn the switch off after the rollout: new users then need an invitation, and enrolled users can still \
-                 manage their tokens.",
+                "Enrolling the first token requires only the password, so anyone who has stolen that password could \
+                 enroll first. Turn self-enrollment off after the rollout: new users then need an invitation, and \
+                 enrolled users can still manage their tokens.",
                 "Für das erste Token genügt das Passwort, auch ein gestohlenes. Schalten Sie die Selbstregistrierung \
                  daher nach dem Rollout aus: Neue Benutzer brauchen dann eine Einladung, alle anderen verwalten ihre \
                  Token weiterhin selbst.")) }

@@ -416,13 +416,13 @@ pub(crate) fn replacement_page(
         text: &if password.is_empty() {
             say!(
                 language,
-                "Codes will be sent to the user until {until}, with token {serial}.",
+                "Codes will be sent to the user until {until} (temporary token {serial}).",
                 "Bis {until} werden stattdessen Codes gesendet ({serial})."
             )
         } else {
             say!(
                 language,
-                "This password replaces the code until {until}, as token {serial}. It will not be shown again.",
+                "This password replaces the code until {until} (temporary token {serial}). It will not be shown again.",
                 "Dieses Passwort ersetzt den Code bis {until}, als Token {serial}. Es wird nur einmal angezeigt."
             )
         },

@@ -84,7 +84,7 @@ impl UserPage<'_> {
             return explanation;
         };
         let consequence = language.say(
-            "The portal and other logins with the password fail.",
+            "Password logins, including the portal, will fail.",
             "Das Portal und andere Anmeldungen mit dem Passwort schlagen fehl.",
         );
         let warning = format!("{} {consequence}", self.explanation(problem, language));

@@ -187,7 +187,7 @@ impl UserPage<'_> {
                 } @else if item.state == State::Disabled && self.permissions.enable {
                     (self.token_action_button(item, "enable", language.say("Enable", "Aktivieren")))
                 }
-                a.button.round href={ (item.address) "?back=" (back) } aria-label=(say!(language, "Details of {0}", "Details zu {0}", item.serial)) { (Icon::More) }
+                a.button.round href={ (item.address) "?back=" (back) } aria-label=(say!(language, "Details for {0}", "Details zu {0}", item.serial)) { (Icon::More) }
             }
         }
     }

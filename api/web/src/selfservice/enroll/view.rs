@@ -219,7 +219,7 @@ impl ScanPage<'_> {
             }
             p.soft.small.after {
                 (viewer.say("Your phone is activated once you complete this step.", "Ihr Handy wird aktiviert, sobald Sie diesen Schritt abschließen."))
-                @if self.is_replacement { " " (viewer.say("After that, you cannot sign in with your old phone.", "Mit dem alten Handy können Sie sich danach nicht mehr anmelden.")) }
+                @if self.is_replacement { " " (viewer.say("Your old phone will then no longer work for signing in.", "Mit dem alten Handy können Sie sich danach nicht mehr anmelden.")) }
             }
         };
         let title = if self.is_replacement {

@@ -48,7 +48,9 @@ impl FileFormat {
                 // This may really be a CSV file in which a spreadsheet has mangled every row.
                 let csv = duo_csv::parse(text.expose(), duo_csv::TokenModel::default()).unwrap_or_default();
                 match csv.failures.first() {
-                    Some(error) => bail!("failed to detect the file format; read as duo-csv, {error}"),
+                    Some(error) => {
+                        bail!("failed to detect the file format; parsing it as duo-csv failed: {error}")
+                    }
                     None => bail!(
                         "failed to detect the file format; pass --format (dpw if these are daily passwords)"
                     ),

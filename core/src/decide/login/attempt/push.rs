@@ -98,7 +98,7 @@ impl TokenChecker<'_> {
         match reason {
             DeclineReason::Unspecified => append_audit_detail(cx, "declined on the phone"),
             DeclineReason::NotInitiatedByUser => {
-                append_audit_detail(cx, "declined on the phone: it was not me");
+                append_audit_detail(cx, "declined on the phone: the user did not start this login");
             }
             DeclineReason::WrongButton => cx.record_failure_reason(FailureReason::PushWrongButton),
         }

@@ -62,10 +62,10 @@ pub fn normalize(text: &str) -> Result<String, InvalidTime> {
 pub fn never_matches_warning(stored: &str) -> Option<String> {
     match normalize(stored) {
         Ok(text) if text == stored => None,
-        Ok(text) => {
-            Some(format!("part of it never matches; save the policy again to convert it to '{text}'"))
-        }
-        Err(problem) => Some(format!("part of it never matches: {problem}")),
+        Ok(text) => Some(format!(
+            "part of the time condition never matches; save the policy again to convert it to '{text}'"
+        )),
+        Err(problem) => Some(format!("part of the time condition never matches: {problem}")),
     }
 }
 

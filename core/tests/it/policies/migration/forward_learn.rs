@@ -49,8 +49,8 @@ cases! {
         site.policy(policy_with_action(FORWARD_AND_LEARN));
         let before = site.state.token("H1");
         assert!(forward(&mut site, "eva", &pin_and_otp(5)).contains("the user has no token"));
-        assert!(forward(&mut site, "hans", "1234000000").contains("no token has this OTP"));
-        assert!(forward(&mut site, "hans", "4321755224").contains("the PIN differs"));
+        assert!(forward(&mut site, "hans", "1234000000").contains("no token matches this OTP"));
+        assert!(forward(&mut site, "hans", "4321755224").contains("the PIN does not match"));
         assert_eq!((site.state.token("H1"), site.failures("H1"), site.state.usage("H1").next_counter), (before, 0, 1));
         site.state.change_token("H1", |token| token.active = false);
         assert!(forward(&mut site, "hans", &pin_and_otp(1)).contains("disabled"));

@@ -45,7 +45,7 @@ pub(super) fn template_problem(language: Language, error: &TemplateError) -> Str
         TemplateError::UnknownPlaceholder(name) => {
             say!(
                 language,
-                "{name} is not a placeholder of this email.",
+                "{name} is not a valid placeholder for this email.",
                 "{name} ist kein Platzhalter dieser E-Mail."
             )
         }
@@ -56,7 +56,7 @@ pub(super) fn template_problem(language: Language, error: &TemplateError) -> Str
         ),
         TemplateError::LinkInSubject => say!(
             language,
-            "Remove ${{link}}, because mail servers log subjects.",
+            "Remove ${{link}} from the subject, because mail servers log subjects.",
             "Entfernen Sie ${{link}}, denn Mailserver protokollieren den Betreff."
         ),
     }

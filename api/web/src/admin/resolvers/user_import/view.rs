@@ -61,7 +61,7 @@ impl Import<'_> {
         html! {
             form.question.store method="post" enctype="multipart/form-data" action=(self.address) {
                 (hidden_input("csrf_token", self.csrf))
-                (field("file", language.say("File with all users", "Datei mit allen Benutzern"), columns, None, &file))
+                (field("file", language.say("Full user list", "Datei mit allen Benutzern"), columns, None, &file))
                 (checkbox("passwords_in_plaintext", "true", self.plaintext_passwords, language.say("Passwords are in plain text, not hashed", "Passwörter liegen im Klartext vor")))
                 details open[!self.encoding.is_empty()] {
                     summary { (language.say("Advanced options", "Erweiterte Optionen")) }

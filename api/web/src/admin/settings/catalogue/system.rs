@@ -121,14 +121,20 @@ pub(super) const CLUSTER: Group = Group {
             SettingType::Duration,
             "2",
             ["Promote new nodes to voters after", "Stimmrecht für neue Knoten nach"],
-            ["How long a node must be in sync first.", "So lange muss ein Knoten zuvor synchron sein."],
+            [
+                "How long a new node must be in sync before promotion.",
+                "So lange muss ein Knoten zuvor synchron sein.",
+            ],
         ),
         setting(
             "autopilot.remove_dead_after",
             SettingType::Duration,
             "0",
             ["Remove dead nodes after", "Ausgefallene Knoten entfernen nach"],
-            ["Removal is permanent. Use 0 to disable it.", "Das Entfernen ist endgültig. 0 bedeutet nie."],
+            [
+                "Removal is permanent. Use 0 to never remove nodes.",
+                "Das Entfernen ist endgültig. 0 bedeutet nie.",
+            ],
         ),
         setting(
             "autopilot.voters_min",
