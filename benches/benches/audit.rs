@@ -52,7 +52,7 @@ async fn populate(node: &Node, rows: u64) {
         let history = (first..first + ROWS_PER_TRANSACTION).map(|number| row(number, now)).collect();
         store.commit(Txn { now, history, ..Txn::default() }).await.unwrap();
         // The node may already have signed these rows in the background.
-        node.seal_audit().await.unwrap();
+        node.sign_audit_head().await.unwrap();
     }
 }
 

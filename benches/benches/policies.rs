@@ -108,7 +108,7 @@ fn bench_policies(c: &mut Criterion) {
         realm: Some("branch42"),
         client: Some(IpAddr::V4(Ipv4Addr::new(10, 2, 3, 4))),
         nas: None,
-        time: Some(WallTime::of(UnixMillis(1_795_293_000_000))),
+        time: Some(WallTime::from_unix(UnixMillis(1_795_293_000_000))),
     };
     let mut group = c.benchmark_group("lookups for one login, 1,000 policies");
     let generators: [(&str, PolicyGenerator); 3] = [

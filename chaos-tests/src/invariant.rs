@@ -24,21 +24,21 @@ pub async fn check_all(history: &History, clients: &[TestClient], rng: &mut Seed
     let listing = liveness::check(clients, "final", rng).await?;
     let record = history.record();
     check_history(&record)?;
-    ensure_holds("nothing_lost", &nothing_lost::violations(&record, &listing))
+    ensure_no_violations("nothing_lost", &nothing_lost::violations(&record, &listing))
 }
 
 /// Runs all checks that need only the history.
 pub fn check_history(record: &Record) -> Result<()> {
-    ensure_holds("no_replay", &no_replay::violations(record))?;
-    ensure_holds("no_false_rejection", &no_false_rejection::violations(record))?;
-    ensure_holds("answered", &answered::violations(record))?;
-    ensure_holds("monotonic_counters", &monotonic_counters::violations(record))?;
-    ensure_holds("recovers", &recovers::violations(record))?;
-    ensure_holds("linearizable", &linearizable::check(record).violations)
+    ensure_no_violations("no_replay", &no_replay::violations(record))?;
+    ensure_no_violations("no_false_rejection", &no_false_rejection::violations(record))?;
+    ensure_no_violations("answered", &answered::violations(record))?;
+    ensure_no_violations("monotonic_counters", &monotonic_counters::violations(record))?;
+    ensure_no_violations("recovers", &recovers::violations(record))?;
+    ensure_no_violations("linearizable", &linearizable::check(record).violations)
 }
 
 /// Returns an error if there are any violations.
-pub fn ensure_holds(invariant: &str, violations: &[String]) -> Result<()> {
+pub fn ensure_no_violations(invariant: &str, violations: &[String]) -> Result<()> {
     if violations.is_empty() {
         return Ok(());
     }

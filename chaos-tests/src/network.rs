@@ -336,7 +336,7 @@ mod tests {
     use crate::scenario::block_on;
 
     /// Sends `text` and returns true if it is echoed back.
-    async fn echoes(stream: &mut TcpStream, text: &[u8]) -> bool {
+    async fn is_echoed(stream: &mut TcpStream, text: &[u8]) -> bool {
         let mut answer = vec![0; text.len()];
         stream.write_all(text).await.is_ok() && stream.read_exact(&mut answer).await.is_ok() && answer == text
     }
@@ -364,7 +364,7 @@ mod tests {
         block_on(async {
             let (network, address) = proxied_echo_server().await;
             let mut stream = TcpStream::connect(address).await?;
-            assert!(echoes(&mut stream, b"one").await);
+            assert!(is_echoed(&mut stream, b"one").await);
             // Cut only the return path, so that the request arrives but the echo does not.
             network.cut(2, 1);
             assert!(!network.is_connected(1, 2));
@@ -390,7 +390,7 @@ mod tests {
             network.update_link(2, 1, |link| link.delay = delay);
             let mut stream = TcpStream::connect(address).await?;
             let started = Instant::now();
-            assert!(echoes(&mut stream, b"slowly").await);
+            assert!(is_echoed(&mut stream, b"slowly").await);
             assert!(started.elapsed() >= delay * 2, "{:?}", started.elapsed());
             Ok(())
         })
@@ -402,13 +402,13 @@ mod tests {
         block_on(async {
             let (network, address) = proxied_echo_server().await;
             let mut stream = TcpStream::connect(address).await?;
-            assert!(echoes(&mut stream, b"one").await);
+            assert!(is_echoed(&mut stream, b"one").await);
             network.reset(1, 2);
             let mut byte = [0; 1];
             let ended = tokio::time::timeout(wait::TIMEOUT, stream.read(&mut byte)).await?;
             assert!(matches!(ended, Ok(0) | Err(_)));
             let mut stream = TcpStream::connect(address).await?;
-            assert!(echoes(&mut stream, b"again").await);
+            assert!(is_echoed(&mut stream, b"again").await);
             Ok(())
         })
         .unwrap();

@@ -81,7 +81,7 @@ pub(crate) fn progress_bar(done: u64, total: u64) -> String {
 }
 
 /// Prints a prompt to standard error, without a line break.
-pub(crate) fn question(text: &str) {
+pub(crate) fn print_prompt(text: &str) {
     let mut stream = std::io::stderr().lock();
     let _ = write!(stream, "{}", wrap_for_stderr(&sanitize(text)));
     let _ = stream.flush();
@@ -140,12 +140,12 @@ pub(crate) fn is_wide() -> bool {
 
 /// Prints a table, or just its header if there are no rows. Empty columns are omitted on a terminal.
 pub(crate) fn table(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
-    show(&lay_out(header, rows, Table::fit_to_width));
+    print_lines(&lay_out(header, rows, Table::fit_to_width));
 }
 
 /// Like [`table()`], but on a narrow terminal the last column's text is printed underneath each row.
 pub(crate) fn table_with_long_text(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) {
-    show(&lay_out(header, rows, Table::fit_with_text_below));
+    print_lines(&lay_out(header, rows, Table::fit_with_text_below));
 }
 
 fn lay_out(
@@ -161,7 +161,7 @@ fn lay_out(
     }
 }
 
-fn show(lines: &[String]) {
+fn print_lines(lines: &[String]) {
     lines.iter().for_each(|text| line(text));
 }
 

@@ -74,7 +74,7 @@ impl Client {
 
     async fn send_login(&self, user: &str, parameters: &[(&str, &str)]) -> Result<Session, ClientError> {
         let path = "/admin/login";
-        let raw = self.raw(path, parameters, Access::Public, reqwest::Method::POST).await?;
+        let raw = self.send_raw(path, parameters, Access::Public, reqwest::Method::POST).await?;
         let reply = Reply::parse(path, &raw)?.ensure_ok()?;
         if !reply.flag()? {
             let message =
@@ -121,14 +121,14 @@ impl Client {
             Method::Get => reqwest::Method::GET,
             Method::Post => reqwest::Method::POST,
         };
-        let raw = self.raw(&path, parameters, Access::Session, method).await?;
+        let raw = self.send_raw(&path, parameters, Access::Session, method).await?;
         reply::parse_untyped_json(&path, &raw)
     }
 
     /// Calls an arbitrary endpoint that returns text, such as a CSV list, exported policies or metrics.
     pub async fn fetch_text(&self, path: &str, parameters: &[(&str, &str)]) -> Result<String, ClientError> {
         let path = absolute_path(path);
-        let raw = self.raw(&path, parameters, Access::Session, reqwest::Method::GET).await?;
+        let raw = self.send_raw(&path, parameters, Access::Session, reqwest::Method::GET).await?;
         into_text(&path, raw)
     }
 
@@ -154,13 +154,13 @@ impl Client {
 
     /// Sends a read-only request.
     pub(crate) async fn get(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
-        let raw = self.raw(path, parameters, Access::Session, reqwest::Method::GET).await?;
+        let raw = self.send_raw(path, parameters, Access::Session, reqwest::Method::GET).await?;
         Reply::parse(path, &raw)?.ensure_ok()
     }
 
     /// Sends a request that changes state.
     pub(crate) async fn post(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
-        let raw = self.raw(path, parameters, Access::Session, reqwest::Method::POST).await?;
+        let raw = self.send_raw(path, parameters, Access::Session, reqwest::Method::POST).await?;
         Reply::parse(path, &raw)?.ensure_ok()
     }
 
@@ -183,7 +183,7 @@ impl Client {
         Reply::parse(path, &RawReply { url, status, headers, body })?.ensure_ok()
     }
 
-    async fn raw(
+    async fn send_raw(
         &self,
         path: &str,
         parameters: &Parameters<'_>,

@@ -171,7 +171,7 @@ impl Transport {
         let hedge_delay = if retryable { HEDGE_DELAY } else { STREAM_TIMEOUT };
         // Set once a reply starts to arrive, so that a long reply does not trigger a hedged request.
         let reply_started = AtomicBool::new(false);
-        let (mut order, mut in_flight) = (self.order().into_iter(), FuturesUnordered::new());
+        let (mut order, mut in_flight) = (self.failover_order().into_iter(), FuturesUnordered::new());
         let mut failure = ClientError::NoUrls;
         let send_to = |index: usize| {
             let reply_started = &reply_started;
@@ -266,7 +266,7 @@ impl Transport {
 
     async fn stream_with_failover(&self, request: &Request<'_>) -> Result<(String, Response), ClientError> {
         let mut failure = ClientError::NoUrls;
-        for index in self.order() {
+        for index in self.failover_order() {
             let Some(node) = self.nodes.get(index) else { continue };
             let session = self.session().clone();
             // Override the client's request timeout; the effective limit is the per-chunk timeout.
@@ -335,7 +335,7 @@ impl Transport {
     }
 
     /// Returns the node indices in failover order.
-    fn order(&self) -> Vec<usize> {
+    fn failover_order(&self) -> Vec<usize> {
         let first = match self.choice {
             UrlChoice::RoundRobin => self.next.fetch_add(1, Ordering::Relaxed),
             UrlChoice::Pinned => self.next.load(Ordering::Relaxed),

@@ -206,7 +206,9 @@ impl Connectors {
                 let password: SecretText = password.clone();
                 Answer::Hash(self.run_hashing(move || admin_password::hash(&password)).await??)
             }
-            Question::MakeSigningKey => Answer::SigningKey(self.run_hashing(signing_key::generate).await??),
+            Question::GenerateSigningKey => {
+                Answer::SigningKey(self.run_hashing(signing_key::generate).await??)
+            }
             Question::ValidateYubico { urls, client_id, secret, otp } => {
                 let reply = self.yubico.verify(urls, client_id, secret, otp).await?;
                 Answer::Yubico { nonce: reply.nonce, body: reply.body }

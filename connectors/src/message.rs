@@ -65,7 +65,7 @@ fn temporary_error(problem: impl std::fmt::Display) -> ProviderError {
     ProviderError::Temporary { problem: problem.to_string(), retry_after: None }
 }
 
-fn refused(problem: impl std::fmt::Display) -> ProviderError {
+fn refused_error(problem: impl std::fmt::Display) -> ProviderError {
     ProviderError::Refused(problem.to_string())
 }
 
@@ -150,7 +150,7 @@ impl Messenger {
                     Ok(settings) => with_retries(&settings, || self.send(message, &settings)).await,
                     Err(problem) => Err(problem),
                 },
-                None => Err(refused("the provider no longer exists")),
+                None => Err(refused_error("the provider no longer exists")),
             };
             if let Some(provider) = remaining.first() {
                 self.deliveries.record(message.channel, provider, result.is_ok());
@@ -217,9 +217,9 @@ impl Messenger {
             ProviderClass::DefaultPush => http::probe_push(settings).await,
             ProviderClass::SmtpSms | ProviderClass::SmtpEmail => self.smtp.probe(settings).await,
             ProviderClass::SmppSms => smpp::probe(&self.smpp_sessions, settings).await,
-            ProviderClass::DeviceSms | ProviderClass::FileSms => {
-                Err(refused("this provider can only be tested by sending a message; specify a recipient"))
-            }
+            ProviderClass::DeviceSms | ProviderClass::FileSms => Err(refused_error(
+                "this provider can only be tested by sending a message; specify a recipient",
+            )),
         };
         probe_result.map(|()| String::new())
     }
@@ -245,7 +245,7 @@ impl Messenger {
                 let (to, text) = (settings.format_number(to), text.fill(values));
                 self.send_sms(class, settings, &to, &text).await
             }
-            _ => Err(refused("the provider does not support this message type")),
+            _ => Err(refused_error("the provider does not support this message type")),
         }
     }
 
@@ -266,7 +266,7 @@ impl Messenger {
             ProviderClass::DeviceSms => device::send_with_gnokii(settings, to, text).await,
             ProviderClass::FileSms => device::write(settings, &self.root_dir, to, text).await,
             ProviderClass::SmtpEmail | ProviderClass::CustomVoice | ProviderClass::DefaultPush => {
-                Err(refused("the provider does not support SMS"))
+                Err(refused_error("the provider does not support SMS"))
             }
         };
         result.map(|()| String::new())

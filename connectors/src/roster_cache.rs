@@ -84,7 +84,7 @@ impl RosterCache {
             listing.as_ref().map(|listing| listing.answer.clone())
         };
         let limit = if freshness == Freshness::BestEffort { BEST_EFFORT_TIMEOUT } else { LOAD_TIMEOUT };
-        timeout(limit, load).await.ok().flatten().unwrap_or_else(timed_out)
+        timeout(limit, load).await.ok().flatten().unwrap_or_else(timeout_answer)
     }
 
     fn loader(&self, source: &ResolverRef) -> Loader {
@@ -115,7 +115,7 @@ async fn serve(
             continue;
         }
         let started_at = Instant::now();
-        let answer = timeout(LOAD_TIMEOUT, load(&*resolver)).await.unwrap_or_else(|_| timed_out());
+        let answer = timeout(LOAD_TIMEOUT, load(&*resolver)).await.unwrap_or_else(|_| timeout_answer());
         results.send_replace(Some(Listing { started_at, finished_at: Instant::now(), answer }));
     }
     drop(queue);
@@ -139,6 +139,6 @@ async fn load(resolver: &dyn UserIdResolver) -> Answer {
     Answer::Unavailable(error)
 }
 
-fn timed_out() -> Answer {
+fn timeout_answer() -> Answer {
     Answer::Unavailable("listing the users timed out".to_owned())
 }

@@ -15,7 +15,7 @@ use crate::time::UnixMillis;
 
 /// An audit log row. Its number and its position in the hash chain are assigned when it is applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuditRowOf<Text> {
+pub struct GenericAuditRow<Text> {
     /// The time at which the request was processed.
     pub at: UnixMillis,
     /// Request path without the leading slash.
@@ -38,7 +38,7 @@ pub struct AuditRowOf<Text> {
     pub request_id: Text,
 }
 
-pub type AuditRowV1 = AuditRowOf<SmolStr>;
+pub type AuditRowV1 = GenericAuditRow<SmolStr>;
 
 /// Maximum characters in a path, name or address.
 const NAME_MAX: usize = 255;
@@ -151,12 +151,12 @@ impl LoginLabels {
     }
 }
 
-pub type HistoryRow = HistoryRowOf<SmolStr>;
+pub type HistoryRow = GenericHistoryRow<SmolStr>;
 
 /// A row of the append-only history. With `Text = &str`, audit rows are decoded without copying.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum HistoryRowOf<Text> {
-    Audit(AuditRowOf<Text>),
+pub enum GenericHistoryRow<Text> {
+    Audit(GenericAuditRow<Text>),
     Report(ReportRowV1),
     /// A signature over the rows before it.
     Seal(SealV1),
@@ -167,7 +167,7 @@ mod tests {
 
     use super::*;
 
-    fn login(
+    fn login_labels(
         action: &str,
         token_type: &str,
         success: bool,
@@ -194,14 +194,20 @@ mod tests {
 
     #[test]
     fn logins_are_labeled_by_type_and_result() {
-        assert_eq!(login("validate/check", "HMAC", true, ""), Some(("hmac", "accepted")));
-        assert_eq!(login("validate/check", "TOTP TOTP", true, ""), Some(("totp", "accepted")));
-        assert_eq!(login("validate/check_s", "totp", false, "wrong otp value"), Some(("totp", "rejected")));
-        assert_eq!(login("validate/check", "hmac", false, "challenge created"), Some(("hmac", "challenged")));
-        assert_eq!(login("validate/check", "", false, "no token found!"), Some(("none", "rejected")));
-        assert_eq!(login("validate/check", "HMAC TOTP", true, ""), Some(("several", "accepted")));
-        assert_eq!(login("validate/check", "alice", true, ""), Some(("several", "accepted")));
-        assert_eq!(login("admin/init", "hmac", true, ""), None);
+        assert_eq!(login_labels("validate/check", "HMAC", true, ""), Some(("hmac", "accepted")));
+        assert_eq!(login_labels("validate/check", "TOTP TOTP", true, ""), Some(("totp", "accepted")));
+        assert_eq!(
+            login_labels("validate/check_s", "totp", false, "wrong otp value"),
+            Some(("totp", "rejected"))
+        );
+        assert_eq!(
+            login_labels("validate/check", "hmac", false, "challenge created"),
+            Some(("hmac", "challenged"))
+        );
+        assert_eq!(login_labels("validate/check", "", false, "no token found!"), Some(("none", "rejected")));
+        assert_eq!(login_labels("validate/check", "HMAC TOTP", true, ""), Some(("several", "accepted")));
+        assert_eq!(login_labels("validate/check", "alice", true, ""), Some(("several", "accepted")));
+        assert_eq!(login_labels("admin/init", "hmac", true, ""), None);
         assert_eq!(LoginLabels::from_history(&[]), None);
     }
 }

@@ -103,7 +103,7 @@ impl Context<'_> {
         self.subjects.extend(subject);
     }
 
-    pub(crate) fn note_verified(&mut self, serial: &Serial) {
+    pub(crate) fn record_verified(&mut self, serial: &Serial) {
         self.verified_subject = self.subject_of(serial);
     }
 
@@ -216,11 +216,11 @@ impl Context<'_> {
 
     /// Appends the reason for a failed login to the audit row's `action_detail`, after any notes from the user lookup.
     pub(crate) fn record_failure_reason(&mut self, reason: FailureReason) {
-        self.note_failure_with_value(reason, "");
+        self.record_failure_with(reason, "");
     }
 
     /// Like [`Self::record_failure_reason`], for a reason whose message has a placeholder.
-    pub(crate) fn note_failure_with_value(&mut self, reason: FailureReason, value: &str) {
+    pub(crate) fn record_failure_with(&mut self, reason: FailureReason, value: &str) {
         self.audit.action_detail =
             format!("{}{}", self.audit.action_detail, reason.message_with_value(value)).into();
     }
@@ -337,6 +337,6 @@ pub const MIGRATION_LEVEL: u32 = 5;
 ///
 /// Members running an older version would misread the encrypted form, so the old form is stored until all members are
 /// upgraded. [`crate::decide::cluster::upgrade::SealUrls`] converts it later.
-pub(crate) fn seals_urls(cx: &mut Context<'_>) -> bool {
+pub(crate) fn can_seal_urls(cx: &mut Context<'_>) -> bool {
     format_level(cx) >= UPGRADES_LEVEL
 }

@@ -54,7 +54,7 @@ pub struct RequestMeta {
 
 impl RequestMeta {
     #[must_use]
-    pub const fn of<R: Request>() -> Self {
+    pub const fn for_request<R: Request>() -> Self {
         Self { right: R::REQUIRED_RIGHT, is_audited: R::AUDITED }
     }
 }
@@ -94,8 +94,13 @@ pub fn decide<R: Request>(
     request: &R,
 ) -> Step<R::Reply> {
     let mut slot = None;
-    let step =
-        decide_dyn(state, configuration, facts, RequestMeta::of::<R>(), &mut handler_for(request, &mut slot));
+    let step = decide_dyn(
+        state,
+        configuration,
+        facts,
+        RequestMeta::for_request::<R>(),
+        &mut handler_for(request, &mut slot),
+    );
     match step {
         Step::Ask(questions) => Step::Ask(questions),
         Step::Defect(defect) => Step::Defect(defect),

@@ -104,7 +104,7 @@ pub enum Refusal {
     #[error("no usable parameter given: expected one of {0}")]
     Usage(&'static str),
     #[error("specify either 'otpkey' or 'genkey', not both")]
-    SeedGivenAndGenerated,
+    SeedAndGenkey,
     #[error("no token with serial {0}")]
     UnknownSerial(String),
     #[error("more than one token matches {0}")]
@@ -140,7 +140,7 @@ pub enum Refusal {
     Unsupported { operation: &'static str, token_type: &'static str },
     /// The client's `Idempotency-Key` was used for another request.
     #[error("the Idempotency-Key was used for another request within the last {0} seconds")]
-    KeyReused(u32),
+    IdempotencyKeyReused(u32),
     #[error("resolver {0} already exists")]
     ResolverExists(String),
     /// LinOTP's frontend matches this text exactly, including the double space.
@@ -170,12 +170,12 @@ pub enum Refusal {
     RealmFull(String),
     /// The limit on prompts or messages for this user has been reached.
     #[error("too many {0} were sent to this user; try again later")]
-    SentTooOften(&'static str),
+    QuotaExceeded(&'static str),
     /// The session is missing or does not permit this action.
     #[error("No valid session")]
     NoSession,
     #[error("The policy settings do not allow you to do this until you verify your second factor again")]
-    StaleFactor,
+    StepUpRequired,
     #[error("Error: {0}")]
     InvalidPin(String),
     #[error("'{0}' is not a valid policy name: only letters, digits and '_' are allowed")]

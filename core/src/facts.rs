@@ -178,7 +178,7 @@ pub enum Question {
     },
     /// Generates the RSA key pair that signs push requests. Key generation is slow, so the node performs it outside the
     /// decision logic.
-    MakeSigningKey,
+    GenerateSigningKey,
     /// Validates an OTP with a Yubico server. The connector generates the nonce.
     ValidateYubico {
         /// The servers, in the order in which to try them.
@@ -299,7 +299,7 @@ pub enum Answer {
     Loaded,
     /// Answers `HashPassword` and `PasswordFingerprint`.
     Hash(SecretText),
-    /// Answers `MakeSigningKey` with an RSA key in base64-encoded PKCS#8.
+    /// Answers `GenerateSigningKey` with an RSA key in base64-encoded PKCS#8.
     SigningKey(SecretText),
     /// The answer to a `ValidateYubico` question.
     Yubico {

@@ -109,9 +109,9 @@ impl CryptScheme {
         let ["", scheme, fields @ ..] = fields.as_slice() else { return Err(InvalidHash::UnsupportedScheme) };
         match *scheme {
             "argon2id" | "argon2i" | "argon2d" => check_argon2(fields).map(|()| Self::Argon2),
-            "pbkdf2" => Pbkdf2Hash::parse(fields, pbkdf2::with_sha1, 20).map(Self::Pbkdf2),
-            "pbkdf2-sha256" => Pbkdf2Hash::parse(fields, pbkdf2::with_sha256, 32).map(Self::Pbkdf2),
-            "pbkdf2-sha512" => Pbkdf2Hash::parse(fields, pbkdf2::with_sha512, 64).map(Self::Pbkdf2),
+            "pbkdf2" => Pbkdf2Hash::parse(fields, pbkdf2::derive_sha1, 20).map(Self::Pbkdf2),
+            "pbkdf2-sha256" => Pbkdf2Hash::parse(fields, pbkdf2::derive_sha256, 32).map(Self::Pbkdf2),
+            "pbkdf2-sha512" => Pbkdf2Hash::parse(fields, pbkdf2::derive_sha512, 64).map(Self::Pbkdf2),
             "5" => check_sha_crypt(fields, 43).map(|()| Self::ShaCrypt),
             "6" => check_sha_crypt(fields, 86).map(|()| Self::ShaCrypt),
             "2a" | "2b" | "2y" => check_bcrypt(fields).map(|()| Self::Bcrypt),

@@ -103,7 +103,7 @@ pub struct ImportError {
 }
 
 impl ImportError {
-    fn at(line_number: usize, problem: impl Into<ImportProblem>) -> Self {
+    fn new(line_number: usize, problem: impl Into<ImportProblem>) -> Self {
         Self { line_number, problem: problem.into() }
     }
 }
@@ -123,7 +123,7 @@ impl ParsedTokens {
             return Ok(());
         }
         if self.rows.len() >= TOKENS_MAX {
-            return Err(ImportError::at(
+            return Err(ImportError::new(
                 row.line_number,
                 format!("a file may contain at most {TOKENS_MAX} tokens"),
             ));
@@ -168,7 +168,7 @@ fn numbered_lines(text: &str) -> impl Iterator<Item = Result<(usize, &str), Impo
     let lines = text.lines().flat_map(|line| line.split('\r'));
     lines.enumerate().map(|(number, line)| {
         if line.len() > LINE_MAX {
-            return Err(ImportError::at(number + 1, format!("longer than {LINE_MAX} bytes")));
+            return Err(ImportError::new(number + 1, format!("longer than {LINE_MAX} bytes")));
         }
         Ok((number + 1, line))
     })

@@ -10,7 +10,7 @@ use crate::state::StateRead;
 use crate::time::{DateTime, UnixMillis};
 
 const BEGIN_MARKER: &str = "-----BEGIN LICENSE-----";
-const END: &str = "-----END LICENSE-----";
+const END_MARKER: &str = "-----END LICENSE-----";
 const BEGIN_SIGNATURE: &str = "-----BEGIN LICENSE SIGNATURE-----";
 const END_SIGNATURE: &str = "-----END LICENSE SIGNATURE-----";
 
@@ -56,7 +56,7 @@ pub enum Volume {
 
 impl License {
     pub fn parse(text: &str) -> Result<Self, LicenseError> {
-        let lines = text_between(text, BEGIN_MARKER, END)?;
+        let lines = text_between(text, BEGIN_MARKER, END_MARKER)?;
         let mut entries = Vec::new();
         let mut signed = String::new();
         for (number, line) in lines.lines().map(str::trim).filter(|line| !line.is_empty()).enumerate() {
@@ -162,7 +162,7 @@ fn last_day(text: &str, installed_at: UnixMillis) -> Option<Option<u64>> {
         minute: 0,
         second: 0,
     };
-    Some(Some(date.instant()?.seconds() / SECONDS_PER_DAY))
+    Some(Some(date.to_unix()?.seconds() / SECONDS_PER_DAY))
 }
 
 /// Counts the tokens or users that `volume` applies to.
@@ -197,7 +197,7 @@ pub(crate) mod tests {
     pub(crate) fn file(entries: &str) -> String {
         format!(
             "{BEGIN_MARKER}\ncomment=a\nissuer=b\nlicensee=c\nlicense-number=1\naddress=d\ncontact-name=e\n\
-             contact-email=f\ncontact-phone=g\nversion=2\n{entries}\n{END}\n{BEGIN_SIGNATURE}\nAAEC\nAwQ=\n{END_SIGNATURE}\n"
+             contact-email=f\ncontact-phone=g\nversion=2\n{entries}\n{END_MARKER}\n{BEGIN_SIGNATURE}\nAAEC\nAwQ=\n{END_SIGNATURE}\n"
         )
     }
 

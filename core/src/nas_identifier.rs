@@ -11,7 +11,7 @@ pub struct NasKey([u8; 32]);
 
 impl NasKey {
     #[must_use]
-    pub fn of(identifier: &str) -> Self {
+    pub fn new(identifier: &str) -> Self {
         Self(Sha256::digest(identifier.trim().to_lowercase()).into())
     }
 }

@@ -24,7 +24,7 @@ pub struct RadiusClientEntry {
 impl RadiusClientEntry {
     pub(crate) fn new(name: RadiusClientName, record: Arc<RadiusClientV1>, options: RadiusOptionsV1) -> Self {
         let networks = record.networks.iter().filter_map(|text| text.parse().ok()).collect();
-        let nas = options.nas_identifier.as_deref().map(NasKey::of);
+        let nas = options.nas_identifier.as_deref().map(NasKey::new);
         Self { name, record, options, networks, nas }
     }
 

@@ -34,7 +34,7 @@ type FieldVisitor<'a> = &'a mut dyn FnMut(&str, usize, usize);
 
 /// Rejects the pending writes if any field exceeds its limit.
 pub(crate) fn check_writes(view: &View<'_>) -> Result<(), Refusal> {
-    view.written().try_for_each(|(key, record)| {
+    view.pending_records().try_for_each(|(key, record)| {
         check(&|visit| visit_record(key, record, visit), &|visit| {
             if let Some(stored) = view.untracked_state().record(key) {
                 visit_record(key, &stored.record, visit);

@@ -450,7 +450,7 @@ impl TestState {
             }
             Question::TestProvider { .. } => Answer::ProviderTested(successful_provider_test()),
             Question::VerifySignature { .. } => Answer::Verdict(false),
-            Question::MakeSigningKey => Answer::SigningKey(SIGNING_KEY.into()),
+            Question::GenerateSigningKey => Answer::SigningKey(SIGNING_KEY.into()),
         }
     }
 

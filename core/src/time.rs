@@ -9,7 +9,7 @@ pub struct UnixMillis(pub u64);
 
 const EPOCH: civil::DateTime = civil::datetime(1970, 1, 1, 0, 0, 0, 0);
 
-/// The latest year that [`DateTime::instant`] accepts.
+/// The latest year that [`DateTime::to_unix`] accepts.
 pub(crate) const YEAR_MAX: u64 = 9999;
 
 impl UnixMillis {
@@ -61,7 +61,7 @@ pub struct DateTime {
 impl DateTime {
     /// Converts a timestamp, discarding the milliseconds.
     #[must_use]
-    pub fn of(instant: UnixMillis) -> Self {
+    pub fn from_unix(instant: UnixMillis) -> Self {
         // `jiff` only supports years up to 9999. The calendar repeats every 400 years, so split off whole cycles first.
         const CYCLE_MILLIS: u64 = 146_097 * 86_400_000;
         let time = UnixMillis(instant.0 % CYCLE_MILLIS).to_civil_datetime();
@@ -74,7 +74,7 @@ impl DateTime {
 
     /// Converts to a timestamp. Returns `None` if the date is invalid or outside the years 1970 to 9999.
     #[must_use]
-    pub fn instant(self) -> Option<UnixMillis> {
+    pub fn to_unix(self) -> Option<UnixMillis> {
         let [month, day, hour, minute, second] =
             [self.month, self.day, self.hour, self.minute, self.second].map(|part| i8::try_from(part).ok());
         let time = civil::DateTime::new(self.year.try_into().ok()?, month?, day?, hour?, minute?, second?, 0)
@@ -100,8 +100,8 @@ mod tests {
             (4_107_542_400, 2100, 3, 1, 0, 0, 0),
         ] {
             let date = DateTime { year, month, day, hour, minute, second };
-            assert_eq!(DateTime::of(UnixMillis::from_seconds(seconds)), date);
-            assert_eq!(date.instant(), Some(UnixMillis::from_seconds(seconds)), "{date:?}");
+            assert_eq!(DateTime::from_unix(UnixMillis::from_seconds(seconds)), date);
+            assert_eq!(date.to_unix(), Some(UnixMillis::from_seconds(seconds)), "{date:?}");
         }
     }
 
@@ -109,16 +109,16 @@ mod tests {
     fn every_day_round_trips_for_eight_centuries() {
         for day in 0..292_194 {
             let instant = UnixMillis::from_seconds(day * 86_400);
-            assert_eq!(DateTime::of(instant).instant(), Some(instant), "day {day}");
+            assert_eq!(DateTime::from_unix(instant).to_unix(), Some(instant), "day {day}");
         }
     }
 
     #[test]
     fn dates_after_the_year_9999_are_rejected() {
         let last = UnixMillis::from_seconds(253_402_300_799);
-        assert_eq!(DateTime::of(last).instant(), Some(last));
-        assert_eq!(DateTime::of(last.plus_seconds(1)).year, 10_000);
-        assert_eq!(DateTime::of(UnixMillis(u64::MAX)).instant(), None);
+        assert_eq!(DateTime::from_unix(last).to_unix(), Some(last));
+        assert_eq!(DateTime::from_unix(last.plus_seconds(1)).year, 10_000);
+        assert_eq!(DateTime::from_unix(UnixMillis(u64::MAX)).to_unix(), None);
         assert_eq!(UnixMillis(u64::MAX).format("%F %T"), "9999-12-31 23:59:59");
     }
 }

@@ -499,11 +499,11 @@ mod tests {
     fn counter_never_decreases_or_overflows() {
         let rules = TokenType::Hmac.rules();
         let mut usage = UsageV1 { next_counter: 7, ..UsageV1::default() };
-        rules.advance(&mut usage, Proof::at(3));
+        rules.advance(&mut usage, Proof::with_counter(3));
         assert_eq!(usage.next_counter, 7);
-        rules.advance(&mut usage, Proof::at(7));
+        rules.advance(&mut usage, Proof::with_counter(7));
         assert_eq!(usage.next_counter, 8);
-        rules.advance(&mut usage, Proof::at(u64::MAX));
+        rules.advance(&mut usage, Proof::with_counter(u64::MAX));
         assert_eq!(usage.next_counter, u64::MAX);
     }
 }

@@ -13,7 +13,7 @@ pub fn parse_validity(text: &str) -> Option<UnixMillis> {
         return None;
     }
     let year = if year >= 69 { 1900 + year } else { 2000 + year };
-    DateTime { year, month, day, hour: number(hour)?, minute: number(minute)?, second: 0 }.instant()
+    DateTime { year, month, day, hour: number(hour)?, minute: number(minute)?, second: 0 }.to_unix()
 }
 
 /// Formats a timestamp; the inverse of [`parse_validity`].

@@ -162,7 +162,7 @@ impl<'a> View<'a> {
     }
 
     /// Returns the pending writes, excluding deletions.
-    pub(crate) fn written(&self) -> impl Iterator<Item = (&Key, &Record)> {
+    pub(crate) fn pending_records(&self) -> impl Iterator<Item = (&Key, &Record)> {
         self.writes.iter().filter_map(|(key, record)| Some((key, record.as_ref()?)))
     }
 

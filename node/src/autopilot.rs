@@ -60,7 +60,7 @@ pub(crate) async fn run(node: Node) {
         // If the voters file cannot be read, no member is removed, and the cluster status reports the problem.
         let surplus = DeclaredVoters::read(&node).await.unwrap_or_default().surplus_nodes(&answers);
         let view = cluster_view(&status, &tracker, preferred, surplus);
-        if let Some(step) = plan::next(&record, &view, &read_settings(&node)) {
+        if let Some(step) = plan::next_step(&record, &view, &read_settings(&node)) {
             // A leadership transfer pauses logins, so do not retry a failed one every second.
             if let Step::TransferLeadership(target) = step {
                 tracker.reset_health(target);
@@ -187,8 +187,8 @@ impl Members {
         self.missing_voters.iter().map(describe).chain(self.voters_file_error.clone())
     }
 
-    /// Like [`Node::may_remove`], but uses the statuses already collected.
-    pub fn may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
+    /// Like [`Node::check_may_remove`], but uses the statuses already collected.
+    pub fn check_may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
         let is_voter = |(status, condition): &&(NodeStatus, MembershipState)| {
             status.voter && (status.id == node || !matches!(condition, MembershipState::Leaving(_)))
         };
@@ -233,7 +233,7 @@ impl Node {
     ///
     /// # Errors
     /// The message tells the administrator what to do instead.
-    pub async fn may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
+    pub async fn check_may_remove(&self, node: u64) -> Result<(), ChangeRefused> {
         let record = nodes(&*self.store().view());
         let answers = self.store().cluster_status().await;
         let (mut voters, live) = voter_and_live_ids(&answers);

@@ -2,7 +2,7 @@
 //!
 //! The node streams a pinned state as an archive (`tessera-raft`), in which secrets stay encrypted with the cluster
 //! key. The client encrypts the archive into a file ([`container`]), so the passphrase or backup key never reaches a
-//! node. Browsers cannot encrypt the archive, so the node encrypts browser downloads itself ([`seal`]). The cluster key
+//! node. Browsers cannot encrypt the archive, so the node encrypts browser downloads itself ([`encrypt_stream`]). The cluster key
 //! is not part of the state. The backup may include a copy of the cluster key file, but only if the backup is encrypted
 //! with a random key, because a guessed passphrase must not reveal every seed.
 //!
@@ -23,7 +23,7 @@ use tessera_raft::backup_archive::{ArchiveError, ArchiveReader};
 use zeroize::Zeroizing;
 
 pub use container::{BackupKey, BackupSecret, ContainerError};
-pub use encrypt_download::seal;
+pub use encrypt_download::encrypt_stream;
 pub use inspect::{BackupContents, KeyReport, inspect};
 pub use key_file::BackupKeyError;
 pub use restore::{RestoreOptions, RestoreReport, restore};

@@ -68,7 +68,7 @@ impl Node {
     async fn cluster_facts(&self) -> Result<ClusterFacts, RunError> {
         // The audit row of a very recent backup may not be written yet.
         self.store().wait_for_history().await.map_err(|_| RunError::Unavailable)?;
-        let last_verified = LastVerified::of(&*self.store().view());
+        let last_verified = LastVerified::load(&*self.store().view());
         let last_backup = match last_verified {
             LastVerified::At(at) => Some(at),
             LastVerified::Never => None,

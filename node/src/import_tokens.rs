@@ -64,20 +64,20 @@ impl ImportJob {
 }
 
 /// Yields tokens in batches and frees their memory as it goes, to make room for the stored tokens.
-struct DrainBatches {
+struct BatchDrain {
     /// The remaining rows, in reverse order.
     rows: Vec<Row>,
     batch: usize,
 }
 
-impl DrainBatches {
+impl BatchDrain {
     fn new(mut rows: Vec<Row>, batch: usize) -> Self {
         rows.reverse();
         Self { rows, batch }
     }
 }
 
-impl Iterator for DrainBatches {
+impl Iterator for BatchDrain {
     type Item = Rows;
 
     fn next(&mut self) -> Option<Rows> {
@@ -140,7 +140,7 @@ impl Node {
         report: BatchCallback<'_>,
     ) -> Result<(), ImportJobError> {
         let (request, size) = (job.request(false), job.batch_size());
-        self.import_batches(request, DrainBatches::new(job.rows, size), caller, report).await
+        self.import_batches(request, BatchDrain::new(job.rows, size), caller, report).await
     }
 
     /// Returns the error for the first token that cannot be enrolled, if any.
@@ -216,7 +216,7 @@ mod tests {
     #[test]
     fn batches_keep_order_and_release_memory() {
         let row = |line_number| Row { line_number, token: Device::default(), counter: None, identity: None };
-        let mut batches = DrainBatches::new((1..=1000).map(row).collect(), 300);
+        let mut batches = BatchDrain::new((1..=1000).map(row).collect(), 300);
         let mut positions = Vec::new();
         for size in [300, 300, 300, 100] {
             let batch = batches.next().unwrap();

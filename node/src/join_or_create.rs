@@ -27,7 +27,7 @@ const JOIN_RETRY_INTERVAL: Duration = Duration::from_millis(150);
 const BOOTSTRAP_PEER_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a node with no configured peers waits to be contacted by an existing cluster. A leader contacts every
 /// member at least once a second.
-const LISTEN_PERIOD: Duration = Duration::from_millis(1500);
+const CONTACT_WAIT: Duration = Duration::from_millis(1500);
 /// Retry delay while the cluster has no leader yet.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 const MEMBERSHIP_CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -138,7 +138,7 @@ fn may_bootstrap(node: &Node, options: &JoinOptions, outcome: &JoinOutcome, star
     let unknown = node.config().cluster.listen.port() == 0;
     match outcome {
         JoinOutcome::NoCluster if !options.peers.is_empty() => true,
-        JoinOutcome::NoCluster => unknown || start.elapsed() >= LISTEN_PERIOD,
+        JoinOutcome::NoCluster => unknown || start.elapsed() >= CONTACT_WAIT,
         JoinOutcome::Unreachable => start.elapsed() >= BOOTSTRAP_PEER_TIMEOUT,
         JoinOutcome::Admitted | JoinOutcome::Refused(_) | JoinOutcome::Wait => false,
     }
@@ -305,7 +305,7 @@ async fn decide(node: &Node, request: &JoinRequest) -> JoinDecision {
     match node.run(register, caller).await {
         Ok(Ok(RegistrationStatus::Member)) => JoinDecision::Admitted,
         Ok(Err(refusal)) => JoinDecision::Refused(refusal.to_string()),
-        Ok(Ok(RegistrationStatus::NotYet)) | Err(_) => JoinDecision::TryAgain,
+        Ok(Ok(RegistrationStatus::RetryLater)) | Err(_) => JoinDecision::TryAgain,
     }
 }
 

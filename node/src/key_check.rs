@@ -46,7 +46,7 @@ pub(crate) async fn watch_keys(node: Node) {
 async fn missing_keys(node: &Node) -> Option<Vec<KeyId>> {
     let state = node.store().barrier().await.ok()?;
     let ring = node.keyring();
-    let needed = spawn_blocking(move || ClusterKeyUsage::of(&*state).required_keys().collect::<Vec<_>>())
+    let needed = spawn_blocking(move || ClusterKeyUsage::scan(&*state).required_keys().collect::<Vec<_>>())
         .await
         .ok()?;
     Some(needed.into_iter().filter(|id| ring.check_value(*id).is_none()).collect())

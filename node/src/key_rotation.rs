@@ -54,7 +54,7 @@ impl Node {
     pub async fn key_status(&self) -> KeyStatus {
         let state = self.store().view();
         let usage_scan =
-            spawn_blocking(move || (current_key(&*state).map(|(id, _)| id), ClusterKeyUsage::of(&*state)));
+            spawn_blocking(move || (current_key(&*state).map(|(id, _)| id), ClusterKeyUsage::scan(&*state)));
         let (nodes, usage_scan) = (self.store().cluster_status().await, usage_scan.await);
         let (current, found) = usage_scan.unwrap_or_default();
         let announced_keys = |node: tessera_raft::cluster::NodeStatus| {
@@ -158,7 +158,7 @@ async fn drop_unused_keys(node: &Node, removed: Vec<KeyId>) -> Vec<KeyId> {
     // Without a barrier, a committed record that still needs the key could be missed.
     let Ok(state) = node.store().barrier().await else { return Vec::new() };
     let needed = spawn_blocking(move || {
-        let mut needed: Vec<KeyId> = ClusterKeyUsage::of(&*state).required_keys().collect();
+        let mut needed: Vec<KeyId> = ClusterKeyUsage::scan(&*state).required_keys().collect();
         needed.extend(current_key(&*state).map(|(id, _)| id));
         needed
     });

@@ -212,7 +212,7 @@ const fn question_label(question: &Question) -> &'static str {
         Question::VerifySignature { .. } => "verify_signature",
         Question::PasswordFingerprint { .. } => "password_mark",
         Question::ListPermit { .. } => "turn",
-        Question::MakeSigningKey => "key",
+        Question::GenerateSigningKey => "key",
     }
 }
 

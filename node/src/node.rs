@@ -13,7 +13,7 @@ use arc_swap::ArcSwap;
 use tessera_connectors::{ConnectorStatus, Connectors};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::Request;
-use tessera_core::decide::admins::own_permissions::{AdminView, OwnRights};
+use tessera_core::decide::admins::own_permissions::{AdminView, GetOwnRights};
 use tessera_core::decide::rights::Permission;
 use tessera_core::decision::{LoginSubject, Refusal};
 use tessera_core::facts::{Caller, LongList};
@@ -190,7 +190,7 @@ impl Node {
     }
 
     /// Checks whether the caller has an unrestricted permission. Uses local state, so it works without a quorum.
-    pub async fn permits(
+    pub async fn authorize(
         &self,
         permission: Permission,
         caller: &Caller,
@@ -200,7 +200,7 @@ impl Node {
 
     /// Returns an administrator's permissions. Uses local state, so it works without a quorum.
     pub async fn rights_of(&self, caller: &Caller) -> Result<Result<AdminView, Refusal>, RunError> {
-        self.reply_locally(&OwnRights, caller).await
+        self.reply_locally(&GetOwnRights, caller).await
     }
 
     /// Answers a read-only request from local state.

@@ -7,7 +7,7 @@ use std::fmt;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tessera_core::audit::HistoryRowOf;
+use tessera_core::audit::GenericHistoryRow;
 use tessera_core::time::UnixMillis;
 use tessera_core::txn::{Outcome, Txn, TxnId};
 
@@ -115,7 +115,8 @@ impl<'a> ParsedCommand<'a> {
         };
         let mut reader = Reader::new(fields);
         let (id, acked_below, now, expects, writes, count): (_, _, _, _, _, u64) = reader.next()?;
-        let rows = (0..count).map(|_| reader.next_raw::<HistoryRowOf<Text>>()).collect::<Result<_, _>>()?;
+        let rows =
+            (0..count).map(|_| reader.next_raw::<GenericHistoryRow<Text>>()).collect::<Result<_, _>>()?;
         reader.decode_exact::<()>()?;
         let txn = Txn { now, expects, writes, history: Vec::new() };
         Ok(Self { command: Command::Txn { id, acked_below, txn }, rows })

@@ -197,7 +197,7 @@ impl Clock {
 
     /// Adopts the previous leader's time. Otherwise a newly started node that becomes leader could not serve requests
     /// until it had sampled the wall clocks of a majority of nodes.
-    pub(crate) fn inherit(&self, remote_ms: u64) {
+    pub(crate) fn adopt_leader_time(&self, remote_ms: u64) {
         if remote_ms != 0 && !self.is_synced() {
             let remote_ms = i64::try_from(remote_ms).unwrap_or(i64::MAX);
             self.offset_ms.store(remote_ms.saturating_sub(monotonic_ms()), Ordering::Relaxed);
@@ -530,16 +530,16 @@ mod tests {
     #[test]
     fn new_leader_inherits_cluster_time() {
         let clock = Cluster::new(DAY, &[]).clock;
-        clock.inherit(0);
+        clock.adopt_leader_time(0);
         assert!(!clock.is_synced(), "the previous leader was not synchronized");
         let leader_time = u64::try_from(monotonic_ms() + TRUE_OFFSET).unwrap();
-        clock.inherit(leader_time);
+        clock.adopt_leader_time(leader_time);
         let tracks_leader_time = || {
             let now = clock.now().0;
             (leader_time..=u64::try_from(monotonic_ms() + TRUE_OFFSET).unwrap()).contains(&now)
         };
         assert!(clock.is_synced() && tracks_leader_time());
-        clock.inherit(leader_time + 60_000);
+        clock.adopt_leader_time(leader_time + 60_000);
         assert!(tracks_leader_time(), "a synchronized clock must not change");
     }
 

@@ -91,7 +91,7 @@ async fn fetch_from(
 ) -> Result<u64, Status> {
     let header = Some(context.peers.header(peer));
     let request = proto::FetchHistoryRequest { header, first: *gap.start(), last: *gap.end() };
-    let mut messages = context.peers.store(peer, address)?.fetch_history(request).await?.into_inner();
+    let mut messages = context.peers.store_client(peer, address)?.fetch_history(request).await?.into_inner();
     let mut fetched = 0;
     loop {
         let message = timeout(MESSAGE_TIMEOUT, messages.message())

@@ -55,7 +55,7 @@ struct Contact {
 }
 
 impl Observations {
-    fn touch(&mut self, member: NodeId) -> &mut Contact {
+    fn record_contact(&mut self, member: NodeId) -> &mut Contact {
         self.apply_progress.is_keeping_up = true;
         let at = Instant::now();
         let new_contact = || Contact { at, round_trip: RoundTrip::default(), sync_time: Duration::ZERO };
@@ -125,13 +125,13 @@ impl Health {
 
     /// Records that a member voted for this node.
     pub(crate) fn record_vote_from(&self, member: NodeId) {
-        locked(&self.observations).touch(member);
+        locked(&self.observations).record_contact(member);
     }
 
     /// Records a follower's response and the duration of its last log write.
     pub(crate) fn record_response(&self, member: NodeId, round_trip: Duration, sync: Duration) {
         let mut state = locked(&self.observations);
-        let contact = state.touch(member);
+        let contact = state.record_contact(member);
         contact.round_trip.add(round_trip);
         contact.sync_time = sync;
     }

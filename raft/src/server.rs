@@ -327,7 +327,7 @@ impl proto::raft_server::Raft for Arc<Service> {
         if metrics.current_leader != Some(from) {
             return Err(Status::permission_denied("only the leader can transfer leadership"));
         }
-        self.context.clock.inherit(clock);
+        self.context.clock.adopt_leader_time(clock);
         if !metrics.membership_config.membership().voter_ids().any(|id| id == self.context.node) {
             return Err(Status::failed_precondition("this node is not a voter"));
         }

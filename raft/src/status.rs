@@ -154,7 +154,7 @@ pub struct StoreMetrics {
     /// The last history row removed by retention.
     pub history_anchor: u64,
     /// Number of the last history row before the first gap.
-    pub history_complete: u64,
+    pub history_contiguous_up_to: u64,
     /// History rows rejected because they did not match the hash chain.
     pub history_chain_mismatches: u64,
     /// Failed history writes. The affected rows are fetched from a peer.

@@ -66,7 +66,7 @@ fn merge(object: &mut Value, extra: Value) {
 fn normalize(mut call: Call, action: &str) -> Call {
     let content_type = call.headers.get(CONTENT_TYPE).and_then(|header| header.to_str().ok());
     if BodyKind::from_content_type(content_type) != BodyKind::Json {
-        let plugin = Plugin::of(&call);
+        let plugin = Plugin::detect(&call);
         encoding::decode(&mut call.params, plugin);
     }
     call.audited_as(action)

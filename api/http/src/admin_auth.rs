@@ -169,7 +169,7 @@ pub(crate) async fn authorize(call: &Call, access: Access) -> Result<(), Failure
         return Ok(());
     };
     // Boxed so that this call does not increase the size of the future that handles login requests.
-    Box::pin(call.shared.node.permits(Permission(action), &call.caller)).await?.map_err(Failure::Unaudited)
+    Box::pin(call.shared.node.authorize(Permission(action), &call.caller)).await?.map_err(Failure::Unaudited)
 }
 
 fn check_api_key_access(

@@ -127,6 +127,6 @@ pub const fn requires_action(action: &'static Action<bool>) -> Access {
 }
 
 /// Requires a realm-independent permission, checked without quorum.
-pub const fn needs_local(action: &'static Action<bool>) -> Access {
+pub const fn requires_action_local(action: &'static Action<bool>) -> Access {
     Access::AdminWithoutQuorum(Right::Global(action))
 }

@@ -16,7 +16,7 @@ pub const fn code(refusal: &Refusal) -> i32 {
     match refusal {
         Refusal::InvalidParameter { .. }
         | Refusal::Unsupported { .. }
-        | Refusal::KeyReused(_)
+        | Refusal::IdempotencyKeyReused(_)
         | Refusal::UnknownResolver(_)
         | Refusal::NoSession
         | Refusal::InvalidPin(_)
@@ -29,8 +29,8 @@ pub const fn code(refusal: &Refusal) -> i32 {
         | Refusal::Other(_) => GENERIC_ERROR_CODE,
         Refusal::TokenTypeMismatch { .. } => 10,
         Refusal::Usage(_) => 77,
-        Refusal::SeedGivenAndGenerated => 344,
-        Refusal::NotAllowed(_) | Refusal::StaleFactor | Refusal::SentTooOften(_) => 410,
+        Refusal::SeedAndGenkey => 344,
+        Refusal::NotAllowed(_) | Refusal::StepUpRequired | Refusal::QuotaExceeded(_) => 410,
         Refusal::TooManyTokens(_) => 411,
         Refusal::TooManyTokensOfType(_) => 412,
         Refusal::RealmFull(_) => 413,
@@ -173,7 +173,7 @@ mod tests {
             (Refusal::MissingParameter("serial"), 905),
             (Refusal::InvalidParameter { name: text(), problem: text() }, -311),
             (Refusal::Usage("pin"), 77),
-            (Refusal::SeedGivenAndGenerated, 344),
+            (Refusal::SeedAndGenkey, 344),
             (Refusal::UnknownSerial(text()), 1102),
             (Refusal::AmbiguousSerial(text()), 1101),
             (Refusal::SeveralTokens, 1200),
@@ -184,7 +184,7 @@ mod tests {
             (Refusal::AmbiguousUser(text()), 1205),
             (Refusal::NoSelection, 1212),
             (Refusal::Unsupported { operation: "setPin", token_type: "HMAC" }, -311),
-            (Refusal::KeyReused(60), -311),
+            (Refusal::IdempotencyKeyReused(60), -311),
             (Refusal::Other(text()), -311),
             (Refusal::NotAllowed(text()), 410),
             (Refusal::TooManyTokens(text()), 411),

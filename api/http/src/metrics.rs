@@ -25,7 +25,7 @@ pub struct Metrics {
     duration: HistogramVec,
     in_flight: IntGauge,
     rate_limited: [IntCounter; 6],
-    readings: LoginCountsSnapshots,
+    snapshots: LoginCountsSnapshots,
     pub drop_tracker: DropTracker,
 }
 
@@ -105,7 +105,7 @@ impl Metrics {
             duration,
             in_flight,
             rate_limited,
-            readings: LoginCountsSnapshots::default(),
+            snapshots: LoginCountsSnapshots::default(),
         })
     }
 

@@ -72,7 +72,7 @@ impl PageRequest {
             request_id: id.0.clone(),
             is_cross_site: is_post && text("sec-fetch-site").is_some_and(|site| site != "same-origin"),
             accepts_gzip: text(ACCEPT_ENCODING.as_str()).is_some_and(|accepted| accepted.contains("gzip")),
-            was_signed_in: cookie::common_csrf(headers).is_some(),
+            was_signed_in: cookie::linotp_csrf(headers).is_some(),
             is_fragment: headers.contains_key("tessera-part"),
             is_post,
             is_in_portal: request.uri().path().starts_with(SELFSERVICE_PATH_PREFIX),

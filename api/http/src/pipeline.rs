@@ -162,7 +162,7 @@ async fn handle(
         }
         return Box::pin(admin_auth::deny(&call, denied, errors)).await;
     }
-    if let Some(page) = throttle::caller_rate_limited(shared, &call.caller, &mut limit_keys) {
+    if let Some(page) = throttle::throttle_caller(shared, &call.caller, &mut limit_keys) {
         return page;
     }
     call.headers = parts.headers;

@@ -107,7 +107,7 @@ pub fn rate_limit_reply(shared: &SharedState, keys: &[LimitKey]) -> Option<Reply
 }
 
 /// Applies the rate limit to admin requests that could be used to guess the signed-in administrator's password.
-pub(crate) fn caller_rate_limited(
+pub(crate) fn throttle_caller(
     shared: &SharedState,
     caller: &Caller,
     keys: &mut Vec<LimitKey>,

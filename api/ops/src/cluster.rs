@@ -27,14 +27,14 @@ pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
 
 /// Removes a member. Returns false if it was already removed.
 pub async fn remove_node(call: &Call, node: u64) -> Result<bool, Failure> {
-    call.shared.node.may_remove(node).await.map_err(refusal_failure)?;
+    call.shared.node.check_may_remove(node).await.map_err(audited_failure)?;
     call.run(RetireNode { node }).await
 }
 
 /// Starts removing this node.
 pub async fn leave_cluster(call: &Call) -> Result<(), Failure> {
     let node = &call.shared.node;
-    node.may_remove(node.config().node.id).await.map_err(refusal_failure)?;
+    node.check_may_remove(node.config().node.id).await.map_err(audited_failure)?;
     node.leave_cluster(call.caller.clone());
     Ok(())
 }
@@ -43,7 +43,7 @@ pub async fn leave_cluster(call: &Call) -> Result<(), Failure> {
 pub async fn leave_cluster_on_stop(call: &Call) -> Result<(), Failure> {
     let node = &call.shared.node;
     let id = node.config().node.id;
-    node.may_remove(id).await.map_err(refusal_failure)?;
+    node.check_may_remove(id).await.map_err(audited_failure)?;
     call.run(AuditClusterCommand { description: format!("node {id} will leave when it is stopped") }).await?;
     node.leave_on_stop(call.caller.clone());
     Ok(())
@@ -51,15 +51,15 @@ pub async fn leave_cluster_on_stop(call: &Call) -> Result<(), Failure> {
 
 /// Transfers leadership to a member and returns how long it took.
 pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Failure> {
-    call.shared.node.check_may_lead(node).await.map_err(refusal_failure)?;
+    call.shared.node.check_may_lead(node).await.map_err(audited_failure)?;
     call.run(AuditClusterCommand { description: format!("leadership handed over to node {node}") }).await?;
     let started = Instant::now();
-    call.shared.node.store().request_leadership_transfer(node).await.map_err(refusal_failure)?;
+    call.shared.node.store().request_leadership_transfer(node).await.map_err(audited_failure)?;
     Ok(started.elapsed())
 }
 
 /// Wraps a reason in a refusal that will be audited.
-fn refusal_failure(reason: impl std::fmt::Display) -> Failure {
+fn audited_failure(reason: impl std::fmt::Display) -> Failure {
     Refusal::Other(reason.to_string()).into()
 }
 

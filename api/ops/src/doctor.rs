@@ -48,7 +48,7 @@ pub fn count_serious(findings: &[Finding]) -> usize {
 pub fn describe(finding: &Finding, language: Language) -> Description {
     match finding {
         Finding::PassOnUserNotFound => access::describe_pass_on_user_not_found(language),
-        Finding::PassOnUserNoToken => access::pass_on_user_no_token(language),
+        Finding::PassOnUserNoToken => access::describe_pass_on_no_token(language),
         Finding::Policy { name, risk, actions, has_no_other_actions, shared_resolver: shared } => {
             let policy = RiskyPolicy { name, actions, has_no_other_actions: *has_no_other_actions };
             policy.describe(language, risk, shared.as_ref())
@@ -59,8 +59,10 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::AdminMfaOverridden { administrators, policy } => {
             access::describe_mfa_overridden(language, administrators, policy)
         }
-        Finding::AdminWithoutToken(administrators) => access::admins_without_token(language, administrators),
-        Finding::AdminListingFailed(resolver) => access::unchecked_resolver(language, resolver),
+        Finding::AdminWithoutToken(administrators) => {
+            access::describe_tokenless_admins(language, administrators)
+        }
+        Finding::AdminListingFailed(resolver) => access::describe_unchecked_resolver(language, resolver),
         Finding::SafeDefaultOff { setting, .. } => access::describe_safe_default(language, *setting),
         Finding::UnsignedRadius(client) => access::describe_unsigned_radius(language, client),
         Finding::UnlimitedPairing(tokens) => access::describe_unlimited_pairing(language, tokens),
@@ -71,11 +73,11 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         }
         Finding::NoRecentBackup(last) => cluster::backup_finding(language, *last),
         Finding::NoSpareVoter { voters, unreachable_nodes: unreachable } => {
-            cluster::no_spare_voter(language, *voters, unreachable)
+            cluster::describe_no_spare_voter(language, *voters, unreachable)
         }
         Finding::NodesUnreachable(nodes) => cluster::describe_unreachable_nodes(language, nodes),
         Finding::IgnoredProviderSettings { channel, name, settings } => {
-            provider::ignored_settings(language, *channel, name, settings)
+            provider::describe_ignored_settings(language, *channel, name, settings)
         }
     }
 }

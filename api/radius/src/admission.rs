@@ -93,7 +93,7 @@ impl AdmittedRequest {
     /// Starts a reply that echoes the request's Proxy-State attributes.
     pub(crate) fn start_reply(&self, code: u8, request: &Packet<'_>) -> Option<PacketBuilder<'_>> {
         let mut reply = PacketBuilder::new(code, request.identifier, request.authenticator, &self.secret);
-        request.all(PROXY_STATE).try_for_each(|state| reply.add(PROXY_STATE, state)).ok()?;
+        request.get_all(PROXY_STATE).try_for_each(|state| reply.add(PROXY_STATE, state)).ok()?;
         Some(reply)
     }
 }

@@ -91,7 +91,7 @@ impl AdmittedRequest {
             is_password_too_long: packet.is_password_too_long(),
             state: non_empty(STATE),
             calling_station: non_empty(CALLING_STATION_ID),
-            nas_identifier: packet.line(NAS_IDENTIFIER),
+            nas_identifier: packet.get_text(NAS_IDENTIFIER),
             idempotency_key: Some(HEXLOWER.encode(&key.finalize())),
         }
     }
@@ -183,7 +183,7 @@ impl AdmittedRequest {
                 }
             }
         }
-        request.all(PROXY_STATE).try_for_each(|state| reply.add(PROXY_STATE, state)).ok()?;
+        request.get_all(PROXY_STATE).try_for_each(|state| reply.add(PROXY_STATE, state)).ok()?;
         Some(reply.finish())
     }
 }

@@ -30,7 +30,7 @@ pub(crate) fn authenticate<'a>(
     packet: &Packet<'_>,
     keyring: &Keyring,
 ) -> Result<Sender<'a>, DropReason> {
-    let nas = packet.line(NAS_IDENTIFIER).as_deref().map(NasKey::of);
+    let nas = packet.get_text(NAS_IDENTIFIER).as_deref().map(NasKey::new);
     let best = candidates.iter().find(|client| client.accepts_nas(nas));
     let others = candidates.iter().filter(|client| {
         !client.accepts_nas(nas) && (packet.code != ACCESS_REQUEST || client.certificate().is_some())

@@ -82,7 +82,7 @@ pub(crate) fn write(text: &mut String, call: &Call) {
     write_forwarding_metrics(text, &metrics);
     write_follower_lag(text, &status, |id| store.lag(id));
     write_key_usage(text, call);
-    write_last_backup(text, LastVerified::of(&*store.view()));
+    write_last_backup(text, LastVerified::load(&*store.view()));
     write_family_header(text, "build_info", MetricType::Gauge, "Always 1; the labels give the version.");
     write_sample(text, "build_info", &[("version", &env!("CARGO_PKG_VERSION"))], 1);
 }
@@ -183,7 +183,7 @@ fn history_metrics(metrics: &StoreMetrics) -> Vec<MetricLine> {
             "raft_history_complete_rows",
             Gauge,
             "Row number up to which this node's audit log has no gaps.",
-            metrics.history_complete,
+            metrics.history_contiguous_up_to,
         ),
         (
             "raft_history_contradictions_total",

@@ -5,11 +5,11 @@ use std::sync::mpsc;
 use crate::server::TEST_TIMEOUT;
 
 /// Pauses the runtime's timers until dropped, for at most `TEST_TIMEOUT`. Requires a single-threaded runtime.
-pub(crate) struct StoppedClock {
+pub(crate) struct PausedClock {
     _running: mpsc::Sender<()>,
 }
 
-impl StoppedClock {
+impl PausedClock {
     pub(crate) fn new() -> Self {
         let (running, dropped) = mpsc::channel();
         // An idle runtime advances its paused clock to the next timer, except while a blocking task runs.
@@ -19,7 +19,7 @@ impl StoppedClock {
     }
 }
 
-impl Drop for StoppedClock {
+impl Drop for PausedClock {
     fn drop(&mut self) {
         tokio::time::resume();
     }

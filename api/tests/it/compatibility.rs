@@ -25,7 +25,7 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 24] = [
+const EXTENSIONS: [&str; 25] = [
     "/admin/endsessions",
     "/admin/invite",
     "/admin/invitations/cancel",
@@ -43,6 +43,7 @@ const EXTENSIONS: [&str; 24] = [
     "/system/doctor",
     "/system/explainPolicy",
     "/system/getPolicy/{file}",
+    "/system/previewLostRights",
     "/system/delRadiusClient",
     "/system/getRadiusClients",
     "/system/getSelfEnrollment",

@@ -83,7 +83,7 @@ async fn concurrent_clients_read_their_writes_and_are_audited_once() {
     cluster.servers[0].realm(&session).await;
     let before = cluster.servers[0].node.store().barrier().await.unwrap().history().number;
     let clients = (0..CLIENTS).map(|number| {
-        let admins = cluster.servers.iter().map(|server| session.at(server)).collect();
+        let admins = cluster.servers.iter().map(|server| session.on_node(server)).collect();
         client(RoundRobin { admins, step: number }, number)
     });
     let requests: usize = futures::future::join_all(clients).await.into_iter().sum();
@@ -103,6 +103,6 @@ async fn concurrent_clients_read_their_writes_and_are_audited_once() {
     }
     assert_eq!(session.get("/admin/logout").await.value(), true);
     for server in &cluster.servers {
-        assert_eq!(session.at(server).get("/admin/show").await.status, StatusCode::UNAUTHORIZED);
+        assert_eq!(session.on_node(server).get("/admin/show").await.status, StatusCode::UNAUTHORIZED);
     }
 }

@@ -42,7 +42,7 @@ async fn every_node_counts_all_logins_in_the_viewers_realms() {
     let login = format!("user=bob&realm=lab&pass={}", OTPS[0]);
     assert_eq!(cluster.servers[0].post("/validate/check", &login).await.value(), true);
     for server in &cluster.servers {
-        let stats = admin.at(server).get("/admin/loginstats").await.value();
+        let stats = admin.on_node(server).get("/admin/loginstats").await.value();
         assert_eq!([&stats["accepted"], &stats["rejected"]], [4, 3]);
         assert_eq!(stats["reasons"], json!([{ "reason": "wrong_otp", "count": 3 }]));
         assert_eq!(stats["hours"].as_array().unwrap().len(), 24);

@@ -248,7 +248,7 @@ pub(crate) struct Admin<'a> {
 
 impl Admin<'_> {
     /// Returns a client that uses this session on another node.
-    pub(crate) fn at<'a>(&self, server: &'a Server) -> Admin<'a> {
+    pub(crate) fn on_node<'a>(&self, server: &'a Server) -> Admin<'a> {
         Admin { server, token: self.token.clone(), csrf: self.csrf.clone() }
     }
 

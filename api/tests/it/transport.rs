@@ -18,7 +18,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 
-use crate::clock::StoppedClock;
+use crate::clock::PausedClock;
 use crate::server::{Server, request};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -154,7 +154,7 @@ async fn draining_server_replies_and_closes_connections() {
     }
 
     // Pause the clock, because a stopped server keeps idle connections open only briefly.
-    let clock = StoppedClock::new();
+    let clock = PausedClock::new();
     phase.send_replace(ServerState::Stopped);
     let reply = exchange(&mut idle, REQUEST).await;
     drop(clock);

@@ -25,7 +25,7 @@ async fn run_case(cluster: &TestCluster, case: impl AsyncFn(&Browser<'_>)) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn signing_in() {
+async fn users_can_sign_in() {
     let cluster = TestCluster::start().await;
     run_case(&cluster, login::login_starts_a_session_and_logout_ends_it).await;
     run_case(&cluster, login::mfa_login_works_in_one_or_three_requests).await;

@@ -44,7 +44,7 @@ pub(crate) fn utc_seconds(text: &str) -> Option<u64> {
     let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
     let mut parts = time.split(':').map(|part| part.parse().ok());
     let (hour, minute) = (parts.next()??, parts.next()??);
-    Some(DateTime { year, month, day, hour, minute, second: 0 }.instant()?.seconds())
+    Some(DateTime { year, month, day, hour, minute, second: 0 }.to_unix()?.seconds())
 }
 
 #[cfg(test)]

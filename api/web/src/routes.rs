@@ -1,7 +1,7 @@
 //! Route table for the web UI.
 
 use tessera_api_http::endpoint::{
-    ADMIN_CHECKED_IN_HANDLER, Access, Methods, SESSION, needs_local, requires_action,
+    ADMIN_CHECKED_IN_HANDLER, Access, Methods, SESSION, requires_action, requires_action_local,
 };
 use tessera_api_http::router::RouteTable;
 use tessera_core::policy::catalogue::{access, cluster};
@@ -125,8 +125,18 @@ fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
     use Methods::{Any, Get, Post};
 
     table
-        .add_page("/manage/cluster", Get, needs_local(&cluster::READ), admin::cluster::handler::page)
-        .add_page("/manage/cluster/add", Get, needs_local(&cluster::MEMBERS), add_node::handler::page)
+        .add_page(
+            "/manage/cluster",
+            Get,
+            requires_action_local(&cluster::READ),
+            admin::cluster::handler::page,
+        )
+        .add_page(
+            "/manage/cluster/add",
+            Get,
+            requires_action_local(&cluster::MEMBERS),
+            add_node::handler::page,
+        )
         .add_page(
             "/manage/cluster/token",
             Post,

@@ -34,7 +34,7 @@ pub async fn check(node_clients: &[TestClient], nodes: usize) -> Result<usize> {
         are_comparable(&digests, nodes).then_some(digests)
     })
     .await?;
-    super::ensure_holds("equal_digests", &violations(&digests))?;
+    super::ensure_no_violations("equal_digests", &violations(&digests))?;
     Ok(digests.len())
 }
 

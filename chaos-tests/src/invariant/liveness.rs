@@ -25,7 +25,7 @@ pub async fn check(node_clients: &[TestClient], name: &str, rng: &mut SeededRng)
         listings.push(client.tokens().await?);
     }
     let violations = differences(&listings);
-    super::ensure_holds("liveness", &violations)?;
+    super::ensure_no_violations("liveness", &violations)?;
     listings.into_iter().next().map_or_else(|| bail!("there are no nodes"), Ok)
 }
 

@@ -79,7 +79,7 @@ async fn check_after_restart(
 ) -> Result<()> {
     let listing = invariant::liveness::check(node_clients, &format!("round-{round}"), rng).await?;
     let record = cluster.history().record();
-    invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
+    invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
     // Replay each user's last accepted OTP.
     let last_otps = users.iter().filter_map(|token| {
         let accepted =

@@ -59,8 +59,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let listing = invariant::liveness::check(&node_clients, "simultaneous", rng).await?;
     let mut record = cluster.history().record();
     record.attempts.retain(|attempt| !attempt.serial.starts_with("TOTP"));
-    invariant::ensure_holds("no_replay", &invariant::no_replay::violations(&record))?;
-    invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_no_violations("no_replay", &invariant::no_replay::violations(&record))?;
+    invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
 /// Sends one OTP per token to all nodes and checks that it is accepted exactly once.

@@ -79,7 +79,7 @@ async fn scenario(
     invariant::equal_digests::check(&node_clients, 3).await?;
     let record = cluster.history().record();
     invariant::check_history(&record)?;
-    invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
 fn largest_segment(data_dir: &Path) -> Result<PathBuf> {

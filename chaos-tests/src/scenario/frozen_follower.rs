@@ -76,7 +76,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     ensure!(new_term == term, "the term went from {term} to {new_term}: there was an election");
     invariant::check_history(&record)?;
     let listing = invariant::liveness::check(&node_clients, "ice", rng).await?;
-    invariant::ensure_holds(
+    invariant::ensure_no_violations(
         "nothing_lost",
         &invariant::nothing_lost::violations(&cluster.history().record(), &listing),
     )

@@ -50,7 +50,7 @@ struct ViolationCounts {
 }
 
 impl ViolationCounts {
-    fn of(record: &Record, listing: &Listing, summary: &mut ScenarioReport) -> Self {
+    fn count(record: &Record, listing: &Listing, summary: &mut ScenarioReport) -> Self {
         let counts = Self {
             replay_violations: no_replay::violations(record).len(),
             false_rejections: no_false_rejection::violations(record).len(),
@@ -120,7 +120,7 @@ pub async fn skipped_revision_check(injected: DefectInjected) -> Result<Scenario
             }
         }
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
-        let counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
+        let counts = ViolationCounts::count(&cluster.history().record(), &listing, summary);
         check_detection(
             injected,
             &counts,
@@ -144,7 +144,7 @@ pub async fn reported_before_flush(injected: DefectInjected) -> Result<ScenarioR
             lost = kill_all_under_load(cluster, &mut node_clients, &format!("{kills}"), rng).await?;
         }
         let listing = node_clients.first().context("there are no nodes")?.tokens().await?;
-        let mut counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
+        let mut counts = ViolationCounts::count(&cluster.history().record(), &listing, summary);
         counts.durability_violations = counts.durability_violations.saturating_add(lost);
         summary.add("full-cluster kills", kills);
         summary.add("acknowledged changes lost in the last kill", lost);
@@ -211,7 +211,7 @@ pub async fn dropped_reply_table(injected: DefectInjected) -> Result<ScenarioRep
         }
         clients.stop().await?;
         let listing = liveness::check(&node_clients, "again", rng).await?;
-        let counts = ViolationCounts::of(&cluster.history().record(), &listing, summary);
+        let counts = ViolationCounts::count(&cluster.history().record(), &listing, summary);
         let detectors =
             [("no_false_rejection", counts.false_rejections), ("linearizable", counts.linearizability)];
         check_detection(injected, &counts, &detectors)

@@ -49,7 +49,10 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
         if let Some(client) = node_clients.first() {
             let listing = client.tokens().await?;
             let record = cluster.history().record();
-            invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
+            invariant::ensure_no_violations(
+                "nothing_lost",
+                &invariant::nothing_lost::violations(&record, &listing),
+            )?;
         }
     }
     let record = cluster.history().record();

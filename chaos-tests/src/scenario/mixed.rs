@@ -101,7 +101,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
             report.undecided
         ),
     );
-    invariant::ensure_holds("nothing_lost", &lost)?;
+    invariant::ensure_no_violations("nothing_lost", &lost)?;
     invariant::check_history(&record)?;
     ensure!(
         report.undecided * 20 <= report.linearizable,
@@ -171,7 +171,7 @@ struct ShuffledFaults {
 }
 
 impl ShuffledFaults {
-    fn of(all: &[Fault]) -> Self {
+    fn new(all: &[Fault]) -> Self {
         Self { all: all.to_vec(), remaining: Vec::new() }
     }
 
@@ -199,7 +199,7 @@ async fn inject_faults(cluster: &mut Cluster, rng: &mut SeededRng) -> Result<()>
 async fn run_random_rounds(cluster: &mut Cluster, rng: &mut SeededRng, duration: Duration) -> Result<()> {
     let started = cluster.history().now();
     let (mut hard, mut soft) =
-        (ShuffledFaults::of(&Fault::OUTAGE_FAULTS), ShuffledFaults::of(&Fault::DEGRADATION_FAULTS));
+        (ShuffledFaults::new(&Fault::OUTAGE_FAULTS), ShuffledFaults::new(&Fault::DEGRADATION_FAULTS));
     while cluster.history().now().saturating_sub(started) < duration {
         wait::pause(Duration::from_millis(rng.between(500, 1_200))).await;
         let Some(first) = hard.next(rng) else { continue };

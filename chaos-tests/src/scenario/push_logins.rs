@@ -45,5 +45,8 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     for ((login, sent), client) in sent.into_iter().zip(node_clients.iter().cycle()) {
         client.finish_push_login(login, sent).await;
     }
-    invariant::ensure_holds("no_replay", &invariant::no_replay::violations(&cluster.history().record()))
+    invariant::ensure_no_violations(
+        "no_replay",
+        &invariant::no_replay::violations(&cluster.history().record()),
+    )
 }

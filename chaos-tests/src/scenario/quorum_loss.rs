@@ -71,7 +71,7 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let raw = tokens.first().map(|token| token.serial.clone());
     let mut record = record;
     record.attempts.retain(|attempt| Some(&attempt.serial) != raw.as_ref());
-    invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
+    invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))
 }
 
 async fn check_logins_succeed(node_clients: &[TestClient], tokens: &[Token]) -> Result<()> {

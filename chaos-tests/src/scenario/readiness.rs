@@ -49,7 +49,7 @@ pub async fn hung_disk() -> Result<ScenarioReport> {
             cluster.clear_fault(hung_node, HUNG_DISK_FAULT)?;
             wait_all_serving(cluster, &node_clients, &cluster.ids(), &mut tokens).await?;
         }
-        invariant::ensure_holds(
+        invariant::ensure_no_violations(
             "no_false_rejection",
             &invariant::no_false_rejection::violations(&cluster.history().record()),
         )

@@ -40,6 +40,6 @@ async fn scenario(cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut Scen
     let listing = invariant::liveness::check(&node_clients, "after", rng).await?;
     invariant::equal_digests::check(&node_clients, 3).await?;
     let record = cluster.history().record();
-    invariant::ensure_holds("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
+    invariant::ensure_no_violations("nothing_lost", &invariant::nothing_lost::violations(&record, &listing))?;
     invariant::check_history(&record)
 }

@@ -44,7 +44,7 @@ impl Row {
     }
 
     #[cfg(test)]
-    pub(crate) fn of(cells: &[(&str, &str)]) -> Self {
+    pub(crate) fn from_cells(cells: &[(&str, &str)]) -> Self {
         Self {
             columns: cells.iter().map(|cell| cell.0.to_owned()).collect(),
             values: cells.iter().map(|cell| cell.1.to_owned()).collect(),

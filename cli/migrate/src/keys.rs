@@ -10,7 +10,7 @@ use tessera_core::algo::cbc;
 use zeroize::Zeroizing;
 
 use crate::error::MigrationError;
-use crate::server_config::read_start;
+use crate::server_config::read_first_mib;
 
 const KEY_BYTES: usize = 32;
 const FILE_BYTES: usize = 3 * KEY_BYTES;
@@ -26,20 +26,20 @@ impl fmt::Debug for KeyFile {
 
 impl KeyFile {
     pub fn read(path: &Path) -> Result<Self, MigrationError> {
-        read_start(path).map(Self)
+        read_first_mib(path).map(Self)
     }
 
     pub fn needs_password(&self) -> bool {
-        self.encrypted().is_some()
+        self.ciphertext().is_some()
     }
 
-    fn encrypted(&self) -> Option<Vec<u8>> {
+    fn ciphertext(&self) -> Option<Vec<u8>> {
         let (iv, ciphertext) = str::from_utf8(&self.0).ok()?.trim().split_once(':')?;
         HEX.decode([iv, ciphertext].concat().as_bytes()).ok()
     }
 
     pub fn unlock(&self, password: &str) -> Result<Self, MigrationError> {
-        let keys = self.encrypted().and_then(|data| cbc::decrypt(&Sha256::digest(password), &data).ok());
+        let keys = self.ciphertext().and_then(|data| cbc::decrypt(&Sha256::digest(password), &data).ok());
         keys.and_then(|padded| unpad(&padded, true)).map(Self).ok_or(MigrationError::WrongKeyPassword)
     }
 }
@@ -53,7 +53,7 @@ pub(crate) struct Key {
     successes: Cell<u64>,
     failures: Cell<u64>,
     /// The number of decrypted values that were padded in the style of LinOTP 3.0 and earlier.
-    pub(crate) old_paddings: Cell<u64>,
+    pub(crate) old_padding_count: Cell<u64>,
 }
 
 impl Key {
@@ -66,7 +66,7 @@ impl Key {
         let padded = cbc::decrypt(&self.bytes, &data).ok()?;
         let plain = unpad(&padded, self.always_hex);
         if plain.is_some() && cbc::strip_padding(&padded).len() == padded.len() {
-            self.old_paddings.update(|count| count + 1);
+            self.old_padding_count.update(|count| count + 1);
         }
         let text = plain.and_then(|plain| Some(Zeroizing::new(str::from_utf8(&plain).ok()?.to_owned())));
         let counter = if text.is_some() { &self.successes } else { &self.failures };
@@ -95,7 +95,7 @@ impl Keys {
             always_hex,
             successes: Cell::new(0),
             failures: Cell::new(0),
-            old_paddings: Cell::new(0),
+            old_padding_count: Cell::new(0),
         };
         // The old servers also ignore anything after the keys, such as a newline.
         match file.0.as_chunks().0 {

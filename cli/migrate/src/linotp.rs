@@ -48,7 +48,7 @@ pub(crate) async fn read(
     if version < "3.2" {
         let reason =
             "administrator accounts were kept in the web server; recreate them with `tessera admin add`";
-        plan.report.entry(Kind::Administrator, "web-server").leave_out(reason);
+        plan.report.entry(Kind::Administrator, "web-server").mark_left_out(reason);
     }
     tokens::read(database, installation, &admins, plan).await
 }

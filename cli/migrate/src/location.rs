@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use tessera_client::Secret;
 
 use crate::error::MigrationError;
-use crate::server_config::{ServerConfig, read_start};
+use crate::server_config::{ServerConfig, read_first_mib};
 
 #[derive(Clone, Debug)]
 pub(crate) enum Address {
@@ -48,7 +48,7 @@ impl Location {
         let mut config = ServerConfig::default();
         let address = if from.contains("://") || from.starts_with("sqlite:") {
             Address::parse(from)?
-        } else if read_start(Path::new(from))?.starts_with(b"SQLite format 3") {
+        } else if read_first_mib(Path::new(from))?.starts_with(b"SQLite format 3") {
             Address::Sqlite(from.into())
         } else {
             config = ServerConfig::read(Path::new(from))?;

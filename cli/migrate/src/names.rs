@@ -6,16 +6,16 @@ use sha2::{Digest as _, Sha256};
 const RESOLVER_NAME_CHARS_MIN: usize = 4;
 
 pub(crate) fn resolver_name(old: &str) -> String {
-    adapt(old, "_-", RESOLVER_NAME_CHARS_MIN)
+    sanitize(old, "_-", RESOLVER_NAME_CHARS_MIN)
 }
 
 pub(crate) fn policy_name(old: &str) -> String {
-    adapt(old, "_", 1)
+    sanitize(old, "_", 1)
 }
 
 /// Replaces unsupported characters and appends a hash if the name changed or is too short, so that `a.b` and `a_b` stay
 /// distinct.
-fn adapt(old: &str, punctuation: &str, length_min: usize) -> String {
+fn sanitize(old: &str, punctuation: &str, length_min: usize) -> String {
     let name = old.replace(|c: char| !c.is_ascii_alphanumeric() && !punctuation.contains(c), "_");
     if name == old && name.len() >= length_min {
         return name;

@@ -103,7 +103,7 @@ impl Plan {
             );
             self.report
                 .entry(Kind::Resolver, name)
-                .leave_out(format!("Tessera has no resolver type {old_kind}"))
+                .mark_left_out(format!("Tessera has no resolver type {old_kind}"))
                 .note(advice);
             return;
         };
@@ -143,15 +143,15 @@ impl Plan {
         let entry = self.report.entry(Kind::Provider, &format!("{}/{name}", sends.name()));
         let ProviderDefinition { class, timeout, mut config } = match definition {
             Ok(definition) => definition,
-            Err(reason) => return entry.leave_out(reason),
+            Err(reason) => return entry.mark_left_out(reason),
         };
         let Some(known_class) = ProviderClass::find(channel, &class) else {
-            return entry.leave_out(format!("Tessera has no provider class {class}"));
+            return entry.mark_left_out(format!("Tessera has no provider class {class}"));
         };
         for setting in ignored_settings(known_class, &Value::Object(config.clone())) {
             if !setting.reason.is_tolerated() {
                 config.remove(&setting.key);
-                entry.lose_part(setting.to_string());
+                entry.mark_partial(setting.to_string());
             }
         }
         let timeout = if timeout.is_empty() { DEFAULT_PROVIDER_TIMEOUT.to_owned() } else { timeout };
@@ -163,7 +163,7 @@ impl Plan {
     pub(crate) fn add_setting(&mut self, key: &str, value: &str, is_secret: bool) {
         let entry = self.report.entry(Kind::Setting, key);
         if let Err(rule) = settings::check(key, value) {
-            entry.leave_out(format!("the value must be {rule}"));
+            entry.mark_left_out(format!("the value must be {rule}"));
             return;
         }
         let is_secret = is_secret || settings::is_always_secret(key);
@@ -176,7 +176,7 @@ impl Plan {
             let password = ForeignHash::Crypt { hash: hash.into(), pepper: pepper.into() };
             self.admins.push(MigratedAdmin { username: login.to_owned(), password });
         } else {
-            entry.leave_out("the account has no usable password hash");
+            entry.mark_left_out("the account has no usable password hash");
         }
     }
 
@@ -184,7 +184,7 @@ impl Plan {
     pub(crate) fn add_token(&mut self, row_id: &str, token: MigratedToken, translation: Result<(), String>) {
         let entry = self.report.entry(Kind::Token, &token.serial);
         if let Err(reason) = translation {
-            entry.leave_out(reason);
+            entry.mark_left_out(reason);
             self.affected_owners.extend(token.owner.map(|owner| (token.serial, owner)));
             return;
         }
@@ -199,7 +199,7 @@ impl Plan {
     ) {
         self.tokens.retain_mut(|token| {
             let Some(reason) = problem(token, &mut self.report) else { return true };
-            self.report.entry(Kind::Token, &token.serial).leave_out(reason);
+            self.report.entry(Kind::Token, &token.serial).mark_left_out(reason);
             self.affected_owners.extend(token.owner.take().map(|owner| (token.serial.clone(), owner)));
             false
         });
@@ -215,11 +215,11 @@ impl Plan {
             let mut seen = BTreeSet::new();
             members.retain(|member| seen.insert(member.clone()));
             for missing in members.extract_if(.., |member| !resolvers.contains(member)) {
-                entry.lose_part(format!("the resolver {missing} is missing")).weakens_security |=
+                entry.mark_partial(format!("the resolver {missing} is missing")).weakens_security |=
                     admits_unknown_users;
             }
             if members.is_empty() {
-                entry.leave_out("the realm has no resolver");
+                entry.mark_left_out("the realm has no resolver");
             }
             !members.is_empty()
         });
@@ -231,7 +231,9 @@ impl Plan {
             }
             let had_realms = !token.realms.is_empty();
             for missing in token.realms.extract_if(.., |realm| !realms.contains(realm)) {
-                report.entry(Kind::Token, &token.serial).lose_part(format!("the realm {missing} is missing"));
+                report
+                    .entry(Kind::Token, &token.serial)
+                    .mark_partial(format!("the realm {missing} is missing"));
             }
             (had_realms && token.realms.is_empty())
                 .then(|| "without a realm, the token would be valid in all realms".to_owned())
@@ -241,7 +243,7 @@ impl Plan {
     /// Marks skipped tokens whose owners have no other token, because policies such as `passthru` would apply to those
     /// users.
     pub fn report_tokenless_owners(&mut self) {
-        let is_risky = self.policies.admit_tokenless_users() || self.is_enabled("PassOnUserNoToken");
+        let is_risky = self.policies.allows_tokenless_users() || self.is_enabled("PassOnUserNoToken");
         let owners = self.tokens.iter().filter_map(|token| token.owner.as_ref());
         let owners: BTreeSet<_> = owners.map(|owner| (&owner.resolver, &owner.user_id)).collect();
         for (serial, MigratedOwner { resolver, user_id }) in &self.affected_owners {

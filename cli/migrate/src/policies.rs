@@ -61,7 +61,7 @@ impl Policies {
     /// Omits a policy that the server has rejected.
     pub fn reject(&mut self, name: &str, reason: &str, report: &mut Report) {
         for (origin, policy) in self.list.extract_if(.., |(_, policy)| policy.name.as_str() == name) {
-            report.entry(Kind::Policy, &origin).leave_out(reason).weakens_security |=
+            report.entry(Kind::Policy, &origin).mark_left_out(reason).weakens_security |=
                 policy.fields.active && policy.scope.is_some_and(is_protective);
         }
     }
@@ -87,7 +87,7 @@ impl Policies {
             let entry = report.entry(Kind::Policy, &name);
             match self.add(&name, &name, global_policy(scope, action, &user)) {
                 Ok(()) => entry.translate_to(&name).note(format!("added so that {operator} keeps access")),
-                Err(reason) => entry.leave_out(reason),
+                Err(reason) => entry.mark_left_out(reason),
             };
         }
     }
@@ -106,7 +106,7 @@ impl Policies {
         self.list.iter().map(convert).collect()
     }
 
-    pub(crate) fn admit_tokenless_users(&self) -> bool {
+    pub(crate) fn allows_tokenless_users(&self) -> bool {
         let active =
             self.iter().filter(|policy| policy.fields.active && policy.scope != Some(Scope::Notification));
         let mut actions = active.filter_map(|policy| policy.parsed_actions().ok());

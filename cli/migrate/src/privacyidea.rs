@@ -65,14 +65,14 @@ pub(crate) async fn read(
             plan.add_admin(admin.text("username"), admin.text("password"), pepper);
         } else {
             let reason = "the password hash requires PI_PEPPER; pass pi.cfg with --config";
-            plan.report.entry(Kind::Administrator, admin.text("username")).leave_out(reason);
+            plan.report.entry(Kind::Administrator, admin.text("username")).mark_left_out(reason);
         }
     }
     for (table, feature, is_protective) in UNSUPPORTED_TABLES {
         let count = database.optional_rows(table).await?.len();
         if count > 0 {
             let reason = format!("{feature} cannot be migrated ({count} found)");
-            plan.report.entry(Kind::Feature, table).leave_out(reason).weakens_security = is_protective;
+            plan.report.entry(Kind::Feature, table).mark_left_out(reason).weakens_security = is_protective;
         }
     }
     tokens::read(database, installation, &directory, &servers, plan).await?;
@@ -88,7 +88,7 @@ fn read_setting(row: &Row, installation: &mut Installation, plan: &mut Plan) {
         Some(Zeroizing::new(stored.to_owned()))
     };
     let Some(value) = value else {
-        plan.report.entry(Kind::Setting, key).leave_out("the value cannot be decrypted");
+        plan.report.entry(Kind::Setting, key).mark_left_out("the value cannot be decrypted");
         return;
     };
     let find = |list: &'static str| {
@@ -99,7 +99,7 @@ fn read_setting(row: &Row, installation: &mut Installation, plan: &mut Plan) {
     } else if let Some((_, name)) = find(SETTINGS) {
         plan.add_setting(name, &value, is_secret);
     } else if !value.is_empty() && !matches!(key, "__timestamp__" | "sms.identifier" | "email.identifier") {
-        plan.report.entry(Kind::Setting, key).leave_out("the setting has no equivalent");
+        plan.report.entry(Kind::Setting, key).mark_left_out("the setting has no equivalent");
     }
     installation.config.insert(key.to_owned(), value);
 }

@@ -74,7 +74,7 @@ pub struct Entry {
     /// Whether Tessera may allow something that the old server denied, because part of this item was left out.
     pub weakens_security: bool,
     /// The item's names or types in Tessera, if they differ.
-    pub becomes: Vec<String>,
+    pub new_names: Vec<String>,
     pub notes: Vec<String>,
 }
 
@@ -89,18 +89,18 @@ impl Entry {
 
     pub(crate) fn translate_to(&mut self, result: impl Into<String>) -> &mut Self {
         self.outcome = self.outcome.max(Outcome::Translated);
-        self.becomes.push(result.into());
+        self.new_names.push(result.into());
         self
     }
 
-    pub fn lose_part(&mut self, reason: impl Into<String>) -> &mut Self {
+    pub fn mark_partial(&mut self, reason: impl Into<String>) -> &mut Self {
         self.outcome = self.outcome.max(Outcome::Partial);
         self.note(reason)
     }
 
-    pub fn leave_out(&mut self, reason: impl Into<String>) -> &mut Self {
+    pub fn mark_left_out(&mut self, reason: impl Into<String>) -> &mut Self {
         self.outcome = Outcome::LeftOut;
-        self.becomes.clear();
+        self.new_names.clear();
         self.note(reason)
     }
 
@@ -136,7 +136,7 @@ impl Report {
     }
 
     /// Returns the losses that the operator has not accepted, as `kind:name`.
-    pub fn unaccepted(&self, accepted: &[Acceptance]) -> Vec<String> {
+    pub fn unaccepted_losses(&self, accepted: &[Acceptance]) -> Vec<String> {
         let mut losses = self.entries();
         losses.retain(|(kind, name, entry)| {
             entry.is_loss() && !accepted.iter().any(|rule| rule.covers(*kind, name))
@@ -149,8 +149,8 @@ impl Report {
         file.write_all("\u{feff}kind,name,outcome,weakens_security,becomes,notes\r\n".as_bytes())?;
         for (kind, name, entry) in self.entries() {
             let security = if entry.weakens_security { "yes" } else { "" };
-            let (becomes, notes) = (entry.becomes.join(", "), entry.notes.join("; "));
-            let cells = [kind.name(), name, entry.outcome.name(), security, &becomes, &notes];
+            let (new_names, notes) = (entry.new_names.join(", "), entry.notes.join("; "));
+            let cells = [kind.name(), name, entry.outcome.name(), security, &new_names, &notes];
             file.write_all(csv::spreadsheet_line(cells).as_bytes())?;
         }
         file.flush()

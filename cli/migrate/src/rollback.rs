@@ -34,7 +34,7 @@ impl CounterTable {
     }
 
     /// Returns the statement that advances the old token to `next_counter`, or `None` if the token is not behind.
-    pub fn raise(&self, old: &MigratedToken, next_counter: u64) -> Option<String> {
+    pub fn advance_sql(&self, old: &MigratedToken, next_counter: u64) -> Option<String> {
         if next_counter <= old.usage.next_counter || !TYPES_WITH_COUNTER.contains(&old.token_type.as_str()) {
             return None;
         }

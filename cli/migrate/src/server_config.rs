@@ -22,7 +22,7 @@ pub struct ServerConfig {
 }
 
 /// Reads at most the first MiB, because the path that the operator gave may be a large database or dump file.
-pub(crate) fn read_start(path: &Path) -> Result<Zeroizing<Vec<u8>>, MigrationError> {
+pub(crate) fn read_first_mib(path: &Path) -> Result<Zeroizing<Vec<u8>>, MigrationError> {
     let mut bytes = Zeroizing::new(Vec::new());
     File::open(path)
         .and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes))
@@ -41,7 +41,7 @@ impl ServerConfig {
         files.sort();
         files.insert(0, path.into());
         for file in files {
-            config.parse(&Zeroizing::new(decode_utf8_or_windows_1252(&read_start(&file)?)));
+            config.parse(&Zeroizing::new(decode_utf8_or_windows_1252(&read_first_mib(&file)?)));
         }
         Ok(config)
     }

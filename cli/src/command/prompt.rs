@@ -110,7 +110,7 @@ pub(super) fn prompt_for_new_secret(description: &str) -> anyhow::Result<Secret>
 
 /// Asks a yes/no question that defaults to no.
 pub(super) fn ask_yes_no(question: &str) -> anyhow::Result<bool> {
-    output::question(&format!("{question} [y/N] "));
+    output::print_prompt(&format!("{question} [y/N] "));
     let mut answer = String::new();
     stdin().read_line(&mut answer).context("cannot read the input")?;
     Ok(matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes"))
@@ -145,7 +145,7 @@ impl Confirmation {
 /// Prompts until the user enters a value. Empty input selects `suggestion`, if there is one.
 pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
     loop {
-        output::question(&if suggestion.is_empty() {
+        output::print_prompt(&if suggestion.is_empty() {
             format!("{question}: ")
         } else {
             format!("{question} [{suggestion}]: ")
@@ -177,7 +177,7 @@ pub(super) fn prompt_secret(question: &str) -> anyhow::Result<Secret> {
         interrupt_chars;
     tcsetattr(stdin(), OptionalActions::Flush, &hidden).context("cannot disable terminal echo")?;
     // Disable echo before prompting; otherwise, input typed right away would be displayed and then discarded.
-    output::question(&format!("{question}: "));
+    output::print_prompt(&format!("{question}: "));
     let answer = read_hidden_line(interrupt_chars, code(SpecialCodeIndex::VSUSP));
     let restored = tcsetattr(stdin(), OptionalActions::Now, &original_mode);
     output::note("");

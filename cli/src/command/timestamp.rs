@@ -33,7 +33,7 @@ impl Timestamp {
     fn read(text: &str, now: UnixMillis) -> Option<Self> {
         const DAY: u64 = 86_400;
         let day = |seconds| {
-            let at = DateTime::of(UnixMillis::from_seconds(seconds));
+            let at = DateTime::from_unix(UnixMillis::from_seconds(seconds));
             Self::new(DateTime { hour: 0, minute: 0, second: 0, ..at }, "%F", "")
         };
         let text = text.trim();
@@ -63,7 +63,7 @@ impl Timestamp {
     }
 
     fn new(at: DateTime, pattern: &'static str, fraction: &str) -> Option<Self> {
-        let start = at.instant()?;
+        let start = at.to_unix()?;
         Some(Self { start, iso: start.format(pattern) + fraction })
     }
 

@@ -139,7 +139,7 @@ async fn a_policy_set_on_one_node_applies_on_the_others() {
     passthru_and_pass_on_no_token(&mut env).await;
     check_authorization_policies(&mut env).await;
     check_callback_urls(&mut env).await;
-    usage_limit_exceeded(&mut env).await;
+    check_usage_limit(&mut env).await;
     check_enrollment_policies(&mut env).await;
     check_admin_permissions(&mut env).await;
     env.cluster.stop();
@@ -234,7 +234,7 @@ async fn check_callback_urls(env: &mut Fixture) {
     env.delete_policy("P").await;
 }
 
-async fn usage_limit_exceeded(env: &mut Fixture) {
+async fn check_usage_limit(env: &mut Fixture) {
     env.reenroll("H1", SEED, "hans").await;
     env.policy("authentication", "disable_on_authentication_exceed").await;
     env.post(0, "/admin/set", &[("serial", "H1"), ("countAuthSuccessMax", "1")]).await.unwrap();

@@ -105,7 +105,7 @@ impl EventLoop {
         self.registry.register(&mut stream, TOKEN, Interest::READABLE | Interest::WRITABLE)?;
         poll_fn(|_| match stream.take_error()? {
             Some(error) => Poll::Ready(Err(error)),
-            None => pending_on(ErrorKind::NotConnected, stream.peer_addr()),
+            None => pending_if_error(ErrorKind::NotConnected, stream.peer_addr()),
         })
         .await?;
         stream.set_nodelay(true)?;
@@ -131,13 +131,13 @@ impl AsyncRead for Socket {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let result = self.0.read(buffer.initialize_unfilled());
-        pending_on(ErrorKind::WouldBlock, result.map(|count| buffer.advance(count)))
+        pending_if_error(ErrorKind::WouldBlock, result.map(|count| buffer.advance(count)))
     }
 }
 
 impl AsyncWrite for Socket {
     fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        pending_on(ErrorKind::WouldBlock, self.0.write(bytes))
+        pending_if_error(ErrorKind::WouldBlock, self.0.write(bytes))
     }
 
     fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -149,7 +149,7 @@ impl AsyncWrite for Socket {
     }
 }
 
-fn pending_on<T>(kind: ErrorKind, result: io::Result<T>) -> Poll<io::Result<T>> {
+fn pending_if_error<T>(kind: ErrorKind, result: io::Result<T>) -> Poll<io::Result<T>> {
     match result {
         Err(error) if error.kind() == kind => Poll::Pending,
         result => Poll::Ready(result),

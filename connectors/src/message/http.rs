@@ -10,7 +10,7 @@ use tessera_core::secret::SecretText;
 
 use super::http_client::{Reply, client, headers, parse_target, send, target};
 use super::settings::Settings;
-use super::{ProviderError, refused};
+use super::{ProviderError, refused_error};
 
 /// Sends an SMS as request parameters and returns the reply, which must have status 2xx and satisfy the configured
 /// pattern.
@@ -33,7 +33,7 @@ pub(super) async fn send_form(
     let request = match settings.text_or_default("HTTP_Method").to_ascii_uppercase().as_str() {
         "GET" => client.get(url).query(&parameters),
         "POST" => client.post(url).form(&parameters),
-        other => return Err(refused(format!("HTTP_Method must be GET or POST, not '{other}'"))),
+        other => return Err(refused_error(format!("HTTP_Method must be GET or POST, not '{other}'"))),
     };
     let reply = send(&client, request.headers(headers(settings)?), access).await?;
     let (status, body) = (reply.status, reply.into_body()?);
@@ -48,8 +48,8 @@ pub(super) async fn send_form(
 fn is_success(settings: &Settings, body: &str) -> Result<bool, ProviderError> {
     let search = |key: &str| match settings.text(key) {
         Some(expression) => {
-            let search =
-                UnanchoredRegex::parse(expression).map_err(|error| refused(format!("{key}: {error}")))?;
+            let search = UnanchoredRegex::parse(expression)
+                .map_err(|error| refused_error(format!("{key}: {error}")))?;
             Ok(Some(search.is_match(body)))
         }
         None => Ok(None),
@@ -75,14 +75,14 @@ pub(super) async fn send_json(
     let (url, access) = target(settings, "URL")?;
     let mut payload = settings.value("PAYLOAD").cloned().unwrap_or_else(|| json!({}));
     if !payload.is_object() {
-        return Err(refused("PAYLOAD is not a JSON object"));
+        return Err(refused_error("PAYLOAD is not a JSON object"));
     }
     for (key, placeholder, value) in
         [("SMS_TEXT_KEY", "<message>", text.expose()), ("SMS_PHONENUMBER_KEY", "<phone>", to)]
     {
         let path = settings.required(key)?;
         let target = value_at_path(&mut payload, path)
-            .ok_or_else(|| refused(format!("{key} is not a valid path in PAYLOAD")))?;
+            .ok_or_else(|| refused_error(format!("{key} is not a valid path in PAYLOAD")))?;
         substitute(target, placeholder, value);
     }
     let client = client(settings).await?;
@@ -149,10 +149,10 @@ pub(super) async fn place_voice_call(
 ) -> Result<String, ProviderError> {
     let (url, access) = target(settings, "server_url")?;
     let Some(Value::Object(twilio)) = settings.value("twilioConfig") else {
-        return Err(refused("twilioConfig is missing"));
+        return Err(refused_error("twilioConfig is missing"));
     };
     if let Some(missing) = TWILIO_FIELDS.iter().find(|name| !twilio.contains_key(**name)) {
-        return Err(refused(format!("twilioConfig is missing {missing}")));
+        return Err(refused_error(format!("twilioConfig is missing {missing}")));
     }
     let mut twilio = twilio.clone();
     twilio.entry("voice").or_insert_with(|| json!("alice"));
@@ -173,7 +173,7 @@ fn push_urls(settings: &Settings) -> Result<Vec<&str>, ProviderError> {
         Some(Value::Array(urls)) => urls.iter().filter_map(Value::as_str).collect(),
         _ => vec![settings.required("push_url")?],
     };
-    if urls.is_empty() { Err(refused("push_url is empty")) } else { Ok(urls) }
+    if urls.is_empty() { Err(refused_error("push_url is empty")) } else { Ok(urls) }
 }
 
 /// Sends a push notification and returns the reply. Tries the next URL if one is unreachable or busy.
@@ -212,8 +212,8 @@ fn requested_retry_delay(error: &ProviderError) -> Option<Duration> {
 /// server may use them to reject the empty test request.
 fn check_probe_status(status: u16) -> Result<(), ProviderError> {
     match status {
-        401 => Err(refused("the server rejected the credentials")),
-        407 | 429 | 500 | 502.. => Err(refused(format!("the server returned status {status}"))),
+        401 => Err(refused_error("the server rejected the credentials")),
+        407 | 429 | 500 | 502.. => Err(refused_error(format!("the server returned status {status}"))),
         _ => Ok(()),
     }
 }
@@ -251,7 +251,7 @@ pub(super) async fn probe_voice(settings: &Settings) -> Result<(), ProviderError
     if status == 400 {
         Ok(())
     } else {
-        Err(refused(format!("the server returned status {status} instead of 400")))
+        Err(refused_error(format!("the server returned status {status} instead of 400")))
     }
 }
 

@@ -13,7 +13,7 @@ use serde_json::Value;
 use tessera_core::secret::SecretText;
 
 use super::settings::{Settings, as_text};
-use super::{ProviderError, digest_auth, refused};
+use super::{ProviderError, digest_auth, refused_error};
 use crate::error::causes;
 use crate::tls::{client_config_with_identity, describe_tls_error};
 
@@ -47,7 +47,10 @@ fn redirect_policy(uses_get: bool) -> Policy {
 pub(super) async fn client(settings: &Settings) -> Result<Client, ProviderError> {
     let proxy = settings.value("PROXY").or_else(|| settings.value("proxy"));
     let builder = client_builder(settings, settings.identity().await?, proxy).await?;
-    builder.redirect(redirect_policy(is_get(settings))).build().map_err(|error| refused(error.without_url()))
+    builder
+        .redirect(redirect_policy(is_get(settings)))
+        .build()
+        .map_err(|error| refused_error(error.without_url()))
 }
 
 /// Prepares an HTTP client that does not follow redirects.
@@ -59,13 +62,13 @@ pub(super) async fn client_builder(
     let trusted = settings.trust_setting().await?;
     let tls = client_config_with_identity(trusted.as_trust(), identity.as_ref().map(SecretText::expose));
     let mut builder = Client::builder()
-        .use_preconfigured_tls(tls.map_err(refused)?)
+        .use_preconfigured_tls(tls.map_err(refused_error)?)
         .connect_timeout(settings.connect_timeout)
         .timeout(settings.total_timeout)
         .redirect(Policy::none())
         .no_proxy()
         .user_agent(concat!("tessera/", env!("CARGO_PKG_VERSION")));
-    let unusable = |_: reqwest::Error| refused("the proxy is not a valid URL");
+    let unusable = |_: reqwest::Error| refused_error("the proxy is not a valid URL");
     match proxy {
         Some(Value::String(url)) if !url.trim().is_empty() => {
             builder = builder.proxy(Proxy::all(url.trim()).map_err(unusable)?);
@@ -86,9 +89,9 @@ pub(super) fn headers(settings: &Settings) -> Result<HeaderMap, ProviderError> {
     let mut headers = HeaderMap::new();
     for (name, value) in settings.members("HEADERS") {
         let name = HeaderName::try_from(name)
-            .map_err(|_| refused(format!("'{name}' is not a valid HTTP header name")))?;
+            .map_err(|_| refused_error(format!("'{name}' is not a valid HTTP header name")))?;
         let mut value = HeaderValue::try_from(value)
-            .map_err(|_| refused(format!("header {name} has an invalid value")))?;
+            .map_err(|_| refused_error(format!("header {name} has an invalid value")))?;
         value.set_sensitive(true);
         headers.insert(name, value);
     }
@@ -113,7 +116,7 @@ pub(super) fn parse_target(
     key: &str,
     text: &str,
 ) -> Result<(Url, HttpAuth), ProviderError> {
-    let mut url = Url::parse(text).map_err(|_| refused(format!("{key} is not a valid URL")))?;
+    let mut url = Url::parse(text).map_err(|_| refused_error(format!("{key} is not a valid URL")))?;
     let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
     let url_credentials = url.password().map(|password| (decode(url.username()), decode(password)));
     // Neither setter can fail for a URL that has a host.
@@ -128,7 +131,9 @@ pub(super) fn parse_target(
         None => HttpAuth::Anonymous,
         Some((user, password)) if kind.eq_ignore_ascii_case("basic") => HttpAuth::Basic { user, password },
         Some((user, password)) if kind.eq_ignore_ascii_case("digest") => HttpAuth::Digest { user, password },
-        Some(_) => return Err(refused(format!("authentication type must be basic or digest, not '{kind}'"))),
+        Some(_) => {
+            return Err(refused_error(format!("authentication type must be basic or digest, not '{kind}'")));
+        }
     };
     Ok((url, access))
 }
@@ -144,7 +149,7 @@ async fn authenticate(
     request: RequestBuilder,
     access: HttpAuth,
 ) -> Result<Request, ProviderError> {
-    let build = |request: RequestBuilder| request.build().map_err(|error| refused(error.without_url()));
+    let build = |request: RequestBuilder| request.build().map_err(|error| refused_error(error.without_url()));
     let (user, password) = match access {
         HttpAuth::Anonymous => return build(request),
         HttpAuth::Basic { user, password } => return build(request.basic_auth(user, Some(password))),
@@ -160,7 +165,7 @@ async fn authenticate(
         return Ok(request);
     }
     let mut random = [0; 16];
-    getrandom::fill(&mut random).map_err(|_| refused("failed to generate a client nonce"))?;
+    getrandom::fill(&mut random).map_err(|_| refused_error("failed to generate a client nonce"))?;
     let url = request.url();
     let uri = url.query().map_or_else(|| url.path().to_owned(), |query| format!("{}?{query}", url.path()));
     let target = digest_auth::Target { method: request.method().as_str(), uri: &uri };
@@ -168,10 +173,11 @@ async fn authenticate(
     let headers = response.headers().get_all(WWW_AUTHENTICATE).iter();
     let headers: Vec<&str> = headers.filter_map(|value| value.to_str().ok()).collect();
     let answer = digest_auth::authorization_header(&headers, login, target, &HEXLOWER.encode(&random));
-    let answer = answer
-        .ok_or_else(|| refused("the server does not offer digest authentication with MD5 or SHA-256"))?;
+    let answer = answer.ok_or_else(|| {
+        refused_error("the server does not offer digest authentication with MD5 or SHA-256")
+    })?;
     let mut answer = HeaderValue::try_from(answer)
-        .map_err(|_| refused("the user name cannot be sent in an HTTP header"))?;
+        .map_err(|_| refused_error("the user name cannot be sent in an HTTP header"))?;
     answer.set_sensitive(true);
     request.headers_mut().insert(AUTHORIZATION, answer);
     Ok(request)
@@ -213,7 +219,7 @@ impl Reply {
     pub(super) fn reject_redirect(self) -> Result<Self, ProviderError> {
         match &self.redirect {
             Some(target) => {
-                Err(refused(format!("the server redirects to {target}; update the provider's URL")))
+                Err(refused_error(format!("the server redirects to {target}; update the provider's URL")))
             }
             None => Ok(self),
         }

@@ -10,7 +10,7 @@ use tessera_core::secret::SecretText;
 
 use super::mime::{encode_mail, mailbox, new_message_id, plain_mail, with_ascii_domain};
 use super::settings::Settings;
-use super::{ProviderError, mail_template, refused, smtp};
+use super::{ProviderError, mail_template, refused_error, smtp};
 
 /// Sends an e-mail, using the provider's template if it has one and otherwise the text from the policies.
 pub(super) async fn send(
@@ -32,11 +32,11 @@ pub(super) async fn send(
         tracing::warn!("emailtext and emailsubject have no effect: the provider has a template");
     }
     let now = Message::builder().date_now().from(from.clone()).to(to.clone()).body(String::new());
-    let date = now.map_err(refused)?.headers().get_raw("Date").unwrap_or_default().to_owned();
+    let date = now.map_err(refused_error)?.headers().get_raw("Date").unwrap_or_default().to_owned();
     let (sender, recipient, id) = (from.to_string(), to.to_string(), new_message_id(&from.email)?);
     let headers = Headers { from: &sender, to: &recipient, date: &date, id: &id, subject };
     let mail = text.render(values, &template, &headers);
-    let envelope = Envelope::new(Some(from.email), vec![to.email]).map_err(refused)?;
+    let envelope = Envelope::new(Some(from.email), vec![to.email]).map_err(refused_error)?;
     client.submit(settings, &envelope, &encode_mail(&mail)).await
 }
 
@@ -67,7 +67,7 @@ pub(super) async fn send_sms(
         .required("mailto")?
         .replace("<phone>", to)
         .parse()
-        .map_err(|_| refused("mailto is not a valid e-mail address"))?;
+        .map_err(|_| refused_error("mailto is not a valid e-mail address"))?;
     let address = with_ascii_domain(Mailbox::new(None, address));
     let subject = fill(settings.text_or_default("subject")).replace(['\r', '\n'], " ");
     let body = fill(settings.text_or_default("body"));

@@ -7,12 +7,12 @@ use lettre::{Address, Message};
 use reqwest::Url;
 use tessera_core::message::template::RenderedMail;
 
-use super::{ProviderError, refused};
+use super::{ProviderError, refused_error};
 
 /// Parses an address with an optional display name.
 pub(super) fn mailbox(text: &str) -> Result<Mailbox, ProviderError> {
     let mailbox: Mailbox =
-        text.parse().map_err(|_| refused(format!("'{text}' is not a valid e-mail address")))?;
+        text.parse().map_err(|_| refused_error(format!("'{text}' is not a valid e-mail address")))?;
     Ok(with_ascii_domain(mailbox))
 }
 
@@ -30,7 +30,7 @@ pub(super) fn with_ascii_domain(mailbox: Mailbox) -> Mailbox {
 /// Generates a `Message-ID`. Many servers reject e-mails without one.
 pub(super) fn new_message_id(sender: &Address) -> Result<String, ProviderError> {
     let mut random = [0; 16];
-    getrandom::fill(&mut random).map_err(|_| refused("failed to generate a random Message-ID"))?;
+    getrandom::fill(&mut random).map_err(|_| refused_error("failed to generate a random Message-ID"))?;
     Ok(format!("<{}@{}>", HEXLOWER.encode(&random), sender.domain()))
 }
 
@@ -48,7 +48,7 @@ pub(super) fn plain_mail(
         .header(MIME_VERSION_1_0)
         .header(ContentType::TEXT_PLAIN)
         .body(body.to_owned())
-        .map_err(refused)
+        .map_err(refused_error)
 }
 
 /// Encodes an e-mail rendered from a template.

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use super::http_client::{HttpAuth, client_builder, send};
 use super::settings::{Settings, as_text};
-use super::{ProviderError, refused};
+use super::{ProviderError, refused_error};
 
 /// A token is replaced this long before it expires, or after half its lifetime if that is later.
 const EXPIRY_MARGIN: Duration = Duration::from_secs(60);
@@ -85,7 +85,7 @@ fn parse_endpoint(text: &str) -> Result<Url, ProviderError> {
     let url = Url::parse(text)
         .ok()
         .filter(|url| url.scheme() == "https" || url.host_str().is_some_and(is_loopback));
-    url.ok_or_else(|| refused("OAUTH_URL must be an https URL"))
+    url.ok_or_else(|| refused_error("OAUTH_URL must be an https URL"))
 }
 
 /// Returns a new token and its lifetime.
@@ -99,12 +99,12 @@ async fn request_token(settings: &Settings) -> Result<(SecretText, Duration), Pr
         ("scope", settings.text_or_default(OAUTH_SCOPE.key)),
     ];
     let builder = client_builder(settings, None, settings.value(OAUTH_PROXY.key)).await?;
-    let client = builder.build().map_err(|error| refused(error.without_url()))?;
+    let client = builder.build().map_err(|error| refused_error(error.without_url()))?;
     let reply = send(&client, client.post(url).form(&form), HttpAuth::Anonymous).await?;
     let body = SecretText::new(reply.into_body_or_explain(|error| error_codes(settings, error))?);
     let grant: Value = serde_json::from_str(body.expose()).unwrap_or_default();
     let token = grant.get("access_token").and_then(Value::as_str).filter(|token| !token.is_empty());
-    let token = token.ok_or_else(|| refused("the reply contains no access token"))?;
+    let token = token.ok_or_else(|| refused_error("the reply contains no access token"))?;
     let seconds = grant.get("expires_in").and_then(|seconds| as_text(seconds).parse().ok());
     Ok((token.into(), seconds.map_or(DEFAULT_LIFETIME, Duration::from_secs).min(LIFETIME_MAX)))
 }
@@ -129,7 +129,7 @@ fn into_token_endpoint_error(error: ProviderError) -> ProviderError {
             ProviderError::Temporary { problem: describe(problem), retry_after }
         }
         ProviderError::Refused(problem) | ProviderError::ErrorReply { problem, .. } => {
-            refused(describe(problem))
+            refused_error(describe(problem))
         }
     }
 }

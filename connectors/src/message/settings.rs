@@ -15,7 +15,7 @@ use tessera_core::sealed_fields::provider_encryption_context;
 use tessera_core::secret::{Keyring, Purpose, SecretText};
 use tokio::time::Instant;
 
-use super::{ProviderError, refused};
+use super::{ProviderError, refused_error};
 use crate::tls::Trust;
 
 /// Maximum size of a certificate or template file, in bytes.
@@ -53,7 +53,7 @@ impl Settings {
             return Err(ProviderError::Refused("the provider settings are not a JSON object".to_owned()));
         };
         let class = ProviderClass::find(channel, &provider.definition.class);
-        let class = class.ok_or_else(|| refused("unknown provider class"))?;
+        let class = class.ok_or_else(|| refused_error("unknown provider class"))?;
         let fields = fields::provider::fields(class);
         let times = match values.get("TIMEOUT").filter(|_| supports(class, "TIMEOUT")) {
             Some(times) => times.to_string(),

@@ -8,7 +8,7 @@ use tessera_core::secret::SecretText;
 
 use self::session::{ENQUIRE_LINK, SUBMIT_SM};
 use super::settings::Settings;
-use super::{ProviderError, refused};
+use super::{ProviderError, refused_error};
 
 pub(crate) use self::session::Sessions;
 
@@ -32,14 +32,15 @@ pub(super) async fn submit(
     text: &SecretText,
 ) -> Result<(), ProviderError> {
     let (coding, text) = encode_text(settings, text)?;
-    let addresses = Addresses::of(settings, to)?;
+    let addresses = Addresses::new(settings, to)?;
     if text.len() <= TEXT_MAX {
         return sessions.request(settings, SUBMIT_SM, &addresses.message(0, coding, &text)).await;
     }
     let parts = split_segments(coding, &text);
-    let count = u8::try_from(parts.len()).map_err(|_| refused("the message is too long for SMS"))?;
+    let count = u8::try_from(parts.len()).map_err(|_| refused_error("the message is too long for SMS"))?;
     let mut reference = [0];
-    getrandom::fill(&mut reference).map_err(|_| refused("failed to generate a random message reference"))?;
+    getrandom::fill(&mut reference)
+        .map_err(|_| refused_error("failed to generate a random message reference"))?;
     for (number, part) in (1..=count).zip(parts) {
         let [reference] = reference;
         let text = Zeroizing::new([&[5, 0, 3, reference, count, number], part].concat());
@@ -60,7 +61,9 @@ fn encode_text(settings: &Settings, text: &SecretText) -> Result<(u8, Zeroizing<
     let encoding = settings.text_or_default("target_encoding");
     let name: String = encoding.chars().filter(char::is_ascii_alphanumeric).collect();
     if !["iso88591", "latin1"].contains(&name.to_lowercase().as_str()) {
-        return Err(refused(format!("target_encoding is '{encoding}', but only ISO8859-1 is supported")));
+        return Err(refused_error(format!(
+            "target_encoding is '{encoding}', but only ISO8859-1 is supported"
+        )));
     }
     let chars = text.expose().chars().map(|ch| u8::try_from(u32::from(ch)));
     if let Ok(chars) = chars.collect::<Result<Vec<u8>, _>>() {
@@ -91,7 +94,7 @@ fn split_segments(coding: u8, text: &[u8]) -> Vec<&[u8]> {
 /// Appends a NUL-terminated string.
 fn put_c_string(body: &mut Vec<u8>, text: &str) -> Result<(), ProviderError> {
     if text.contains('\0') {
-        return Err(refused("a setting contains a NUL byte"));
+        return Err(refused_error("a setting contains a NUL byte"));
     }
     body.extend_from_slice(text.as_bytes());
     body.push(0);
@@ -102,12 +105,12 @@ fn put_c_string(body: &mut Vec<u8>, text: &str) -> Result<(), ProviderError> {
 struct Addresses(Vec<u8>);
 
 impl Addresses {
-    fn of(settings: &Settings, to: &str) -> Result<Self, ProviderError> {
+    fn new(settings: &Settings, to: &str) -> Result<Self, ProviderError> {
         let kind = |key: &str| {
             settings
                 .port(key)
                 .map_or(Ok(1), u8::try_from)
-                .map_err(|_| refused(format!("{key} must be a number from 0 to 255")))
+                .map_err(|_| refused_error(format!("{key} must be a number from 0 to 255")))
         };
         // The leading zero byte selects the SMSC's default service type.
         let mut body = vec![0, kind("source_addr_ton")?, kind("source_addr_npi")?];

@@ -6,7 +6,7 @@ use tessera_core::secret::SecretText;
 
 use super::http_client::{HttpAuth, Reply, client, send};
 use super::settings::{Settings, as_text};
-use super::{ProviderError, refused, temporary_error};
+use super::{ProviderError, refused_error, temporary_error};
 
 /// Length of a Twilio resource ID: two letters and 32 hex digits.
 const TWILIO_SID_LEN: usize = 34;
@@ -114,7 +114,7 @@ fn describe_vonage_status(status: u16) -> String {
 }
 
 fn api_url(settings: &Settings, path: &[&str]) -> Result<Url, ProviderError> {
-    let invalid = || refused("API_URL is not a valid URL");
+    let invalid = || refused_error("API_URL is not a valid URL");
     let mut url = Url::parse(settings.text_or_default("API_URL")).map_err(|_| invalid())?;
     url.path_segments_mut().map_err(|()| invalid())?.pop_if_empty().extend(path);
     Ok(url)

@@ -26,7 +26,7 @@ use self::transport::{classify_error, connect};
 use super::oauth::TokenCache;
 use super::retry::ATTEMPT_TIME_MIN;
 use super::settings::Settings;
-use super::{ProviderError, refused};
+use super::{ProviderError, refused_error};
 
 /// The timeout for QUIT. It is short because a connection counts towards the connection limit until it is closed.
 const QUIT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -148,7 +148,7 @@ impl Client {
             let token = self.tokens.get(settings).await?;
             let mut connection = connect(server).await?;
             if !connection.server_info().supports_auth_mechanism(Mechanism::Xoauth2) {
-                return Err(refused("the server does not offer XOAUTH2"));
+                return Err(refused_error("the server does not offer XOAUTH2"));
             }
             let response = format!("user={}\x01auth=Bearer {}\x01\x01", server.user, token.secret.expose());
             let response = SecretText::new(BASE64.encode(SecretText::new(response).expose().as_bytes()));
@@ -203,13 +203,13 @@ async fn mail_transaction(
     let is_ascii = |address: &Address| AsRef::<str>::as_ref(address).is_ascii();
     if !envelope.from().into_iter().chain(envelope.to()).all(is_ascii) {
         if !connection.server_info().supports_feature(Extension::SmtpUtfEight) {
-            return Err(refused("the server does not accept non-ASCII addresses"));
+            return Err(refused_error("the server does not accept non-ASCII addresses"));
         }
         parameters.push(MailParameter::SmtpUtfEight);
     }
     if !source.is_ascii() {
         if !connection.server_info().supports_feature(Extension::EightBitMime) {
-            return Err(refused("the server does not accept non-ASCII messages"));
+            return Err(refused_error("the server does not accept non-ASCII messages"));
         }
         parameters.push(MailParameter::Body(MailBodyParameter::EightBitMime));
     }

@@ -33,7 +33,7 @@ const ROUND_PERMUTATION: [u8; 32] = [
     16, 7, 20, 21, 29, 12, 28, 17, 1, 15, 23, 26, 5, 18, 31, 10, 2, 8, 24, 14, 32, 27, 3, 9, 19, 13, 30, 6,
     22, 11, 4, 25,
 ];
-const KEY_CHOICE_1: [u8; 56] = [
+const PERMUTED_CHOICE_1: [u8; 56] = [
     57, 49, 41, 33, 25, 17, 9, 1, 58, 50, 42, 34, 26, 18, 10, 2, 59, 51, 43, 35, 27, 19, 11, 3, 60, 52, 44,
     36, 63, 55, 47, 39, 31, 23, 15, 7, 62, 54, 46, 38, 30, 22, 14, 6, 61, 53, 45, 37, 29, 21, 13, 5, 28, 20,
     12, 4,
@@ -163,7 +163,7 @@ fn key_from_password(password: &[u8]) -> u64 {
 
 /// Derives the sixteen 48-bit round keys.
 fn key_schedule(key: u64) -> [u64; 16] {
-    let chosen = permute(key, 64, &KEY_CHOICE_1);
+    let chosen = permute(key, 64, &PERMUTED_CHOICE_1);
     let (mut left, mut right) = (chosen >> 28, chosen & 0x0fff_ffff);
     KEY_SHIFTS.map(|shift| {
         left = rotate_28(left, shift);

@@ -43,7 +43,7 @@ fn atlassian_matches(rest: &str, password: &[u8]) -> Result<bool, UnusableHash> 
     if checksum.len() != 32 {
         return Err(UnusableHash::Malformed);
     }
-    Ok(pbkdf2::with_sha1(password, salt, ROUNDS, checksum.len()).ct_eq(checksum).into())
+    Ok(pbkdf2::derive_sha1(password, salt, ROUNDS, checksum.len()).ct_eq(checksum).into())
 }
 
 /// Verifies a hash of the form `digest(password + salt) + salt`.

@@ -65,7 +65,7 @@ impl<'a> Definition<'a> {
         self.name
     }
 
-    fn default(&self, parameter: &str) -> &'static str {
+    fn default_value(&self, parameter: &str) -> &'static str {
         fields::by_key(fields::resolver::fields(self.stored.kind), parameter).map_or("", Field::default_value)
     }
 
@@ -84,13 +84,15 @@ impl<'a> Definition<'a> {
 
     /// Reads a boolean. An invalid value is treated as absent.
     pub(crate) fn flag(&self, parameter: &'static str) -> bool {
-        parse_bool(self.text(parameter)).or_else(|| parse_bool(self.default(parameter))).unwrap_or(false)
+        parse_bool(self.text(parameter))
+            .or_else(|| parse_bool(self.default_value(parameter)))
+            .unwrap_or(false)
     }
 
     /// Reads a limit. Zero and negative values mean unlimited.
     pub(crate) fn limit(&self, parameter: &'static str) -> Result<i32, DefinitionError> {
         let text = match self.text(parameter) {
-            "" => self.default(parameter),
+            "" => self.default_value(parameter),
             text => text,
         };
         text.parse::<i32>()

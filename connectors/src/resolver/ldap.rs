@@ -124,7 +124,7 @@ impl LdapResolver {
     async fn find_entry_by_uid(&self, uid: &str, deadline: Instant) -> Result<Option<Entry>, DirectoryError> {
         let config = self.config();
         match &config.uid {
-            UidType::Dn => self.by_dn(uid, deadline).await,
+            UidType::Dn => self.find_by_dn(uid, deadline).await,
             UidType::Attribute(name) => self.find_under_base(filter::id_filter(name, uid), deadline).await,
             UidType::ObjectGuid => {
                 let Some(bytes) = HEXLOWER_PERMISSIVE.decode(uid.as_bytes()).ok().filter(|b| b.len() == 16)
@@ -132,7 +132,7 @@ impl LdapResolver {
                     return Ok(None);
                 };
                 if !config.proxy
-                    && let Some(entry) = self.by_dn(&format!("<guid={uid}>"), deadline).await?
+                    && let Some(entry) = self.find_by_dn(&format!("<guid={uid}>"), deadline).await?
                 {
                     return Ok(Some(entry));
                 }
@@ -142,7 +142,7 @@ impl LdapResolver {
     }
 
     /// Returns the entry with this DN. An invalid DN yields `None`.
-    async fn by_dn(&self, dn: &str, deadline: Instant) -> Result<Option<Entry>, DirectoryError> {
+    async fn find_by_dn(&self, dn: &str, deadline: Instant) -> Result<Option<Entry>, DirectoryError> {
         if dn.is_empty() {
             // An empty DN would return the root DSE.
             return Ok(None);
@@ -207,12 +207,12 @@ impl LdapResolver {
         Ok(UserEntry {
             multi_valued: value_lists,
             ignores_case: true,
-            account: self.account_of(entry),
+            account: self.status_of(entry),
             ..UserEntry::new(UserId::from(uid), login, attributes)
         })
     }
 
-    fn account_of(&self, entry: &Entry) -> AccountStatus {
+    fn status_of(&self, entry: &Entry) -> AccountStatus {
         if !self.config().has_account_status {
             return AccountStatus::ENABLED;
         }
@@ -316,7 +316,7 @@ impl LdapResolver {
         let query = self.query(&config.base_dn, Scope::Subtree, filter);
         let query = Query { timeout: config.response_timeout, attributes: config.base_attributes(), ..query };
         let mut connection = self.servers.connect().await?;
-        let found = search::all(&mut connection.ldap, &query, self.page_size()).await?;
+        let found = search::find_all(&mut connection.ldap, &query, self.page_size()).await?;
         if found.truncated {
             tracing::warn!(
                 resolver.name = %config.name,
@@ -338,7 +338,7 @@ impl LdapResolver {
         } else {
             describe_missing_attributes(config, &found.entries)
         };
-        let people = found.entries.into_iter().filter(|entry| !self.account_of(entry).is_system);
+        let people = found.entries.into_iter().filter(|entry| !self.status_of(entry).is_system);
         let uids = people.map(|entry| entry.dn).collect();
         Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
     }

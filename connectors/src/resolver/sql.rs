@@ -62,7 +62,7 @@ impl SqlResolver {
     }
 
     /// Returns the distinct users with this login.
-    async fn by_login(&self, login: &str) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
+    async fn lookup_login(&self, login: &str) -> Result<Vec<Arc<UserEntry>>, DatabaseError> {
         if login.is_empty() {
             return Ok(Vec::new());
         }
@@ -164,7 +164,7 @@ impl SqlResolver {
 
 impl UserIdResolver for SqlResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        self.run(self.by_login(login))
+        self.run(self.lookup_login(login))
     }
 
     fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {

@@ -16,11 +16,11 @@ fuzz_target!(|bytes: &[u8]| {
     assert!(user.is_none_or(|user| !user.contains(char::is_control)));
     assert!(request.password(SECRET).is_none_or(|password| password.len() <= 128));
     let mut draft = PacketBuilder::new(ACCESS_REJECT, request.identifier, request.authenticator, SECRET);
-    if request.all(PROXY_STATE).all(|state| draft.add(PROXY_STATE, state).is_ok()) {
+    if request.get_all(PROXY_STATE).all(|state| draft.add(PROXY_STATE, state).is_ok()) {
         let sent = draft.finish();
         let reply = Packet::read(&sent).unwrap();
         assert!(reply.is_reply_to(&request.authenticator, SECRET));
         assert_eq!(reply.signature(&request.authenticator, SECRET), Signature::Valid);
-        assert!(reply.all(PROXY_STATE).eq(request.all(PROXY_STATE)));
+        assert!(reply.get_all(PROXY_STATE).eq(request.get_all(PROXY_STATE)));
     }
 });

@@ -156,7 +156,7 @@ fn encrypt_key(key: &[u8; 16], salt: [u8; 2], request: &Authenticator, secret: &
 
 /// Finds a Microsoft vendor attribute. Several of them may be packed into one Vendor-Specific attribute.
 fn microsoft_attribute<'a>(packet: &Packet<'a>, attribute: u8) -> Option<&'a [u8]> {
-    packet.all(VENDOR_SPECIFIC).find_map(|value| {
+    packet.get_all(VENDOR_SPECIFIC).find_map(|value| {
         let mut rest = value.strip_prefix(&MICROSOFT_VENDOR_ID)?;
         loop {
             let (&[kind, length], tail) = rest.split_first_chunk()?;

@@ -83,18 +83,18 @@ impl<'a> Packet<'a> {
     }
 
     /// Returns all values of an attribute, in order.
-    pub fn all(&self, attribute: u8) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+    pub fn get_all(&self, attribute: u8) -> impl Iterator<Item = &'a [u8]> + use<'a> {
         self.attributes().filter(move |(kind, _)| *kind == attribute).map(|(_, value)| value)
     }
 
     #[must_use]
     pub fn get(&self, attribute: u8) -> Option<&'a [u8]> {
-        self.all(attribute).next()
+        self.get_all(attribute).next()
     }
 
     /// Returns an attribute as one trimmed line of text, or `None` if it is missing or blank.
     #[must_use]
-    pub fn line(&self, attribute: u8) -> Option<String> {
+    pub fn get_text(&self, attribute: u8) -> Option<String> {
         let text = decode_utf8_or_windows_1252(self.get(attribute)?).replace(char::is_control, " ");
         Some(text.trim().to_owned()).filter(|text| !text.is_empty())
     }
@@ -328,7 +328,7 @@ mod tests {
             let bytes = draft.finish();
             let packet = Packet::read(&bytes).unwrap();
             prop_assert_eq!(&*packet.password(SECRET).unwrap(), &password);
-            prop_assert_eq!(packet.all(25).collect::<Vec<_>>(), values);
+            prop_assert_eq!(packet.get_all(25).collect::<Vec<_>>(), values);
         }
     }
 }

@@ -7,7 +7,7 @@ mod pattern;
 
 use std::ops::{Deref, Range};
 
-use crate::audit::HistoryRowOf;
+use crate::audit::GenericHistoryRow;
 use crate::time::UnixMillis;
 
 pub use self::pattern::{Condition, Pattern};
@@ -50,11 +50,11 @@ pub enum RowKind {
 
 impl RowKind {
     #[must_use]
-    pub const fn of<Text>(row: &HistoryRowOf<Text>) -> Self {
+    pub const fn from_row<Text>(row: &GenericHistoryRow<Text>) -> Self {
         match row {
-            HistoryRowOf::Audit(_) => Self::Audit,
-            HistoryRowOf::Report(_) => Self::Report,
-            HistoryRowOf::Seal(_) => Self::Seal,
+            GenericHistoryRow::Audit(_) => Self::Audit,
+            GenericHistoryRow::Report(_) => Self::Report,
+            GenericHistoryRow::Seal(_) => Self::Seal,
         }
     }
 }
@@ -77,14 +77,14 @@ pub const TEXT_COLUMNS: [Column; 11] = [
 /// Returns a row's timestamp and its values for [`TEXT_COLUMNS`], as `str` or as unvalidated bytes.
 #[must_use]
 pub fn text_columns<'a, T: ?Sized>(
-    row: &'a HistoryRowOf<impl Deref<Target = T>>,
+    row: &'a GenericHistoryRow<impl Deref<Target = T>>,
     count: &'a mut String,
 ) -> (UnixMillis, [&'a T; 11])
 where
     str: AsRef<T>,
 {
     match row {
-        HistoryRowOf::Audit(row) => {
+        GenericHistoryRow::Audit(row) => {
             let success = if row.success { "1" } else { "0" };
             let texts = [
                 &*row.action,
@@ -101,12 +101,12 @@ where
             ];
             (row.at, texts)
         }
-        HistoryRowOf::Report(row) => {
+        GenericHistoryRow::Report(row) => {
             *count = row.count.to_string();
             let texts = [&*row.event, "", "", "", &*row.status, "", &*row.realm, "", count, "", ""];
             (row.at, texts.map(AsRef::as_ref))
         }
-        HistoryRowOf::Seal(row) => (row.at, ["".as_ref(); 11]),
+        GenericHistoryRow::Seal(row) => (row.at, ["".as_ref(); 11]),
     }
 }
 
@@ -134,7 +134,7 @@ impl Filter {
     }
 
     #[must_use]
-    pub fn except(filter: Self) -> Self {
+    pub fn negate(filter: Self) -> Self {
         Self::Not(Box::new(filter))
     }
 }

@@ -69,9 +69,9 @@ pub(crate) fn is_probably_challenge_response(
     transaction: Option<&str>,
     input: &str,
 ) -> bool {
-    const ANSWER_LETTERS_MAX: usize = 3;
+    const RESPONSE_LETTERS_MAX: usize = 3;
     let Some(transaction) = transaction.filter(|id| !id.is_empty()) else { return false };
-    input.chars().filter(|c| !c.is_ascii_digit()).count() <= ANSWER_LETTERS_MAX
+    input.chars().filter(|c| !c.is_ascii_digit()).count() <= RESPONSE_LETTERS_MAX
         || find_by_transaction(cx, transaction).iter().any(|found| {
             let token = cx.view.token(&found.record.serial);
             token.is_some_and(|token| token.owner.as_ref().is_some_and(|owner| user.matches_owner(owner)))

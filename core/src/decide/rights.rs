@@ -101,7 +101,7 @@ pub(crate) enum GrantedRealms {
     /// The permission covers all realms, and tokens without a realm.
     Everywhere,
     /// The permission covers only these realms and the users in their resolvers.
-    Within {
+    Limited {
         /// The realms listed in the policies, in lower case. They may not all exist.
         realms: BTreeSet<Box<str>>,
         resolvers: BTreeSet<Box<str>>,
@@ -138,19 +138,19 @@ pub(crate) fn granted_realms(cx: &mut Context<'_>, actions: &[&str]) -> Result<G
     }
     let existing = realms.iter().filter_map(|name| configuration.realms.get(&RealmName::from(&**name)));
     let resolvers = existing.flat_map(|realm| &realm.resolvers).map(|spec| name_of(spec).into()).collect();
-    Ok(GrantedRealms::Within { realms, resolvers })
+    Ok(GrantedRealms::Limited { realms, resolvers })
 }
 
 impl GrantedRealms {
     pub(crate) fn has_realm(&self, realm: &RealmName) -> bool {
         match self {
             Self::Everywhere => true,
-            Self::Within { realms, .. } => realms.contains(realm.as_str()),
+            Self::Limited { realms, .. } => realms.contains(realm.as_str()),
         }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        matches!(self, Self::Within { realms, .. } if realms.is_empty())
+        matches!(self, Self::Limited { realms, .. } if realms.is_empty())
     }
 
     /// Returns true if the token is in a granted realm. A token without a realm requires `Everywhere`.
@@ -161,7 +161,7 @@ impl GrantedRealms {
     pub(crate) fn covers_token_head(&self, token: &TokenHead<'_>) -> bool {
         match self {
             Self::Everywhere => true,
-            Self::Within { realms, .. } => token.realms.iter().any(|realm| realms.contains(realm.as_str())),
+            Self::Limited { realms, .. } => token.realms.iter().any(|realm| realms.contains(realm.as_str())),
         }
     }
 
@@ -200,7 +200,7 @@ impl GrantedRealms {
         params: &UserParams,
         user: &UserResolution,
     ) -> bool {
-        let Self::Within { resolvers, .. } = self else { return true };
+        let Self::Limited { resolvers, .. } = self else { return true };
         let configuration = cx.view.configuration();
         let settings = &configuration.settings;
         let named_realm = params.named_realm(&configuration);

@@ -86,13 +86,13 @@ fn redact_secrets(text: &mut String, value: &Value, redacted: &Value) {
 #[error(
     "the passwords must be entered again because the provider is new or its connection settings have changed"
 )]
-pub struct SecretsNeeded;
+pub struct SecretsRequired;
 
 /// Replaces masked values with the stored secrets.
 ///
 /// Fails if there is no stored secret or the destination has changed. Permission to edit a provider must not allow
 /// redirecting its secrets to another server.
-pub fn unmask(config: &mut Value, stored: &Value) -> Result<(), SecretsNeeded> {
+pub fn unmask(config: &mut Value, stored: &Value) -> Result<(), SecretsRequired> {
     if !config.to_string().contains(SECRET_MASK) {
         return Ok(());
     }
@@ -103,7 +103,11 @@ pub fn unmask(config: &mut Value, stored: &Value) -> Result<(), SecretsNeeded> {
     let mut fields = ProviderClass::all().flat_map(provider::fields);
     let destination_changed =
         fields.any(|field| field.is_destination && config.get(field.key) != stored.get(field.key));
-    if destination_changed || config.to_string().contains(SECRET_MASK) { Err(SecretsNeeded) } else { Ok(()) }
+    if destination_changed || config.to_string().contains(SECRET_MASK) {
+        Err(SecretsRequired)
+    } else {
+        Ok(())
+    }
 }
 
 fn restore(submitted: &mut Value, redacted: &Value, stored: &Value) {
@@ -157,7 +161,7 @@ mod tests {
                     API_URL OAUTH_URL OAUTH_SCOPE OAUTH_PROXY";
         for key in keys.split(' ') {
             let before = json!({"password": "geheim", key: "old"});
-            for (value, expected) in [("old", Ok(())), ("new", Err(SecretsNeeded))] {
+            for (value, expected) in [("old", Ok(())), ("new", Err(SecretsRequired))] {
                 assert_eq!(
                     unmask(&mut json!({"password": SECRET_MASK, key: value}), &before),
                     expected,
@@ -192,10 +196,10 @@ mod tests {
         assert_eq!(sent, before);
         let mut elsewhere = redacted.clone();
         elsewhere["URL"] = json!("https://evil.example/");
-        assert_eq!(unmask(&mut elsewhere, &before), Err(SecretsNeeded));
+        assert_eq!(unmask(&mut elsewhere, &before), Err(SecretsRequired));
         assert_eq!(
             unmask(&mut redacted.clone(), &json!({})),
-            Err(SecretsNeeded),
+            Err(SecretsRequired),
             "a new provider has no stored secrets"
         );
         let mut sent = redacted;

@@ -34,13 +34,13 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
             continue;
         }
         if all.is_empty() && width.is_none() && find_column(&SERIAL_HEADERS).is_some() {
-            return Err(ImportError::at(line_number, "missing a column named user, login, owner or upn"));
+            return Err(ImportError::new(line_number, "missing a column named user, login, owner or upn"));
         }
         if cells.iter().all(|cell| cell.is_empty()) {
             continue;
         }
         if cells.iter().skip(width.unwrap_or(3)).any(|cell| !cell.is_empty()) {
-            return Err(ImportError::at(
+            return Err(ImportError::new(
                 line_number,
                 "too many columns; put a PIN in quotes if it contains the delimiter",
             ));
@@ -48,26 +48,26 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
         let cell = |at: usize| cells.get(at).map_or("", |cell| cell.as_ref());
         let (serial, login) = (strip_apostrophe(cell(serial_at)), cell(login_at));
         if serial.is_empty() || login.is_empty() {
-            return Err(ImportError::at(
+            return Err(ImportError::new(
                 line_number,
                 "expected a serial number, a login and an optional PIN",
             ));
         }
         if all.len() >= TOKENS_MAX {
-            return Err(ImportError::at(
+            return Err(ImportError::new(
                 line_number,
                 format!("a list may contain at most {TOKENS_MAX} tokens"),
             ));
         }
         let pin = normalize::pin(pin_at.map_or("", cell))
-            .map_err(|problem| ImportError::at(line_number, problem))?;
+            .map_err(|problem| ImportError::new(line_number, problem))?;
         all.push(Assignment {
             serial: serial.to_owned(),
             login: login.to_owned(),
             pin: Some(SecretText::from(pin)).filter(|_| !pin.is_empty()),
         });
     }
-    if all.is_empty() { Err(ImportError::at(1, "the list contains no tokens")) } else { Ok(all) }
+    if all.is_empty() { Err(ImportError::new(1, "the list contains no tokens")) } else { Ok(all) }
 }
 
 #[cfg(test)]

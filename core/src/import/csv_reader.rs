@@ -22,7 +22,7 @@ pub(super) fn rows(text: &str) -> impl Iterator<Item = Result<Row<'_>, ImportErr
         Ok((_, line)) if is_ignored_line(line) => None,
         Ok((line_number, line)) => Some(Ok((
             line_number,
-            cells(line, delimiter).map_err(|problem| ImportError::at(line_number, problem)),
+            cells(line, delimiter).map_err(|problem| ImportError::new(line_number, problem)),
         ))),
         Err(error) => Some(Err(error)),
     })

@@ -47,10 +47,10 @@ pub fn read_or_suggest_format(
     match (format, detect_format(text)) {
         (_, None | Some(Format::Dpw)) | (Format::Dpw, Some(Format::OathCsv)) => {}
         (_, Some(likely)) if likely == format => {}
-        (_, Some(likely)) => return Err(ImportError::at(1, ImportProblem::WrongFormat(likely.name()))),
+        (_, Some(likely)) => return Err(ImportError::new(1, ImportProblem::WrongFormat(likely.name()))),
     }
     if let Some(advice) = unsupported_export(text) {
-        return Err(ImportError::at(1, advice));
+        return Err(ImportError::new(1, advice));
     }
     let parsed = result?;
     if !parsed.rows.is_empty() {
@@ -59,9 +59,9 @@ pub fn read_or_suggest_format(
     Err(match (parsed.failures.into_iter().next(), parsed.skipped.first()) {
         (Some(failure), _) => failure,
         (None, Some(row)) => {
-            ImportError::at(row.line_number, format!("{}; {}", row.reason, ImportProblem::NoTokens))
+            ImportError::new(row.line_number, format!("{}; {}", row.reason, ImportProblem::NoTokens))
         }
-        (None, None) => ImportError::at(1, ImportProblem::NoTokens),
+        (None, None) => ImportError::new(1, ImportProblem::NoTokens),
     })
 }
 

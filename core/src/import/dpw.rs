@@ -21,7 +21,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
                 if matches!(column_name(serial).as_str(), "serial" | "serialnumber" | "seriennummer") => {}
             Some((_, secret)) if is_scientific_notation(secret) => {
                 let problem = "the secret was rounded by a spreadsheet; format the column as text";
-                parsed.record_error(ImportError::at(line_number, problem));
+                parsed.record_error(ImportError::new(line_number, problem));
             }
             Some((serial, secret)) if !serial.is_empty() && !secret.is_empty() => {
                 let token = Device::new("dpw", serial, secret);

@@ -27,7 +27,7 @@ pub fn parse(text: &str, model: TokenModel) -> Result<ParsedTokens, ImportError>
         }
         parsed.notes.ignore_columns_from(3, &cells);
         let row = parse_row(line_number, [serial, key, number], model);
-        parsed.add_result(row.map_err(|problem| ImportError::at(line_number, problem)))?;
+        parsed.add_result(row.map_err(|problem| ImportError::new(line_number, problem)))?;
     }
     let is_time_based = model.is_time_based.map_or_else(|| has_time_steps(&parsed.rows), Ok)?;
     for row in parsed.rows.iter_mut().filter(|_| is_time_based) {
@@ -63,7 +63,7 @@ fn has_time_steps(rows: &[Row]) -> Result<bool, ImportError> {
     let first = rows.first().is_some_and(has_step);
     match rows.iter().find(|row| has_step(row) != first) {
         None => Ok(first),
-        Some(row) => Err(ImportError::at(
+        Some(row) => Err(ImportError::new(
             row.line_number,
             "the third column could hold time steps or counters; specify the token type (--type)",
         )),

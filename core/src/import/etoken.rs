@@ -15,7 +15,7 @@ pub fn parse(text: &str, start_date: &str) -> Result<ParsedTokens, ImportError> 
         let (line_number, line) = line?;
         if let Some(more) = continuation(line).filter(|_| !entry.1.trim().is_empty()) {
             if entry.1.len() + more.len() > LINE_MAX {
-                return Err(ImportError::at(line_number, format!("longer than {LINE_MAX} bytes")));
+                return Err(ImportError::new(line_number, format!("longer than {LINE_MAX} bytes")));
             }
             entry.1.push_str(more);
             continue;
@@ -99,7 +99,7 @@ impl Block {
         start: i64,
     ) -> Result<(), ImportError> {
         let number = || {
-            value.parse::<u32>().map_err(|_| ImportError::at(line_number, format!("{name} is not a number")))
+            value.parse::<u32>().map_err(|_| ImportError::new(line_number, format!("{name} is not a number")))
         };
         match name {
             "sccKey" => self.key = Some(value.to_owned()),
@@ -109,7 +109,7 @@ impl Block {
             "sccTick" => self.rest.time_step = Some(number()?.into()),
             "crypto" if !value.is_empty() => {
                 let hash = normalize::hash(value)
-                    .ok_or_else(|| ImportError::at(line_number, "unknown hash algorithm in 'crypto'"))?;
+                    .ok_or_else(|| ImportError::new(line_number, "unknown hash algorithm in 'crypto'"))?;
                 self.rest.hashlib = Some(hash.into());
             }
             "sccPrTime" => {
@@ -140,7 +140,7 @@ impl Block {
             return Err(problem);
         }
         let missing =
-            |description: &str| ImportError::at(line_number, format!("the token has no {description}"));
+            |description: &str| ImportError::new(line_number, format!("the token has no {description}"));
         let serial =
             serial.filter(|serial| !serial.is_empty()).ok_or_else(|| missing("sccAuthenticatorId"))?;
         let kind = kind.ok_or_else(|| missing("sccMode (T or E)"))?;
@@ -178,7 +178,7 @@ pub fn parse_start_date(text: &str) -> Option<i64> {
         [hour, minute, second] => (*hour, *minute, *second),
         _ => return None,
     };
-    let instant = DateTime { year, month, day, hour, minute, second }.instant()?;
+    let instant = DateTime { year, month, day, hour, minute, second }.to_unix()?;
     i64::try_from(instant.seconds()).ok()
 }
 

@@ -188,7 +188,7 @@ fn drop_duplicate_serials(mut parsed: ParsedTokens) -> ParsedTokens {
         for (index, row) in others {
             let problem =
                 format!("the serial {} already appears on line {}", row.serial(), first.line_number);
-            duplicates.insert(*index, ImportError::at(row.line_number, problem));
+            duplicates.insert(*index, ImportError::new(row.line_number, problem));
         }
     }
     let mut index = 0;

@@ -25,17 +25,17 @@ pub fn parse(text: &str, owner: &str) -> Result<ParsedTokens, ImportError> {
         numbered_lines(text).filter(|line| !matches!(line, Ok((_, text)) if text.trim().is_empty()));
     let Some((line_number, key)) = lines.next().transpose()? else { return Ok(parsed) };
     let seed =
-        normalize::normalize_seed(key, true).map_err(|problem| ImportError::at(line_number, problem))?;
+        normalize::normalize_seed(key, true).map_err(|problem| ImportError::new(line_number, problem))?;
     let mut contents = Contents::default();
     for line in lines {
         let (number, line) = line?;
         contents
             .read_line(number, line.trim(), &mut parsed)
-            .map_err(|problem| ImportError::at(number, problem))?;
+            .map_err(|problem| ImportError::new(number, problem))?;
     }
     let Contents { is_time_based, counter, step, skew, last_step, scratch_codes } = contents;
     if counter.is_none() && !is_time_based {
-        return Err(ImportError::at(line_number, "the file has neither TOTP_AUTH nor HOTP_COUNTER"));
+        return Err(ImportError::new(line_number, "the file has neither TOTP_AUTH nor HOTP_COUNTER"));
     }
     let mut token = Device::for_account(if counter.is_some() { "hmac" } else { "totp" }, owner, &seed);
     if counter.is_none() {

@@ -73,7 +73,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         let problem = format!(
             "unexpected JSON in column {column}; expected one realm, as written by kc.sh export --realm"
         );
-        ImportError::at(error.line().max(1), problem)
+        ImportError::new(error.line().max(1), problem)
     })?;
     federated_users.notes.ignored.iter().for_each(|name| parsed.notes.ignore(name));
     parsed.failures.extend(federated_users.failures);
@@ -82,7 +82,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
     if parsed.rows.is_empty() && parsed.failures.is_empty() {
         let problem =
             "the export has no OTP credentials; use kc.sh export, because the admin console omits users";
-        return Err(ImportError::at(1, problem));
+        return Err(ImportError::new(1, problem));
     }
     Ok(parsed)
 }
@@ -112,7 +112,7 @@ fn read_users<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ParsedTokens
         for credential in &user.credentials {
             if matches!(credential.kind.as_str(), "otp" | "totp" | "hotp") {
                 let row = parse_otp(position, &user, credential)
-                    .map_err(|problem| ImportError::at(position, problem));
+                    .map_err(|problem| ImportError::new(position, problem));
                 parsed.add_result(row).map_err(|error| error.problem)?;
             } else {
                 parsed.notes.ignore(&credential.kind);

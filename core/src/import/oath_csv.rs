@@ -173,13 +173,13 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         if columns.owner.or(columns.pin).is_some()
             && cells.iter().skip(columns.count).any(|cell| !cell.is_empty())
         {
-            parsed.record_error(ImportError::at(line_number, ImportProblem::TooManyColumns));
+            parsed.record_error(ImportError::new(line_number, ImportProblem::TooManyColumns));
             continue;
         }
         let cell = |column: usize| cells.get(column).map_or("", |cell| cell.as_ref());
         let serial = cell(columns.serial);
         if csv_reader::is_spreadsheet_error(serial) {
-            parsed.record_error(ImportError::at(line_number, SERIAL_IS_SPREADSHEET_ERROR));
+            parsed.record_error(ImportError::new(line_number, SERIAL_IS_SPREADSHEET_ERROR));
             continue;
         }
         if serial.is_empty() && !cell(columns.key).is_empty() {
@@ -204,7 +204,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             Some(kind) => kind,
             None => {
                 // Do not echo the value: if the columns are mixed up, it may be the seed.
-                parsed.record_error(ImportError::at(line_number, ImportProblem::UnknownTokenType));
+                parsed.record_error(ImportError::new(line_number, ImportProblem::UnknownTokenType));
                 continue;
             }
         };
@@ -235,12 +235,12 @@ fn parse_token<'c>(
 ) -> Result<Row, ImportError> {
     let key = cell(Some(columns.key));
     let serial = checked_serial(cell(Some(columns.serial)), key)
-        .map_err(|problem| ImportError::at(line_number, problem))?;
+        .map_err(|problem| ImportError::new(line_number, problem))?;
     let mut token = Device::new(kind, serial, key);
     let is_oath = matches!(kind, "hmac" | "totp" | "ocra2");
     if is_oath {
         token.seed = normalize::normalize_seed(key, columns.is_base32)
-            .map_err(|problem| ImportError::at(line_number, problem))?;
+            .map_err(|problem| ImportError::new(line_number, problem))?;
     }
     let (length, step) = (cell(columns.otp_length), cell(columns.step));
     if kind == "ocra2" {
@@ -258,16 +258,16 @@ fn parse_token<'c>(
     } else if hash_name.is_empty() {
         hash_for_seed_length(token.seed.expose().len())
     } else {
-        let unknown = || ImportError::at(line_number, ImportProblem::UnknownHash);
+        let unknown = || ImportError::new(line_number, ImportProblem::UnknownHash);
         // Non-OATH tokens do not use a hash.
         normalize::hash(hash_name).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
     };
     token.hashlib = Some(Cow::Borrowed(hash));
     let owner = cell(columns.owner);
     if csv_reader::is_spreadsheet_error(owner) {
-        return Err(ImportError::at(line_number, "the user column contains a spreadsheet error"));
+        return Err(ImportError::new(line_number, "the user column contains a spreadsheet error"));
     }
-    let pin = normalize::pin(cell(columns.pin)).map_err(|problem| ImportError::at(line_number, problem))?;
+    let pin = normalize::pin(cell(columns.pin)).map_err(|problem| ImportError::new(line_number, problem))?;
     token.set_assignment(owner, pin);
     let counter = match cell(columns.counter) {
         "" if kind == "hmac" && !columns.has_header => {
@@ -312,7 +312,8 @@ fn parse_number<T: std::str::FromStr>(
     text: &str,
     fallback: T,
 ) -> Result<T, ImportError> {
-    let number = normalize::number(text, problem).map_err(|problem| ImportError::at(line_number, problem))?;
+    let number =
+        normalize::number(text, problem).map_err(|problem| ImportError::new(line_number, problem))?;
     Ok(number.unwrap_or(fallback))
 }
 

@@ -15,7 +15,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         let (line_number, line) = line?;
         if is_uri(line) {
             let row = parse_uri(line_number, line, &mut parsed);
-            parsed.add_result(row.map_err(|problem| ImportError::at(line_number, problem)))?;
+            parsed.add_result(row.map_err(|problem| ImportError::new(line_number, problem)))?;
         } else if !line.trim().is_empty() && !line.trim_start().starts_with('#') {
             parsed.skip(line_number, "the line does not start with otpauth://");
         }

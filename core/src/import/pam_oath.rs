@@ -16,7 +16,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             parsed.notes.ignore_column(6);
         }
         let row = parse_entry(line_number, &fields);
-        parsed.add_result(row.map_err(|problem| ImportError::at(line_number, problem)))?;
+        parsed.add_result(row.map_err(|problem| ImportError::new(line_number, problem)))?;
     }
     Ok(parsed)
 }

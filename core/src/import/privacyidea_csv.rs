@@ -24,7 +24,7 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
             continue;
         }
         parsed.notes.ignore_columns_from(columns.len(), &cells);
-        let token = parse_token(columns).map_err(|problem| ImportError::at(line_number, problem));
+        let token = parse_token(columns).map_err(|problem| ImportError::new(line_number, problem));
         parsed.add_result(token.map(|token| Row { line_number, token, counter: None, identity: None }))?;
     }
     Ok(parsed)

@@ -112,11 +112,11 @@ impl Parser<'_> {
         let mut packages = 0_usize;
         let mut first_key = FirstKey::default();
         while let Some(element) = document.next_child()? {
-            if element.is("EncryptionKey") {
+            if element.has_name("EncryptionKey") {
                 self.keys = Some(Keys { encryption_key: self.encryption_key(&element)?, mac_key: None });
-            } else if element.is("MACMethod") {
+            } else if element.has_name("MACMethod") {
                 self.set_mac_key(&element)?;
-            } else if element.is(self.token_element_name) {
+            } else if element.has_name(self.token_element_name) {
                 packages += 1;
                 self.read_package(&mut parsed, &element, &mut first_key)?;
             } else {
@@ -130,7 +130,7 @@ impl Parser<'_> {
     }
 
     fn encryption_key(&self, element: &Element) -> Result<Zeroizing<Vec<u8>>, ImportError> {
-        let error = |problem: &str| ImportError::at(element.line, problem.to_owned());
+        let error = |problem: &str| ImportError::new(element.line, problem.to_owned());
         match (self.protection, element.find("DerivedKey/KeyDerivationMethod")) {
             (KeyProtection::Plain, _) => Err(error("the file is encrypted; provide its key or password")),
             (KeyProtection::Key(key), None) => {
@@ -150,7 +150,7 @@ impl Parser<'_> {
     }
 
     fn set_mac_key(&mut self, element: &Element) -> Result<(), ImportError> {
-        let error = |problem: &str| ImportError::at(element.line, problem.to_owned());
+        let error = |problem: &str| ImportError::new(element.line, problem.to_owned());
         let Some(keys) = &mut self.keys else { return Ok(()) };
         let (_, mac) = MAC_ALGORITHMS
             .into_iter()
@@ -174,11 +174,11 @@ impl Parser<'_> {
         package: &Element,
         first_key: &mut FirstKey,
     ) -> Result<(), ImportError> {
-        package.note_unknown(KNOWN_ELEMENTS, &mut parsed.notes);
+        package.record_unknown(KNOWN_ELEMENTS, &mut parsed.notes);
         if package.child("Key").is_none() {
-            parsed.record_error(ImportError::at(package.line, "the token has no Key element"));
+            parsed.record_error(ImportError::new(package.line, "the token has no Key element"));
         }
-        for key in package.children.iter().filter(|child| child.is("Key")) {
+        for key in package.children.iter().filter(|child| child.has_name("Key")) {
             let Some(mut row) = self.parse_key(parsed, package, key).transpose() else { continue };
             if let Ok(Row { token, .. }) = &mut row {
                 // A device's additional keys, such as the one in a YubiKey's second slot, need their own serials.
@@ -202,7 +202,7 @@ impl Parser<'_> {
         key: &Element,
     ) -> Result<Option<Row>, ImportError> {
         let line_number = element.line;
-        let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
+        let error = |problem: &str| ImportError::new(line_number, problem.to_owned());
         if is_algorithm(key, ":pin") {
             parsed.skip(line_number, "this key is the PIN of a device, not a token");
             return Ok(None);
@@ -273,7 +273,7 @@ impl Parser<'_> {
     /// Returns a plain or encrypted number from the key's `Data` element.
     fn number(&self, serial: &str, key: &Element, name: &str) -> Result<Option<u64>, ImportError> {
         let Some(value) = key.child("Data").and_then(|data| data.child(name)) else { return Ok(None) };
-        let invalid = || ImportError::at(value.line, format!("Data/{name} is not a number"));
+        let invalid = || ImportError::new(value.line, format!("Data/{name} is not a number"));
         let Some(cipher) = base64_at(value, "EncryptedValue/CipherData/CipherValue")? else {
             return match value.text_at("PlainValue").unwrap_or(value.text.trim()) {
                 "" => Ok(None),
@@ -298,7 +298,7 @@ impl Parser<'_> {
         serial: &str,
         key: &Element,
     ) -> Result<Option<Zeroizing<Vec<u8>>>, ImportError> {
-        let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
+        let error = |problem: &str| ImportError::new(line_number, problem.to_owned());
         let plain = base64_at(key, "Data/Secret/PlainValue")?;
         let cipher = base64_at(key, "Data/Secret/EncryptedValue/CipherData/CipherValue")?;
         let cipher = match (plain, cipher) {
@@ -322,7 +322,7 @@ impl Parser<'_> {
         value: &Element,
         cipher: &[u8],
     ) -> Result<Zeroizing<Vec<u8>>, ImportError> {
-        let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
+        let error = |problem: &str| ImportError::new(line_number, problem.to_owned());
         let keys = self.keys.as_ref().ok_or_else(|| error("the file has no EncryptionKey"))?;
         let (mac, mac_key) = keys.mac_key.as_ref().ok_or_else(|| error("the file has no MACMethod"))?;
         let method = value.find("EncryptedValue/EncryptionMethod");
@@ -348,7 +348,7 @@ fn read_privacyidea_clock(
     let drift = key.text_at("Data/TimeDrift/PlainValue").filter(|text| *text != "None").unwrap_or_default();
     let whole_seconds = drift.split('.').next().unwrap_or_default();
     let seconds = normalize::number::<i64>(whole_seconds, "Data/TimeDrift is not a number".into())
-        .map_err(|problem| ImportError::at(key.line, problem))?;
+        .map_err(|problem| ImportError::new(key.line, problem))?;
     // privacyIDEA records up to one step of drift even if the device's clock is correct, so ignore drift that small.
     token.time_shift = seconds.filter(|seconds| seconds.unsigned_abs() > token.time_step.unwrap_or(30));
     Ok(())
@@ -360,7 +360,7 @@ fn derive_key_from_password(
     method: &Element,
     password: &SecretText,
 ) -> Result<Zeroizing<Vec<u8>>, ImportError> {
-    let error = |problem: &str| ImportError::at(line_number, problem.to_owned());
+    let error = |problem: &str| ImportError::new(line_number, problem.to_owned());
     if !is_algorithm(method, "#pbkdf2") {
         return Err(error("the key derivation method is not pbkdf2"));
     }
@@ -395,9 +395,9 @@ fn select_prf(parameters: &Element) -> Result<KdfFn, String> {
         parameters.child("PRF").and_then(|prf| prf.attribute("Algorithm")).unwrap_or_default().trim();
     let name = algorithm.rsplit(['#', ':']).next().unwrap_or_default();
     match name.to_ascii_lowercase().as_str() {
-        "" | "hmac-sha1" => Ok(pbkdf2::with_sha1),
-        "hmac-sha256" => Ok(pbkdf2::with_sha256),
-        "hmac-sha512" => Ok(pbkdf2::with_sha512),
+        "" | "hmac-sha1" => Ok(pbkdf2::derive_sha1),
+        "hmac-sha256" => Ok(pbkdf2::derive_sha256),
+        "hmac-sha512" => Ok(pbkdf2::derive_sha512),
         _ => Err(name.chars().take(80).collect()),
     }
 }
@@ -443,12 +443,12 @@ fn base64_at(element: &Element, path: &str) -> Result<Option<Zeroizing<Vec<u8>>>
     let Some(text) = element.text_at(path) else { return Ok(None) };
     let compact: Zeroizing<String> = Zeroizing::new(text.split_whitespace().collect());
     let bytes = BASE64_NOPAD.decode(compact.trim_end_matches('=').as_bytes()).map(Zeroizing::new);
-    bytes.map(Some).map_err(|_| ImportError::at(element.line, format!("{path} is not base64")))
+    bytes.map(Some).map_err(|_| ImportError::new(element.line, format!("{path} is not base64")))
 }
 
 fn number_at(element: &Element, path: &str) -> Result<Option<u64>, ImportError> {
     let Some(text) = element.text_at(path).filter(|text| !text.is_empty()) else { return Ok(None) };
-    text.parse().map(Some).map_err(|_| ImportError::at(element.line, format!("{path} is not a number")))
+    text.parse().map(Some).map_err(|_| ImportError::new(element.line, format!("{path} is not a number")))
 }
 
 #[cfg(test)]

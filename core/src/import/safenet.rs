@@ -12,15 +12,15 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
     }
     let chosen_hash = match hashlib {
         "" | "auto" => None,
-        name => Some(normalize::hash(name).ok_or_else(|| ImportError::at(1, ImportProblem::UnknownHash))?),
+        name => Some(normalize::hash(name).ok_or_else(|| ImportError::new(1, ImportProblem::UnknownHash))?),
     };
     let mut parsed = ParsedTokens::default();
     while let Some(element) = document.next_child()? {
-        if !element.is("Token") {
+        if !element.has_name("Token") {
             parsed.notes.ignore(&element.name);
             continue;
         }
-        element.note_unknown(&["Applications", "Application", "Seed", "MovingFactor"], &mut parsed.notes);
+        element.record_unknown(&["Applications", "Application", "Seed", "MovingFactor"], &mut parsed.notes);
         let line_number = element.line;
         let serial = element.attribute("serial").map(str::trim).filter(|serial| !serial.is_empty());
         let application = element.find("Applications/Application");
@@ -34,7 +34,7 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
         row.seed = match normalize::normalize_seed(seed, false) {
             Ok(seed) => seed,
             Err(problem) => {
-                parsed.record_error(ImportError::at(line_number, problem));
+                parsed.record_error(ImportError::new(line_number, problem));
                 continue;
             }
         };
@@ -43,7 +43,7 @@ pub fn parse(text: &str, hashlib: &str) -> Result<ParsedTokens, ImportError> {
         let counter =
             application.and_then(|found| found.text_at("MovingFactor")).filter(|text| !text.is_empty());
         let counter = counter.map(str::parse).transpose();
-        let counter = counter.map_err(|_| ImportError::at(line_number, "the MovingFactor is not a number"));
+        let counter = counter.map_err(|_| ImportError::new(line_number, "the MovingFactor is not a number"));
         parsed.add_result(counter.map(|counter| Row { line_number, token: row, counter, identity: None }))?;
     }
     Ok(parsed)

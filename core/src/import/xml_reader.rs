@@ -32,15 +32,15 @@ pub(super) struct Element {
 
 impl Element {
     /// Ignores case, because privacyIDEA exports all names in lowercase.
-    pub(super) fn is(&self, name: &str) -> bool {
+    pub(super) fn has_name(&self, name: &str) -> bool {
         self.name.eq_ignore_ascii_case(name)
     }
 
     /// Records the outermost descendants whose names are not in `known`.
-    pub(super) fn note_unknown(&self, known: &[&str], notes: &mut ImportNotes) {
+    pub(super) fn record_unknown(&self, known: &[&str], notes: &mut ImportNotes) {
         for child in &self.children {
-            if known.iter().any(|name| child.is(name)) {
-                child.note_unknown(known, notes);
+            if known.iter().any(|name| child.has_name(name)) {
+                child.record_unknown(known, notes);
             } else {
                 notes.ignore(&child.name);
             }
@@ -48,7 +48,7 @@ impl Element {
     }
 
     pub(super) fn child(&self, name: &str) -> Option<&Self> {
-        self.children.iter().find(|child| child.is(name))
+        self.children.iter().find(|child| child.has_name(name))
     }
 
     /// Returns the descendant at a slash-separated path.
@@ -207,7 +207,7 @@ impl<'a> Document<'a> {
 
     /// Creates an error at the reader's position.
     pub(super) fn error(&self, problem: &str) -> ImportError {
-        ImportError::at(self.line_cursor.1, problem.to_owned())
+        ImportError::new(self.line_cursor.1, problem.to_owned())
     }
 }
 

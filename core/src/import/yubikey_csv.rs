@@ -36,8 +36,9 @@ pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportErro
                 let serial = format!("UBOM{:08}_{third}", number().unwrap_or_else(|| random_number(random)));
                 let mut row = Device::new("hmac", &serial, sixth);
                 let length = columns.get(11).filter(|length| !length.is_empty()).unwrap_or(&"6").parse();
-                let length = length
-                    .map_err(|_| ImportError::at(line_number, "the OTP length in column 12 is not a number"));
+                let length = length.map_err(|_| {
+                    ImportError::new(line_number, "the OTP length in column 12 is not a number")
+                });
                 parsed.add_result(length.map(|length| {
                     row.otplen = Some(length);
                     Row { line_number, token: row, counter: None, identity: identity("UBOM", fourth, third) }

@@ -74,7 +74,7 @@ impl ProviderClass {
         CLASSES.iter().map(|(class, _, _)| *class)
     }
 
-    pub fn of_channel(channel: Channel) -> impl Iterator<Item = Self> {
+    pub fn for_channel(channel: Channel) -> impl Iterator<Item = Self> {
         CLASSES.iter().filter(move |(_, of, _)| *of == channel).map(|(class, _, _)| *class)
     }
 

@@ -110,7 +110,7 @@ impl Policy {
             _ => ActionMap::parse(&fields.action),
         };
         let mut policy = Self {
-            role: scope.and_then(|scope| Assignment::of_policy(&name, scope, &fields.user)),
+            role: scope.and_then(|scope| Assignment::from_policy(&name, scope, &fields.user)),
             name,
             scope,
             is_valid: false,
@@ -302,12 +302,12 @@ impl PolicySet {
     }
 
     /// Returns the policies that make up a holder's role.
-    pub(crate) fn of_holder(&self, holder: &Holder) -> impl Iterator<Item = &Arc<Policy>> {
+    pub(crate) fn for_holder(&self, holder: &Holder) -> impl Iterator<Item = &Arc<Policy>> {
         self.iter().filter(move |policy| policy.role.as_ref().is_some_and(|role| role.holder == *holder))
     }
 
     pub(crate) fn role_of(&self, holder: &Holder) -> Option<Role> {
-        Some(self.of_holder(holder).next()?.role.as_ref()?.role)
+        Some(self.for_holder(holder).next()?.role.as_ref()?.role)
     }
 
     /// Returns true if an active policy might set the action for some user.

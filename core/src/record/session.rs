@@ -22,7 +22,7 @@ pub struct SessionV1 {
     pub confirmed_at: Option<UnixMillis>,
     pub pending_challenge: Option<TransactionId>,
     /// The token being enrolled in this session.
-    pub setting_up: Option<Serial>,
+    pub enrolling_token: Option<Serial>,
 }
 
 /// A session's access level. Variants are stored by position, so only append new ones.

@@ -80,11 +80,11 @@ pub enum UsageRecord {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct TokenHead<'a> {
     pub token_type: TokenType,
-    #[serde(deserialize_with = "pass_sealed")]
+    #[serde(deserialize_with = "skip_sealed")]
     seed: (),
-    #[serde(deserialize_with = "pass_pin")]
+    #[serde(deserialize_with = "skip_pin")]
     pin: (),
-    #[serde(deserialize_with = "pass_sealed")]
+    #[serde(deserialize_with = "skip_sealed")]
     user_pin: (),
     #[serde(borrow)]
     pub owner: Option<OwnerHead<'a>>,
@@ -94,7 +94,7 @@ pub struct TokenHead<'a> {
     #[serde(borrow)]
     pub description: RawStr<'a>,
     /// Number of failures after which the token is locked.
-    #[serde(deserialize_with = "last_number")]
+    #[serde(deserialize_with = "read_fail_count_max")]
     pub fail_count_max: u32,
     pub active: bool,
     pub created_at: UnixMillis,
@@ -233,11 +233,11 @@ enum PinLayout<'a> {
     Foreign([u8; 16], #[serde(borrow)] SealedLayout<'a>),
 }
 
-fn pass_sealed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
+fn skip_sealed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
     Option::<SealedLayout<'de>>::deserialize(deserializer).map(drop)
 }
 
-fn pass_pin<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
+fn skip_pin<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
     PinLayout::deserialize(deserializer).map(drop)
 }
 
@@ -280,6 +280,6 @@ impl<'de> Visitor<'de> for InfoVisitor {
 }
 
 /// Skips `digits` and both windows, then reads `fail_count_max`.
-fn last_number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+fn read_fail_count_max<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
     <[u32; 4]>::deserialize(deserializer).map(|[.., last]| last)
 }

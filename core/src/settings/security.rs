@@ -54,7 +54,7 @@ impl Settings {
 
     /// `security.pairing_time`: the time limit for pairing LinOTP's app, in seconds.
     #[must_use]
-    pub fn pairing_seconds(&self) -> u64 {
+    pub fn pairing_timeout_seconds(&self) -> u64 {
         Some(self.seconds("security.pairing_time", 0)).filter(|seconds| *seconds > 0).unwrap_or(3600)
     }
 

@@ -50,7 +50,9 @@ impl TokenRules for Email {
         let hotp = hotp_for_token(attempt.keyring, attempt.serial, attempt.token, HASH)?;
         let sent = attempt.challenge.and_then(|challenge| counter_of_sent_otp(challenge.data, COUNTER));
         Ok(match sent {
-            Some(counter) if hotp.verify(attempt.otp, counter) => Verification::Accepted(Proof::at(counter)),
+            Some(counter) if hotp.verify(attempt.otp, counter) => {
+                Verification::Accepted(Proof::with_counter(counter))
+            }
             Some(_) | None => Verification::Refused(ResyncUpdate::Keep),
         })
     }

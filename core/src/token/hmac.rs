@@ -36,7 +36,7 @@ impl TokenRules for Hmac {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.provided.is_some() && request.seed.generate {
-            return Err(Refusal::SeedGivenAndGenerated.into());
+            return Err(Refusal::SeedAndGenkey.into());
         }
         let hash_name = request.hashlib.as_deref().unwrap_or("sha1");
         let seed = match &request.seed.provided {
@@ -49,7 +49,7 @@ impl TokenRules for Hmac {
         set_oath_params(request, draft, &cx.view.configuration().settings, hash_name);
         draft.set_and_reveal_seed(seed);
         if !request.card_pins.is_empty() {
-            draft.device_pin = Some(request.card_pins.joined());
+            draft.device_pin = Some(request.card_pins.to_text());
         }
         Ok(())
     }
@@ -59,7 +59,7 @@ impl TokenRules for Hmac {
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.count_window.into());
         if let Some(counter) = hotp.find(attempt.otp, next..end) {
-            return Ok(Verification::Accepted(Proof::at(counter)));
+            return Ok(Verification::Accepted(Proof::with_counter(counter)));
         }
         if !attempt.settings.auto_resync_enabled() {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
@@ -87,7 +87,7 @@ impl TokenRules for Hmac {
         let next = attempt.usage.next_counter;
         let end = next.saturating_add(attempt.token.sync_window.into());
         let second = hotp.find(pair.first, next..end).and_then(|first| first.checked_add(1));
-        Ok(second.filter(|counter| hotp.verify(pair.second, *counter)).map(Proof::at))
+        Ok(second.filter(|counter| hotp.verify(pair.second, *counter)).map(Proof::with_counter))
     }
 
     fn upcoming_otps(&self, attempt: &Attempt<'_>, count: u32) -> Result<UpcomingOtps, TokenError> {
@@ -118,7 +118,7 @@ fn auto_resync(attempt: &Attempt<'_>, counter: u64) -> Verification {
             Verification::Refused(ResyncUpdate::Remember(AutoResync { counter, due_at }))
         }
         Some(first) if is_consecutive(first, counter) && first.due_at.is_some_and(|due_at| due_at > now) => {
-            Verification::Accepted(Proof { resync: ResyncUpdate::Clear, ..Proof::at(counter) })
+            Verification::Accepted(Proof { resync: ResyncUpdate::Clear, ..Proof::with_counter(counter) })
         }
         Some(_) => Verification::Refused(ResyncUpdate::Clear),
     }

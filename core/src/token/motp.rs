@@ -73,7 +73,7 @@ impl TokenRules for Motp {
         let Some((slot, encoding)) = found.filter(|(slot, _)| *slot > attempt.usage.next_counter) else {
             return Ok(Verification::Refused(ResyncUpdate::Keep));
         };
-        let mut proof = Proof::at(slot.saturating_sub(1));
+        let mut proof = Proof::with_counter(slot.saturating_sub(1));
         if token_info::text(&attempt.usage.info, SEED_ENCODING) == Some(ENCODING_UNDECIDED) {
             proof
                 .info_updates

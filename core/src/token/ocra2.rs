@@ -85,7 +85,7 @@ impl TokenRules for Ocra2 {
             return rollout::begin(cx, request, draft, &suite);
         }
         if request.seed.provided.is_some() && request.seed.generate {
-            return Err(Refusal::SeedGivenAndGenerated.into());
+            return Err(Refusal::SeedAndGenkey.into());
         }
         let seed = match &request.seed.provided {
             Some(input) => parse_seed(input)?,
@@ -210,7 +210,10 @@ impl TokenRules for Ocra2 {
             Some(step) => distance.is_some_and(|distance| distance <= step.saturating_mul(2)),
             None => false,
         };
-        Ok(in_sync.then(|| Proof { time_shift: device.clock_drift(attempt, second), ..Proof::at(second) }))
+        Ok(in_sync.then(|| Proof {
+            time_shift: device.clock_drift(attempt, second),
+            ..Proof::with_counter(second)
+        }))
     }
 
     fn on_success(&self, token: &TokenV1) -> Option<TokenV1> {
@@ -406,7 +409,11 @@ impl Device {
 
     fn accept(&self, attempt: &Attempt<'_>, position: u64) -> Verification {
         let challenge_only = !self.suite.counter && self.suite.step_seconds.is_none();
-        Verification::Accepted(Proof::at(if challenge_only { attempt.usage.next_counter } else { position }))
+        Verification::Accepted(Proof::with_counter(if challenge_only {
+            attempt.usage.next_counter
+        } else {
+            position
+        }))
     }
 
     /// Records a response that is outside the window, and accepts the next response if it closely follows the recorded
@@ -434,7 +441,7 @@ impl Device {
         Verification::Accepted(Proof {
             resync: ResyncUpdate::Clear,
             time_shift: self.clock_drift(attempt, position),
-            ..Proof::at(position)
+            ..Proof::with_counter(position)
         })
     }
 

@@ -42,7 +42,7 @@ pub(super) fn phone_refusal(problem: PhoneError) -> Stop {
 }
 
 /// Returns a disabled copy of the token, ready to be paired again. The token still counts as a second factor.
-pub(super) fn unpaired(token: &TokenV1) -> TokenV1 {
+pub(super) fn unpaired_copy(token: &TokenV1) -> TokenV1 {
     let mut unpaired = TokenV1 { active: false, ..token.clone() };
     if token.token_type.rules().pending_state(&token.info).is_none() {
         set_text(&mut unpaired.info, WAS_PAIRED_KEY, "true");

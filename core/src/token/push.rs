@@ -11,7 +11,7 @@ pub(crate) use self::privacyidea::{Phone, PhoneEnrollment, is_fresh_timestamp, p
 
 use serde::{Deserialize, Serialize};
 
-use super::phone::{CHALLENGE_SENT, KEY_RECEIVED, display_text, set_state, state, unpaired};
+use super::phone::{CHALLENGE_SENT, KEY_RECEIVED, display_text, set_state, state, unpaired_copy};
 use super::{
     Attempt, DeclineReason, LoginModes, NewChallenge, PhoneStatus, Profile, Proof, ResponseMode,
     ResyncUpdate, TokenDraft, TokenError, TokenRules, Verification,
@@ -145,7 +145,7 @@ impl TokenRules for Push {
     }
 
     fn unpair(&self, token: &TokenV1) -> Option<TokenV1> {
-        let mut token = unpaired(token);
+        let mut token = unpaired_copy(token);
         linotp::clear_pairing(&mut token.info);
         privacyidea::clear_pairing(&mut token.info);
         set_state(&mut token.info, UNPAIRED);
@@ -199,7 +199,7 @@ impl TokenRules for Push {
             (true, Some(_)) if is_wrong_button => {
                 Verification::Declined { reason: DeclineReason::WrongButton }
             }
-            (true, Some(_)) => Verification::Accepted(Proof::at(1)),
+            (true, Some(_)) => Verification::Accepted(Proof::with_counter(1)),
             (true, None) if response.reason.as_deref() == Some(FRAUD_REASON) => {
                 Verification::Declined { reason: DeclineReason::NotInitiatedByUser }
             }

@@ -8,7 +8,7 @@ use super::phone::endpoint::{self, LINOTP_PAIRING_PATH};
 use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
     CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, scheme, set_state, state,
-    unpaired,
+    unpaired_copy,
 };
 use super::{
     Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
@@ -119,7 +119,7 @@ impl TokenRules for Qr {
     }
 
     fn unpair(&self, token: &TokenV1) -> Option<TokenV1> {
-        let mut token = unpaired(token);
+        let mut token = unpaired_copy(token);
         token.info.remove(TOKEN_ID);
         token.info.remove(PUBLIC_KEY);
         set_state(&mut token.info, URL_SENT);
@@ -179,7 +179,7 @@ impl TokenRules for Qr {
         let sent = fingerprint(attempt.keyring, attempt.otp.trim_end_matches('='))?;
         let is_correct = [&expected.answer, &expected.tan]
             .map(|right| constant_time_eq(right.as_bytes(), sent.as_bytes()));
-        if is_correct.contains(&true) { Ok(Verification::Accepted(Proof::at(1))) } else { refused }
+        if is_correct.contains(&true) { Ok(Verification::Accepted(Proof::with_counter(1))) } else { refused }
     }
 
     /// The first correct response completes the pairing.

@@ -12,7 +12,7 @@ use super::{
     Attempt, LoginModes, NewChallenge, Profile, Proof, ResyncUpdate, TokenDraft, TokenError, TokenRules,
     Verification, seed_text,
 };
-use crate::context::{Context, seals_urls};
+use crate::context::{Context, can_seal_urls};
 use crate::decide::messages::outbox::Trigger;
 use crate::decide::pin::PinOtpSplit;
 use crate::decision::{Refusal, Stop};
@@ -146,7 +146,7 @@ impl Upstream for Remote {
         }
         // Discard the previous enrollment's password, so that it is never used with a different server.
         draft.token.seed = None;
-        let masked = mask_all(server).filter(|_| seals_urls(cx));
+        let masked = mask_all(server).filter(|_| can_seal_urls(cx));
         if masked.is_some() {
             draft.seed = Some(SecretText::from(server));
         }

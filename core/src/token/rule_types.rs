@@ -154,7 +154,7 @@ pub struct Proof {
 
 impl Proof {
     #[must_use]
-    pub const fn at(counter: u64) -> Self {
+    pub const fn with_counter(counter: u64) -> Self {
         Self {
             counter,
             time_shift: None,
@@ -165,7 +165,7 @@ impl Proof {
     }
 
     /// The `Proof` returned by token types that have no counter.
-    pub const NO_COUNTER: Self = Self::at(0);
+    pub const NO_COUNTER: Self = Self::with_counter(0);
 }
 
 /// The result of checking an OTP.

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
-use crate::decide::messages::compose::{may_trigger_sms, sends_next_sms, sms_text};
+use crate::decide::messages::compose::{may_trigger_sms, should_send_next_sms, sms_text};
 use crate::decide::messages::outbox::{DeliveryMode, OtpMessage, Trigger, send};
 use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::{Refusal, Stop};
@@ -65,7 +65,7 @@ impl TokenRules for Sms {
         // The OTP at counter 0 is never sent.
         let found = hotp.find(attempt.otp, next.max(1)..end);
         Ok(found.map_or(Verification::Refused(ResyncUpdate::Keep), |counter| {
-            Verification::Accepted(Proof::at(counter))
+            Verification::Accepted(Proof::with_counter(counter))
         }))
     }
 
@@ -98,7 +98,7 @@ impl TokenRules for Sms {
         auth: AuthContext<'_>,
         options: &BTreeMap<String, String>,
     ) -> Result<(), Stop> {
-        if !sends_next_sms(cx, auth.user)? {
+        if !should_send_next_sms(cx, auth.user)? {
             return Ok(());
         }
         let id: TransactionId = fresh_id(cx, 0)?;
@@ -152,7 +152,7 @@ pub(super) fn non_blank(parameter: Option<&str>) -> Option<&str> {
 /// Uses the given seed or generates one. The seed never leaves the server.
 pub(super) fn set_seed(cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
     if request.seed.provided.is_some() && request.seed.generate {
-        return Err(Refusal::SeedGivenAndGenerated.into());
+        return Err(Refusal::SeedAndGenkey.into());
     }
     draft.seed = Some(match &request.seed.provided {
         Some(input) => parse_seed(input)?,

@@ -118,7 +118,7 @@ impl TokenRules for Totp {
         let found = second.filter(|second| first.is_some_and(|first| are_consecutive(&first, *second)));
         Ok(found.and_then(|step| {
             let shift = clock.shift_for_step(step)?;
-            Some(Proof { time_shift: Some(shift), ..Proof::at(step) })
+            Some(Proof { time_shift: Some(shift), ..Proof::with_counter(step) })
         }))
     }
 
@@ -188,9 +188,11 @@ impl Clock {
     /// Accepts a match at `step` and updates the clock drift accordingly.
     fn accept(&self, step: u64, update: ResyncUpdate) -> Verification {
         match clock_drift(step, self.now, self.step) {
-            Some(shift) => {
-                Verification::Accepted(Proof { time_shift: Some(shift), resync: update, ..Proof::at(step) })
-            }
+            Some(shift) => Verification::Accepted(Proof {
+                time_shift: Some(shift),
+                resync: update,
+                ..Proof::with_counter(step)
+            }),
             None => Verification::Refused(ResyncUpdate::Keep),
         }
     }

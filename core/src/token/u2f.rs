@@ -329,5 +329,5 @@ fn check_counter(
         InfoUpdate { key: COUNTER, value: InfoValue::Integer(counter.into()) },
         InfoUpdate { key: LAST_AUTH_AT, value: InfoValue::Text(format_timestamp(attempt.now).into()) },
     ];
-    Verification::Accepted(Proof { info_updates: updates, ..Proof::at(counter.into()) })
+    Verification::Accepted(Proof { info_updates: updates, ..Proof::with_counter(counter.into()) })
 }

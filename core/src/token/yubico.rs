@@ -65,7 +65,7 @@ impl TokenRules for Yubico {
         match (attempt.answer, secret(attempt)?, matching_otp(attempt)) {
             (Some(Answer::Yubico { nonce, body }), Some(secret), Some(otp)) => {
                 match verdict(body, otp.expose(), nonce, &secret) {
-                    Some(true) => Ok(Verification::Accepted(Proof::at(1))),
+                    Some(true) => Ok(Verification::Accepted(Proof::with_counter(1))),
                     Some(false) => refused,
                     None => Err(TokenError::Unusable("the validation server's reply was inconclusive")),
                 }

@@ -45,7 +45,7 @@ impl TokenRules for Yubikey {
 
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         if request.seed.provided.is_some() && request.seed.generate {
-            return Err(Refusal::SeedGivenAndGenerated.into());
+            return Err(Refusal::SeedAndGenkey.into());
         }
         let key = match &request.seed.provided {
             Some(input) => parse_seed(input)?,
@@ -78,7 +78,7 @@ impl TokenRules for Yubikey {
         let value = InfoValue::Text(HEXLOWER.encode(&token.private_id).into());
         let updates = stored_private_id(attempt).is_none().then_some(InfoUpdate { key: PRIVATE_ID, value });
         let updates = updates.into_iter().collect();
-        Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::at(token.counter) }))
+        Ok(Verification::Accepted(Proof { info_updates: updates, ..Proof::with_counter(token.counter) }))
     }
 
     fn is_last_accepted_otp(&self, attempt: &Attempt<'_>) -> Result<bool, TokenError> {
@@ -95,7 +95,7 @@ impl TokenRules for Yubikey {
         let consecutive = first.counter >= attempt.usage.next_counter
             && first.counter.checked_add(1) == Some(second.counter)
             && constant_time_eq(&first.private_id, &second.private_id);
-        Ok(consecutive.then(|| Proof::at(second.counter)))
+        Ok(consecutive.then(|| Proof::with_counter(second.counter)))
     }
 
     /// Advances the session counter once per skipped OTP, because the YubiKey may have been unplugged and plugged in

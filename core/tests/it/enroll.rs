@@ -166,7 +166,7 @@ fn seed_needs_exactly_one_source() {
         seed,
         ..Init::default()
     };
-    assert_eq!(enroll_err(&build("hmac", both.clone())), Refusal::SeedGivenAndGenerated);
+    assert_eq!(enroll_err(&build("hmac", both.clone())), Refusal::SeedAndGenkey);
     let mut state = TestState::with_users();
     let seed = enroll(&mut state, &build("totp", both)).seed_text.unwrap();
     assert_ne!(seed.expose(), SEED, "generated");

@@ -13,7 +13,7 @@ fn check_with_idempotency_key(key: &str, submitted: &str) -> Check {
 }
 
 #[track_caller]
-fn accepted(state: &mut TestState, request: &Check) -> bool {
+fn is_accepted(state: &mut TestState, request: &Check) -> bool {
     state.run(request).unwrap().accepted
 }
 
@@ -21,26 +21,26 @@ fn accepted(state: &mut TestState, request: &Check) -> bool {
 fn retry_gets_the_same_reply_and_consumes_no_otp() {
     let mut state = alice_with_token();
     let request = check_with_idempotency_key("k1", &format!("pin{}", OTPS[0]));
-    assert!(accepted(&mut state, &request));
+    assert!(is_accepted(&mut state, &request));
     assert_eq!(state.usage("A").next_counter, 1);
-    assert!(accepted(&mut state, &request));
+    assert!(is_accepted(&mut state, &request));
     assert_eq!(state.usage("A").next_counter, 1);
     let row = state.last_audit();
     assert!(row.success);
     assert_eq!(&*row.info, "repeated request; returned the original reply");
     // With no key or a different key, the request is a replay.
     assert!(!check(&mut state, "alice", &format!("pin{}", OTPS[0])));
-    assert!(!accepted(&mut state, &check_with_idempotency_key("k2", &format!("pin{}", OTPS[0]))));
-    assert!(accepted(&mut state, &check_with_idempotency_key("k3", &format!("pin{}", OTPS[1]))));
+    assert!(!is_accepted(&mut state, &check_with_idempotency_key("k2", &format!("pin{}", OTPS[0]))));
+    assert!(is_accepted(&mut state, &check_with_idempotency_key("k3", &format!("pin{}", OTPS[1]))));
 }
 
 #[test]
 fn a_repeated_failure_counts_once() {
     let mut state = alice_with_token();
     let request = check_with_idempotency_key("k1", "pin000000");
-    assert!(!accepted(&mut state, &request));
+    assert!(!is_accepted(&mut state, &request));
     assert_eq!(state.usage("A").fail_count, 1);
-    assert!(!accepted(&mut state, &request));
+    assert!(!is_accepted(&mut state, &request));
     assert_eq!(state.usage("A").fail_count, 1);
     assert!(!state.last_audit().success);
 }
@@ -49,8 +49,8 @@ fn a_repeated_failure_counts_once() {
 fn stored_reply_requires_the_same_request_and_client() {
     let mut state = alice_with_token();
     let submitted = format!("pin{}", OTPS[0]);
-    assert!(accepted(&mut state, &check_with_idempotency_key("k1", &submitted)));
-    let reuse_error = Err(Refusal::KeyReused(REPLY_TTL_SECONDS));
+    assert!(is_accepted(&mut state, &check_with_idempotency_key("k1", &submitted)));
+    let reuse_error = Err(Refusal::IdempotencyKeyReused(REPLY_TTL_SECONDS));
     let others = [
         check_request("alice", "pin000000"),
         check_request("bob", &submitted),
@@ -71,7 +71,7 @@ fn stored_reply_requires_the_same_request_and_client() {
 
     state.caller.client = "192.0.2.8".to_owned();
     assert!(
-        !accepted(&mut state, &check_with_idempotency_key("k1", &submitted)),
+        !is_accepted(&mut state, &check_with_idempotency_key("k1", &submitted)),
         "another client must not get the stored reply"
     );
 }
@@ -80,11 +80,11 @@ fn stored_reply_requires_the_same_request_and_client() {
 fn stored_reply_expires() {
     let mut state = alice_with_token();
     let request = check_with_idempotency_key("k1", &format!("pin{}", OTPS[0]));
-    assert!(accepted(&mut state, &request));
+    assert!(is_accepted(&mut state, &request));
     state.now.0 += u64::from(REPLY_TTL_SECONDS) * 1000 - 1;
-    assert!(accepted(&mut state, &request));
+    assert!(is_accepted(&mut state, &request));
     state.now.0 += 1;
-    assert!(!accepted(&mut state, &request));
+    assert!(!is_accepted(&mut state, &request));
 }
 
 #[test]

@@ -47,7 +47,7 @@ fn submit_wrong_guesses(state: &mut TestState, times: u32) {
 }
 
 fn policy(state: &mut TestState, name: &str, action: &str, user: &str, realm: &str) {
-    state.run(&policy_with_action(action).named(name).user(user).realm(realm).request()).unwrap();
+    state.run(&policy_with_action(action).name(name).user(user).realm(realm).request()).unwrap();
 }
 
 fn token_row(state: &mut TestState, serial: &str) -> TokenRow {

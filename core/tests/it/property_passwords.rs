@@ -92,8 +92,8 @@ impl Harness {
     }
 
     fn day_password(&self, days_ago: u64) -> String {
-        let date = DateTime::of(self.state.now).instant().unwrap().seconds() - days_ago * DAY;
-        let date = DateTime::of(tessera_core::time::UnixMillis::from_seconds(date));
+        let date = DateTime::from_unix(self.state.now).to_unix().unwrap().seconds() - days_ago * DAY;
+        let date = DateTime::from_unix(tessera_core::time::UnixMillis::from_seconds(date));
         dpw::code(b"12341234123412341234123412341234", date, 6).unwrap()
     }
 

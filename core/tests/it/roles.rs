@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::api_key::{CreateApiKey, RevokeApiKey, VerifiedApiKey};
 use tessera_core::decide::admins::local_accounts::{AddAdmin, RemoveAdmin};
-use tessera_core::decide::admins::own_permissions::{AdminView, OwnRights};
+use tessera_core::decide::admins::own_permissions::{AdminView, GetOwnRights};
 use tessera_core::decide::admins::roles::{
     AddAdminWithRole, ListRoles, RemoveRole, RoleEntry, RoleParams, SetRole,
 };
@@ -41,7 +41,7 @@ fn cluster() -> TestState {
 fn sign_in(state: &mut TestState, login: &str, password: &str) -> Option<AdminView> {
     let request = AdminLogin { login: login.into(), password: password.into() };
     state.caller.administrator = Some(state.run(&request).unwrap()?.administrator);
-    state.run(&OwnRights).ok()
+    state.run(&GetOwnRights).ok()
 }
 
 fn as_local(state: &mut TestState, login: &str) -> AdminView {

@@ -22,9 +22,9 @@ use crate::run::RunError;
 /// How often the leader checks for unsigned rows.
 const HEAD_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum time that new rows stay unsigned.
-const SEAL_AFTER: Duration = Duration::from_secs(60);
+const SIGN_AFTER: Duration = Duration::from_secs(60);
 /// The leader signs after this many new rows, because verifying a row means scanning forward to the next signature.
-const SEAL_AFTER_ROWS: u64 = 1000;
+const SIGN_AFTER_ROWS: u64 = 1000;
 /// DER prefix of a 32-byte Ed25519 public key (RFC 8410, section 4).
 const SPKI_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
 const PEM_BEGIN: &str = "-----BEGIN PUBLIC KEY-----";
@@ -37,7 +37,7 @@ pub struct PublicKey([u8; 32]);
 impl PublicKey {
     /// Returns true if the signature was made with the matching private key.
     #[must_use]
-    pub fn has_signed(&self, seal: &SealV1) -> bool {
+    pub fn verify(&self, seal: &SealV1) -> bool {
         let message = SealV1::message(seal.at, seal.number, &seal.hash);
         UnparsedPublicKey::new(&ED25519, self.0).verify(message.as_bytes(), &seal.signature).is_ok()
     }
@@ -84,7 +84,7 @@ impl Node {
 
     /// Signs the newest audit row and returns its number, or `None` if there is nothing new. The leader also does this
     /// periodically.
-    pub async fn seal_audit(&self) -> Result<Option<u64>, SignAuditError> {
+    pub async fn sign_audit_head(&self) -> Result<Option<u64>, SignAuditError> {
         // Use a barrier, because a signature that this node just made may not be applied locally yet.
         let head = self.store().barrier().await.map_err(RunError::from)?.history();
         self.store().wait_for_history().await?;
@@ -111,11 +111,11 @@ pub(crate) async fn sign_periodically(node: Node) {
             (signed, at) = (head, Instant::now());
             continue;
         }
-        let due = head >= signed + SEAL_AFTER_ROWS || (head > signed && at.elapsed() >= SEAL_AFTER);
+        let due = head >= signed + SIGN_AFTER_ROWS || (head > signed && at.elapsed() >= SIGN_AFTER);
         if !due {
             continue;
         }
-        match node.seal_audit().await {
+        match node.sign_audit_head().await {
             Ok(_) => (signed, at) = (head, Instant::now()),
             Err(error) => tracing::warn!(error = %error, "failed to sign the audit log"),
         }

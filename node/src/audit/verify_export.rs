@@ -51,7 +51,7 @@ impl ExportVerifier {
             let hash_matches = self.recent_hashes.get(&seal.number).is_none_or(|hash| *hash == seal.hash);
             // A signature that covers only rows older than the export says nothing about the exported rows.
             let is_in_export = self.recent_hashes.contains_key(&seal.number);
-            if !hash_matches || !self.key.has_signed(seal) {
+            if !hash_matches || !self.key.verify(seal) {
                 return Err(ExportVerifyError::Seal(number));
             }
             if is_in_export {

@@ -92,8 +92,7 @@ impl<'a> RowVerifier<'a> {
     /// Returns true if the signature is valid and matches the row that it refers to.
     fn is_valid_seal(&self, seal: &SealV1, rows: &[(ChainedRow, bool)]) -> bool {
         let stored = rows.iter().rev().find(|(row, _)| row.number == seal.number);
-        stored.is_some_and(|(row, _)| row.hash == seal.hash)
-            && self.key.is_some_and(|key| key.has_signed(seal))
+        stored.is_some_and(|(row, _)| row.hash == seal.hash) && self.key.is_some_and(|key| key.verify(seal))
     }
 }
 
@@ -154,7 +153,7 @@ fn check_seals(
         next = last.number.saturating_add(1);
         for row in &rows {
             let Some(seal) = parse_seal(row) else { continue };
-            if !key.is_some_and(|key| key.has_signed(&seal)) {
+            if !key.is_some_and(|key| key.verify(&seal)) {
                 check.error = Some(AuditSignatureError::Forged(row.number));
                 return Ok(check);
             }

@@ -113,7 +113,7 @@ pub(super) fn check_removal(
         "removing node {node} would lose quorum: the voters would be {}, of which {} not respond ({need} of {} \
          needed, {have} available). Bring {others} back first, or replace {others} (`tessera cluster replace {}`)",
         format_nodes(&rest),
-        format_subject(&dead),
+        format_nodes_and_verb(&dead),
         rest.len(),
         dead.first().copied().unwrap_or_default(),
     )))
@@ -124,7 +124,7 @@ fn format_nodes(ids: &BTreeSet<u64>) -> String {
     format!("{noun} {}", format_id_list(ids.iter().copied()))
 }
 
-fn format_subject(dead: &[u64]) -> String {
+fn format_nodes_and_verb(dead: &[u64]) -> String {
     let verb = if dead.len() == 1 { "does" } else { "do" };
     format!("{} {verb}", format_id_list(dead.iter().copied()))
 }
@@ -138,7 +138,7 @@ struct Planner<'a> {
 
 /// Returns the next step, or `None` if nothing needs doing or nothing can be done safely.
 #[must_use]
-pub(super) fn next(record: &NodesV1, view: &ClusterView, rules: &AutopilotSettings) -> Option<Step> {
+pub(super) fn next_step(record: &NodesV1, view: &ClusterView, rules: &AutopilotSettings) -> Option<Step> {
     let id_if_live = |(id, health): (&u64, &Health)| health.unreachable_for.is_none().then_some(*id);
     let live = view.health.iter().filter_map(id_if_live).chain([view.leader]).collect();
     let planner = Planner { record, view, settings: rules, live_nodes: live };

@@ -34,7 +34,7 @@ impl<W: Write> Read for EncryptingTee<W> {
 ///
 /// The archive is verified as it streams. The last chunk is written only if the archive is complete and valid, so a
 /// partial file cannot be mistaken for a backup.
-pub fn seal(stream: BackupStream, secret: &BackupSecret, out: impl Write) -> io::Result<()> {
+pub fn encrypt_stream(stream: BackupStream, secret: &BackupSecret, out: impl Write) -> io::Result<()> {
     let mut sealer = Encryptor::begin(out, secret)?;
     // Write 0 as the length of the cluster key file, because this backup does not include one.
     sealer.write_all(&0_u32.to_le_bytes())?;

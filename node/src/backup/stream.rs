@@ -62,7 +62,7 @@ impl Node {
 
 /// Lists the cluster keys needed to decrypt `state`, including a check value for each key that this node has.
 fn required_keys(state: &State, keyring: &Keyring) -> Vec<ArchiveKey> {
-    let found = ClusterKeyUsage::of(state);
+    let found = ClusterKeyUsage::scan(state);
     let mut ids: Vec<KeyId> = found.sealed.keys().chain(found.pin_counts_by_key.keys()).copied().collect();
     ids.sort_unstable();
     ids.dedup();

@@ -29,7 +29,7 @@ impl Node {
     /// Checks the quorum again first, because another node may have left or failed while this node was draining.
     pub(crate) async fn retire_own_id(&self, caller: Caller) -> Result<(), String> {
         let node = self.config().node.id;
-        self.may_remove(node).await.map_err(|refused| refused.to_string())?;
+        self.check_may_remove(node).await.map_err(|refused| refused.to_string())?;
         let reply = self.run(RetireNode { node }, caller).await.map_err(|error| error.to_string())?;
         reply.map(drop).map_err(|refusal| refusal.to_string())
     }

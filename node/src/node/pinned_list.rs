@@ -29,7 +29,7 @@ impl fmt::Debug for PinnedList {
 impl PinnedList {
     /// Releases the `users` permit. Token lists do not keep resolver results, so they no longer need the permit.
     #[must_use]
-    pub fn without_users(mut self) -> Self {
+    pub fn release_user_permit(mut self) -> Self {
         self.permits.users = None;
         self
     }

@@ -23,7 +23,7 @@ impl<'a> Job<'a> {
     pub(super) fn new<R: Request>(request: &R, rules: &'a mut RequestHandler<'a>) -> Self {
         Self {
             request_handler: rules,
-            meta: RequestMeta::of::<R>(),
+            meta: RequestMeta::for_request::<R>(),
             queue_key: request.queue_key(),
             needs_read_barrier: R::NEEDS_READ_BARRIER,
             is_slow: R::NEEDS_LONG_TIMEOUT,

@@ -11,7 +11,7 @@ use tessera_core::secret::KeyId;
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
 use tessera_node::backup::{
-    BackupError, BackupKey, BackupSecret, RestoreOptions, RestoreReport, inspect, restore, seal,
+    BackupError, BackupKey, BackupSecret, RestoreOptions, RestoreReport, encrypt_stream, inspect, restore,
 };
 use tessera_node::keys::ClusterKeys;
 use tessera_node::testing::single_node_config;
@@ -221,7 +221,7 @@ async fn backup_encrypted_by_the_node_is_complete() {
     let secret = || BackupSecret::Passphrase("correct horse battery".into());
     let stream = node.backup(Caller::default()).await.unwrap();
     let (file, sealing) = (std::fs::File::create(&path).unwrap(), secret());
-    tokio::task::spawn_blocking(move || seal(stream, &sealing, file)).await.unwrap().unwrap();
+    tokio::task::spawn_blocking(move || encrypt_stream(stream, &sealing, file)).await.unwrap().unwrap();
     let content = inspect(&path, &secret(), None).unwrap();
     assert_eq!((content.counts["administrators"], content.included_keys), (1, None));
 
@@ -232,7 +232,7 @@ async fn backup_encrypted_by_the_node_is_complete() {
     sender.send(Ok(first[..first.len() / 2].to_vec())).await.unwrap();
     drop(sender);
     let mut sealed = Vec::new();
-    let result = tokio::task::spawn_blocking(move || (seal(cut, &secret(), &mut sealed), sealed));
+    let result = tokio::task::spawn_blocking(move || (encrypt_stream(cut, &secret(), &mut sealed), sealed));
     let (result, sealed) = result.await.unwrap();
     assert!(result.is_err());
     std::fs::write(&path, sealed).unwrap();

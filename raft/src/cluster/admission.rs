@@ -157,7 +157,8 @@ impl Store {
         let peers = Arc::clone(&self.inner.peers);
         let request = self.runtime.handle.spawn(async move {
             let request = OrderRequest { header: Some(peers.header(node)), order: Some(command) };
-            timeout(ADMIN_COMMAND_TIMEOUT, async { peers.store(node, &address)?.order(request).await }).await
+            timeout(ADMIN_COMMAND_TIMEOUT, async { peers.store_client(node, &address)?.order(request).await })
+                .await
         });
         let reason = match request.await {
             Ok(Ok(Ok(reply))) if reply.get_ref().refused.is_empty() => return Ok(()),

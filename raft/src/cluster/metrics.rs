@@ -49,7 +49,7 @@ impl Store {
             snapshot_micros: read(&snapshots.last_duration_micros),
             snapshot_bytes: read(&snapshots.last_bytes),
             history_anchor: state.history_anchor().number,
-            history_complete: history.contiguous_up_to,
+            history_contiguous_up_to: history.contiguous_up_to,
             history_chain_mismatches: history.chain_mismatches,
             history_failures: history.failures,
             checkpoint_index: checkpoints.newest().map_or(0, |checkpoint| checkpoint.index),

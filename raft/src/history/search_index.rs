@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
-use tessera_core::audit::HistoryRowOf;
+use tessera_core::audit::GenericHistoryRow;
 use tessera_core::audit::search::{Column, Condition, RowKind, TEXT_COLUMNS, text_columns};
 use tessera_core::time::UnixMillis;
 
@@ -130,7 +130,7 @@ impl SegmentBuilder {
 
     /// Adds the next row. An undecodable row is indexed with empty values, so that it stays visible in the audit log.
     fn add(&mut self, row: &ChainedRow) {
-        let decoded = Reader::new(&row.bytes).decode_exact::<HistoryRowOf<&[u8]>>().ok();
+        let decoded = Reader::new(&row.bytes).decode_exact::<GenericHistoryRow<&[u8]>>().ok();
         let mut count = String::new();
         let (at, values) = match &decoded {
             Some(row) => text_columns(row, &mut count),
@@ -139,7 +139,7 @@ impl SegmentBuilder {
                 [&b""[..]; TEXT_COLUMNS.len()],
             ),
         };
-        let kind = decoded.as_ref().map(RowKind::of).unwrap_or_default();
+        let kind = decoded.as_ref().map(RowKind::from_row).unwrap_or_default();
         let segment = &mut self.segment;
         segment.times.push(at.0);
         segment.kinds.push(kind_code(kind));

@@ -282,7 +282,7 @@ impl Records {
     }
 
     /// Iterates over the keys of expired records, oldest first.
-    pub(super) fn expired(&self, now: UnixMillis) -> impl Iterator<Item = &Key> {
+    pub(super) fn expired_keys(&self, now: UnixMillis) -> impl Iterator<Item = &Key> {
         self.expiries.iter().take_while(move |(at, _)| *at <= now).map(|(_, key)| key)
     }
 

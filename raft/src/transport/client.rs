@@ -249,7 +249,7 @@ impl Peers {
         Ok(self.channels(target, address)?.raft)
     }
 
-    pub(crate) fn store(&self, target: NodeId, address: &str) -> Result<StoreClient<Channel>, Status> {
+    pub(crate) fn store_client(&self, target: NodeId, address: &str) -> Result<StoreClient<Channel>, Status> {
         Ok(self.channels(target, address)?.store)
     }
 
@@ -284,7 +284,7 @@ impl Peers {
         address: &str,
     ) -> Result<proto::NodeStatusReply, Status> {
         let request = proto::NodeStatusRequest { header: Some(self.header(target)) };
-        Ok(self.store(target, address)?.node_status(request).await?.into_inner())
+        Ok(self.store_client(target, address)?.node_status(request).await?.into_inner())
     }
 }
 

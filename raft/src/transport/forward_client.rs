@@ -220,7 +220,7 @@ async fn open(peers: &Peers, leader: NodeId, address: &str) -> Result<Arc<Leader
     let first = proto::ForwardRequests { header: Some(header), requests: Vec::new() };
     let outgoing = futures::StreamExt::chain(stream::once(std::future::ready(first)), messages);
     // No request can be queued until the leader accepts the stream, so a failure here means that nothing was proposed.
-    let replies = peers.store(leader, address)?.forward(outgoing).await?.into_inner();
+    let replies = peers.store_client(leader, address)?.forward(outgoing).await?.into_inner();
     let pending = Mutex::new(Some(PendingReplies::new()));
     let link = Arc::new(LeaderLink { leader, requests, pending, next_id: AtomicU64::new(1) });
     tokio::spawn(link.clone().read_replies(replies));

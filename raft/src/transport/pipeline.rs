@@ -51,7 +51,7 @@ pub(super) struct SentRequest {
 }
 
 impl SentRequest {
-    pub(super) fn now(request: &proto::AppendRequest) -> Self {
+    pub(super) fn new(request: &proto::AppendRequest) -> Self {
         Self {
             last: request.entries.last().map_or(request.previous, |entry| entry.log_id),
             bytes: request.encoded_len(),
@@ -87,7 +87,7 @@ impl SendState {
     fn send(&mut self, request: proto::AppendRequest) {
         self.committed = self.committed.max(index(request.committed));
         if !request.is_notice {
-            self.latest_request = SentRequest::now(&request);
+            self.latest_request = SentRequest::new(&request);
             self.in_flight.push_back(self.latest_request);
         }
         // Ignore send errors: if the stream has closed, the response reader reports the failure.

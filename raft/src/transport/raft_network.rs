@@ -104,7 +104,7 @@ impl Connection {
                 None => self.mode = SendMode::Unary,
             }
         }
-        let (sent, mut client) = (SentRequest::now(&request), self.peer()?.raft);
+        let (sent, mut client) = (SentRequest::new(&request), self.peer()?.raft);
         // Entries need a long timeout on slow links. Heartbeats get a short one, so that reads do not pile up at a
         // stuck peer.
         let limit = if sent.has_entries { APPEND_TIMEOUT } else { self.peers.heartbeat_timeout() };

@@ -16,7 +16,7 @@ use tessera_raft::{
     codec,
 };
 
-use crate::support::{TestCluster, commit_with_retry, quick_elections, set, wait_until};
+use crate::support::{TestCluster, commit_with_retry, set, use_quick_elections, wait_until};
 
 /// The names of transactions that were acknowledged or had an unknown outcome.
 #[derive(Default)]
@@ -52,7 +52,7 @@ async fn write(store: Store, client: u64, stop: Arc<AtomicBool>, done: Arc<Atomi
 
 #[tokio::test]
 async fn transactions_are_applied_once_while_leaders_are_killed() {
-    let mut nodes = TestCluster::bootstrap(3, quick_elections).await;
+    let mut nodes = TestCluster::bootstrap(3, use_quick_elections).await;
     let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
     // Node 3 is never killed here, so its clients see every leader change.
     let clients: Vec<_> =

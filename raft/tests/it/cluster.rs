@@ -8,8 +8,8 @@ use tessera_raft::cluster::{ClusterError, CommitError, Role, Store};
 use tokio::time::Instant;
 
 use crate::support::{
-    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, counter, increment, quick_elections, set,
-    short_log_policy, usage_key, wait_all_reachable, wait_until,
+    CLUSTER, TEST_TIMEOUT, TestCluster, assert_committed, counter, increment, set, short_log_policy,
+    usage_key, use_quick_elections, wait_all_reachable, wait_until,
 };
 
 #[tokio::test]
@@ -76,7 +76,7 @@ async fn only_one_conflicting_transaction_commits() {
 
 #[tokio::test]
 async fn state_survives_full_cluster_restart() {
-    let mut nodes = TestCluster::bootstrap(3, quick_elections).await;
+    let mut nodes = TestCluster::bootstrap(3, use_quick_elections).await;
     for value in 1..=20 {
         assert_committed(nodes.get(1 + value % 3).commit(set("t", value)).await);
     }

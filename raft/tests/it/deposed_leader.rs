@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use crate::support::{
-    TestCluster, assert_committed, assert_stays_true, commit_each, counter, quick_elections, set,
-    short_log_policy, wait_until,
+    TestCluster, assert_committed, assert_stays_true, commit_each, counter, set, short_log_policy,
+    use_quick_elections, wait_until,
 };
 
 /// Long enough for the replication backoff to reach its cap of one second.
@@ -52,7 +52,7 @@ async fn deposed_leader_survives_purge_of_unreplicated_entries() {
 /// could append them after stale entries that the new leader never had.
 #[tokio::test]
 async fn deposed_leader_sends_nothing_to_follower_in_old_term() {
-    let mut nodes = TestCluster::bootstrap(3, quick_elections).await;
+    let mut nodes = TestCluster::bootstrap(3, use_quick_elections).await;
     let leader = nodes.get(nodes.leader().await);
     let term = leader.status().term;
     let roles = transfer_with_lagging_follower(&mut nodes).await;

@@ -20,9 +20,9 @@ use tessera_raft::{
 
 use crate::file_handles::wait_durable;
 
-const CHILD_DIR: &str = "TESSERA_KILL_CHILD";
+const CHILD_DIR_ENV_VAR: &str = "TESSERA_KILL_CHILD";
 const CHILD_SEED_ENV_VAR: &str = "TESSERA_KILL_SEED";
-const ROUNDS: &str = "TESSERA_KILL_ROUNDS";
+const ROUNDS_ENV_VAR: &str = "TESSERA_KILL_ROUNDS";
 /// Maximum number of requests that the child has in flight.
 const IN_FLIGHT: usize = 4;
 const COPIES: u64 = 12;
@@ -144,7 +144,7 @@ fn request(wal: &Wal, operation: Operation, done: Completion) {
 /// Not a real test: this is the child process that [`acknowledged_writes_survive_sigkill`] kills.
 #[test]
 fn child_process_for_kill_test() {
-    let (Ok(dir), Ok(seed)) = (std::env::var(CHILD_DIR), std::env::var(CHILD_SEED_ENV_VAR)) else {
+    let (Ok(dir), Ok(seed)) = (std::env::var(CHILD_DIR_ENV_VAR), std::env::var(CHILD_SEED_ENV_VAR)) else {
         return;
     };
     let (wal, contents) = Wal::open(config(Path::new(&dir))).unwrap();
@@ -172,7 +172,7 @@ fn child_process_for_kill_test() {
 fn run_child(dir: &Path, seed: u64, kill_after: u64) -> u64 {
     let mut child = Command::new(std::env::current_exe().unwrap())
         .args(["durability::child_process_for_kill_test", "--exact", "--nocapture", "--test-threads=1"])
-        .env(CHILD_DIR, dir)
+        .env(CHILD_DIR_ENV_VAR, dir)
         .env(CHILD_SEED_ENV_VAR, seed.to_string())
         .stdout(Stdio::piped())
         .stderr(Stdio::inherit())
@@ -221,7 +221,7 @@ fn run_kill_round(dir: &Path, model: &mut Model, seed: u64) -> u64 {
 
 #[test]
 fn acknowledged_writes_survive_sigkill() {
-    let rounds = std::env::var(ROUNDS).map_or(20, |rounds| rounds.parse().unwrap());
+    let rounds = std::env::var(ROUNDS_ENV_VAR).map_or(20, |rounds| rounds.parse().unwrap());
     let dir = tempfile::tempdir().unwrap();
     let mut model = Model::default();
     let acknowledged: u64 = (0..rounds).map(|seed| run_kill_round(dir.path(), &mut model, seed)).sum();
@@ -231,7 +231,7 @@ fn acknowledged_writes_survive_sigkill() {
 
 /// Builds a log with a writer that is killed several times, and returns the log's expected contents. The newest segment
 /// is large enough that random corruption hits the records rather than the header.
-fn crashed_log(dir: &Path) -> Model {
+fn build_crashed_log(dir: &Path) -> Model {
     let mut model = Model::default();
     for seed in 100.. {
         run_kill_round(dir, &mut model, seed);
@@ -279,7 +279,7 @@ struct RecoveryCounts {
 /// instructions.
 fn check_corruption(corrupt: impl Fn(&Path, &mut Random)) -> RecoveryCounts {
     let original = tempfile::tempdir().unwrap();
-    let model = crashed_log(original.path());
+    let model = build_crashed_log(original.path());
     let mut counts = RecoveryCounts::default();
     for seed in 0..COPIES {
         let copy = tempfile::tempdir().unwrap();
@@ -389,7 +389,7 @@ fn stale_log_copy_is_rejected() {
     for only_vote in [false, true] {
         let dir = tempfile::tempdir().unwrap();
         let backup = tempfile::tempdir().unwrap();
-        let mut model = crashed_log(dir.path());
+        let mut model = build_crashed_log(dir.path());
         copy_dir(&dir.path().join("wal"), &backup.path().join("wal"));
         let (wal, _) = Wal::open(config(dir.path())).unwrap();
         let vote = VoteRecord { term: model.vote.unwrap().term + 1, node: 3, committed: false };

@@ -7,13 +7,13 @@ use tokio::time::Instant;
 
 use crate::support::{
     FrozenRuntime, LONGER_THAN_ELECTION_TIMEOUT, TEST_TIMEOUT, TestCluster, assert_committed,
-    assert_stays_true, barrier_with_retry, commit_each, commit_with_retry, counter, quick_elections, set,
+    assert_stays_true, barrier_with_retry, commit_each, commit_with_retry, counter, set, use_quick_elections,
     wait_until,
 };
 
 #[tokio::test]
 async fn new_leader_is_elected_after_leader_crash() {
-    let mut nodes = TestCluster::bootstrap(3, quick_elections).await;
+    let mut nodes = TestCluster::bootstrap(3, use_quick_elections).await;
     let first = nodes.leader().await;
     let survivor = nodes.any_follower().await;
     assert_committed(nodes.get(survivor).commit(set("t", 1)).await);
@@ -28,7 +28,7 @@ async fn new_leader_is_elected_after_leader_crash() {
 
 #[tokio::test]
 async fn leadership_transfer_loses_no_commits() {
-    let nodes = TestCluster::bootstrap(3, quick_elections).await;
+    let nodes = TestCluster::bootstrap(3, use_quick_elections).await;
     let first = nodes.leader().await;
     let target = nodes.any_follower().await;
     let writer = nodes.get(first);
@@ -45,7 +45,7 @@ async fn leadership_transfer_loses_no_commits() {
 
 #[tokio::test]
 async fn leadership_transfer_works_with_five_nodes() {
-    let nodes = TestCluster::bootstrap(5, quick_elections).await;
+    let nodes = TestCluster::bootstrap(5, use_quick_elections).await;
     for round in 1..=5 {
         let leader = nodes.leader().await;
         let target = 1 + (leader + 1) % 5;
@@ -73,7 +73,7 @@ async fn shutdown_transfers_leadership() {
 
 #[tokio::test]
 async fn follower_that_was_frozen_does_not_depose_the_leader() {
-    let nodes = TestCluster::bootstrap(3, quick_elections).await;
+    let nodes = TestCluster::bootstrap(3, use_quick_elections).await;
     let leader = nodes.get(nodes.leader().await);
     let frozen = nodes.get(nodes.any_follower().await);
     let term = leader.status().term;
@@ -98,7 +98,7 @@ async fn follower_that_was_frozen_does_not_depose_the_leader() {
 #[tokio::test]
 async fn isolated_node_does_not_increment_term() {
     let mut nodes = TestCluster::bootstrap(3, |config| {
-        quick_elections(config);
+        use_quick_elections(config);
         config.commit_timeout = Duration::from_secs(2);
     })
     .await;
@@ -140,7 +140,7 @@ async fn commit_respects_request_deadline() {
 #[tokio::test]
 async fn leader_without_quorum_reports_it_and_commits_nothing() {
     let mut nodes = TestCluster::bootstrap(3, |config| {
-        quick_elections(config);
+        use_quick_elections(config);
         config.commit_timeout = Duration::from_secs(3);
     })
     .await;

@@ -13,8 +13,8 @@ use tessera_raft::{
 use tokio::time::Instant;
 
 use crate::support::{
-    TEST_TIMEOUT, TestCluster, assert_committed, assert_stays_true, counter, open, quick_elections, set,
-    short_log_policy, wait_all_reachable, wait_until,
+    TEST_TIMEOUT, TestCluster, assert_committed, assert_stays_true, counter, open, set, short_log_policy,
+    use_quick_elections, wait_all_reachable, wait_until,
 };
 
 /// The format level of a simulated newer version that is one level ahead.
@@ -75,7 +75,7 @@ fn error_chain(error: &dyn std::error::Error) -> String {
 #[tokio::test]
 async fn format_level_is_not_raised_until_all_nodes_are_upgraded() {
     let mut nodes = TestCluster::bootstrap(3, |config| {
-        quick_elections(config);
+        use_quick_elections(config);
         config.format_level = FIRST_LEVEL;
     })
     .await;

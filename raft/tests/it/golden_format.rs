@@ -430,7 +430,7 @@ fn user_session() -> SessionV1 {
         stage: SessionStage::Invited,
         confirmed_at: Some(UnixMillis(200)),
         pending_challenge: Some("4711".into()),
-        setting_up: Some("T1".into()),
+        enrolling_token: Some("T1".into()),
     }
 }
 

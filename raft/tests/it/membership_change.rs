@@ -5,13 +5,13 @@ use std::time::Duration;
 use tessera_raft::cluster::{ClusterError, Role};
 
 use crate::support::{
-    FrozenRuntime, TestCluster, assert_committed, assert_stays_true, counter, quick_elections, set,
+    FrozenRuntime, TestCluster, assert_committed, assert_stays_true, counter, set, use_quick_elections,
     wait_until,
 };
 
 /// Starts voters 1 to 3 with node 1 as leader, and node 4 as an up-to-date learner.
 async fn three_voters_and_a_learner() -> TestCluster {
-    let mut nodes = TestCluster::bootstrap(3, quick_elections).await;
+    let mut nodes = TestCluster::bootstrap(3, use_quick_elections).await;
     nodes.transfer_leadership(1).await;
     nodes.start(4).await;
     nodes.get(1).add_learner(4, nodes.member(4)).await.unwrap();

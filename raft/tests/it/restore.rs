@@ -8,7 +8,7 @@ use tessera_raft::{
 };
 
 use crate::support::{
-    CLUSTER, TestCluster, assert_committed, commit_each, counter, increment, open, quick_elections, set,
+    CLUSTER, TestCluster, assert_committed, commit_each, counter, increment, open, set, use_quick_elections,
     wait_until,
 };
 
@@ -43,7 +43,7 @@ fn admit_all(store: &Store) {
 #[tokio::test(flavor = "multi_thread")]
 async fn archive_restores_into_three_node_cluster() {
     let bytes = sample_archive().await;
-    let mut nodes = TestCluster::new(quick_elections);
+    let mut nodes = TestCluster::new(use_quick_elections);
     let target = nodes.restore_target().await;
     restore(&target, &bytes).unwrap();
     assert!(matches!(restore(&target, &bytes), Err(RestoreError::NotEmpty(_))));

@@ -33,14 +33,14 @@ pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Default timing. The long election timeout avoids spurious elections on a busy machine, while still allowing a retry
 /// within [`TEST_TIMEOUT`].
 const STABLE_TIMING: Timing = Timing { heartbeat_ms: 500, election_min_ms: 2000, election_max_ms: 20_000 };
-/// Timing for tests that wait for an election timeout. See [`quick_elections`].
+/// Timing for tests that wait for an election timeout. See [`use_quick_elections`].
 const QUICK_TIMING: Timing = Timing { election_max_ms: 3000, ..STABLE_TIMING };
-/// Long enough for the election timeout to expire with [`quick_elections`].
+/// Long enough for the election timeout to expire with [`use_quick_elections`].
 pub(crate) const LONGER_THAN_ELECTION_TIMEOUT: Duration =
     Duration::from_millis(QUICK_TIMING.election_max_ms + 500);
 
 /// Shortens the election timeout, so that a failed leader is replaced within seconds.
-pub(crate) fn quick_elections(config: &mut StoreConfig) {
+pub(crate) fn use_quick_elections(config: &mut StoreConfig) {
     config.timing = QUICK_TIMING;
 }
 

@@ -26,7 +26,7 @@ use super::{maintenance, monitoring, ttype, userservice};
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     [
-        tokens,
+        add_admin_routes,
         add_token_utility_routes,
         add_login_routes,
         add_system_routes,
@@ -34,7 +34,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         add_radius_client_routes,
         add_api_v2_routes,
         add_manage_routes,
-        monitoring,
+        add_monitoring_routes,
         userservice::routes::routes,
     ]
     .into_iter()
@@ -51,7 +51,7 @@ fn add_radius_client_routes(table: RouteTable) -> RouteTable {
 }
 
 /// Adds the routes for administrator sessions, token management and user management.
-fn tokens(table: RouteTable) -> RouteTable {
+fn add_admin_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/admin/getsession", Open => getsession::{getsession, GETSESSION};
         Post "/admin/login", Open => login::{login, LOGIN};
@@ -194,7 +194,7 @@ fn add_manage_routes(table: RouteTable) -> RouteTable {
 }
 
 /// Adds the audit, monitoring, reporting and maintenance routes.
-fn monitoring(table: RouteTable) -> RouteTable {
+fn add_monitoring_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Any "/audit/search", requires_action(&access::VIEW) => search::{search, SEARCH};
         Get "/audit/trail", requires_action(&access::VIEW) => export::{export, EXPORT};

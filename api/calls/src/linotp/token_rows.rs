@@ -50,7 +50,7 @@ pub(crate) async fn list_tokens(call: &Call, show: ShowTokens) -> Result<TokenPa
         Rows::All(rows) => rows.into(),
         Rows::Deferred(page) => {
             let (sender, rows) = batches();
-            tokio::spawn(produce_rows(page, pinned.without_users(), sender).instrument(request_span()));
+            tokio::spawn(produce_rows(page, pinned.release_user_permit(), sender).instrument(request_span()));
             TokenRows { should_stream: true, rows: Box::new(rows) }
         }
     }))

@@ -40,14 +40,14 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDE
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     let mut call = normalize(call, "validate/check");
-    let plugin = Plugin::of(&call);
+    let plugin = Plugin::detect(&call);
     let is_probe = call.params.non_empty("pass").is_none() && call.params.transaction().is_none();
     let supports_offline = plugin.supports_offline(read_assertion(&call.params).is_some());
     let credential = read_credential(&mut call).await?;
     let is_passkey = matches!(credential, Credential::Passkey(_));
     let login = run(&call, PrivacyideaCheck { credential, supports_offline }).await?;
     if login.verdict.accepted {
-        check_reply::accepted(&call, plugin, login, is_passkey).await
+        check_reply::accepted_reply(&call, plugin, login, is_passkey).await
     } else {
         Ok(check_reply::not_accepted_reply(&call, plugin, &login.verdict, is_probe))
     }
@@ -108,7 +108,7 @@ async fn read_credential(call: &mut Call) -> Result<Credential, Failure> {
     Ok(match read_assertion(&call.params) {
         Some(answer) if !is_stored => {
             let Check { user, serial, .. } = base_check_request(call);
-            Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signs_text: true })
+            Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signed_as_text: true })
         }
         answer => {
             let pass = answer.or_else(|| call.params.take_secret("pass")).unwrap_or_default();

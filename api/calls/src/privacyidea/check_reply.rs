@@ -36,7 +36,7 @@ fn failure_detail(verdict: &Verdict) -> Value {
     }
 }
 
-pub(super) async fn accepted(
+pub(super) async fn accepted_reply(
     call: &Call,
     plugin: Plugin,
     login: PrivacyideaVerdict,

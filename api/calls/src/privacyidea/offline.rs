@@ -77,7 +77,7 @@ pub(super) async fn build_auth_items(
 /// Hashes a code in Python passlib format, with a ten-byte salt.
 fn hash(code: &SecretText) -> String {
     let [_, _, _, _, _, _, salt @ ..] = Uuid::new_v4().into_bytes();
-    let sum = pbkdf2::with_sha512(code.expose().as_bytes(), &salt, ROUNDS, 64);
+    let sum = pbkdf2::derive_sha512(code.expose().as_bytes(), &salt, ROUNDS, 64);
     format!("$pbkdf2-sha512${ROUNDS}${}${}", BASE64_NOPAD.encode(&salt), BASE64_NOPAD.encode(&sum))
         .replace('+', ".")
 }

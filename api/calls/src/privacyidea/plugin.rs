@@ -47,7 +47,7 @@ pub(super) enum Plugin {
 }
 
 impl Plugin {
-    pub(super) fn of(call: &Call) -> Self {
+    pub(super) fn detect(call: &Call) -> Self {
         Self::parse(call.headers.get(USER_AGENT).map_or(&[], |agent| agent.as_bytes()))
     }
 

@@ -187,7 +187,7 @@ pub(crate) const SIGN: Doc = Doc::new("Signs the newest row of the audit log.", 
 /// Read permission is enough, because nothing is written unless there are unsigned rows.
 pub(crate) async fn sign_audit_log(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;
-    match node.seal_audit().await {
+    match node.sign_audit_head().await {
         Ok(_) => {}
         Err(SignAuditError::Run(error)) => return Err(error.into()),
         Err(error @ (SignAuditError::Key | SignAuditError::History(_) | SignAuditError::Refused(_))) => {

@@ -1,7 +1,7 @@
 //! The routes of Tessera's own API.
 
 use tessera_api_http::endpoint::Access::Open;
-use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, needs_local, requires_action};
+use tessera_api_http::endpoint::{ADMIN_CHECKED_IN_HANDLER, requires_action, requires_action_local};
 use tessera_api_http::router::RouteTable;
 use tessera_api_http::routes;
 use tessera_core::policy::catalogue::{access, cluster};
@@ -12,7 +12,7 @@ use super::migration::{self, progress};
 use super::{consistency, doctor, invitations, login_stats, lost_rights, self_enrollment, user_status};
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
-    let table = rollout(admins(cluster(migration(table))));
+    let table = add_rollout_routes(add_admin_routes(add_cluster_routes(add_migration_routes(table))));
     routes! { table;
         Any "/system/doctor", requires_action(&access::READ) => doctor::{doctor, DOCTOR};
         Get "/system/getSelfEnrollment", requires_action(&access::READ) => self_enrollment::{get, GET};
@@ -21,7 +21,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
     }
 }
 
-fn rollout(table: RouteTable) -> RouteTable {
+fn add_rollout_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Get "/admin/userstatus", ADMIN_CHECKED_IN_HANDLER => user_status::{list, LIST};
         Get "/admin/invitations/list", ADMIN_CHECKED_IN_HANDLER => invitations::{list, LIST};
@@ -32,7 +32,7 @@ fn rollout(table: RouteTable) -> RouteTable {
     }
 }
 
-fn admins(table: RouteTable) -> RouteTable {
+fn add_admin_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Get "/admins/list", requires_action(&access::READ) => admins::{list, LIST};
         Post "/admins/add", requires_action(&access::WRITE) => admins::{add, ADD};
@@ -53,7 +53,7 @@ fn admins(table: RouteTable) -> RouteTable {
     }
 }
 
-fn migration(table: RouteTable) -> RouteTable {
+fn add_migration_routes(table: RouteTable) -> RouteTable {
     routes! { table;
         Post "/migration/tokens", requires_action(&access::WRITE) => migration::{tokens, TOKENS};
         Post "/migration/compare", requires_action(&access::WRITE) => migration::{compare, COMPARE};
@@ -65,9 +65,9 @@ fn migration(table: RouteTable) -> RouteTable {
     }
 }
 
-fn cluster(table: RouteTable) -> RouteTable {
+fn add_cluster_routes(table: RouteTable) -> RouteTable {
     routes! { table;
-        Get "/cluster/status", needs_local(&cluster::READ) => status::{status, STATUS};
+        Get "/cluster/status", requires_action_local(&cluster::READ) => status::{status, STATUS};
         Post "/cluster/token", requires_action(&cluster::MEMBERS) => join_token::{token, ISSUE_JOIN_TOKEN};
         Get "/cluster/setup", Open => setup::{info, INFO};
         Post "/cluster/setup/redeem", Open => setup::{redeem, REDEEM};
@@ -75,9 +75,9 @@ fn cluster(table: RouteTable) -> RouteTable {
         Post "/cluster/leave", requires_action(&cluster::MEMBERS) => remove::{leave, LEAVE};
         Post "/cluster/transfer", requires_action(&cluster::MEMBERS) => transfer_leader::{transfer, TRANSFER};
         Post "/cluster/snapshot", requires_action(&cluster::MAINTENANCE) => snapshot::{snapshot, SNAPSHOT};
-        Get "/cluster/states", needs_local(&cluster::READ) => consistency::{get_state_digests, STATES};
+        Get "/cluster/states", requires_action_local(&cluster::READ) => consistency::{get_state_digests, STATES};
         Post "/cluster/compare", requires_action(&cluster::MAINTENANCE) => consistency::{compare, COMPARE};
-        Get "/cluster/history", needs_local(&cluster::READ) => consistency::{history, HISTORY};
+        Get "/cluster/history", requires_action_local(&cluster::READ) => consistency::{history, HISTORY};
         Post "/cluster/history/sign", requires_action(&cluster::READ) => consistency::{sign_audit_log, SIGN};
         Post "/cluster/backup", requires_action(&cluster::BACKUP) => backup::{backup, BACKUP};
         Post "/cluster/backup/verified", requires_action(&cluster::BACKUP) => backup::{mark_verified, MARK_VERIFIED_DOC};

@@ -86,7 +86,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(UserStatusList {
         users: page.rows.iter().map(user).collect(),
         total: page.total,
-        counts: UserStatus::ALL.map(|status| (status.name(), page.counts.of(Some(status)))).into(),
+        counts: UserStatus::ALL.map(|status| (status.name(), page.counts.get(Some(status)))).into(),
         without_email: page.without_email,
         groups: page.groups.iter().map(|name| &**name).collect(),
         unavailable_resolvers: &page.unavailable_resolvers,

@@ -12,7 +12,7 @@ use crate::reply::Reply;
 
 const SESSION_COOKIE_NAME: &str = "access_token_cookie";
 /// Carries the CSRF token. Readable by page scripts.
-const CSRF: &str = "csrf_access_token";
+const CSRF_COOKIE_NAME: &str = "csrf_access_token";
 /// Cookies that older clients may still hold. Cleared at logout.
 const LEGACY_NAMES: [&str; 2] = ["refresh_token_cookie", "csrf_refresh_token"];
 /// Lifetime of persistent cookies in seconds.
@@ -44,11 +44,12 @@ impl CookieNames {
 
     /// Returns the cluster-specific names of the session and CSRF cookies.
     pub(super) fn cluster_specific_names(&self) -> [String; 2] {
-        [SESSION_COOKIE_NAME, CSRF].map(|name| format!("{name}_{}", self.cluster))
+        [SESSION_COOKIE_NAME, CSRF_COOKIE_NAME].map(|name| format!("{name}_{}", self.cluster))
     }
 
     fn name_pairs(&self) -> Vec<[String; 2]> {
-        let common = self.sets_linotp_names.then(|| [SESSION_COOKIE_NAME, CSRF].map(str::to_owned));
+        let common =
+            self.sets_linotp_names.then(|| [SESSION_COOKIE_NAME, CSRF_COOKIE_NAME].map(str::to_owned));
         common.into_iter().chain([self.cluster_specific_names()]).collect()
     }
 
@@ -61,8 +62,8 @@ impl CookieNames {
 }
 
 /// Returns the CSRF token stored under LinOTP's cookie name, rather than the cluster-specific name.
-pub(crate) fn common_csrf(headers: &HeaderMap) -> Option<&str> {
-    read(headers, CSRF)
+pub(crate) fn linotp_csrf(headers: &HeaderMap) -> Option<&str> {
+    read(headers, CSRF_COOKIE_NAME)
 }
 
 pub(crate) fn read<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
@@ -170,7 +171,7 @@ mod tests {
         assert_eq!(names(true).tokens(&headers), [None, Some("x.y.z=")]);
         headers.append(COOKIE, HeaderValue::from_static("access_token_cookie_00c0ffee=own"));
         assert_eq!(names(true).tokens(&headers), [Some("own"), Some("x.y.z=")]);
-        assert_eq!(common_csrf(&headers), None);
+        assert_eq!(linotp_csrf(&headers), None);
     }
 
     #[test]

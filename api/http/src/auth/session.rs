@@ -324,7 +324,7 @@ impl RequestCredentials<'_> {
         let same = |presented: &[u8], expected: &str| presented.ct_eq(expected.as_bytes()).into();
         match self.headers.get(CSRF_HEADER).map(http::HeaderValue::as_bytes) {
             Some(header) => {
-                let read = cookie::common_csrf(self.headers)
+                let read = cookie::linotp_csrf(self.headers)
                     .filter(|value| !names.sets_linotp_names && !value.is_empty());
                 same(header, expected) || read.is_some_and(|read| same(header, read))
             }

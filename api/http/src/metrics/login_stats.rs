@@ -38,16 +38,16 @@ pub(super) struct LoginCountsSnapshots(Mutex<[Option<(Instant, LoginCountsSnapsh
 pub struct Load {
     /// The window length, or `None` if the window starts at node startup.
     pub window: Option<Duration>,
-    reading: LoginCountsSnapshot,
+    counts: LoginCountsSnapshot,
 }
 
 impl LoginCountsSnapshots {
     /// Records a reading and returns the baseline to compare it with.
-    fn record(&self, now: Instant, reading: LoginCountsSnapshot) -> Option<(Instant, LoginCountsSnapshot)> {
-        let mut readings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let [before, last] = *readings;
+    fn record(&self, now: Instant, counts: LoginCountsSnapshot) -> Option<(Instant, LoginCountsSnapshot)> {
+        let mut snapshots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let [before, last] = *snapshots;
         if last.is_none_or(|(at, _)| now.duration_since(at) >= MIN_INTERVAL) {
-            *readings = [last, Some((now, reading))];
+            *snapshots = [last, Some((now, counts))];
             return last;
         }
         before
@@ -57,21 +57,21 @@ impl LoginCountsSnapshots {
 impl Metrics {
     /// Returns the load measured since the baseline, which is the most recent reading that is old enough.
     pub fn load(&self) -> Load {
-        let mut reading = LoginCountsSnapshot::default();
+        let mut counts = LoginCountsSnapshot::default();
         for path in LOGIN_ENDPOINTS {
             let metric = self.duration.with_label_values(&[path]).metric();
             let histogram = metric.get_histogram();
-            reading.total += histogram.get_sample_count();
-            for (sum, bucket) in reading.buckets.iter_mut().zip(histogram.get_bucket()) {
+            counts.total += histogram.get_sample_count();
+            for (sum, bucket) in counts.buckets.iter_mut().zip(histogram.get_bucket()) {
                 *sum += bucket.cumulative_count();
             }
         }
         let now = Instant::now();
-        match self.readings.record(now, reading) {
+        match self.snapshots.record(now, counts) {
             Some((at, before)) => {
-                Load { window: Some(now.duration_since(at)), reading: reading.since(&before) }
+                Load { window: Some(now.duration_since(at)), counts: counts.since(&before) }
             }
-            None => Load { window: None, reading },
+            None => Load { window: None, counts },
         }
     }
 }
@@ -89,13 +89,13 @@ impl LoginCountsSnapshot {
 impl Load {
     pub fn per_minute(&self, uptime: Duration) -> u64 {
         let millis = self.window.unwrap_or(uptime).as_millis().max(1);
-        u64::try_from(u128::from(self.reading.total) * 60_000 / millis).unwrap_or(u64::MAX)
+        u64::try_from(u128::from(self.counts.total) * 60_000 / millis).unwrap_or(u64::MAX)
     }
 
     /// Returns an upper bound for a latency percentile, or `max_latency` if the percentile lies beyond the last bucket.
     /// Returns `None` if there were no logins.
     pub fn percentile(&self, percent: u64, max_latency: Duration) -> Option<Duration> {
-        let LoginCountsSnapshot { buckets, total } = self.reading;
+        let LoginCountsSnapshot { buckets, total } = self.counts;
         let reaches_rank = |count: u64| count.saturating_mul(100) >= total.saturating_mul(percent);
         let bound = buckets.iter().zip(BUCKETS).find(|(count, _)| reaches_rank(**count));
         (total > 0).then(|| bound.map_or(max_latency, |(_, seconds)| Duration::from_secs_f64(seconds)))
@@ -119,7 +119,7 @@ mod tests {
             check.observe(ReplyOutcome::Rejected, Duration::from_millis(millis));
         }
         let load = metrics.load();
-        assert_eq!((load.window, load.reading.total), (None, 4));
+        assert_eq!((load.window, load.counts.total), (None, 4));
         assert_eq!(load.percentile(50, MAX_LATENCY), Some(Duration::from_millis(2)));
         assert_eq!(load.percentile(99, MAX_LATENCY), Some(MAX_LATENCY));
         assert_eq!(load.per_minute(Duration::from_secs(120)), 2);
@@ -127,12 +127,12 @@ mod tests {
 
     #[test]
     fn baseline_respects_the_minimum_interval() {
-        let (readings, start) = (LoginCountsSnapshots::default(), Instant::now());
-        let reading = |all| LoginCountsSnapshot { total: all, ..LoginCountsSnapshot::default() };
+        let (snapshots, start) = (LoginCountsSnapshots::default(), Instant::now());
+        let counts = |all| LoginCountsSnapshot { total: all, ..LoginCountsSnapshot::default() };
         let before = |seconds: u64, all| {
-            readings
-                .record(start + Duration::from_secs(seconds), reading(all))
-                .map(|(_, reading)| reading.total)
+            snapshots
+                .record(start + Duration::from_secs(seconds), counts(all))
+                .map(|(_, counts)| counts.total)
         };
         let baselines =
             [(0, 1), (5, 2), (20, 3), (25, 4), (40, 5)].map(|(seconds, all)| before(seconds, all));

@@ -66,7 +66,7 @@ impl Page {
         let (skip, take, number) = match self {
             Self::All => (0, rows.len(), None),
             Self::Single { number, size } => (number.saturating_mul(size), size, Some(number)),
-            Self::Invalid => return bad_page(),
+            Self::Invalid => return invalid_page_reply(),
         };
         let queried = skip.saturating_add(take).min(rows.len());
         let page = rows.into_iter().skip(skip).take(take);
@@ -82,7 +82,7 @@ impl Page {
     }
 }
 
-fn bad_page() -> Reply {
+fn invalid_page_reply() -> Reply {
     let body = format!(
         "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": false, \"error\": {{\"code\": {INVALID_PAGE_ERROR_CODE}, \
          \"message\": \"ERR{INVALID_PAGE_ERROR_CODE}: parameter 'page' is not a number\"}}}}, \"version\": \"{PRODUCT}\", \"id\": 1}}"

@@ -155,25 +155,25 @@ fn filter(search: &Search) -> Filter {
         EventFilter::Refused => {
             all.push(success_filter(false));
             // Issuing a challenge is not a rejection.
-            all.push(Filter::except(globs(Column::ActionDetail, &[&format!("*{CHALLENGE_CREATED}")])));
-            all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
+            all.push(Filter::negate(globs(Column::ActionDetail, &[&format!("*{CHALLENGE_CREATED}")])));
+            all.push(Filter::negate(globs(Column::Action, &["validate/check_status"])));
         }
         EventFilter::Changes => {
             all.push(success_filter(true));
-            all.push(Filter::except(Filter::matching(Column::Administrator, vec![Pattern::exactly("")])));
-            all.push(Filter::except(Filter::Any(vec![
+            all.push(Filter::negate(Filter::matching(Column::Administrator, vec![Pattern::exactly("")])));
+            all.push(Filter::negate(Filter::Any(vec![
                 globs(Column::Action, &READ_ONLY_ACTIONS),
                 globs(Column::Action, &SESSION_ACTIONS),
             ])));
         }
         EventFilter::Logins => {
             all.push(globs(Column::Action, &["validate/*", "admin/login"]));
-            all.push(Filter::except(globs(Column::Action, &["validate/check_status"])));
+            all.push(Filter::negate(globs(Column::Action, &["validate/check_status"])));
         }
     }
     if !search.include_reads {
         // Hide read-only actions, unless they were denied.
-        all.push(Filter::except(Filter::All(vec![
+        all.push(Filter::negate(Filter::All(vec![
             success_filter(true),
             globs(Column::Action, &READ_ONLY_ACTIONS),
         ])));
@@ -238,13 +238,13 @@ pub(crate) fn parse_date(text: &str) -> Option<UnixMillis> {
     let mut parts = text.split('-').map(|part| part.parse().ok());
     let (year, month, day) = (parts.next()??, parts.next()??, parts.next()??);
     let day = DateTime { year, month, day, hour: 0, minute: 0, second: 0 };
-    day.instant().filter(|_| parts.next().is_none())
+    day.to_unix().filter(|_| parts.next().is_none())
 }
 
 /// Converts the Unix timestamp `at` to local wall-clock time, expressed in seconds as if that time were UTC.
 fn local_seconds(zone: &Zone, at: u64) -> u64 {
     let WallTime { year, month, day, hour, minute, .. } = zone.wall_time(UnixMillis::from_seconds(at));
-    DateTime { year, month, day, hour, minute, second: 0 }.instant().map_or(0, UnixMillis::seconds)
+    DateTime { year, month, day, hour, minute, second: 0 }.to_unix().map_or(0, UnixMillis::seconds)
 }
 
 /// Converts midnight UTC to the start of the same date in the site's time zone.

@@ -70,7 +70,7 @@ impl LoginFilter {
         match self.outcome {
             LoginOutcome::Accepted => {}
             LoginOutcome::Rejected(None) => {
-                all.push(Filter::except(globs(Column::ActionDetail, &[format!("*{CHALLENGE_CREATED}")])));
+                all.push(Filter::negate(globs(Column::ActionDetail, &[format!("*{CHALLENGE_CREATED}")])));
             }
             LoginOutcome::Rejected(Some(reason)) => {
                 let pattern = reason.search_pattern();

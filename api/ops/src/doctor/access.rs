@@ -16,7 +16,7 @@ pub(crate) fn describe_pass_on_user_not_found(language: Language) -> Description
     describe_bypass_setting(language, "PassOnUserNotFound", effect)
 }
 
-pub(crate) fn pass_on_user_no_token(language: Language) -> Description {
+pub(crate) fn describe_pass_on_no_token(language: Language) -> Description {
     let effect = language.say(
         "users without a token can log in with any password",
         "Benutzer ohne Token können sich mit beliebigem Passwort anmelden",
@@ -140,7 +140,7 @@ pub(crate) fn describe_mfa_overridden(
     }
 }
 
-pub(crate) fn admins_without_token(language: Language, administrators: &Administrators) -> Description {
+pub(crate) fn describe_tokenless_admins(language: Language, administrators: &Administrators) -> Description {
     let (object, names, listed) = affected_admins(language, administrators);
     let message = say!(
         language,
@@ -173,7 +173,7 @@ pub(crate) fn admins_without_token(language: Language, administrators: &Administ
     Description { object, names, message, fix, command }
 }
 
-pub(crate) fn unchecked_resolver(language: Language, resolver: &ResolverName) -> Description {
+pub(crate) fn describe_unchecked_resolver(language: Language, resolver: &ResolverName) -> Description {
     Description {
         object: AffectedObject::Resolver,
         names: names(&[resolver]),

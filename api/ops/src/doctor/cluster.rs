@@ -106,7 +106,7 @@ pub(crate) fn backup_finding(language: Language, last: Option<UnixMillis>) -> De
     Description { object: AffectedObject::Cluster, names: Vec::new(), message, fix: fix.to_owned(), command }
 }
 
-pub(crate) fn no_spare_voter(language: Language, voters: usize, unreachable: &[u64]) -> Description {
+pub(crate) fn describe_no_spare_voter(language: Language, voters: usize, unreachable: &[u64]) -> Description {
     if !unreachable.is_empty() {
         let (reachable, listed) =
             (voters.saturating_sub(unreachable.len()), node_list(language, unreachable));

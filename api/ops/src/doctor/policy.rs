@@ -105,11 +105,11 @@ const fn describe_risk_effect(language: Language, risk: &PolicyRisk) -> &'static
             "lets users enroll their first token with only a password, because self-service has no mfa_login",
             "verlangt für das erste Token nur das Passwort, weil mfa_login im Self-Service nicht gesetzt ist",
         ),
-        PolicyRisk::FreshFactorOff { has_mfa_login: false } => language.say(
+        PolicyRisk::StepUpDisabled { has_mfa_login: false } => language.say(
             "lets users change their tokens with only a password",
             "lässt Benutzer ihre Token allein mit dem Passwort ändern",
         ),
-        PolicyRisk::FreshFactorOff { has_mfa_login: true } => language.say(
+        PolicyRisk::StepUpDisabled { has_mfa_login: true } => language.say(
             "lets an open self-service session change tokens without recent verification",
             "erlaubt Token-Änderungen im Self-Service ohne erneute Abfrage des zweiten Faktors",
         ),

@@ -8,7 +8,7 @@ use tessera_core::user::ProviderName;
 
 use super::{AffectedObject, Description, names, shell_quote};
 
-pub(crate) fn ignored_settings(
+pub(crate) fn describe_ignored_settings(
     language: Language,
     channel: Channel,
     name: &ProviderName,

@@ -63,8 +63,8 @@ async fn openssl_verifies_the_signature_of_an_export() {
 pub(super) async fn an_export_is_chained_and_signed(server: &Server) {
     let admin = server.admin().await;
     admin.enroll("T1", "").await;
-    let sealed = server.node.seal_audit().await.unwrap().unwrap();
-    assert_eq!(server.node.seal_audit().await.unwrap(), None, "no rows should be left to sign");
+    let sealed = server.node.sign_audit_head().await.unwrap().unwrap();
+    assert_eq!(server.node.sign_audit_head().await.unwrap(), None, "no rows should be left to sign");
     let pem = admin.get("/audit/key").await.value()["public_key"].as_str().unwrap().to_owned();
     let key = PublicKey::from_pem(&pem).unwrap();
     assert_eq!(key.to_pem(), pem);

@@ -54,7 +54,7 @@ async fn post_all(admin: &Admin<'_>, calls: &[(&str, &str)]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_role_can_raise_itself() {
+async fn no_role_can_escalate_its_privileges() {
     let server = Server::with_all_endpoints().await;
     let admin = server.admin().await;
     realms(&server, &admin).await;

@@ -22,7 +22,7 @@ async fn send_wrong_otps(cluster: &TestCluster) {
 async fn lock_states(cluster: &TestCluster, admin: &Admin<'_>) -> Vec<(Value, Value)> {
     let mut responses = Vec::new();
     for server in &cluster.servers {
-        let rows = admin.at(server).get("/admin/show?serial=H1").await.value();
+        let rows = admin.on_node(server).get("/admin/show?serial=H1").await.value();
         let row = &rows["data"][0];
         responses.push((row["LinOtp.LockedUntil"].clone(), row["LinOtp.FailCount"].clone()));
     }
@@ -45,10 +45,10 @@ async fn three_nodes_agree_on_lock_expiry() {
     for server in &cluster.servers {
         assert_eq!(log_in(server, OTPS[0]).await, false);
     }
-    let token_info = admin.at(second).get("/api/v2/tokens/H1").await.value();
+    let token_info = admin.on_node(second).get("/api/v2/tokens/H1").await.value();
     assert!(token_info["usageData"]["lockedUntil"].is_string(), "{token_info}");
 
-    admin.at(second).post("/admin/reset", "serial=H1").await;
+    admin.on_node(second).post("/admin/reset", "serial=H1").await;
     assert_eq!(lock_states(&cluster, &admin).await, vec![(Value::Null, json!(0)); 3]);
     assert_eq!(log_in(third, OTPS[0]).await, true);
 

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde_json::json;
 
-use crate::clock::StoppedClock;
+use crate::clock::PausedClock;
 use crate::server::{Admin, OTPS, Server};
 
 /// Returns the form that creates an LDAP resolver on this port.
@@ -59,7 +59,7 @@ async fn dead_resolver_does_not_block_other_logins() {
     // At enrollment, a token is added to its owner's realms.
     admin.enroll("T1", "user=alice&pin=1234").await;
 
-    let clock = StoppedClock::new();
+    let clock = PausedClock::new();
     let answered = Arc::new(AtomicUsize::new(0));
     let waiting: Vec<_> = (0..200)
         .map(|number| {
@@ -114,7 +114,7 @@ async fn login_succeeds_when_several_resolvers_fail() {
     let others = format!(",{directory}.dead,{directory}.gone,{files}");
     create_unresponsive_sql_resolver(&admin, database, "all", &others).await;
     let login = format!("user=alice&realm=all&pass=1234{}", OTPS[0]);
-    let (clock, began) = (StoppedClock::new(), tokio::time::Instant::now());
+    let (clock, began) = (PausedClock::new(), tokio::time::Instant::now());
     let (answer, _connections) = tokio::join!(server.post("/validate/check", &login), async {
         let connections = futures::future::join_all(unresponsive.iter().map(accept)).await;
         assert_eq!(tokio::time::Instant::now(), began, "resolvers were queried sequentially");

@@ -145,7 +145,7 @@ impl AdminContext {
     }
 
     pub(crate) fn may_enroll(&self) -> bool {
-        let mut all = self.rights.by_realm.values().flatten().chain(&self.rights.permissions_in_any_realm);
+        let mut all = self.rights.by_realm.values().flatten().chain(&self.rights.permissions_in_all_realms);
         all.any(|right| right.starts_with("admin/init"))
     }
 

@@ -25,7 +25,7 @@ struct Shades {
     /// The background of buttons, whose text is white.
     fill: Colour,
     /// The background of selected items.
-    wash: Colour,
+    tint: Colour,
 }
 
 impl Shades {
@@ -33,7 +33,7 @@ impl Shades {
         Self {
             text: with_contrast(accent, BLACK, DARKEST_LIGHT_BACKGROUND, TEXT_CONTRAST),
             fill: with_contrast(accent, BLACK, WHITE, TEXT_CONTRAST),
-            wash: mix(WHITE, accent, 8),
+            tint: mix(WHITE, accent, 8),
         }
     }
 
@@ -43,15 +43,15 @@ impl Shades {
         Self {
             text: with_contrast(accent, WHITE, LIGHTEST_DARK_BACKGROUND, TEXT_CONTRAST),
             fill,
-            wash: mix(DARK_SURFACE, fill, 20),
+            tint: mix(DARK_SURFACE, fill, 20),
         }
     }
 
     fn rule(&self) -> String {
-        let Self { text, fill, wash } = self;
+        let Self { text, fill, tint } = self;
         let hover = mix(*fill, BLACK, 15);
         format!(
-            ":root {{ --lapis: {text}; --lapis-fill: {fill}; --lapis-fill-hover: {hover}; --lapis-wash: {wash}; }}"
+            ":root {{ --lapis: {text}; --lapis-fill: {fill}; --lapis-fill-hover: {hover}; --lapis-wash: {tint}; }}"
         )
     }
 }
@@ -111,7 +111,7 @@ mod tests {
         for accent in accents.into_iter().flatten().flatten() {
             for (shades, surface) in [(Shades::light(accent), WHITE), (Shades::dark(accent), DARK_SURFACE)] {
                 for (text, background) in
-                    [(shades.text, surface), (shades.text, shades.wash), (WHITE, shades.fill)]
+                    [(shades.text, surface), (shades.text, shades.tint), (WHITE, shades.fill)]
                 {
                     assert!(contrast(text, background) >= 4.5, "{accent}: {text} on {background}");
                 }

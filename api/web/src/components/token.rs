@@ -22,7 +22,7 @@ impl TokenTypeLabel {
     ///
     /// Apps and hardware tokens share the same types, so the serial tells them apart: a generated serial indicates an
     /// app, and any other serial indicates an imported hardware token.
-    pub(crate) fn of(token_type: &str, serial: &str) -> Self {
+    pub(crate) fn new(token_type: &str, serial: &str) -> Self {
         let is_generated = ["TOTP", "OATH", "HMAC", "LSTO"].iter().any(|prefix| serial.starts_with(prefix));
         let token_type = token_type.to_ascii_lowercase();
         let (icon, names) = match token_type.as_str() {

@@ -23,14 +23,16 @@ pub(crate) fn refusal_page(
 ) -> Reply {
     let (kind, status) = match refusal {
         Refusal::NoSession => return page_request.redirect_to_login().outcome(ReplyOutcome::Refused),
-        Refusal::StaleFactor => return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused),
+        Refusal::StepUpRequired => {
+            return page_request.redirect_via("confirm").outcome(ReplyOutcome::Refused);
+        }
         Refusal::NotAllowed(_) if page_request.is_in_portal => (ErrorKind::NotOffered, StatusCode::FORBIDDEN),
         Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
         Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::NotFound, StatusCode::NOT_FOUND),
         Refusal::MissingParameter(_)
         | Refusal::InvalidParameter { .. }
         | Refusal::Usage(_)
-        | Refusal::SeedGivenAndGenerated
+        | Refusal::SeedAndGenkey
         | Refusal::AmbiguousSerial(_)
         | Refusal::SeveralTokens
         | Refusal::UnknownTokenType(_)
@@ -41,7 +43,7 @@ pub(crate) fn refusal_page(
         | Refusal::NoSelection
         | Refusal::NoRelyingParty
         | Refusal::Unsupported { .. }
-        | Refusal::KeyReused(_)
+        | Refusal::IdempotencyKeyReused(_)
         | Refusal::ResolverExists(_)
         | Refusal::ResolverFailed(_)
         | Refusal::TokenInOtherRealm
@@ -52,7 +54,7 @@ pub(crate) fn refusal_page(
         | Refusal::TooManyTokens(_)
         | Refusal::TooManyTokensOfType(_)
         | Refusal::RealmFull(_)
-        | Refusal::SentTooOften(_)
+        | Refusal::QuotaExceeded(_)
         | Refusal::InvalidPin(_)
         | Refusal::InvalidPolicyName(_) => (ErrorKind::Refused, StatusCode::BAD_REQUEST),
     };

@@ -26,7 +26,8 @@ pub(crate) async fn confirm(mut call: Call) -> Result<Reply, Failure> {
         .map(|serial| find_token(&portal.account.second_factors, serial))
         .transpose()?;
     let action = form_action(&call);
-    let issued = match second_factor::handler::step(&mut call, VerifyPurpose::SignIn, &action, chosen).await?
+    let issued = match second_factor::handler::run_step(&mut call, VerifyPurpose::SignIn, &action, chosen)
+        .await?
     {
         Step::Accepted(issued) => issued,
         Step::Prompt(open, error) => {

@@ -31,7 +31,7 @@ impl PortalContext {
         let account = call.run_in_session("context", ShowAccount).await?;
         match account.stage {
             SessionStage::Password if stage != SessionStage::Password => {
-                Err(refusal_to_failure(Refusal::StaleFactor))
+                Err(refusal_to_failure(Refusal::StepUpRequired))
             }
             SessionStage::Invited if stage != SessionStage::Invited => {
                 Err(refusal_to_failure(Refusal::NoSession))
@@ -46,7 +46,7 @@ impl PortalContext {
     /// Fails unless the user recently verified a second factor. Call this before showing a form, so that the user does
     /// not lose their input to a prompt after submitting it.
     pub(super) fn require_recent_mfa(&self) -> Result<(), Failure> {
-        if self.account.needs_step_up { Err(refusal_to_failure(Refusal::StaleFactor)) } else { Ok(()) }
+        if self.account.needs_step_up { Err(refusal_to_failure(Refusal::StepUpRequired)) } else { Ok(()) }
     }
 
     pub(super) fn viewer(&self) -> Viewer<'_> {
@@ -128,11 +128,11 @@ pub(super) fn require_allowed(is_allowed: bool) -> Result<(), Failure> {
 /// Converts a failure into a form error, or passes it on to the error page.
 pub(super) fn form_error(failure: Failure) -> Result<FormError, Failure> {
     let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
-    if matches!(refusal, Refusal::NoSession | Refusal::StaleFactor | Refusal::NotAllowed(_)) {
+    if matches!(refusal, Refusal::NoSession | Refusal::StepUpRequired | Refusal::NotAllowed(_)) {
         Err(failure)
     } else if matches!(refusal, Refusal::InvalidPin(_)) {
         Ok(FormError::InvalidPin)
-    } else if matches!(refusal, Refusal::SentTooOften(_)) {
+    } else if matches!(refusal, Refusal::QuotaExceeded(_)) {
         Ok(FormError::RateLimited)
     } else if matches!(
         refusal,

@@ -57,7 +57,7 @@ pub(crate) async fn continue_setup(
 ) -> Result<Reply, Failure> {
     let step = match action {
         "ask" if second_factor::handler::is_unpaired(token) => Step::Prompt(None, Some(FormError::Pending)),
-        _ => second_factor::handler::step(call, VerifyPurpose::Test, action, Some(token)).await?,
+        _ => second_factor::handler::run_step(call, VerifyPurpose::Test, action, Some(token)).await?,
     };
     let Step::Prompt(open, problem) = step else { return Ok(success_redirect(call, portal, token)) };
     let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };

@@ -84,7 +84,7 @@ pub(crate) enum Outcome {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum StatsBucket {
-    Good,
+    Expected,
     Unexpected,
     Settled,
     Error,
@@ -165,7 +165,7 @@ impl Plan {
             }
         };
         match (step.kind, verdict) {
-            (RequestKind::Fresh, Verdict::Accepted) => self.mark_consumed(step, StatsBucket::Good),
+            (RequestKind::Fresh, Verdict::Accepted) => self.mark_consumed(step, StatsBucket::Expected),
             (RequestKind::Fresh, Verdict::Refused | Verdict::Unreadable) => {
                 self.mark_consumed(step, StatsBucket::Unexpected);
                 // The OTP was not accepted, so there is nothing to replay.
@@ -176,9 +176,9 @@ impl Plan {
                 self.mark_consumed(step, StatsBucket::Settled)
             }
             (RequestKind::Resend, Verdict::Unreadable) => StatsBucket::Unexpected,
-            (RequestKind::WrongOtp, Verdict::Refused) => StatsBucket::Good,
+            (RequestKind::WrongOtp, Verdict::Refused) => StatsBucket::Expected,
             (RequestKind::WrongOtp, Verdict::Accepted | Verdict::Unreadable) => StatsBucket::Unexpected,
-            (RequestKind::Replay, Verdict::Refused) => self.finish_replay(StatsBucket::Good),
+            (RequestKind::Replay, Verdict::Refused) => self.finish_replay(StatsBucket::Expected),
             (RequestKind::Replay, Verdict::Accepted | Verdict::Unreadable) => {
                 self.finish_replay(StatsBucket::Unexpected)
             }
@@ -248,10 +248,10 @@ mod tests {
     #[test]
     fn counter_advances_regardless_of_verdict() {
         let mut plan = plan(Mode::Fresh);
-        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, StatsBucket::Expected);
         check(&mut plan, RequestKind::Fresh, "287082", REFUSED, StatsBucket::Unexpected);
         check(&mut plan, RequestKind::Fresh, "359152", UNREADABLE, StatsBucket::Unexpected);
-        check(&mut plan, RequestKind::Fresh, "969429", ACCEPTED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Fresh, "969429", ACCEPTED, StatsBucket::Expected);
     }
 
     #[test]
@@ -269,23 +269,23 @@ mod tests {
             check(&mut plan, RequestKind::Resend, "755224", Outcome::Unknown, StatsBucket::Error);
             check(&mut plan, RequestKind::Resend, "755224", Outcome::Unsent, StatsBucket::Error);
             check(&mut plan, RequestKind::Resend, "755224", verdict, StatsBucket::Settled);
-            check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, StatsBucket::Good);
+            check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, StatsBucket::Expected);
         }
     }
 
     #[test]
     fn every_accepted_otp_is_replayed_once_and_must_be_refused() {
         let mut plan = plan(Mode::Replay);
-        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, StatsBucket::Good);
-        check(&mut plan, RequestKind::Replay, "755224", REFUSED, StatsBucket::Good);
-        check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Fresh, "755224", ACCEPTED, StatsBucket::Expected);
+        check(&mut plan, RequestKind::Replay, "755224", REFUSED, StatsBucket::Expected);
+        check(&mut plan, RequestKind::Fresh, "287082", ACCEPTED, StatsBucket::Expected);
         check(&mut plan, RequestKind::Replay, "287082", ACCEPTED, StatsBucket::Unexpected);
         check(&mut plan, RequestKind::Fresh, "359152", Outcome::Unknown, StatsBucket::Error);
         check(&mut plan, RequestKind::Resend, "359152", REFUSED, StatsBucket::Settled);
         check(&mut plan, RequestKind::Replay, "359152", Outcome::Unknown, StatsBucket::Error);
-        check(&mut plan, RequestKind::Replay, "359152", REFUSED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Replay, "359152", REFUSED, StatsBucket::Expected);
         check(&mut plan, RequestKind::Fresh, "969429", REFUSED, StatsBucket::Unexpected);
-        check(&mut plan, RequestKind::Fresh, "338314", ACCEPTED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Fresh, "338314", ACCEPTED, StatsBucket::Expected);
     }
 
     /// According to oathtool, counters 2386 and 2394 of this seed have the same OTP.
@@ -293,7 +293,7 @@ mod tests {
     fn an_otp_that_recurs_in_the_window_is_not_replayed() {
         let mut plan = plan(Mode::Replay);
         plan.tokens[0].next_counter = 2386;
-        check(&mut plan, RequestKind::Fresh, "709847", ACCEPTED, StatsBucket::Good);
+        check(&mut plan, RequestKind::Fresh, "709847", ACCEPTED, StatsBucket::Expected);
         assert_eq!(plan.next().unwrap().kind, RequestKind::Fresh);
     }
 
@@ -306,7 +306,7 @@ mod tests {
             let step = plan.next().unwrap();
             assert_eq!(step.kind, RequestKind::WrongOtp);
             assert!(!window.contains(&step.otp), "{}", step.otp);
-            assert_eq!(plan.record(&step, REFUSED), StatsBucket::Good);
+            assert_eq!(plan.record(&step, REFUSED), StatsBucket::Expected);
         }
         let step = plan.next().unwrap();
         assert_eq!(plan.record(&step, ACCEPTED), StatsBucket::Unexpected);
@@ -328,7 +328,7 @@ mod tests {
         for _ in 0..100 {
             let step = plan.next().unwrap();
             let outcome = if step.kind == RequestKind::Fresh { ACCEPTED } else { REFUSED };
-            assert_eq!(plan.record(&step, outcome), StatsBucket::Good);
+            assert_eq!(plan.record(&step, outcome), StatsBucket::Expected);
             kinds.push(step.kind);
         }
         let count = |kind| kinds.iter().filter(|found| **found == kind).count();

@@ -140,15 +140,15 @@ impl Worker {
         let now = Instant::now();
         let count = self.plan.record(step, outcome);
         let is_measuring = now >= schedule.start && now <= schedule.end;
-        let success = matches!(count, StatsBucket::Good | StatsBucket::Settled);
+        let success = matches!(count, StatsBucket::Expected | StatsBucket::Settled);
         if is_measuring && success {
             self.gap_tracker.record_success(now.saturating_duration_since(schedule.start));
         }
         match count {
-            StatsBucket::Good if is_measuring => {
+            StatsBucket::Expected if is_measuring => {
                 stats.record_expected_verdict(node, now.saturating_duration_since(since));
             }
-            StatsBucket::Good if now > schedule.end => {
+            StatsBucket::Expected if now > schedule.end => {
                 stats.late_requests = stats.late_requests.saturating_add(1);
             }
             StatsBucket::Settled if is_measuring => stats.settled = stats.settled.saturating_add(1),
@@ -158,7 +158,7 @@ impl Worker {
                 let login = self.plan.login(step);
                 stats.add_unexpected(|| format!("{:?} OTP for {login} at {url}: {outcome:?}", step.kind));
             }
-            StatsBucket::Good | StatsBucket::Settled | StatsBucket::Error => {}
+            StatsBucket::Expected | StatsBucket::Settled | StatsBucket::Error => {}
         }
     }
 }

@@ -28,7 +28,7 @@ const PROVIDERS: [(Channel, &str, &str); 4] = [
 
 /// First segments of keys that are not migrated as settings, because they are migrated as something else or are
 /// LinOTP's own bookkeeping.
-const NOT_SETTINGS: &str = "Policy Provider SMSProvider SMSProviderConfig EmailProvider EmailProviderConfig \
+const NON_SETTING_PREFIXES: &str = "Policy Provider SMSProvider SMSProviderConfig EmailProvider EmailProviderConfig \
     VoiceProvider PushProvider DefaultRealm Config sql_data_model_version welcome_screen \
     utf8_conversion license";
 
@@ -52,7 +52,7 @@ pub(super) fn load(rows: &[Row], installation: &mut Installation, report: &mut R
             installation.config.insert(key.to_owned(), value);
             continue;
         }
-        report.entry(Kind::Setting, key).leave_out("the value is incomplete or cannot be decrypted");
+        report.entry(Kind::Setting, key).mark_left_out("the value is incomplete or cannot be decrypted");
         // A policy that is missing a condition would apply to too many users, so remove its action as well. The
         // action's key sorts first, so it has already been loaded.
         if let Some((policy, _)) = key.rsplit_once('.').filter(|_| key.starts_with("Policy.")) {
@@ -155,7 +155,7 @@ pub(super) fn providers(installation: &Installation, plan: &mut Plan) {
 pub(super) fn settings(installation: &Installation, secret_keys: &BTreeSet<String>, plan: &mut Plan) {
     for (key, value) in installation.settings_under("") {
         let group = key.split('.').next().unwrap_or(key);
-        if !group.ends_with("resolver") && !NOT_SETTINGS.split(' ').any(|other| other == group) {
+        if !group.ends_with("resolver") && !NON_SETTING_PREFIXES.split(' ').any(|other| other == group) {
             plan.add_setting(key, value, secret_keys.contains(key) || is_key_pair_setting(key));
         }
     }

@@ -26,7 +26,7 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
         let field = |field: &str| installation.setting(&format!("Policy.{name}.{field}")).unwrap_or_default();
         let entry = plan.report.entry(Kind::Policy, name);
         let Some(scope) = Scope::find(field("scope")) else {
-            entry.leave_out(format!("Tessera has no scope {}", field("scope")));
+            entry.mark_left_out(format!("Tessera has no scope {}", field("scope")));
             continue;
         };
         let mut record = PolicyV1 {
@@ -52,7 +52,7 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
                 plan.policies.add(name, &policy_name(name), PolicyV1 { action: action.into(), ..record })
             });
         if let Err(reason) = added {
-            entry.leave_out(reason);
+            entry.mark_left_out(reason);
         }
         entry.weakens_security = entry.is_loss() && fields.active && is_protective(scope);
     }
@@ -81,9 +81,9 @@ fn supported_actions(scope: Scope, action: String, entry: &mut Entry) -> Result<
             supported.push(format_action(name, value));
         } else if action.contains("forward_server") {
             // Do not report the action's name, which could be the remainder of a secret that contains a comma.
-            entry.lose_part("one of the other actions in this forward_server policy is not supported");
+            entry.mark_partial("one of the other actions in this forward_server policy is not supported");
         } else {
-            entry.lose_part(format!("the action {name} or its value is not supported"));
+            entry.mark_partial(format!("the action {name} or its value is not supported"));
         }
         if let Some((_, difference)) = DIFFERENCES.iter().find(|(known, _)| *known == &**name) {
             entry.note(*difference);

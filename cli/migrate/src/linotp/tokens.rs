@@ -46,10 +46,10 @@ pub(super) async fn read(
             created_at: unix_seconds(row.text("LinOtpCreationDate")),
             ..MigratedToken::default()
         };
-        let old_paddings = installation.keys.tokens.old_paddings.get();
+        let old_padding_count = installation.keys.tokens.old_padding_count.get();
         let translation = translate(&row, installation, &mut token);
         let entry = plan.report.entry(Kind::Token, &token.serial);
-        if version >= "3.1" && installation.keys.tokens.old_paddings.get() > old_paddings {
+        if version >= "3.1" && installation.keys.tokens.old_padding_count.get() > old_padding_count {
             entry.note(
                 "the LinOTP 3.1 upgrade made one of this token's secrets unreadable; the token works again in Tessera",
             );

@@ -31,7 +31,7 @@ impl Passkey {
         let repaired = with_p256_curve(&public_key);
         let (algorithm, public_key) = std::iter::once(public_key)
             .chain(repaired)
-            .find_map(|key| Some((Algorithm::of_key(&key)?, key)))
+            .find_map(|key| Some((Algorithm::from_cose_key(&key)?, key)))
             .ok_or("the passkey's algorithm is not ES256, EdDSA or RS256")?;
         let id = base64url::encode(&id);
         details.retain(|_, value| !value.is_null());

@@ -45,13 +45,13 @@ impl Directory {
             let entry = plan.report.entry(Kind::Realm, &name);
             let is_admin_realm = directory.admin_realms.contains(&name);
             if name == ADMIN_REALM && !is_admin_realm {
-                entry.leave_out("Tessera reserves this realm name for administrators");
+                entry.mark_left_out("Tessera reserves this realm name for administrators");
                 continue;
             }
             let mut members = Vec::new();
             for link in links.iter().filter(|link| link.text("realm_id") == realm.text("id")) {
                 if !link.text("node_uuid").is_empty() {
-                    entry.lose_part("a node-specific resolver now applies to all nodes");
+                    entry.mark_partial("a node-specific resolver now applies to all nodes");
                 }
                 let resolver =
                     resolvers.iter().find(|resolver| resolver.text("id") == link.text("resolver_id"));
@@ -80,7 +80,7 @@ impl Directory {
             } else if let Some(password) = key.decrypt_joined(value) {
                 parameters.insert(parameter.to_owned(), Secret::new(password.as_str()));
             } else {
-                entry.lose_part(format!("{parameter} cannot be decrypted"));
+                entry.mark_partial(format!("{parameter} cannot be decrypted"));
             }
         }
         if parameters.get("UIDTYPE").is_some_and(|kind| kind.expose().eq_ignore_ascii_case("objectGUID")) {
@@ -107,10 +107,11 @@ impl Directory {
 fn translate_ldap(parameters: &mut BTreeMap<String, Secret>, entry: &mut Entry) {
     let get = |key: &str| parameters.get(key).map_or("", Secret::expose);
     if !matches!(get("AUTHTYPE"), "" | "Simple" | "Anonymous") {
-        entry.lose_part(format!("Tessera uses a simple bind instead of {}", get("AUTHTYPE")));
+        entry.mark_partial(format!("Tessera uses a simple bind instead of {}", get("AUTHTYPE")));
     }
     if !matches!(get("SCOPE"), "" | "SUBTREE") {
-        entry.lose_part("Tessera searches the whole subtree and may find more users").weakens_security = true;
+        entry.mark_partial("Tessera searches the whole subtree and may find more users").weakens_security =
+            true;
     }
     if is_true(get("TLS_VERIFY")) && !get("TLS_CA_FILE").is_empty() {
         entry.note(format!("the nodes must trust the CA in {}", get("TLS_CA_FILE")));

@@ -40,7 +40,7 @@ pub(super) fn add_policies(plan: &mut Plan) {
                 Ok(()) => {
                     entry.translate_to(&name).note(format!("added for the owners of tokens with {flag}"))
                 }
-                Err(reason) => entry.leave_out(reason),
+                Err(reason) => entry.mark_left_out(reason),
             };
         }
     }

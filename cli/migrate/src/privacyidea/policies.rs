@@ -36,7 +36,7 @@ struct SourcePolicy<'a> {
 }
 
 impl SourcePolicy<'_> {
-    fn applies_always(&self) -> bool {
+    fn is_unconditional(&self) -> bool {
         let PolicyV1 { realm, user, client, time, .. } = &self.conditions;
         self.is_active && [realm, user, client, time].iter().all(|condition| is_unrestricted(condition))
     }
@@ -74,7 +74,7 @@ pub(super) fn translate(
                 policies.push(SourcePolicy { name, scope, is_active, priority, actions, conditions });
             }
             Err(reason) => {
-                plan.report.entry(Kind::Policy, name).leave_out(reason).weakens_security =
+                plan.report.entry(Kind::Policy, name).mark_left_out(reason).weakens_security =
                     is_active && actions.keys().any(|action| is_protective(scope, action));
             }
         }
@@ -86,7 +86,7 @@ pub(super) fn translate(
     }
     if !rows.iter().any(|row| row.flag("active") && row.text("scope") == "user") {
         let reason = "without a user policy, privacyIDEA allows users everything, but Tessera allows nothing";
-        plan.report.entry(Kind::Feature, "self-service").leave_out(reason);
+        plan.report.entry(Kind::Feature, "self-service").mark_left_out(reason);
     }
 }
 
@@ -104,7 +104,7 @@ fn translate_actions(
         let translated = match name.as_str() {
             "authorized" => translate_authorized(policy, all),
             // This action becomes a setting, which has no conditions.
-            "passOnNoUser" if policy.applies_always() => continue,
+            "passOnNoUser" if policy.is_unconditional() => continue,
             // Tessera cannot restrict this right to specific realms.
             "auditlog" if policy.scope == "admin" && !is_unrestricted(&policy.conditions.realm) => None,
             _ if is_overridden(policy, name, all, entry) => continue,
@@ -130,9 +130,9 @@ fn translate_actions(
     if !lost.is_empty() {
         let reason = format!("no equivalent for {}", lost.join(", "));
         if by_scope.is_empty() {
-            entry.leave_out(reason)
+            entry.mark_left_out(reason)
         } else {
-            entry.lose_part(reason)
+            entry.mark_partial(reason)
         };
     }
     by_scope
@@ -148,7 +148,7 @@ fn translate_authorized(
         grant.is_active
             && grant.has("authorized", "grant_access")
             && denial.has("authorized", "deny_access")
-            && denial.applies_always()
+            && denial.is_unconditional()
             && grant.priority < denial.priority
     };
     if all.iter().any(|denial| overrides(policy, denial)) {
@@ -175,12 +175,12 @@ fn is_overridden(
             && split_list(&other.conditions.realm).any(|realm| policy.covers_realm(realm))
     });
     for winner in winners {
-        if winner.applies_always() || winner.conditions == policy.conditions {
+        if winner.is_unconditional() || winner.conditions == policy.conditions {
             entry.note(format!("{action} is omitted because the policy {} has priority", winner.name));
             return true;
         }
         entry.weakens_security |= is_protective(policy.scope, action);
-        entry.lose_part(format!(
+        entry.mark_partial(format!(
             "{} had priority for {action}; in Tessera the more specific policy wins",
             winner.name
         ));
@@ -189,7 +189,7 @@ fn is_overridden(
 }
 
 fn add(policy: &SourcePolicy<'_>, by_scope: &ActionsByScope, directory: &Directory, plan: &mut Plan) {
-    if policy.scope == "authentication" && policy.has("passOnNoUser", "") && policy.applies_always() {
+    if policy.scope == "authentication" && policy.has("passOnNoUser", "") && policy.is_unconditional() {
         plan.add_setting("PassOnUserNotFound", "True", false);
     }
     let entry = plan.report.entry(Kind::Policy, policy.name);
@@ -205,20 +205,21 @@ fn add(policy: &SourcePolicy<'_>, by_scope: &ActionsByScope, directory: &Directo
         && let Some(record) = second_factor_for_administrators(policy, directory)
     {
         records.push(record);
-        entry.lose_part("administrators without a token can log in with their password").weakens_security =
-            true;
+        entry
+            .mark_partial("administrators without a token can log in with their password")
+            .weakens_security = true;
     }
     if policy
         .actions
         .get("tokentype")
         .is_some_and(|types| types.contains("paper") || types.contains("registration"))
     {
-        entry.lose_part(
+        entry.mark_partial(
             "paper and registration tokens now have the types HMAC and PW, which tokentype must list",
         );
     }
     if by_scope.contains_key(&Scope::Admin) && !policy.conditions.client.is_empty() {
-        entry.lose_part("Tessera ignores the client address in the admin scope").weakens_security |=
+        entry.mark_partial("Tessera ignores the client address in the admin scope").weakens_security |=
             policy.is_active;
     }
     if records.is_empty() && !entry.is_loss() {
@@ -233,7 +234,7 @@ fn add(policy: &SourcePolicy<'_>, by_scope: &ActionsByScope, directory: &Directo
                 entry.translate_to(name);
             }
             Err(reason) => {
-                entry.leave_out(reason).weakens_security |= policy.is_active && policy.scope != "admin";
+                entry.mark_left_out(reason).weakens_security |= policy.is_active && policy.scope != "admin";
             }
         }
     }
@@ -255,10 +256,10 @@ mod tests {
 
     /// Translates policies written as `column=value|…`. Returns the results as `scope|action|realm|user`, and whether
     /// the report warns about security.
-    fn translated(policies: &[&str]) -> (Vec<String>, bool) {
+    fn run_translation(policies: &[&str]) -> (Vec<String>, bool) {
         let row = |(index, policy): (usize, &&str)| {
             let text = format!("{policy}|active=1|name=p{index}");
-            Row::of(&text.split('|').map(|cell| cell.split_once('=').unwrap()).collect::<Vec<_>>())
+            Row::from_cells(&text.split('|').map(|cell| cell.split_once('=').unwrap()).collect::<Vec<_>>())
         };
         let rows: Vec<Row> = policies.iter().enumerate().map(row).collect();
         let mut directory = Directory::default();
@@ -312,7 +313,7 @@ mod tests {
             ),
         ];
         for (policies, expected, warns) in cases {
-            let (results, warning) = translated(policies);
+            let (results, warning) = run_translation(policies);
             assert_eq!(results, expected, "{policies:?}");
             assert_eq!(warning, warns, "{policies:?}");
         }

@@ -48,7 +48,7 @@ pub(super) async fn translate(
         let is_default = installation.setting("email.identifier") == Some(name);
         let entry = plan.add_provider(Channel::Email, name, is_default, definition);
         if server.flag("smime") {
-            entry.lose_part("Tessera does not sign e-mail with S/MIME");
+            entry.mark_partial("Tessera does not sign e-mail with S/MIME");
         }
     }
     let options = database.rows("smsgatewayoption").await?;

@@ -80,8 +80,8 @@ pub(super) async fn read(
         let entry = plan.report.entry(Kind::Token, row.text("serial"));
         let owners = owners.remove(id).unwrap_or_default();
         if owners.len() > 1 {
-            entry.lose_part("the token has several owners; only the first is kept").weakens_security =
-                plan.policies.admit_tokenless_users();
+            entry.mark_partial("the token has several owners; only the first is kept").weakens_security =
+                plan.policies.allows_tokenless_users();
         }
         let is_revoked = row.flag("revoked") || row.flag("locked");
         if is_revoked {

@@ -32,12 +32,12 @@ const WEEK_SECONDS: u64 = 7 * 86_400;
 
 /// The state and history to simulate for a demo user.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Story {
+enum Scenario {
     UsesApp,
     UsesAppAndRecoveryCodes,
     UsesHardwareToken,
     /// Has an unused token of this type.
-    Owns(&'static str),
+    HasUnused(&'static str),
     MistypedPin,
     ClockIsAhead,
     Locked,
@@ -48,9 +48,9 @@ enum Story {
 }
 
 /// The lowercase first name is the username.
-const USERS: &[(Story, &[&str])] = &[
+const USERS: &[(Scenario, &[&str])] = &[
     (
-        Story::UsesApp,
+        Scenario::UsesApp,
         &[
             "Carla Rossi",
             "Elif Yılmaz",
@@ -64,26 +64,26 @@ const USERS: &[(Story, &[&str])] = &[
             "Sam Taylor",
         ],
     ),
-    (Story::UsesAppAndRecoveryCodes, &["Hana Kim", "Mateo García", "Ruth Cohen"]),
-    (Story::UsesHardwareToken, &["David Okafor", "Jonas Weber", "Mei Chen", "Tomas Novák"]),
-    (Story::Owns("sms"), &["Hiro Tanaka", "Uma Patel"]),
-    (Story::Owns("email"), &["Farid Karimi"]),
-    (Story::Owns("yubikey"), &["Viktor Petrov"]),
-    (Story::MistypedPin, &["Liam Murphy"]),
-    (Story::ClockIsAhead, &["Emma Dubois"]),
-    (Story::Locked, &["Noah Fischer", "Sofia Costa"]),
-    (Story::Disabled, &["Petra Horvat"]),
-    (Story::ExpiresSoon, &["Quinn Baker"]),
-    (Story::Invited, &["Chloe Martin", "Ivan Kovac", "Wanda Zielinska", "Yusuf Demir"]),
-    (Story::NotEnrolled, &["Diego Silva", "Freya Hansen", "Omar Saleh", "Xenia Pappas", "Zoe Clarke"]),
+    (Scenario::UsesAppAndRecoveryCodes, &["Hana Kim", "Mateo García", "Ruth Cohen"]),
+    (Scenario::UsesHardwareToken, &["David Okafor", "Jonas Weber", "Mei Chen", "Tomas Novák"]),
+    (Scenario::HasUnused("sms"), &["Hiro Tanaka", "Uma Patel"]),
+    (Scenario::HasUnused("email"), &["Farid Karimi"]),
+    (Scenario::HasUnused("yubikey"), &["Viktor Petrov"]),
+    (Scenario::MistypedPin, &["Liam Murphy"]),
+    (Scenario::ClockIsAhead, &["Emma Dubois"]),
+    (Scenario::Locked, &["Noah Fischer", "Sofia Costa"]),
+    (Scenario::Disabled, &["Petra Horvat"]),
+    (Scenario::ExpiresSoon, &["Quinn Baker"]),
+    (Scenario::Invited, &["Chloe Martin", "Ivan Kovac", "Wanda Zielinska", "Yusuf Demir"]),
+    (Scenario::NotEnrolled, &["Diego Silva", "Freya Hansen", "Omar Saleh", "Xenia Pappas", "Zoe Clarke"]),
 ];
 
-/// Returns each user's ID, username, full name and demo scenario (`Story`).
-fn users() -> impl Iterator<Item = (u32, String, &'static str, Story)> {
-    let all = USERS.iter().flat_map(|(story, names)| names.iter().map(|name| (*name, *story)));
-    (2001..)
-        .zip(all)
-        .map(|(id, (name, story))| (id, name.split(' ').next().unwrap_or(name).to_lowercase(), name, story))
+/// Returns each user's ID, username, full name and demo scenario (`Scenario`).
+fn users() -> impl Iterator<Item = (u32, String, &'static str, Scenario)> {
+    let all = USERS.iter().flat_map(|(scenario, names)| names.iter().map(|name| (*name, *scenario)));
+    (2001..).zip(all).map(|(id, (name, scenario))| {
+        (id, name.split(' ').next().unwrap_or(name).to_lowercase(), name, scenario)
+    })
 }
 
 /// Returns the portal's base URL. It uses `localhost`, because browsers do not support passkeys on an IP address.
@@ -118,8 +118,8 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
         let (client, seed) = (client.clone(), seed.to_owned());
         let share: Vec<_> = users().skip(first).step_by(CONCURRENCY).collect();
         tasks.spawn(async move {
-            for (id, login, _, story) in share {
-                DemoUser { client: &client, seed: &seed, id, login }.act_out(story).await?;
+            for (id, login, _, scenario) in share {
+                DemoUser { client: &client, seed: &seed, id, login }.simulate(scenario).await?;
             }
             anyhow::Ok(())
         });
@@ -156,31 +156,31 @@ struct DemoUser<'a> {
 }
 
 impl DemoUser<'_> {
-    async fn act_out(&self, story: Story) -> anyhow::Result<()> {
+    async fn simulate(&self, scenario: Scenario) -> anyhow::Result<()> {
         let now = SystemTime::UNIX_EPOCH.elapsed()?.as_secs();
         let step = now / 30;
-        match story {
-            Story::NotEnrolled => Ok(()),
-            Story::Invited => self.administer("/admin/invite", &[("description", "Demo token")]).await,
-            Story::Owns(token_type) => self.enroll(token_type).await.map(drop),
-            Story::UsesApp => self.enroll_and_log_in("totp", &[(PIN, step)]).await,
-            Story::UsesHardwareToken => self.enroll_and_log_in("hmac", &[(PIN, 0), (PIN, 1)]).await,
-            Story::MistypedPin => self.enroll_and_log_in("totp", &[(PIN, step), ("1243", step + 1)]).await,
-            Story::ClockIsAhead => self.enroll_and_log_in("totp", &[(PIN, step), (PIN, step + 30)]).await,
-            Story::UsesAppAndRecoveryCodes => {
+        match scenario {
+            Scenario::NotEnrolled => Ok(()),
+            Scenario::Invited => self.post_for_user("/admin/invite", &[("description", "Demo token")]).await,
+            Scenario::HasUnused(token_type) => self.enroll(token_type).await.map(drop),
+            Scenario::UsesApp => self.enroll_and_log_in("totp", &[(PIN, step)]).await,
+            Scenario::UsesHardwareToken => self.enroll_and_log_in("hmac", &[(PIN, 0), (PIN, 1)]).await,
+            Scenario::MistypedPin => self.enroll_and_log_in("totp", &[(PIN, step), ("1243", step + 1)]).await,
+            Scenario::ClockIsAhead => self.enroll_and_log_in("totp", &[(PIN, step), (PIN, step + 30)]).await,
+            Scenario::UsesAppAndRecoveryCodes => {
                 self.enroll_and_log_in("totp", &[(PIN, step)]).await?;
                 self.enroll("tan").await.map(drop)
             }
-            Story::Locked => {
+            Scenario::Locked => {
                 self.enroll_and_log_in("totp", &[(PIN, step), (PIN, 0), (PIN, 1)]).await?;
-                self.administer("/admin/set", &[("MaxFailCount", "3")]).await?;
+                self.post_for_user("/admin/set", &[("MaxFailCount", "3")]).await?;
                 self.log_in(PIN, 2).await
             }
-            Story::Disabled => {
+            Scenario::Disabled => {
                 self.enroll_and_log_in("totp", &[(PIN, step)]).await?;
-                self.administer("/admin/disable", &[]).await
+                self.post_for_user("/admin/disable", &[]).await
             }
-            Story::ExpiresSoon => {
+            Scenario::ExpiresSoon => {
                 let (serial, end) = (self.enroll("hmac").await?, (now + WEEK_SECONDS).to_string());
                 Ok(self.client.limit_tokens(&[&serial], &[("validityPeriodEnd", &end)]).await?)
             }
@@ -195,7 +195,7 @@ impl DemoUser<'_> {
         Ok(())
     }
 
-    async fn administer(&self, path: &str, parameters: &[(&str, &str)]) -> anyhow::Result<()> {
+    async fn post_for_user(&self, path: &str, parameters: &[(&str, &str)]) -> anyhow::Result<()> {
         post(self.client, path, &[&[("user", self.login.as_str()), ("realm", REALM)], parameters].concat())
             .await
     }
@@ -214,7 +214,7 @@ impl DemoUser<'_> {
         let serial = format!("{prefix}-DEMO-{}", self.id);
         let parameters =
             [("type", token_type), ("serial", &serial), ("pin", PIN), ("description", "Demo token"), detail];
-        self.administer("/admin/init", &parameters).await?;
+        self.post_for_user("/admin/init", &parameters).await?;
         Ok(serial)
     }
 

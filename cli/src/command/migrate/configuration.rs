@@ -90,7 +90,7 @@ pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::
 pub(super) async fn write_providers_and_settings(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
     let mut record = |kind, name: &str, result| match result {
         Err(ClientError::Api { message, .. }) => {
-            plan.report.entry(kind, name).leave_out(message);
+            plan.report.entry(kind, name).mark_left_out(message);
             Ok(())
         }
         other => other,

@@ -33,13 +33,13 @@ pub(super) async fn skip_existing(client: &Client, plan: &mut Plan) -> anyhow::R
         {
             plan.report
                 .entry(Kind::Setting, "DefaultRealm")
-                .leave_out(format!("Tessera keeps its default realm {}", realm.name));
+                .mark_left_out(format!("Tessera keeps its default realm {}", realm.name));
         }
         let members = realm.resolvers.iter().filter_map(|spec| spec.rsplit('.').next());
         if planned.is_some_and(|planned| members.ne(planned)) {
             plan.report
                 .entry(Kind::Realm, &realm.name)
-                .leave_out("the realm already exists in Tessera with different resolvers");
+                .mark_left_out("the realm already exists in Tessera with different resolvers");
         }
     }
     if let Some(resolvers) = plan.realms.get(ADMIN_REALM) {
@@ -85,7 +85,8 @@ async fn skip_resolvers(client: &Client, plan: &mut Plan) -> anyhow::Result<()> 
         };
         if !is_same {
             let reason = "a different resolver with this name exists in Tessera; its user IDs must identify the same users";
-            plan.report.entry(Kind::Resolver, &planned.old_name).leave_out(reason).weakens_security = true;
+            plan.report.entry(Kind::Resolver, &planned.old_name).mark_left_out(reason).weakens_security =
+                true;
         }
     }
     Ok(())
@@ -116,7 +117,7 @@ fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut 
         if has_other_key_pair && is_key_pair_setting(key) {
             let reason =
                 "Tessera keeps its own key pair, so migrated QR and push tokens must be paired again";
-            plan.report.entry(Kind::Setting, key).leave_out(reason);
+            plan.report.entry(Kind::Setting, key).mark_left_out(reason);
             return false;
         }
         let Some(current) = stored.get(key) else { return true };

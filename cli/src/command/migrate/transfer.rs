@@ -99,7 +99,7 @@ impl Transfer {
     }
 
     fn missing_acceptance(&self, plan: &Plan) -> Option<String> {
-        let losses = plan.report.unaccepted(&self.accept);
+        let losses = plan.report.unaccepted_losses(&self.accept);
         let items = match losses.len() {
             0 => return None,
             1..=LISTED_LOSSES_MAX => format!("'{}'", losses.join(",").replace('\'', "'\\''")),
@@ -214,7 +214,7 @@ async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> a
             let entry = plan.report.entry(Kind::Administrator, &result.name);
             record(entry, &result);
             if let Some(error) = result.error {
-                entry.leave_out(error);
+                entry.mark_left_out(error);
             }
         }
     }
@@ -224,7 +224,7 @@ async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> a
 async fn report_stale_tokens(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
     for serial in batches::stale_serials(client, &plan.tokens).await? {
         let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";
-        plan.report.entry(Kind::Token, &serial).leave_out(reason).weakens_security = true;
+        plan.report.entry(Kind::Token, &serial).mark_left_out(reason).weakens_security = true;
     }
     Ok(())
 }

@@ -80,17 +80,17 @@ pub(crate) struct Add {
     #[arg(long, value_name = "TABLE")]
     table: Option<String>,
     /// Map a user field to an attribute or column, such as `email=mail`; may be repeated
-    #[arg(long, value_name = "FIELD=NAME", value_parser = pair)]
+    #[arg(long, value_name = "FIELD=NAME", value_parser = parse_key_value)]
     map: Vec<(String, String)>,
     /// Additional parameter by its API name, such as `SIZELIMIT=1000`; may be repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_key_value)]
     set: Vec<(String, String)>,
     /// Skip the connection test
     #[arg(long)]
     no_test: bool,
 }
 
-fn pair(text: &str) -> Result<(String, String), String> {
+fn parse_key_value(text: &str) -> Result<(String, String), String> {
     let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.trim().to_owned(), value.to_owned()))
 }

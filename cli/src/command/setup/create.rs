@@ -16,7 +16,7 @@ use tessera_node::{Node, NodeConfig, tls};
 
 use super::finish::{ADMIN, NewNode};
 use super::installation::{ClusterSettings, Installation};
-use super::interruption::Interruptions;
+use super::interruption::InterruptSignals;
 use super::machine::{HOST_PROMPT, MachineOptions, RADIUS_PORT, parse_host};
 use super::token::Invitation;
 use crate::command::connection::{self, Connection};
@@ -68,7 +68,7 @@ impl Create {
             certificate_lifetime: self.certificate_lifetime,
         };
         let install = async {
-            let mut signals = Interruptions::catch()?;
+            let mut signals = InterruptSignals::install()?;
             installation.prepare(&machine)?;
             let config = installation.configure(&machine, &cluster)?;
             let invitations =
@@ -85,7 +85,7 @@ impl Create {
             login: Some((ADMIN.to_owned(), password)),
         };
         connection::block_on(async {
-            Interruptions::catch()?.run(node.finish(&self.machine, connection)).await
+            InterruptSignals::install()?.run(node.finish(&self.machine, connection)).await
         })
     }
 
@@ -116,7 +116,7 @@ impl Create {
         mut config: NodeConfig,
         password: SecretText,
         ca_pem: &str,
-        signals: &mut Interruptions,
+        signals: &mut InterruptSignals,
     ) -> anyhow::Result<Vec<Invitation>> {
         config.cluster.bootstrap = true;
         config.cluster.listen = (Ipv4Addr::LOCALHOST, 0).into();

@@ -6,15 +6,15 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::exit::Interrupted;
 
-pub(super) struct Interruptions {
+pub(super) struct InterruptSignals {
     interrupt: Signal,
     terminate: Signal,
     hangup: Signal,
 }
 
-impl Interruptions {
+impl InterruptSignals {
     /// Stops SIGINT, SIGTERM and SIGHUP from terminating the process. This is permanent, so ask all questions first.
-    pub(super) fn catch() -> io::Result<Self> {
+    pub(super) fn install() -> io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
             terminate: signal(SignalKind::terminate())?,

@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 
 use super::finish::{ADMIN, NewNode};
 use super::installation::{ClusterSettings, Installation};
-use super::interruption::Interruptions;
+use super::interruption::InterruptSignals;
 use super::machine::{HOST_PROMPT, HTTP_PORT, MachineOptions, host_and_port, parse_host};
 use super::pinned_client::PinnedClient;
 use crate::command::connection::Connection;
@@ -68,7 +68,7 @@ impl Join {
         let machine = self.machine.resolve(&host, || Ok(info.radius_port))?;
         let user = connection.user.as_deref().unwrap_or(ADMIN);
         let login = connection.password()?.map(|password| (user.to_owned(), password.expose().into()));
-        let mut signals = Interruptions::catch()?;
+        let mut signals = InterruptSignals::install()?;
         installation.prepare(&machine)?;
         let form = [("secret", token.secret.expose()), ("address", machine.advertise_address.as_str())];
         let keys: Keys =

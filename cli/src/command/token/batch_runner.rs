@@ -90,16 +90,16 @@ pub(super) fn report(format: Format, done: &str, total: usize, failed: &Failures
             output::note(&format!("{serial}: {reason}"));
         }
     }
-    anyhow::ensure!(failed.is_empty(), "{} could not be {done}", tokens(failed.len()));
+    anyhow::ensure!(failed.is_empty(), "{} could not be {done}", format_count(failed.len()));
     Ok(())
 }
 
-pub(super) fn tokens(number: usize) -> String {
+pub(super) fn format_count(number: usize) -> String {
     if number == 1 { "1 token".to_owned() } else { format!("{number} tokens") }
 }
 
 /// Prints how many tokens were changed.
 pub(super) fn print_changed(format: Format, verb: &str, changed: u64) -> anyhow::Result<()> {
-    let text = format!("{} {verb}", tokens(usize::try_from(changed)?));
+    let text = format!("{} {verb}", format_count(usize::try_from(changed)?));
     output::result(format, &text, &json!({ verb: changed }))
 }

@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, ClientError, ShowRequest, TokenSelector, UserRef};
 
-use super::batch_runner::{self, LISTED_ITEMS_MAX, print_changed, tokens};
+use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
 use super::{OwnerOptions, TYPES};
 use crate::command::prompt;
 use crate::command::token_search::{self, FoundTokens};
@@ -168,7 +168,11 @@ impl Selection {
                 Format::Json => output::json(&json!({ "dry_run": true, "tokens": serials })),
                 Format::Text => {
                     serials.iter().for_each(|serial| output::line(serial));
-                    output::note(&format!("{} would be {}", tokens(serials.len()), change.past_participle()));
+                    output::note(&format!(
+                        "{} would be {}",
+                        format_count(serials.len()),
+                        change.past_participle()
+                    ));
                     Ok(())
                 }
             };
@@ -248,7 +252,7 @@ async fn end_sessions(client: &Client, user: &UserRef) {
 
 /// Prompts for confirmation. Without a terminal, returns an error that tells the user to pass `--yes`.
 fn confirm_change(serials: &BTreeSet<String>, change: Change) -> anyhow::Result<bool> {
-    let number = tokens(serials.len());
+    let number = format_count(serials.len());
     if !std::io::stdin().is_terminal() {
         let text = format!(
             "{number} would be {}; confirm with --yes, or list them with --dry-run",

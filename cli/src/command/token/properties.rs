@@ -105,7 +105,7 @@ pub(crate) struct Limit {
 
 impl Limit {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let time = |text: Option<String>, limit| text.map(|text| seconds(&text, limit)).transpose();
+        let time = |text: Option<String>, limit| text.map(|text| to_unix_seconds(&text, limit)).transpose();
         let all = [
             ("validityPeriodStart", time(self.from, Timestamp::seconds)?),
             ("validityPeriodEnd", time(self.until, Timestamp::last_minute)?),
@@ -136,7 +136,7 @@ impl Limit {
 }
 
 /// Converts a time limit into the Unix timestamp that the server expects. `unlimited` is passed through.
-fn seconds(text: &str, limit: fn(&Timestamp) -> u64) -> Result<String, UsageError> {
+fn to_unix_seconds(text: &str, limit: fn(&Timestamp) -> u64) -> Result<String, UsageError> {
     if text == "unlimited" {
         return Ok(text.to_owned());
     }
@@ -237,11 +237,11 @@ mod tests {
     fn times_are_sent_as_seconds() {
         // The expected timestamp comes from `date -u -d '2026-12-01 23:59' +%s`.
         for text in ["2026-12-01 23:59", "2026-12-01T23:59", "2026-12-01"] {
-            assert_eq!(seconds(text, Timestamp::last_minute).unwrap(), "1796169540");
+            assert_eq!(to_unix_seconds(text, Timestamp::last_minute).unwrap(), "1796169540");
         }
-        assert_eq!(seconds("unlimited", Timestamp::seconds).unwrap(), "unlimited");
+        assert_eq!(to_unix_seconds("unlimited", Timestamp::seconds).unwrap(), "unlimited");
         for text in ["2026-13-01 10:00", "never", ""] {
-            assert!(seconds(text, Timestamp::seconds).is_err(), "{text}");
+            assert!(to_unix_seconds(text, Timestamp::seconds).is_err(), "{text}");
         }
     }
 }

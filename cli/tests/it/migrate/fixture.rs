@@ -173,7 +173,7 @@ impl Migration {
         matches!(self.client.check_s(&request).await.unwrap(), Verdict::Accepted { .. })
     }
 
-    pub(super) async fn logs_in(&self, user: &str, realm: &str, password: &str) -> bool {
+    pub(super) async fn can_log_in(&self, user: &str, realm: &str, password: &str) -> bool {
         let mut request = CheckRequest::user(user, password);
         request.realm = Some(realm.to_owned());
         matches!(self.client.check(&request).await.unwrap(), Verdict::Accepted { .. })
@@ -187,12 +187,12 @@ impl Migration {
             let (user, realm) = (text(&login["user"]), text(&login["realm"]));
             if let Some(used) = token["used_otp"].as_str() {
                 assert!(
-                    !self.logs_in(user, realm, &format!("{}{used}", text(&token["pin"]))).await,
+                    !self.can_log_in(user, realm, &format!("{}{used}", text(&token["pin"]))).await,
                     "{serial}"
                 );
                 count += 1;
             }
-            assert!(self.logs_in(user, realm, text(&login["pass"])).await, "{serial}");
+            assert!(self.can_log_in(user, realm, text(&login["pass"])).await, "{serial}");
             count += 1;
         }
         count

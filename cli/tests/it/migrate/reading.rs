@@ -12,7 +12,7 @@ use crate::dev::run;
 use crate::support::{stderr, stdout};
 
 pub(super) fn assert_matches(plan: &Plan, expected: &Value) {
-    assert!(plan.tokens.len() >= 35, "{:?}", plan.report.unaccepted(&[]));
+    assert!(plan.tokens.len() >= 35, "{:?}", plan.report.unaccepted_losses(&[]));
     for token in plan.tokens.iter().filter(|token| !["tan", "qr", "fido2"].contains(&&*token.token_type)) {
         let (actual, expected, serial) = (json!(token), &expected["tokens"][&token.serial], &token.serial);
         let secret = ["seed", "seed_text", "password"].iter().find_map(|key| expected[key].as_str());
@@ -92,7 +92,7 @@ async fn mg06_mg07_mg09_only_corrupt_rows_are_left_out() {
     sample.update_token("OATH0002", "LinOtpKeyEnc = 'zz'").await;
     sample.update_token("OATH0003", "LinOtpTokenInfo = '{'").await;
     let plan = sample.read().await;
-    assert_eq!(plan.report.unaccepted(&[]), ["token:OATH0002", "token:OATH0003"]);
+    assert_eq!(plan.report.unaccepted_losses(&[]), ["token:OATH0002", "token:OATH0003"]);
     assert_eq!(plan.tokens.len(), 38);
     let policy = plan.policies.to_request().into_iter().find(|policy| policy.name == "long_text").unwrap();
     assert_eq!(policy.action, sample.expected["policies"]["long_text"]["action"]);

@@ -68,7 +68,7 @@ async fn mg01_mg03_mg08_dumps_are_read_by_an_account_with_only_select() {
             assert_eq!(plan.tokens.len(), sample.read().await.tokens.len(), "{dump}");
 
             let index = plan.tokens.iter().position(|token| token.serial == "OATH0001").unwrap();
-            server.run(&plan.counters.raise(&plan.tokens[index], 77).unwrap());
+            server.run(&plan.counters.advance_sql(&plan.tokens[index], 77).unwrap());
             assert_eq!(sample.read_from(&location).await.tokens[index].usage.next_counter, 77, "{dump}");
         }
     }
@@ -181,7 +181,7 @@ async fn mg26_messages_use_the_old_providers_and_texts() {
         let trigger = async |serial: &str| {
             let token = &old.expected["tokens"][serial];
             assert!(
-                !migration.logs_in(text(&token["owner"]["login"]), "hauptsitz", text(&token["pin"])).await
+                !migration.can_log_in(text(&token["owner"]["login"]), "hauptsitz", text(&token["pin"])).await
             );
         };
         for (serial, number) in phones {

@@ -35,7 +35,7 @@ async fn mg20_mg21_mg22_mg24_linotp_tokens_behave_as_before() {
     // Without the drift of 400 seconds, this time step would be outside the window.
     assert!(migration.accepts("TOTP0004", (UNIX_EPOCH.elapsed().unwrap().as_secs() + 400) / 30).await);
     assert!(migration.assert_expected_logins().await >= 20);
-    assert!(!migration.logs_in("françois", "kunden", "einmal-gut").await, "used up");
+    assert!(!migration.can_log_in("françois", "kunden", "einmal-gut").await, "used up");
     for (serial, state) in [("OATH0006", "disabled"), ("OATH0007", "locked"), ("OATH0022", "expired")] {
         assert!(!migration.accepts(serial, 1).await, "{state}");
     }

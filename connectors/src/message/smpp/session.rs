@@ -16,7 +16,7 @@ use zeroize::Zeroizing;
 
 use super::super::ProviderError;
 use super::super::settings::Settings;
-use super::{put_c_string, refused};
+use super::{put_c_string, refused_error};
 
 /// Command IDs. A response has the request's ID with the highest bit set.
 const BIND_TRANSMITTER: u32 = 0x02;
@@ -78,7 +78,7 @@ impl Default for SessionSlot {
 
 impl SessionSlot {
     /// Returns the session if it is still open.
-    fn open(&self) -> Option<&Session> {
+    fn live_session(&self) -> Option<&Session> {
         self.session.as_ref().filter(|session| !session.0.is_closed())
     }
 }
@@ -98,7 +98,7 @@ struct Account {
 }
 
 impl Account {
-    fn of(settings: &Settings) -> Result<Self, ProviderError> {
+    fn from_settings(settings: &Settings) -> Result<Self, ProviderError> {
         let mut login = Zeroizing::new(Vec::new());
         put_c_string(&mut login, settings.required("system_id")?)?;
         put_c_string(&mut login, settings.text("password").unwrap_or_default())?;
@@ -119,7 +119,7 @@ impl Sessions {
         command: u32,
         body: &Zeroizing<Vec<u8>>,
     ) -> Result<(), ProviderError> {
-        let (account, slot) = self.slot_for(Account::of(settings)?);
+        let (account, slot) = self.slot_for(Account::from_settings(settings)?);
         loop {
             let (session, is_new) = get_or_bind(settings, &account, &slot).await?;
             match session.request(command, body).await {
@@ -130,9 +130,9 @@ impl Sessions {
                     wait_for_retry(settings, || ProviderError::Busy(problem())).await?;
                 }
                 RequestOutcome::Answered(status) => {
-                    return Err(refused(format!("the SMSC rejected the message (status {status:#x})")));
+                    return Err(refused_error(format!("the SMSC rejected the message (status {status:#x})")));
                 }
-                RequestOutcome::Lost if is_new => return Err(refused("connection lost")),
+                RequestOutcome::Lost if is_new => return Err(refused_error("connection lost")),
                 RequestOutcome::Unsent if is_new => {
                     wait_for_retry(settings, || {
                         ProviderError::Unavailable("the SMSC closes every session immediately".to_owned())
@@ -152,7 +152,7 @@ impl Sessions {
             return (Arc::clone(account), Arc::clone(slot));
         }
         if known.len() >= ACCOUNTS_MAX {
-            known.retain(|(_, slot)| slot.try_lock().map_or(true, |line| line.open().is_some()));
+            known.retain(|(_, slot)| slot.try_lock().map_or(true, |line| line.live_session().is_some()));
         }
         let new = (Arc::new(account), SharedSlot::default());
         known.push((Arc::clone(&new.0), Arc::clone(&new.1)));
@@ -182,7 +182,7 @@ async fn get_or_bind(
     let Ok(mut slot) = timeout_at(settings.deadline - ATTEMPT_TIME_MIN, shared.lock()).await else {
         return Err(ProviderError::Busy("timed out waiting for a session".to_owned()));
     };
-    if let Some(session) = slot.open() {
+    if let Some(session) = slot.live_session() {
         return Ok((session.clone(), false));
     }
     let session = Session::connect(settings, account, &mut slot.last_bind_type).await?;
@@ -236,7 +236,7 @@ impl Session {
                     || format!("the SMSC is not accepting binds at the moment (status {status:#x})");
                 wait_for_retry(settings, || ProviderError::Busy(problem())).await?;
             } else if let Some(first) = refusal.replace(status) {
-                return Err(refused(format!("the SMSC rejected the credentials (status {first:#x})")));
+                return Err(refused_error(format!("the SMSC rejected the credentials (status {first:#x})")));
             }
             if !is_busy || (status == BIND_FAILED && refusal.is_none()) {
                 *bind = if *bind == BIND_TRANSMITTER { BIND_TRANSCEIVER } else { BIND_TRANSMITTER };

@@ -14,7 +14,7 @@ use crate::error::error_chain;
 use crate::message::mime::mailbox;
 use crate::message::oauth::is_loopback;
 use crate::message::settings::{Settings, as_text};
-use crate::message::{ProviderError, refused};
+use crate::message::{ProviderError, refused_error};
 use crate::tls::{client_config, client_config_with_identity};
 
 /// Default sender, whose domain is used in EHLO.
@@ -108,7 +108,7 @@ impl Server {
         };
         let (user, login) = login(settings, names)?;
         if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !is_loopback(host) {
-            return Err(refused(format!("OAuth requires {} or {}", names.start_tls, names.use_ssl)));
+            return Err(refused_error(format!("OAuth requires {} or {}", names.start_tls, names.use_ssl)));
         }
         Ok(Self {
             host: host.to_owned(),
@@ -141,11 +141,11 @@ async fn tls_config(settings: &Settings) -> Result<Arc<ClientConfig>, ProviderEr
     let trusted = settings.trust_setting().await?;
     let config = settings.identity().await.and_then(|identity| {
         client_config_with_identity(trusted.as_trust(), identity.as_ref().map(SecretText::expose))
-            .map_err(|error| refused(error_chain(&error)))
+            .map_err(|error| refused_error(error_chain(&error)))
     });
     match config {
         Err(problem) if !settings.is_test => {
-            let config = client_config(trusted.as_trust()).map_err(refused)?;
+            let config = client_config(trusted.as_trust()).map_err(refused_error)?;
             tracing::warn!(%problem, "failed to load the client certificate; connecting without it");
             Ok(Arc::new(config))
         }

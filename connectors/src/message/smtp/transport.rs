@@ -17,7 +17,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
 use super::server::{Encryption, Server};
-use crate::message::{ProviderError, refused, temporary_error};
+use crate::message::{ProviderError, refused_error, temporary_error};
 use crate::tls::describe_tls_error;
 
 /// The `lettre` crate expects a greeting on every new stream, but a server sends none after STARTTLS.
@@ -25,15 +25,15 @@ const SYNTHETIC_GREETING: &[u8] = b"220 ready\r\n";
 
 /// Returns a connection that is encrypted as configured and has completed EHLO.
 pub(super) async fn connect(server: &Server) -> Result<AsyncSmtpConnection, ProviderError> {
-    let socket = open_socket(server).await.map_err(|error| unavailable(&error))?;
+    let socket = open_socket(server).await.map_err(|error| connect_error(&error))?;
     let (socket, config, greeting) = match &server.encryption {
         Encryption::None => return greet(server, Box::new(socket)).await,
         Encryption::Implicit(config) => (socket, config, &[][..]),
         Encryption::StartTls(config) => (request_tls(server, socket).await?, config, SYNTHETIC_GREETING),
     };
-    let name = ServerName::try_from(server.host.clone()).map_err(refused)?;
+    let name = ServerName::try_from(server.host.clone()).map_err(refused_error)?;
     let handshake = TlsConnector::from(Arc::clone(config)).connect(name, socket);
-    let stream = handshake.await.map_err(|error| unavailable(&error))?;
+    let stream = handshake.await.map_err(|error| connect_error(&error))?;
     greet(server, Box::new(EncryptedStream { greeting, stream })).await
 }
 
@@ -42,13 +42,13 @@ pub(super) fn classify_error(error: Error) -> ProviderError {
     if error.is_transient() {
         temporary_error(error)
     } else if error.is_permanent() || error.is_client() {
-        refused(error)
+        refused_error(error)
     } else {
         ProviderError::Unavailable(error.to_string())
     }
 }
 
-fn unavailable(error: &io::Error) -> ProviderError {
+fn connect_error(error: &io::Error) -> ProviderError {
     ProviderError::Unavailable(
         describe_tls_error(error).unwrap_or_else(|| format!("failed to connect: {error}")),
     )
@@ -79,15 +79,16 @@ async fn greet(
 /// Runs the SMTP exchange up to STARTTLS, and discards everything received in plain text (RFC 3207, section 4.2).
 async fn request_tls(server: &Server, socket: TcpStream) -> Result<TcpStream, ProviderError> {
     // `lettre` takes ownership of the stream and never returns it, so pass it a duplicate of the socket.
-    let socket = socket.into_std().map_err(|error| unavailable(&error))?;
-    let duplicate = socket.try_clone().and_then(TcpStream::from_std).map_err(|error| unavailable(&error))?;
+    let socket = socket.into_std().map_err(|error| connect_error(&error))?;
+    let duplicate =
+        socket.try_clone().and_then(TcpStream::from_std).map_err(|error| connect_error(&error))?;
     let mut connection = greet(server, Box::new(duplicate)).await?;
     if !connection.can_starttls() {
-        return Err(refused("the server does not offer STARTTLS"));
+        return Err(refused_error("the server does not offer STARTTLS"));
     }
     connection.command(Starttls).await.map_err(classify_error)?;
     drop(connection);
-    TcpStream::from_std(socket).map_err(|error| unavailable(&error))
+    TcpStream::from_std(socket).map_err(|error| connect_error(&error))
 }
 
 /// A TLS stream that yields `greeting` before the server's data.

@@ -73,7 +73,7 @@ pub(super) fn reason(result: &LdapResult) -> String {
 /// Describes a rejected bind: the account problem, if known, followed by [`reason`].
 pub(super) fn bind_failure_reason(result: &LdapResult) -> String {
     let reason = reason(result);
-    match account_problem(&result.text) {
+    match parse_restriction(&result.text) {
         Some(problem) => format!("{} ({reason})", problem.reason().sentence()),
         None => reason,
     }
@@ -105,7 +105,7 @@ pub(super) fn to_failure(error: &LdapError) -> ResolverFailure {
 
 /// Explains an `invalidCredentials` result from Active Directory, which gives the real reason only as a Windows error
 /// code in the message ([MS-ERREF] 2.2).
-pub(super) fn account_problem(text: &str) -> Option<AccountRestriction> {
+pub(super) fn parse_restriction(text: &str) -> Option<AccountRestriction> {
     let (_, number) = text.split_once(", data ")?;
     Some(match number.split(',').next()?.trim() {
         "530" => AccountRestriction::LogonHours,
@@ -130,8 +130,8 @@ mod tests {
                 "80090308: LdapErr: DSID-0C09042A, comment: AcceptSecurityContext error, data {data}, v4563"
             )
         };
-        assert_eq!(account_problem(&text("532")), Some(AccountRestriction::PasswordExpired));
-        assert_eq!(account_problem(&text("52e")), None, "the password is wrong");
-        assert_eq!(account_problem("data"), None);
+        assert_eq!(parse_restriction(&text("532")), Some(AccountRestriction::PasswordExpired));
+        assert_eq!(parse_restriction(&text("52e")), None, "the password is wrong");
+        assert_eq!(parse_restriction("data"), None);
     }
 }

@@ -54,9 +54,9 @@ impl LdapResolver {
                 let time = query.timeout.min(deadline.saturating_duration_since(started));
                 let query = Query { timeout: time, ..query.clone() };
                 let answer = if all {
-                    search::all(&mut connection.ldap, &query, PAGE_SIZE_MAX).await
+                    search::find_all(&mut connection.ldap, &query, PAGE_SIZE_MAX).await
                 } else {
-                    search::first(&mut connection.ldap, &query).await
+                    search::find_first(&mut connection.ldap, &query).await
                 };
                 if let Err(lost @ DirectoryError::ConnectionLost { timed_out: is_timeout, .. }) = answer {
                     let had_enough_time =

@@ -30,7 +30,7 @@ impl LdapResolver {
         let (filter, timeout) = (config.filters.list_filter(""), config.response_timeout);
         let query = Query { base: &config.base_dn, scope: Scope::Subtree, filter, attributes, timeout };
         let mut connection = self.servers.connect().await?;
-        let found = search::all(&mut connection.ldap, &query, self.page_size()).await?;
+        let found = search::find_all(&mut connection.ldap, &query, self.page_size()).await?;
 
         // Active Directory always maintains `memberOf`, so its long member lists are not needed.
         let attributes: &[&str] = if config.is_active_directory() {
@@ -41,7 +41,7 @@ impl LdapResolver {
         let base = domain_of(&config.base_dn).unwrap_or(&config.base_dn);
         let query = Query { base, filter: GROUP_FILTER.to_owned(), ..query }.select(attributes);
         let groups =
-            search::all(&mut connection.ldap, &query, self.page_size()).await.unwrap_or_else(|error| {
+            search::find_all(&mut connection.ldap, &query, self.page_size()).await.unwrap_or_else(|error| {
                 tracing::warn!(resolver.name = %config.name, %error, "failed to list the directory's groups");
                 search::FoundEntries::default()
             });

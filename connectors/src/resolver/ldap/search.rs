@@ -47,7 +47,7 @@ pub(super) struct FoundEntries {
 
 /// Returns the first matching entry, and whether there are more. Referrals are ignored: following them would send the
 /// account's password to an arbitrary server.
-pub(super) async fn first(ldap: &mut Ldap, query: &Query<'_>) -> Result<FoundEntries, DirectoryError> {
+pub(super) async fn find_first(ldap: &mut Ldap, query: &Query<'_>) -> Result<FoundEntries, DirectoryError> {
     ldap.with_search_options(SearchOptions::new().sizelimit(2));
     let (found, _) = run(ldap, query, LOOKUP_ENTRIES_MAX).await?;
     Ok(found)
@@ -65,7 +65,7 @@ pub(super) async fn search_with_limit(
 }
 
 /// Returns all matching entries, using paging if the server supports it.
-pub(super) async fn all(
+pub(super) async fn find_all(
     ldap: &mut Ldap,
     query: &Query<'_>,
     page: i32,

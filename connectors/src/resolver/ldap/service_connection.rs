@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use super::config::LdapConfig;
 use super::connect::{BindCredentials, BoundConnection, Connector, Endpoint, UserBindError};
-use super::error::{DirectoryError, account_problem, bind_failure_reason};
+use super::error::{DirectoryError, bind_failure_reason, parse_restriction};
 use crate::backoff::Backoff;
 use crate::password::PasswordVerdict;
 use crate::tls::TrustError;
@@ -303,7 +303,7 @@ impl Servers {
         if result.rc == 0 {
             return PasswordVerdict::Match;
         }
-        let restriction = account_problem(&result.text);
+        let restriction = parse_restriction(&result.text);
         if result.rc != INVALID_CREDENTIALS || restriction.is_some() {
             tracing::info!(
                 resolver.name = %self.config.name,

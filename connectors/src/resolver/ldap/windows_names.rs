@@ -70,9 +70,9 @@ impl LdapResolver {
     ) -> Result<Vec<Entry>, DirectoryError> {
         let Some(name) = WindowsName::parse(text) else { return Ok(Vec::new()) };
         // As in Windows, an explicit UPN takes precedence over another account's implicit one.
-        let mut accounts = if name.is_upn { self.by_upn(text, deadline).await? } else { Vec::new() };
+        let mut accounts = if name.is_upn { self.find_by_upn(text, deadline).await? } else { Vec::new() };
         if accounts.is_empty() {
-            accounts = self.by_account_name(&name, deadline).await?;
+            accounts = self.find_by_account_name(&name, deadline).await?;
         }
         let [account] = accounts.as_slice() else { return Ok(accounts) };
         let login = account.first_value(&self.config().login_attribute).unwrap_or_default();
@@ -83,14 +83,14 @@ impl LdapResolver {
 
     /// Finds accounts by UPN. Searches the whole domain, so that the explicit UPN of an account outside the base DN is
     /// not mistaken for another account's implicit UPN.
-    async fn by_upn(&self, upn: &str, deadline: Instant) -> Result<Vec<Entry>, DirectoryError> {
+    async fn find_by_upn(&self, upn: &str, deadline: Instant) -> Result<Vec<Entry>, DirectoryError> {
         let base = &self.config().base_dn;
         let domain = domain_of(base).unwrap_or(base).trim_start();
         let query = self.query(domain, Scope::Subtree, filter::equality_filter("userPrincipalName", upn));
         self.visible_entries(&query, deadline).await
     }
 
-    async fn by_account_name(
+    async fn find_by_account_name(
         &self,
         name: &WindowsName<'_>,
         deadline: Instant,

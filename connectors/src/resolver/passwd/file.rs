@@ -70,7 +70,7 @@ struct FileStamp {
 }
 
 impl FileStamp {
-    fn of(metadata: &Metadata) -> Self {
+    fn from_metadata(metadata: &Metadata) -> Self {
         Self {
             device: metadata.dev(),
             inode: metadata.ino(),
@@ -108,7 +108,7 @@ impl Snapshot {
     /// Returns true if the file is unchanged. Costs one system call.
     pub(super) fn is_current(&self, path: &Path) -> bool {
         match (&self.stamp, fs::metadata(path)) {
-            (Some(stamp), Ok(metadata)) => *stamp == FileStamp::of(&metadata),
+            (Some(stamp), Ok(metadata)) => *stamp == FileStamp::from_metadata(&metadata),
             _ => false,
         }
     }
@@ -117,7 +117,7 @@ impl Snapshot {
 pub(super) fn load(path: &Path, name: &str) -> Snapshot {
     match read(path) {
         Ok((metadata, bytes)) => {
-            let stamp = FileStamp::of(&metadata);
+            let stamp = FileStamp::from_metadata(&metadata);
             let content = parse_users(&bytes, path, name);
             Snapshot { stamp: Some(stamp).filter(FileStamp::is_settled), content }
         }

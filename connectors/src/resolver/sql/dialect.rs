@@ -25,7 +25,7 @@ impl Dialect {
         }
     }
 
-    pub(super) fn quoted(self, name: &str) -> String {
+    pub(super) fn quote_identifier(self, name: &str) -> String {
         let quote = match self {
             Self::Postgres | Self::Sqlite => "\"",
             Self::MySql => "`",
@@ -34,7 +34,7 @@ impl Dialect {
     }
 
     pub(super) fn column(self, name: &str, kind: &str) -> Column {
-        Column { name: self.quoted(name), kind: kind.trim_end_matches(" UNSIGNED").to_owned() }
+        Column { name: self.quote_identifier(name), kind: kind.trim_end_matches(" UNSIGNED").to_owned() }
     }
 
     /// Returns the SQL placeholder for the bind parameter at this 1-based position.
@@ -171,7 +171,7 @@ mod tests {
             (Dialect::Sqlite, r#""a""; DROP `b`""#),
             (Dialect::MySql, r#"`a"; DROP ``b```"#),
         ] {
-            assert_eq!(dialect.quoted(r#"a"; DROP `b`"#), expected);
+            assert_eq!(dialect.quote_identifier(r#"a"; DROP `b`"#), expected);
         }
     }
 

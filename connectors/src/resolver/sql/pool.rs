@@ -59,7 +59,7 @@ pub(super) struct Database {
     lookups: Arc<Semaphore>,
     list_permits: Semaphore,
     idle: Mutex<IdlePool>,
-    last_refusal: Mutex<Option<(Instant, DatabaseError)>>,
+    last_auth_failure: Mutex<Option<(Instant, DatabaseError)>>,
     consecutive_timeouts: AtomicU32,
 }
 
@@ -94,7 +94,7 @@ impl Database {
             lookups: Arc::new(Semaphore::new(LOOKUPS_MAX)),
             list_permits: Semaphore::new(CONCURRENT_LISTINGS_MAX),
             idle: Mutex::default(),
-            last_refusal: Mutex::default(),
+            last_auth_failure: Mutex::default(),
             consecutive_timeouts: AtomicU32::new(0),
         }
     }
@@ -264,7 +264,7 @@ impl Database {
 
     /// Fails if the credentials were rejected recently.
     fn check_auth_backoff(&self) -> Result<(), DatabaseError> {
-        match &*self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner) {
+        match &*self.last_auth_failure.lock().unwrap_or_else(PoisonError::into_inner) {
             Some((at, error)) if at.elapsed() < AUTH_RETRY_DELAY => Err(error.clone()),
             Some(_) | None => Ok(()),
         }
@@ -280,7 +280,7 @@ impl Database {
         let problem = match timeout(CONNECT_TIMEOUT, open_session).await {
             Ok(Ok((connection, columns))) => {
                 self.backoff.record_success(&self.address);
-                *self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner) = None;
+                *self.last_auth_failure.lock().unwrap_or_else(PoisonError::into_inner) = None;
                 let columns = columns.map_err(|error| {
                     DatabaseError::Unusable(schema_failure(&error).with_server(&self.address))
                 })?;
@@ -294,7 +294,7 @@ impl Database {
                 let refusal = DatabaseError::Unreachable(to_failure(failed).with_server(&self.address));
                 // SQLSTATE class 28: invalid user name or password.
                 if error.code().is_some_and(|code| code.starts_with("28")) {
-                    let mut refused = self.last_refusal.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut refused = self.last_auth_failure.lock().unwrap_or_else(PoisonError::into_inner);
                     *refused = Some((Instant::now(), refusal.clone()));
                 }
                 tracing::warn!(resolver.name = %self.config.name, error = %refusal, "database refused the connection");

@@ -44,7 +44,7 @@ pub(super) struct Table {
 
 /// Returns the quoted table name.
 fn quoted_table_name(config: &SqlConfig) -> String {
-    let parts = config.table.split('.').map(|part| config.server.dialect.quoted(part));
+    let parts = config.table.split('.').map(|part| config.server.dialect.quote_identifier(part));
     parts.collect::<Vec<_>>().join(".")
 }
 
@@ -53,7 +53,7 @@ fn quoted_table_name(config: &SqlConfig) -> String {
 pub(super) fn schema_queries(config: &SqlConfig) -> [String; 2] {
     let table = quoted_table_name(config);
     let columns: Vec<String> =
-        config.map.values().map(|column| config.server.dialect.quoted(column)).collect();
+        config.map.values().map(|column| config.server.dialect.quote_identifier(column)).collect();
     [
         format!("SELECT * FROM {table} WHERE 1 = 0"),
         format!("SELECT {} FROM {table} WHERE 1 = 0", columns.join(", ")),

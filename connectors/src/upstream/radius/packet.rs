@@ -64,9 +64,9 @@ pub(super) fn decode(packet: &[u8], pending: &PendingRequest<'_>) -> Option<(Rem
         ACCESS_ACCEPT => RemoteReply::Accepted,
         ACCESS_REJECT => RemoteReply::Rejected,
         ACCESS_CHALLENGE => {
-            let message = join_values(packet.all(REPLY_MESSAGE), b"\n");
+            let message = join_values(packet.get_all(REPLY_MESSAGE), b"\n");
             let message = String::from_utf8_lossy(&message).into_owned();
-            RemoteReply::Challenged { state: state_text(&join_values(packet.all(STATE), b"")), message }
+            RemoteReply::Challenged { state: state_text(&join_values(packet.get_all(STATE), b"")), message }
         }
         _ => return None,
     };

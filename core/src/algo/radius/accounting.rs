@@ -52,9 +52,9 @@ impl AccountingEvent {
         let cause = number(ACCT_TERMINATE_CAUSE);
         Some(Self {
             status,
-            session: packet.line(ACCT_SESSION_ID),
-            user: packet.line(USER_NAME),
-            station: packet.line(CALLING_STATION_ID),
+            session: packet.get_text(ACCT_SESSION_ID),
+            user: packet.get_text(USER_NAME),
+            station: packet.get_text(CALLING_STATION_ID),
             addresses: ipv4.into_iter().chain(ipv6).collect(),
             seconds: number(ACCT_SESSION_TIME),
             bytes_from_user: bytes(ACCT_INPUT_OCTETS, ACCT_INPUT_GIGAWORDS),

@@ -57,7 +57,7 @@ impl AttributeId {
 pub struct ReplyAttribute {
     id: AttributeId,
     pub(crate) data_type: DataType,
-    occurs: Cardinality,
+    cardinality: Cardinality,
     /// The tunnel that the attribute belongs to, or 0.
     tag: u8,
 }
@@ -70,7 +70,7 @@ impl ReplyAttribute {
         let name = text.split_once(':').map_or(text, |(name, _)| name);
         let attribute = Self::by_name(name).or_else(|| Self::by_number(name))?;
         let Some((_, suffix)) = text.split_once(':') else { return Some(attribute) };
-        if attribute.occurs == Cardinality::PerTag
+        if attribute.cardinality == Cardinality::PerTag
             && let Ok(tag @ ..=TAG_MAX) = suffix.parse::<u8>()
         {
             return Some(Self { tag, ..attribute });
@@ -79,24 +79,24 @@ impl ReplyAttribute {
         let is_single = attribute.data_type.is_string() && !data_type.is_string();
         Some(Self {
             data_type,
-            occurs: if is_single { Cardinality::Once } else { attribute.occurs },
+            cardinality: if is_single { Cardinality::Once } else { attribute.cardinality },
             ..attribute
         })
     }
 
-    const fn new(id: AttributeId, data_type: DataType, occurs: Cardinality) -> Self {
-        Self { id, data_type, occurs, tag: 0 }
+    const fn new(id: AttributeId, data_type: DataType, cardinality: Cardinality) -> Self {
+        Self { id, data_type, cardinality, tag: 0 }
     }
 
     fn standard_attributes() -> impl Iterator<Item = (&'static str, Self)> {
-        STANDARD_ATTRIBUTES.iter().map(|&(name, number, data_type, occurs)| {
-            (name, Self::new(AttributeId::Standard(number), data_type, occurs))
+        STANDARD_ATTRIBUTES.iter().map(|&(name, number, data_type, cardinality)| {
+            (name, Self::new(AttributeId::Standard(number), data_type, cardinality))
         })
     }
 
     fn vendor_specific() -> impl Iterator<Item = (&'static str, Self)> {
-        VENDOR_ATTRIBUTES.iter().map(|&(name, vendor, number, data_type, occurs)| {
-            (name, Self::new(AttributeId::Vendor(vendor, number), data_type, occurs))
+        VENDOR_ATTRIBUTES.iter().map(|&(name, vendor, number, data_type, cardinality)| {
+            (name, Self::new(AttributeId::Vendor(vendor, number), data_type, cardinality))
         })
     }
 
@@ -145,7 +145,7 @@ impl ReplyAttribute {
 
     #[must_use]
     pub fn is_repeatable(self) -> bool {
-        self.occurs == Cardinality::Many
+        self.cardinality == Cardinality::Many
     }
 
     /// Returns the attribute number and encoded value. The error describes the expected input.
@@ -189,7 +189,7 @@ impl ReplyAttribute {
     /// Adds the tag to an encoded value. The tag replaces the first byte of an integer value and is prepended to a
     /// string value.
     fn with_tag(self, mut value: Vec<u8>) -> Result<Vec<u8>, String> {
-        match (self.occurs, self.data_type, value.first_mut()) {
+        match (self.cardinality, self.data_type, value.first_mut()) {
             (Cardinality::PerTag, DataType::Integer, Some(first)) if self.tag > 0 => {
                 if *first != 0 {
                     return Err("a number of at most 24 bits".to_owned());

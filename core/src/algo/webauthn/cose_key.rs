@@ -20,7 +20,7 @@ pub enum Algorithm {
 impl Algorithm {
     /// Returns the algorithm of a COSE key, or `None` if the key is malformed or not supported.
     #[must_use]
-    pub fn of_key(cose_key: &[u8]) -> Option<Self> {
+    pub fn from_cose_key(cose_key: &[u8]) -> Option<Self> {
         Key::read(&mut Reader::new(cose_key)).ok().map(|key| key.algorithm)
     }
 

@@ -23,7 +23,7 @@ pub struct AdminContext;
 
 /// Like [`AdminContext`], but skips the potentially slow resolver lookup. Used by the admin UI.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct OwnRights;
+pub struct GetOwnRights;
 
 /// An administrator's identity and permissions. Permissions have the form `scope/action`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub struct AdminView {
     /// Permissions by realm. Every realm has an entry.
     pub by_realm: BTreeMap<RealmName, BTreeSet<String>>,
     /// Permissions that apply in all realms.
-    pub permissions_in_any_realm: BTreeSet<String>,
+    pub permissions_in_all_realms: BTreeSet<String>,
     pub global_permissions: BTreeSet<String>,
 }
 
@@ -56,11 +56,11 @@ impl Request for AdminContext {
             attributes.clone_from(&entry.attributes);
         }
         attributes.insert("username".to_owned(), administrator.login.clone());
-        Ok(AdminView { attributes, ..OwnRights.decide(cx)? })
+        Ok(AdminView { attributes, ..GetOwnRights.decide(cx)? })
     }
 }
 
-impl Request for OwnRights {
+impl Request for GetOwnRights {
     type Reply = AdminView;
     const AUDITED: bool = false;
     const NEEDS_READ_BARRIER: bool = true;
@@ -92,7 +92,7 @@ impl AdminView {
     pub fn has_right_in_any_realm(&self, right: &str) -> bool {
         let mut in_realms = self.by_realm.values();
         self.global_permissions.contains(right)
-            || self.permissions_in_any_realm.contains(right)
+            || self.permissions_in_all_realms.contains(right)
             || in_realms.any(|rights| rights.contains(right))
     }
 
@@ -101,7 +101,7 @@ impl AdminView {
     #[must_use]
     pub fn has_right_in_realms(&self, right: &str, realms: &[RealmName]) -> bool {
         let has = |realm| self.by_realm.get(realm).is_some_and(|rights| rights.contains(right));
-        self.permissions_in_any_realm.contains(right) || realms.iter().any(has)
+        self.permissions_in_all_realms.contains(right) || realms.iter().any(has)
     }
 
     fn allow(&mut self, scope: Scope, action: &str, allowed: &AllowedRealms) {
@@ -121,7 +121,7 @@ impl AdminView {
             }
         }
         if matches!(allowed, AllowedRealms::Everywhere) {
-            self.permissions_in_any_realm.extend(names);
+            self.permissions_in_all_realms.extend(names);
         }
     }
 }
@@ -170,7 +170,7 @@ mod tests {
         let mut state = as_root();
         let all = state.run(&AdminContext).unwrap();
         assert_eq!((all.attributes["username"].as_str(), &*all.realm), ("root", "linotp_admins"));
-        assert!(all.permissions_in_any_realm.contains("admin/initHMAC"));
+        assert!(all.permissions_in_all_realms.contains("admin/initHMAC"));
         assert!(
             all.global_permissions.contains("system/write")
                 && all.global_permissions.contains("cluster/backup")
@@ -189,7 +189,7 @@ mod tests {
             some.global_permissions.contains("system/write")
                 && !some.global_permissions.contains("cluster/backup")
         );
-        assert!(!some.permissions_in_any_realm.iter().any(|name| name.starts_with("admin/")));
+        assert!(!some.permissions_in_all_realms.iter().any(|name| name.starts_with("admin/")));
         assert!(!some.by_realm[&RealmName::from("corp")].contains("admin/show"));
     }
 }

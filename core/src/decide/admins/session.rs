@@ -346,7 +346,7 @@ fn lacks_role(cx: &mut Context<'_>, administrator: &Administrator) -> Result<boo
         return Ok(false);
     }
     let account = PolicyTarget::administrator(administrator).user.unwrap_or_default();
-    Ok(Grants::at_most(cx, &configuration.policies, account)?.is_empty())
+    Ok(Grants::upper_bound(cx, &configuration.policies, account)?.is_empty())
 }
 
 #[cfg(test)]

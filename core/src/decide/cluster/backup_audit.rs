@@ -47,7 +47,7 @@ pub enum LastVerified {
 
 impl LastVerified {
     #[must_use]
-    pub fn of(state: &dyn StateRead) -> Self {
+    pub fn load(state: &dyn StateRead) -> Self {
         let record = |key: &Key| state.record(key).map(|slot| slot.record);
         match (record(&Key::LastBackup), record(&Key::FormatLevel)) {
             (Some(Record::LastBackup(at)), _) => Self::At(at),
@@ -67,11 +67,11 @@ mod tests {
         let mut state = as_root();
         state.put(Key::FormatLevel, Record::FormatLevel(4));
         state.run(&ConfirmBackup).unwrap();
-        assert_eq!(LastVerified::of(&state), LastVerified::Unknown);
+        assert_eq!(LastVerified::load(&state), LastVerified::Unknown);
         state.put(Key::FormatLevel, Record::FormatLevel(5));
         state.run(&TakeBackup).unwrap();
-        assert_eq!(LastVerified::of(&state), LastVerified::Never);
+        assert_eq!(LastVerified::load(&state), LastVerified::Never);
         state.run(&ConfirmBackup).unwrap();
-        assert_eq!(LastVerified::of(&state), LastVerified::At(state.now));
+        assert_eq!(LastVerified::load(&state), LastVerified::At(state.now));
     }
 }

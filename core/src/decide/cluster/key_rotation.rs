@@ -204,7 +204,7 @@ pub struct ClusterKeyUsage {
 impl ClusterKeyUsage {
     /// Computes key usage with a full scan.
     #[must_use]
-    pub fn of(state: &dyn StateRead) -> Self {
+    pub fn scan(state: &dyn StateRead) -> Self {
         let mut usage = Self {
             pin_keys: stored_pin_keys(state).into_iter().map(|(id, _)| id).collect(),
             ..Self::default()

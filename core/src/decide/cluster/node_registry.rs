@@ -63,7 +63,7 @@ pub struct RegisterNode {
 pub enum RegistrationStatus {
     Member,
     /// The cluster is still bootstrapping; retry later.
-    NotYet,
+    RetryLater,
 }
 
 /// `cluster/remove`, `cluster/leave`: permanently retires a node ID. The caller must check that a quorum remains.
@@ -295,7 +295,7 @@ impl Request for RegisterNode {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<RegistrationStatus, Stop> {
         cx.note(&format!("node {}", self.node));
-        let Some(mut nodes) = load(cx) else { return Ok(RegistrationStatus::NotYet) };
+        let Some(mut nodes) = load(cx) else { return Ok(RegistrationStatus::RetryLater) };
         let entry = self.updated_entry(nodes.nodes.get(&self.node), nodes.last_id, cx.facts.now)?;
         if let Some(member) = entry {
             self.check_address(&nodes, member.replaces)?;
@@ -396,7 +396,7 @@ mod tests {
     #[test]
     fn initial_nodes_register_once_without_a_join_token() {
         let mut state = TestState::new();
-        assert_eq!(state.run(&node(2, 2)), Ok(RegistrationStatus::NotYet));
+        assert_eq!(state.run(&node(2, 2)), Ok(RegistrationStatus::RetryLater));
         let mut state = bootstrapped_state();
         assert_eq!(state.run(&node(2, 2)), Ok(RegistrationStatus::Member));
         assert_eq!(state.run(&node(2, 2)), Ok(RegistrationStatus::Member), "retry after a lost response");

@@ -31,19 +31,19 @@ pub(crate) struct SearchWords {
     /// The search terms for querying the resolver directly.
     pub(crate) terms: Vec<SearchTerm>,
     /// Whether a word had the form `login@realm` for this realm.
-    pub(crate) names_realm: bool,
+    pub(crate) has_realm_suffix: bool,
 }
 
 impl SearchWords {
     /// Removes the suffix from `login@realm`. Any other suffix is kept, because the word may be an email address.
     pub(crate) fn new(configuration: &Configuration, text: &str, realm: &RealmName) -> Self {
-        let mut words = Self { folded: Vec::new(), terms: Vec::new(), names_realm: false };
+        let mut words = Self { folded: Vec::new(), terms: Vec::new(), has_realm_suffix: false };
         for mut word in text.replace('*', "").split_whitespace() {
             if let Some((login, suffix)) = word.rsplit_once('@')
                 && !login.is_empty()
                 && configuration.canonical_realm(suffix) == *realm
             {
-                (word, words.names_realm) = (login, true);
+                (word, words.has_realm_suffix) = (login, true);
             }
             words.folded.push(fold(word));
             words.terms.push(SearchTerm { field: ANY_FIELD.to_owned(), pattern: format!("*{word}*") });

@@ -114,7 +114,7 @@ impl KnownUser {
 
 impl UserResolution {
     /// Returns the user to assign a token to, or `None` if no user was given. Fails if the user is unknown or ambiguous.
-    pub(crate) fn new_owner(self) -> Result<Option<KnownUser>, Refusal> {
+    pub(crate) fn into_new_owner(self) -> Result<Option<KnownUser>, Refusal> {
         let Self::Unknown(user) = self else { return self.into_known_user() };
         let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
         Err(Refusal::UnknownOwner { login: user.login, realm })

@@ -3,7 +3,7 @@
 //! Only the administrator's own tokens are accepted, and rules for regular users do not apply.
 
 use super::attempt::{LoginInput, check_login_if_decodable};
-use super::authorize::{LoginUser, may_log_in, restrict_token};
+use super::authorize::{LoginUser, authorize_token, may_log_in};
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::Verdict;
 use crate::audit::SECOND_FACTOR_NEEDED;
@@ -70,7 +70,7 @@ impl SecondFactor {
             ..LoginInput::new(auth, otp)
         };
         let verdict = check_login_if_decodable(cx, login, &enrollment.trusted_tokens())?;
-        restrict_token(cx, &login_user, verdict)
+        authorize_token(cx, &login_user, verdict)
     }
 }
 
@@ -100,7 +100,7 @@ impl Request for SecondFactor {
         if !is_on(cx, &MFA_LOGIN, PolicyTarget::user(&user))? && !cx.resolver_unavailable {
             return Ok(second_factor_not_required(cx));
         }
-        let enrollment = Enrollment::of(cx, &user)?;
+        let enrollment = Enrollment::load(cx, &user)?;
         if enrollment.any == TokenOwnership::NoTokens {
             return Ok(second_factor_not_required(cx));
         }

@@ -176,7 +176,7 @@ impl<'a> TokenChecker<'a> {
         let realm = auth.user.filter(|_| !is_second_step).map(|user| &user.realm);
         let usage_context = UsageContext { now: cx.facts.now, realm, entry: auth.entry };
         let limits = match find_unusable_reason(&token, &usage, usage_context) {
-            Ok(None) => UsageLimits::of(&token.info),
+            Ok(None) => UsageLimits::from_info(&token.info),
             Ok(Some(unusable)) => {
                 if !retire(cx, self.login.auth.user, serial, &token, unusable)? {
                     self.skip(cx, (serial, &token), usage, unusable)?;

@@ -184,7 +184,7 @@ pub(crate) fn may_log_in(cx: &mut Context<'_>, login_user: &LoginUser) -> Result
 }
 
 /// Rejects an accepted login if the user may not use that token. The token's counters are not rolled back.
-pub(crate) fn restrict_token(
+pub(crate) fn authorize_token(
     cx: &mut Context<'_>,
     login_user: &LoginUser,
     mut verdict: Verdict,

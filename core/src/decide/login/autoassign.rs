@@ -61,7 +61,7 @@ pub(crate) fn try_with_otp(
     if has_serial || !is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, target)? {
         return Ok(None);
     }
-    if !Enrollment::of(cx, user)?.any.is_tokenless(user) {
+    if !Enrollment::load(cx, user)?.any.is_tokenless(user) {
         return Ok(None);
     }
     let from = value(cx, &AUTOASSIGNMENT_FROM_REALM, target)?;
@@ -115,7 +115,7 @@ pub(super) fn verified_password<'c>(
     if is_on(cx, &AUTOASSIGNMENT, PolicyTarget::user(user))? {
         let is_assignable = |kind| is_identifiable_by_otp(kind) || kind == TokenType::Remote;
         let tokens = unassigned_tokens(cx, &user.realm, check, is_assignable);
-        formats.extend(tokens.iter().filter_map(|(_, token)| OtpFormat::of(token)));
+        formats.extend(tokens.iter().filter_map(|(_, token)| OtpFormat::for_token(token)));
         formats.dedup();
     }
     let text = submitted.expose();
@@ -230,7 +230,7 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
         }
         let (digits, prepends) = (token.digits, settings.prepends_pin());
         let parts = PinOtpSplit::by_mode(submitted.expose(), OtpPinMode::TokenPin, digits, prepends);
-        let has_otp = OtpFormat::any_fits(OtpFormat::of(&token).as_slice(), parts.otp);
+        let has_otp = OtpFormat::any_fits(OtpFormat::for_token(&token).as_slice(), parts.otp);
         if !check.form.allows_password(parts.pin)
             || (!has_otp && password::resolver_may_lock_accounts(cx, &user.owner))
         {
@@ -317,7 +317,7 @@ fn assign(
     let mut usage = Arc::unwrap_or_clone(usage);
     rules.advance(&mut usage, proof);
     lockout::clear_lockout(&mut usage);
-    let limits = UsageLimits::of(&token.info).map_err(|error| Refusal::Other(error.to_string()))?;
+    let limits = UsageLimits::from_info(&token.info).map_err(|error| Refusal::Other(error.to_string()))?;
     limits.count_success(&mut usage);
     if let Some(stamp) = last_access::access_time_to_record(&cx.view.configuration().settings, cx.facts.now) {
         usage.last_match_at = Some(stamp);
@@ -341,7 +341,7 @@ fn check_token_limits(
     token_type: TokenType,
     realms: &[RealmName],
 ) -> Result<(), Stop> {
-    let scope = EnrollmentScope::of(cx, Some(user), &UserParams::default());
+    let scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
     check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), realms)
 }

@@ -21,7 +21,7 @@ use crate::decide::messages::outbox::send_pin_email;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decide::tokens::enroll::{new_draft, store};
 use crate::decide::tokens::enrollment_policies::{
-    EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, mailed_pin, stored_pin,
+    EnrollmentScope, PinStorage, check_owner_limits, check_realm_limits, generate_email_pin, stored_pin,
 };
 use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::Stop;
@@ -121,7 +121,7 @@ fn offered_types(
 
 /// Returns true if an enrollment started at login may be completed: the user must still have no second factor.
 pub(crate) fn may_complete_enrollment(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    Enrollment::of(cx, user)?.any.permits(cx, user, &AUTOENROLLMENT)
+    Enrollment::load(cx, user)?.any.permits(cx, user, &AUTOENROLLMENT)
 }
 
 /// Parses the token types in order of preference. An unknown name yields `None`, which disables the policy.
@@ -173,7 +173,7 @@ fn enroll(
     let token_type = init.requested_type()?;
     let configuration = cx.view.configuration();
     let serial = serial::generate(&mut cx.view, &mut cx.random, token_type, None)?;
-    let scope = EnrollmentScope::of(cx, Some(user), &UserParams::default());
+    let scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
     let mut draft = new_draft(&serial, token_type, &configuration.settings, cx.facts.now);
     draft.token.description = format!("auto enrolled for {}@{}", user.login, user.realm).into();
     draft.token.owner = Some(user.owner.clone());
@@ -184,7 +184,7 @@ fn enroll(
     draft.token.pin = match notification_provider(cx, user)? {
         None => stored_pin(cx, &scope, &serial, password, storage)?,
         Some(provider) => {
-            let pin = mailed_pin(cx, &scope)?;
+            let pin = generate_email_pin(cx, &scope)?;
             send_pin_email(cx, provider, user, (&serial, &pin))?;
             stored_pin(cx, &scope, &serial, &pin, storage)?
         }

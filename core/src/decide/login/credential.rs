@@ -120,7 +120,7 @@ fn otp_formats(cx: &mut Context<'_>, user: &KnownUser) -> Vec<OtpFormat> {
     let mut formats: Vec<OtpFormat> = serials
         .iter()
         .filter_map(|serial| {
-            cx.view.token(serial).and_then(|token| OtpFormat::of(&effective_token(cx, &token)))
+            cx.view.token(serial).and_then(|token| OtpFormat::for_token(&effective_token(cx, &token)))
         })
         .collect();
     if formats.is_empty() {

@@ -241,7 +241,7 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
             } else if cx.resolver_unavailable {
                 DiagnosisReason::ResolverUnavailable
             } else {
-                let owned = Enrollment::of(cx, user)?.any;
+                let owned = Enrollment::load(cx, user)?.any;
                 rules = tokenless_rules(cx, user, owned)?;
                 password_problem
                     .filter(|_| rules.contains(&PASSTHRU.name))
@@ -326,7 +326,7 @@ fn diagnose_tokens(
             token_type: used.token_type,
             description: token.description.clone(),
             reason,
-            locked_until: Lock::of(token.fail_count_max, &usage, now).end(),
+            locked_until: Lock::from_usage(token.fail_count_max, &usage, now).end(),
         });
     }
     Ok(tokens)

@@ -76,7 +76,7 @@ fn check_locally(
 ) -> Result<Outcome, Stop> {
     let mut serials = tokens_of(cx, user);
     if serials.is_empty() {
-        let ownership = Enrollment::of(cx, user)?.any;
+        let ownership = Enrollment::load(cx, user)?.any;
         let has_rule = tokenless_rules(cx, user, ownership)?.iter().any(|rule| *rule != FORWARD_SERVER.name);
         return Ok(if has_rule { Outcome::Unchecked } else { Outcome::Rejected("the user has no token") });
     }
@@ -128,7 +128,7 @@ enum OtpCheck {
     Wrong,
     /// The OTP cannot be checked, because that would require the old server's challenge, or an upstream server on which
     /// the OTP has already been used.
-    Impossible,
+    Unverifiable,
 }
 
 struct Learner<'a> {
@@ -151,7 +151,7 @@ impl<'a> Learner<'a> {
                 OtpCheck::Valid(_) if candidate.is_static() && !self.accepts_pin(cx, candidate)? => {}
                 OtpCheck::Valid(proof) => matches.push((candidate, proof)),
                 OtpCheck::Wrong => {}
-                OtpCheck::Impossible => has_unchecked |= self.is_usable(cx, candidate),
+                OtpCheck::Unverifiable => has_unchecked |= self.is_usable(cx, candidate),
             }
         }
         if matches.is_empty() {
@@ -159,7 +159,7 @@ impl<'a> Learner<'a> {
         }
         let mut outcomes = Vec::new();
         for (candidate, proof) in matches {
-            outcomes.push(self.follow(cx, candidate, proof)?);
+            outcomes.push(self.consume_otp(cx, candidate, proof)?);
         }
         Ok(match outcomes.iter().filter(|outcome| **outcome == Outcome::Accepted).count() {
             0 => outcomes.pop().unwrap_or(Outcome::Unchecked),
@@ -180,7 +180,7 @@ impl<'a> Learner<'a> {
             if let OtpCheck::Valid(proof) = self.check_otp(cx, candidate, &widened)?
                 && self.accepts_pin(cx, candidate)?
             {
-                self.follow(cx, candidate, proof)?;
+                self.consume_otp(cx, candidate, proof)?;
                 return Ok(Outcome::Rejected("the token was out of sync, and has now caught up"));
             }
         }
@@ -188,7 +188,12 @@ impl<'a> Learner<'a> {
     }
 
     /// Consumes the OTP, even if Tessera would have rejected the login for another reason.
-    fn follow(&mut self, cx: &mut Context<'_>, candidate: &Candidate, proof: Proof) -> Result<Outcome, Stop> {
+    fn consume_otp(
+        &mut self,
+        cx: &mut Context<'_>,
+        candidate: &Candidate,
+        proof: Proof,
+    ) -> Result<Outcome, Stop> {
         let mut usage = Arc::unwrap_or_clone(cx.view.usage(&candidate.otp_serial));
         candidate.otp_token.token_type.rules().advance(&mut usage, proof);
         cx.view.put_usage(&candidate.otp_serial, usage);
@@ -206,7 +211,7 @@ impl<'a> Learner<'a> {
         }
         let mut usage = Arc::unwrap_or_clone(cx.view.usage(&candidate.serial));
         lockout::clear_lockout(&mut usage);
-        UsageLimits::of(&candidate.token.info).unwrap_or_default().count_success(&mut usage);
+        UsageLimits::from_info(&candidate.token.info).unwrap_or_default().count_success(&mut usage);
         if let Some(at) = last_access::access_time_to_record(&cx.view.configuration().settings, cx.facts.now)
         {
             (usage.last_match_at, usage.last_success_at) = (Some(at), Some(at));
@@ -229,7 +234,7 @@ impl<'a> Learner<'a> {
             return Ok(if needs_transaction && !self.is_response {
                 OtpCheck::Wrong
             } else {
-                OtpCheck::Impossible
+                OtpCheck::Unverifiable
             });
         }
         let (configuration, usage) = (cx.view.configuration(), cx.view.usage(&candidate.otp_serial));
@@ -241,7 +246,7 @@ impl<'a> Learner<'a> {
             Ok(Some(question @ Question::VerifyForeignHash { .. })) => {
                 attempt.answer = Some(cx.ask(question)?);
             }
-            Ok(Some(_)) => return Ok(OtpCheck::Impossible),
+            Ok(Some(_)) => return Ok(OtpCheck::Unverifiable),
             Ok(None) => {}
             Err(_) => return Ok(OtpCheck::Wrong),
         }

@@ -83,7 +83,7 @@ pub(super) fn with_idempotency(
         && stored.expires_at > cx.facts.now
     {
         if !cx.facts.keyring.verify_pin(&stored.request, request.expose())? {
-            return Err(Refusal::KeyReused(REPLY_TTL_SECONDS).into());
+            return Err(Refusal::IdempotencyKeyReused(REPLY_TTL_SECONDS).into());
         }
         cx.audit.success = stored.accepted;
         cx.note("repeated request; returned the original reply");
@@ -159,7 +159,7 @@ fn to_record(
             .map(|all| all.iter().map(|(name, length)| (name.as_str().into(), *length)).collect()),
         root,
         challenges: challenges?,
-        detail: ReplyExtras::of(verdict).into_text(),
+        detail: ReplyExtras::from_verdict(verdict).into_text(),
     })
 }
 
@@ -173,7 +173,7 @@ struct ReplyExtras {
 }
 
 impl ReplyExtras {
-    fn of(verdict: &Verdict) -> Self {
+    fn from_verdict(verdict: &Verdict) -> Self {
         let Verdict { detail, warning, offline, attributes, .. } = verdict.clone();
         let offline =
             offline.map(|OfflineData { serial, token_type, info }| (serial, token_type.to_owned(), info));

@@ -6,7 +6,7 @@
 use serde_json::json;
 
 use super::attempt::{LoginInput, check_tokens};
-use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
+use super::authorize::{LoginUser, add_detail, authorize_token, may_log_in};
 use super::verdict::Verdict;
 use crate::audit::reason::FailureReason;
 use crate::base64url;
@@ -111,7 +111,7 @@ pub struct CheckPasskey {
     pub user: UserParams,
     pub serial: Option<String>,
     /// Whether the encoded challenge string was signed instead of its raw bytes, as privacyIDEA's plugins do.
-    pub signs_text: bool,
+    pub signed_as_text: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -176,7 +176,7 @@ impl CheckPasskey {
         };
         if may_log_in(cx, &login_user)? {
             verdict = self.check(cx, entry, &ticket, &user, &serial)?;
-            verdict = restrict_token(cx, &login_user, verdict)?;
+            verdict = authorize_token(cx, &login_user, verdict)?;
         }
         let passkey_user = PasskeyUser { login: user.login.clone(), realm: user.realm.clone(), serial };
         let verdict = add_detail(cx, &login_user, verdict)?;
@@ -205,7 +205,7 @@ impl CheckPasskey {
     ) -> Result<Verdict, Stop> {
         let Some(token) = cx.view.token(serial) else { return Ok(Verdict::default()) };
         let text = self.transaction_id.clone().unwrap_or_default();
-        let challenge = if self.signs_text { base64url::encode(text.as_bytes()) } else { text };
+        let challenge = if self.signed_as_text { base64url::encode(text.as_bytes()) } else { text };
         let question = match Fido2Challenge::for_login(
             cx,
             (&token, PolicyTarget::user(user)),
@@ -238,7 +238,7 @@ impl CheckPasskey {
     /// Returns the ticket if it is authentic, unexpired and unused.
     fn validate_ticket(&self, cx: &mut Context<'_>, transaction: &str) -> Result<Option<Ticket>, Stop> {
         let Some(ticket) = Ticket::read(transaction, cx.facts.keyring)? else {
-            cx.note_failure_with_value(FailureReason::UnknownTransaction, transaction);
+            cx.record_failure_with(FailureReason::UnknownTransaction, transaction);
             return Ok(None);
         };
         if expiry(cx, &ticket) < cx.facts.now {

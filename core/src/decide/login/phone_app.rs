@@ -86,7 +86,7 @@ impl Request for LinotpPushResponse {
             found.record.open && token.is_some_and(|token| token.token_type == TokenType::Push)
         });
         let (Some(found), None) = (pending.next(), pending.next()) else {
-            cx.note_failure_with_value(FailureReason::UnknownTransaction, transaction);
+            cx.record_failure_with(FailureReason::UnknownTransaction, transaction);
             return Ok(false);
         };
         let (id, serial) = (found.id.clone(), found.record.serial.clone());

@@ -73,7 +73,7 @@ impl Request for RadiusLogin {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        cx.nas = self.nas_identifier.as_deref().map(NasKey::of);
+        cx.nas = self.nas_identifier.as_deref().map(NasKey::new);
         let realm = find_radius_client(&cx.view.configuration(), &self.radius_client)?
             .record
             .realm

@@ -70,7 +70,7 @@ pub(crate) struct Enrollment {
 }
 
 impl Enrollment {
-    pub(crate) fn of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {
+    pub(crate) fn load(cx: &mut Context<'_>, user: &KnownUser) -> Result<Self, Stop> {
         let mut found = Self::default();
         for owner in user.owners() {
             found.add_owner_tokens(cx, user, owner);
@@ -220,7 +220,7 @@ fn tokens(cx: &mut Context<'_>, owner: &Owner) -> Vec<(Serial, Arc<TokenV1>)> {
 
 /// Returns true if the user has, or might have, a fully enrolled token in the user's current realm.
 pub(crate) fn has_factor_in_realm(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    Ok(Enrollment::of(cx, user)?.completed >= TokenOwnership::Unknown)
+    Ok(Enrollment::load(cx, user)?.completed >= TokenOwnership::Unknown)
 }
 
 pub(crate) fn has_completed_enrollment(token: &TokenV1) -> bool {

@@ -78,7 +78,7 @@ impl Request for CheckTransaction {
         let anonymous = LoginUser::anonymous(cx);
         let Some(last) = serials.last().cloned() else {
             if challenged.is_empty() {
-                cx.note_failure_with_value(FailureReason::UnknownTransaction, requested);
+                cx.record_failure_with(FailureReason::UnknownTransaction, requested);
                 return Ok(TransactionVerdict::Unknown(
                     add_detail(cx, &anonymous, Verdict::default())?.detail,
                 ));

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use self::by_serial::find_by_serial;
 use super::attempt::{LoginInput, accept_with_detail, check_login_if_decodable, trigger_token_challenges};
 use super::auth_cache::CacheSlot;
-use super::authorize::{LoginUser, add_detail, may_log_in, restrict_token};
+use super::authorize::{LoginUser, add_detail, authorize_token, may_log_in};
 pub use super::check_request::{Check, CredentialForm};
 use super::forward_server::try_forward;
 use super::idempotency::with_idempotency;
@@ -110,7 +110,7 @@ impl Check {
                 Some(cached) => cached.get_or_check(cx, |cx| request.check(cx, &login_user.resolution))?,
                 None => request.check(cx, &login_user.resolution)?,
             };
-            verdict = restrict_token(cx, &login_user, verdict)?;
+            verdict = authorize_token(cx, &login_user, verdict)?;
             verdict.ms_chap = request.form.session().filter(|_| verdict.accepted);
         }
         Ok((verdict, login_user))
@@ -239,7 +239,7 @@ impl Check {
     /// otherwise naming a nonexistent token would trigger `PassOnUserNoToken`.
     fn handle_no_tokens(&self, cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<Verdict, Stop> {
         if let Some(user) = user {
-            let ownership = Enrollment::of(cx, user)?.any;
+            let ownership = Enrollment::load(cx, user)?.any;
             if ownership != TokenOwnership::ThisRealm {
                 return tokenless_user::decide_login(cx, user, self, ownership);
             }

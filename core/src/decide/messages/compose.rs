@@ -34,7 +34,7 @@ pub struct Recipient {
 impl Recipient {
     /// Returns the user who is logging in, or else the token's owner. For an unassigned token, policies are matched by
     /// realm only, using the token's first realm or the default realm.
-    pub fn of(cx: &mut Context<'_>, user: Option<&KnownUser>, token: &TokenV1) -> Result<Self, Stop> {
+    pub fn resolve(cx: &mut Context<'_>, user: Option<&KnownUser>, token: &TokenV1) -> Result<Self, Stop> {
         let user = match user {
             Some(user) => Some(user.clone()),
             None => resolve_owner(cx, token)?,
@@ -183,7 +183,7 @@ pub fn notification_provider(cx: &mut Context<'_>, user: &KnownUser) -> Result<O
 
 /// Returns true if a login with an SMS token triggers the next SMS. Uses the user's realm rather than the token's, or
 /// the default realm if there is no user.
-pub fn sends_next_sms(cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<bool, Stop> {
+pub fn should_send_next_sms(cx: &mut Context<'_>, user: Option<&KnownUser>) -> Result<bool, Stop> {
     let default_realm = cx.view.configuration().settings.default_realm();
     is_set(
         cx,

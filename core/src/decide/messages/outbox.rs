@@ -62,7 +62,7 @@ pub(crate) fn send(
 ) -> Result<(), Stop> {
     let OtpMessage { channel, trigger, otp, address_key: info_key } = message;
     let Trigger { serial, token, transaction_id: id, auth, .. } = *trigger;
-    let recipient = Recipient::of(cx, auth.user, token)?;
+    let recipient = Recipient::resolve(cx, auth.user, token)?;
     let names = providers(cx, channel, &recipient)?;
     let token_address = token_info::text(&token.info, info_key).unwrap_or_default();
     let content = Content {

@@ -76,7 +76,7 @@ pub(super) fn convert(
         token.info.entry(key).or_insert(value);
     }
     set_common_fields(source, &configuration, &mut token, references)?;
-    token.created_at = past_time(cx, source.created_at).unwrap_or(token.created_at);
+    token.created_at = timestamp_if_past(cx, source.created_at).unwrap_or(token.created_at);
     token.pin = convert_pin(cx, &serial, &source.pin)?;
     token.seed =
         seed.map(|seed| cx.seal(Purpose::Seed, serial.as_str(), seed.expose().as_bytes())).transpose()?;
@@ -274,13 +274,13 @@ fn convert_usage(cx: &Context<'_>, source: &SourceToken) -> UsageV1 {
         time_shift: usage.time_shift,
         count_auth: usage.count_auth,
         count_auth_success: usage.count_auth_success,
-        last_match_at: past_time(cx, usage.last_match_at),
-        last_success_at: past_time(cx, usage.last_success_at),
+        last_match_at: timestamp_if_past(cx, usage.last_match_at),
+        last_success_at: timestamp_if_past(cx, usage.last_success_at),
         ..UsageV1::default()
     }
 }
 
 /// Converts Unix seconds. A time in the future is ignored.
-fn past_time(cx: &Context<'_>, seconds: Option<u64>) -> Option<UnixMillis> {
+fn timestamp_if_past(cx: &Context<'_>, seconds: Option<u64>) -> Option<UnixMillis> {
     seconds.filter(|seconds| *seconds <= cx.facts.now.seconds()).map(UnixMillis::from_seconds)
 }

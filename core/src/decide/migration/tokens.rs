@@ -57,7 +57,7 @@ fn migrate(cx: &mut Context<'_>, source: &SourceToken, references: References) -
         return Err(Refusal::Other("a different token in Tessera already has this serial".to_owned()).into());
     }
     if !existing.is_changed_locally && !existing.differences.is_empty() {
-        store(cx, source, existing.updated_from(converted))?;
+        store(cx, source, existing.merge_into(converted))?;
         return Ok(Outcome::Updated);
     }
     // Even a token that was changed in Tessera must not accept an OTP that was used at the old server.
@@ -116,7 +116,7 @@ impl ExistingToken {
             is_changed_locally = !local_changes.is_empty();
         }
         let mut merged_usage = UsageV1::clone(&stored_usage);
-        if follow_seed(cx, converted, &token, &mut merged_usage)? {
+        if sync_tan_list(cx, converted, &token, &mut merged_usage)? {
             known_equal.push(Field::Seed);
         }
         let mut differences = Vec::new();
@@ -128,7 +128,7 @@ impl ExistingToken {
         if !differences.contains(&Field::Seed) {
             usage::advance(&mut merged_usage, &token, converted);
             if let Some(baseline) = &baseline {
-                usage::follow_fail_count(
+                usage::sync_fail_count(
                     &mut merged_usage,
                     baseline.source_fail_count,
                     source.usage.fail_count,
@@ -140,7 +140,7 @@ impl ExistingToken {
     }
 
     /// Returns the old server's token, but with Tessera's seed, usage and PIN hash where they still apply.
-    fn updated_from(self, mut converted: ConvertedToken) -> ConvertedToken {
+    fn merge_into(self, mut converted: ConvertedToken) -> ConvertedToken {
         if !self.differences.contains(&Field::Seed) {
             let next_counter =
                 usage::rescale_counter(self.merged_usage.next_counter, &self.token, &converted.token);
@@ -157,7 +157,7 @@ impl ExistingToken {
 
 /// Synchronizes a TAN list, from which the old server removes each code once it is used. If the old server's list is
 /// what remains of the stored list, marks the removed codes as used and returns true.
-fn follow_seed(
+fn sync_tan_list(
     cx: &Context<'_>,
     converted: &ConvertedToken,
     stored: &TokenV1,

@@ -21,7 +21,7 @@ pub(super) fn advance(usage: &mut UsageV1, token: &TokenV1, source: &ConvertedTo
 
 /// Applies a change in the old server's fail counter from `before` to `now`. An unchanged counter does not undo a reset
 /// in Tessera, and a reset on the old server does not erase failures that Tessera has counted.
-pub(super) fn follow_fail_count(usage: &mut UsageV1, before: u32, now: u32) {
+pub(super) fn sync_fail_count(usage: &mut UsageV1, before: u32, now: u32) {
     if now > before {
         usage.fail_count = usage.fail_count.max(now);
     } else if now < before && usage.fail_count == before {

@@ -28,7 +28,7 @@ impl OtpFormat {
         [Self { length: 6, alphabet: Alphabet::Digits }, Self { length: 8, alphabet: Alphabet::Digits }];
 
     /// Returns `None` if the token has no OTP that users type together with their password.
-    pub(crate) fn of(token: &TokenV1) -> Option<Self> {
+    pub(crate) fn for_token(token: &TokenV1) -> Option<Self> {
         let length = usize::try_from(token.digits).ok()?;
         let alphabet = match token.token_type {
             TokenType::Remote | TokenType::Radius if length > NUMERIC_CHARS_MAX => Alphabet::Any,

@@ -24,17 +24,17 @@ impl TokenStatus {
     pub const ALL: [Self; 10] = [
         Self::TOTAL,
         Self::USERS,
-        Self::of(Some(true), None),
-        Self::of(Some(false), None),
-        Self::of(None, Some(true)),
-        Self::of(None, Some(false)),
-        Self::of(Some(true), Some(true)),
-        Self::of(Some(true), Some(false)),
-        Self::of(Some(false), Some(true)),
-        Self::of(Some(false), Some(false)),
+        Self::new(Some(true), None),
+        Self::new(Some(false), None),
+        Self::new(None, Some(true)),
+        Self::new(None, Some(false)),
+        Self::new(Some(true), Some(true)),
+        Self::new(Some(true), Some(false)),
+        Self::new(Some(false), Some(true)),
+        Self::new(Some(false), Some(false)),
     ];
 
-    const fn of(active: Option<bool>, assigned: Option<bool>) -> Self {
+    const fn new(active: Option<bool>, assigned: Option<bool>) -> Self {
         Self { users: false, active, assigned }
     }
 

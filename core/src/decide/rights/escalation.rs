@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::grants::{Grants, local_identity};
 use super::protected_accounts::{
-    limits_of, protected_account_error, require_all_rights, require_unprotected_tokens,
+    limiting_grants, protected_account_error, require_all_rights, require_unprotected_tokens,
     require_unprotected_users,
 };
 use crate::configuration::Configuration;
@@ -28,7 +28,7 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
     }
     let policies = pending_policies(cx);
     require_closed_scopes(cx, &policies)?;
-    let Some(limits) = limits_of(cx, caller)? else { return Ok(()) };
+    let Some(limits) = limiting_grants(cx, caller)? else { return Ok(()) };
     let configuration = cx.view.configuration();
     for (name, after) in &policies {
         let mut versions = configuration.policies.get(name).into_iter().chain(after);
@@ -97,7 +97,7 @@ fn check_local_admin(
         return Ok(());
     }
     let configuration = cx.view.configuration();
-    let grants = Grants::at_most(cx, &configuration.policies, local_identity(login))?;
+    let grants = Grants::upper_bound(cx, &configuration.policies, local_identity(login))?;
 
     if limits.includes(&grants) { Ok(()) } else { Err(protected_account_error()) }
 }

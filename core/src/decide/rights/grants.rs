@@ -55,7 +55,7 @@ impl Grants {
         administrator: &Administrator,
     ) -> Result<Self, Stop> {
         let subject = subject(cx, PolicyTarget::administrator(administrator))?;
-        let mut grants = Self::of_subject(cx, policies, &subject)?;
+        let mut grants = Self::for_subject(cx, policies, &subject)?;
         if is_api_key(administrator) {
             grants.add_scope(Scope::Cluster);
         }
@@ -63,7 +63,7 @@ impl Grants {
     }
 
     /// Returns what the most specific policies grant to a subject.
-    pub(crate) fn of_subject(
+    pub(crate) fn for_subject(
         cx: &mut Context<'_>,
         policies: &PolicySet,
         subject: &Subject<'_>,
@@ -83,7 +83,7 @@ impl Grants {
     }
 
     /// Returns an upper bound on what an account may do, at any time and from any address.
-    pub(crate) fn at_most(
+    pub(crate) fn upper_bound(
         cx: &mut Context<'_>,
         policies: &PolicySet,
         account: Identity<'_>,
@@ -100,7 +100,7 @@ impl Grants {
     }
 
     /// Returns an upper bound on the permissions of any user of a resolver, without querying the resolver.
-    pub(super) fn at_most_in_resolver(policies: &PolicySet, resolver: &str) -> Self {
+    pub(super) fn upper_bound_in_resolver(policies: &PolicySet, resolver: &str) -> Self {
         let mut grants = Self::default();
         for policy in policies.iter().filter(|policy| policy.fields.active) {
             if policy.role.as_ref().is_none_or(|role| role.holder.resolver() == resolver) {
@@ -126,11 +126,11 @@ impl Grants {
     }
 
     pub(crate) fn includes(&self, other: &Self) -> bool {
-        other.beyond(self).next().is_none()
+        other.difference(self).next().is_none()
     }
 
     /// Returns the actions that this set permits in at least one realm where `other` does not permit them.
-    pub(crate) fn beyond(&self, other: &Self) -> impl Iterator<Item = (Scope, &'static str)> {
+    pub(crate) fn difference(&self, other: &Self) -> impl Iterator<Item = (Scope, &'static str)> {
         self.0.iter().filter_map(|(action, realms)| {
             let is_included =
                 |others: &BTreeSet<_>| others.contains(ALL_REALMS) || others.is_superset(realms);

@@ -25,7 +25,10 @@ const CONCURRENT_LOOKUPS: usize = 16;
 ///
 /// As in LinOTP, an administrator who may write the configuration is unrestricted, unless there is a local Owner. This
 /// ensures that some administrator can always repair the policies.
-pub(super) fn limits_of(cx: &mut Context<'_>, administrator: &Administrator) -> Result<Option<Grants>, Stop> {
+pub(super) fn limiting_grants(
+    cx: &mut Context<'_>,
+    administrator: &Administrator,
+) -> Result<Option<Grants>, Stop> {
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
     if !policies.limits_administrators() {
@@ -41,7 +44,7 @@ pub(super) fn limits_of(cx: &mut Context<'_>, administrator: &Administrator) -> 
     for login in local_admins(cx) {
         let subject = Subject { user: Some(local_identity(login.as_str())), ..Subject::default() };
         if policies.role_of(&Holder::Local(login.to_string())) == Some(Role::Owner)
-            && Grants::of_subject(cx, policies, &subject)?.is_complete()
+            && Grants::for_subject(cx, policies, &subject)?.is_complete()
         {
             return Ok(Some(grants));
         }
@@ -52,7 +55,7 @@ pub(super) fn limits_of(cx: &mut Context<'_>, administrator: &Administrator) -> 
 /// Returns true if the caller is an Owner or has equivalent rights. The node's own requests always have all rights.
 pub(crate) fn has_all_rights(cx: &mut Context<'_>) -> Result<bool, Stop> {
     let Some(administrator) = &cx.facts.caller.administrator else { return Ok(true) };
-    Ok(limits_of(cx, administrator)?.is_none())
+    Ok(limiting_grants(cx, administrator)?.is_none())
 }
 
 pub(crate) fn require_all_rights(cx: &mut Context<'_>, operation: &str) -> Result<(), Stop> {
@@ -86,9 +89,9 @@ pub(crate) fn protected_owners(
         if ids.is_empty() {
             continue;
         }
-        let limits = actor.map_or_else(|| Ok(Some(Grants::default())), |actor| limits_of(cx, actor))?;
+        let limits = actor.map_or_else(|| Ok(Some(Grants::default())), |actor| limiting_grants(cx, actor))?;
         let Some(limits) = limits else { break };
-        if limits.includes(&Grants::at_most_in_resolver(policies, name_of(resolver))) {
+        if limits.includes(&Grants::upper_bound_in_resolver(policies, name_of(resolver))) {
             continue;
         }
         for entry in look_up(cx, resolver, ids.into_iter().cloned().collect(), resolvers.len())? {
@@ -96,7 +99,7 @@ pub(crate) fn protected_owners(
             let account = KnownUser::new(entry, id, realm.clone(), "");
             let is_actor =
                 actor.is_some_and(|actor| actor.resolver == *resolver && actor.login == account.login);
-            if is_actor || limits.includes(&Grants::at_most(cx, policies, account.identity())?) {
+            if is_actor || limits.includes(&Grants::upper_bound(cx, policies, account.identity())?) {
                 continue;
             }
             for owner in candidates.clone() {

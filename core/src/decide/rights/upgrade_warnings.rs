@@ -23,9 +23,11 @@ fn lost_cluster_access(policies: &PolicySet) -> Vec<String> {
     if !policies.limits_administrators() {
         return Vec::new();
     }
-    let mut cluster_admins = Grantees::of(policies_granting(policies, Scope::Cluster, None));
-    let readers = Grantees::of(policies_granting(policies, Scope::System, Some(access::READ.name)));
-    let writers = Grantees::of(policies_granting(policies, Scope::System, Some(access::WRITE.name)));
+    let mut cluster_admins = Grantees::from_policies(policies_granting(policies, Scope::Cluster, None));
+    let readers =
+        Grantees::from_policies(policies_granting(policies, Scope::System, Some(access::READ.name)));
+    let writers =
+        Grantees::from_policies(policies_granting(policies, Scope::System, Some(access::WRITE.name)));
     cluster_admins.0.extend(readers.0.iter().filter(|name| writers.has(name)));
     cluster_admins.0.extend(writers.0.iter().filter(|name| readers.has(name)));
     let mut messages = Vec::new();
@@ -64,7 +66,9 @@ fn lost_token_access_warnings(policies: &PolicySet) -> Vec<String> {
             let other_realms = names(&other.fields.realm);
             other_realms.contains("*") || other_realms.is_superset(&realms)
         });
-        let Some(users) = Grantees::of(realm_policies).missing_names(&policy.fields.user) else { continue };
+        let Some(users) = Grantees::from_policies(realm_policies).missing_names(&policy.fields.user) else {
+            continue;
+        };
         // A policy for specific users overrides the wildcard policies, so it must also include the realms of those
         // policies.
         let wildcard_policies = set_policies().filter(|other| names(&other.fields.user).contains("*"));
@@ -113,7 +117,7 @@ fn policies_granting<'a>(
 struct Grantees<'a>(BTreeSet<&'a str>);
 
 impl<'a> Grantees<'a> {
-    fn of(policies: impl Iterator<Item = &'a Policy>) -> Self {
+    fn from_policies(policies: impl Iterator<Item = &'a Policy>) -> Self {
         Self(policies.flat_map(|policy| Self::parse_names(&policy.fields.user)).collect())
     }
 

@@ -74,7 +74,7 @@ pub(super) fn load(
     let (state, now) = (cx.view.untracked_state(), cx.facts.now);
     state.tokens("", &mut |serial, _, token, usage| {
         if let Some(owner) = token.owner {
-            let status = UserStatus::of_token(state, (serial, &token), usage, now);
+            let status = UserStatus::from_token(state, (serial, &token), usage, now);
             for users in all.iter_mut().filter(|users| users.includes_token(&token)) {
                 users.raise_status(owner, status);
             }

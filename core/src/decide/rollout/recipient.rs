@@ -127,7 +127,7 @@ fn create_link(
     pending::restrict_to_first_factor(cx, &serial);
     let seconds = u64::from(job.options.valid_days) * 86_400;
     let link = SessionV1 {
-        setting_up: Some(serial.clone()),
+        enrolling_token: Some(serial.clone()),
         ..sessions::new(cx, user, SessionStage::Invited, seconds)
     };
     job.links_expire_at = link.expires_at;
@@ -142,7 +142,7 @@ fn compose(
     secret: &SecretText,
 ) -> Result<Preparation, Stop> {
     let link = sessions::get_unexpired(cx, &SessionKind::Link.key(secret));
-    let Some(SessionV1 { setting_up: Some(serial), expires_at, .. }) = link.as_deref() else {
+    let Some(SessionV1 { enrolling_token: Some(serial), expires_at, .. }) = link.as_deref() else {
         return Ok(Preparation::Skip);
     };
     let hours = (expires_at.seconds().saturating_sub(cx.facts.now.seconds()) / 3600).max(1);

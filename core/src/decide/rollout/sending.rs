@@ -43,7 +43,7 @@ pub struct BatchId {
 }
 
 impl BatchId {
-    const fn of(job: &InvitationJobV1) -> Self {
+    const fn for_job(job: &InvitationJobV1) -> Self {
         Self { job: job.id, pass: job.pass, chunk: job.chunk }
     }
 }
@@ -125,7 +125,7 @@ fn prepare_emails(cx: &mut Context<'_>, mut job: InvitationJobV1) -> Result<Batc
         selected.iter().flat_map(|(_, recipient)| login_questions(cx, &specs, &recipient.login)).collect();
     cx.ask_all(lookups)?;
 
-    let (mut batch, mut seen) = (Batch { id: BatchId::of(&job), emails: Vec::new() }, BTreeSet::new());
+    let (mut batch, mut seen) = (Batch { id: BatchId::for_job(&job), emails: Vec::new() }, BTreeSet::new());
     job.due_at = cx.facts.now;
     for (position, recipient) in selected {
         match recipient::prepare(cx, &mut job, recipient, &mut seen)? {
@@ -194,7 +194,7 @@ impl Request for RecordDeliveries {
     const AUDITED: bool = false;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let is_current = |job: &InvitationJobV1| BatchId::of(job) == self.batch && !job.is_cancelled;
+        let is_current = |job: &InvitationJobV1| BatchId::for_job(job) == self.batch && !job.is_cancelled;
         let Some(mut job) = read_job(cx, self.batch.job).filter(is_current) else { return Ok(()) };
         let mut chunk = read_chunk(cx, &job);
         job.last_error = None;

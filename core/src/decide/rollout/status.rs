@@ -38,7 +38,7 @@ impl UserStatus {
     }
 
     /// Returns the status of a user who has only this token.
-    pub(super) fn of_token(
+    pub(super) fn from_token(
         state: &dyn StateRead,
         (serial, token): (&str, &TokenHead<'_>),
         usage: ReadUsage<'_>,
@@ -89,17 +89,17 @@ impl StatusCounts {
 
     /// Returns the number of users with this status, or the total for `None`.
     #[must_use]
-    pub fn of(mut self, status: Option<UserStatus>) -> u64 {
+    pub fn get(mut self, status: Option<UserStatus>) -> u64 {
         status.map_or(self.total(), |status| *self.count_mut(status))
     }
 
     #[must_use]
-    pub const fn with_token(&self) -> u64 {
+    pub const fn token_holders(&self) -> u64 {
         self.enrolled + self.locked + self.disabled
     }
 
     #[must_use]
     pub const fn total(&self) -> u64 {
-        self.not_enrolled + self.invited + self.with_token()
+        self.not_enrolled + self.invited + self.token_holders()
     }
 }

@@ -51,7 +51,7 @@ impl Site {
         site
     }
 
-    fn started(emails_per_minute: u32) -> Self {
+    fn with_started_job(emails_per_minute: u32) -> Self {
         let mut site = Self::new();
         site.0.run(&start_request(emails_per_minute)).unwrap();
         site
@@ -172,7 +172,7 @@ fn users_are_filtered_by_text_and_group() {
 
 #[test]
 fn statuses_and_jobs_need_permissions_in_their_realm() {
-    let mut site = Site::started(60);
+    let mut site = Site::with_started_job(60);
     add_policy(&mut site.0, "lab", "admin", "show, initTOTP", "lab");
     add_policy(&mut site.0, "users", "admin", "userlist", "*");
     assert_eq!(site.statuses(), []);
@@ -208,14 +208,14 @@ fn job_does_not_start_twice_or_without_its_prerequisites() {
 
 #[test]
 fn emails_are_paced() {
-    let mut site = Site::started(6);
+    let mut site = Site::with_started_job(6);
     assert_eq!([0, 9, 1, 10].map(|seconds| site.send_after(seconds).len()), [1, 0, 1, 0]);
     assert_eq!(site.statuses(), [Invited, Invited]);
 }
 
 #[test]
 fn new_leader_repeats_an_unconfirmed_batch_with_the_same_links() {
-    let mut site = Site::started(600);
+    let mut site = Site::with_started_job(600);
     let lost = site.prepare().unwrap();
     let repeated = site.send_after(1);
     assert_eq!(repeated.len(), 2);
@@ -231,7 +231,7 @@ fn new_leader_repeats_an_unconfirmed_batch_with_the_same_links() {
 
 #[test]
 fn users_who_got_a_token_or_link_in_the_meantime_are_skipped() {
-    let mut site = Site::started(600);
+    let mut site = Site::with_started_job(600);
     add_token(&mut site.0, "A", Some(("staff", "u1")), &["corp"]);
     site.0
         .run(&Invite { token: Init { user: UserParams::login("bob"), ..Init::default() }, send_email: false })
@@ -242,7 +242,7 @@ fn users_who_got_a_token_or_link_in_the_meantime_are_skipped() {
 
 #[test]
 fn outages_delay_the_job_without_losing_recipients() {
-    let mut site = Site::started(600);
+    let mut site = Site::with_started_job(600);
     site.0.unavailable_resolvers.insert(TestState::spec("staff"));
     assert_eq!(site.send_after(0), []);
     site.0.unavailable_resolvers.clear();
@@ -259,7 +259,7 @@ fn undeliverable_invitations_are_reported_and_leave_no_link() {
     for (delivery, attempts) in
         [(Delivery::Rejected("no".to_owned()), 1), (Delivery::Deferred("no".to_owned()), 5)]
     {
-        let mut site = Site::started(600);
+        let mut site = Site::with_started_job(600);
         site.set_field("bob", "email", " ");
         assert_eq!((0..8).flat_map(|_| site.run_after(30, &delivery)).count(), attempts);
         let expected = [
@@ -273,7 +273,7 @@ fn undeliverable_invitations_are_reported_and_leave_no_link() {
 
 #[test]
 fn reminders_repeat_unused_links_until_they_expire() {
-    let mut site = Site::started(600);
+    let mut site = Site::with_started_job(600);
     let invitations = site.send_after(0);
     add_token(&mut site.0, "A", Some(("staff", "u1")), &["corp"]);
     assert!(!site.link_works(&invitations[0]), "a leftover link must not add a second factor");
@@ -293,7 +293,7 @@ fn reminders_repeat_unused_links_until_they_expire() {
 
 #[test]
 fn reminder_is_not_sent_to_the_new_owner_of_a_login() {
-    let mut site = Site::started(600);
+    let mut site = Site::with_started_job(600);
     site.send_after(0);
     site.entry("alice").user_id = "u9".into();
     assert_eq!(
@@ -304,7 +304,7 @@ fn reminder_is_not_sent_to_the_new_owner_of_a_login() {
 
 #[test]
 fn cancelling_keeps_sent_links_and_revoking_removes_them() {
-    let mut site = Site::started(60);
+    let mut site = Site::with_started_job(60);
     let sent = site.send_after(0);
     site.run_after(1, &Delivery::ServerUnavailable("connection refused".to_owned()));
     site.change(JobChange::Cancel).unwrap();

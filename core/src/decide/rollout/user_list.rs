@@ -153,7 +153,7 @@ fn row(cx: &Context<'_>, users: &RealmUsers, user: &RosterUser, status: Option<U
             continue;
         };
         let (head, usage) = (TokenHead::from(&*token), state.usage(&serial));
-        let status = UserStatus::of_token(
+        let status = UserStatus::from_token(
             state,
             (serial.as_str(), &head),
             &mut || UsageV1::clone(&usage),

@@ -184,7 +184,7 @@ impl SelfServiceAction for ShowAccount {
         };
         let most_specific = rights::most_specific_actions(cx, target)?;
         Ok(Box::new(Account {
-            login_page: LoginPageInfo::of(cx)?,
+            login_page: LoginPageInfo::load(cx)?,
             user: session.user.clone(),
             stage: session.record.stage,
             tokens: own_tokens(cx, session)?,
@@ -200,7 +200,7 @@ impl SelfServiceAction for ShowAccount {
             tokens_max: value(cx, &MAXTOKEN, target)?.filter(|limit| *limit >= 0),
             type_limits,
             passkeys_need_pin: passkeys_need_pin(cx, session)?,
-            pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::of(cx, target)?) } else { None },
+            pin_rule: if can_choose_pin(cx, session)? { Some(PinRule::load(cx, target)?) } else { None },
             needs_step_up: session.needs_step_up(cx)?,
             is_verified_upstream: is_verified_upstream(cx, &session.user)?,
             tracks_last_login: cx.view.configuration().settings.last_access() != LastAccess::Off,

@@ -188,7 +188,7 @@ fn enable(cx: &mut Context<'_>, session: &Session, serial: &Serial, token: &Toke
         ))
         .into());
     }
-    let scope = EnrollmentScope::of(cx, Some(&session.user), &UserParams::default());
+    let scope = EnrollmentScope::new(cx, Some(&session.user), &UserParams::default());
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     change_token(cx, serial, |token| token.active = true);
     Ok(())

@@ -48,7 +48,7 @@ impl SelfServiceAction for ClaimToken {
             &[EnrollmentOrigin::Portal, EnrollmentOrigin::Login],
         )?;
         let (scope, realms) =
-            (EnrollmentScope::of(cx, Some(user), &UserParams::default()), vec![user.realm.clone()]);
+            (EnrollmentScope::new(cx, Some(user), &UserParams::default()), vec![user.realm.clone()]);
         check_assignment_limits(cx, &scope, std::slice::from_ref(&serial), &realms)?;
         change_token(cx, &serial, |token| {
             (token.owner, token.realms) = (Some(user.owner.clone()), realms);

@@ -217,7 +217,7 @@ fn begin(
     if is_recovery_codes {
         pending::finish(cx, &session.user, serial)?;
     } else {
-        session.record.setting_up = Some(serial.clone());
+        session.record.enrolling_token = Some(serial.clone());
     }
     Ok(enrolled)
 }

@@ -50,12 +50,12 @@ impl Request for GetLoginPageInfo {
             Err(Stop::Refuse(_)) => None,
             result => Some(result?),
         };
-        Ok(LoginPageInfo { passkey, ..LoginPageInfo::of(cx)? })
+        Ok(LoginPageInfo { passkey, ..LoginPageInfo::load(cx)? })
     }
 }
 
 impl LoginPageInfo {
-    pub(super) fn of(cx: &mut Context<'_>) -> Result<Self, Stop> {
+    pub(super) fn load(cx: &mut Context<'_>) -> Result<Self, Stop> {
         let (configuration, any_user) = (cx.view.configuration(), PolicyTarget::default());
         let settings = &configuration.settings;
         let realms = configuration.realms.keys().filter(|name| name.as_str() != ADMIN_REALM);

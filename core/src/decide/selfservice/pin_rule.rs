@@ -40,7 +40,7 @@ pub struct PinRule {
 }
 
 impl PinRule {
-    pub(super) fn of(cx: &mut Context<'_>, target: PolicyTarget<'_>) -> Result<Self, Stop> {
+    pub(super) fn load(cx: &mut Context<'_>, target: PolicyTarget<'_>) -> Result<Self, Stop> {
         let length = |number: Option<i64>| number.and_then(|number| usize::try_from(number).ok());
         let contents = value(cx, &OTP_PIN_CONTENTS, target)?.unwrap_or_default();
         Ok(Self {
@@ -134,8 +134,8 @@ pub(super) fn set_pin(
     pin: &SecretText,
 ) -> Result<(), Stop> {
     session.require_permission(cx, SET_OTP_PIN.name)?;
-    PinRule::of(cx, session.policy_subject())?.check(&cx.view.configuration().settings, pin)?;
-    let scope = EnrollmentScope::of(cx, Some(&session.user), &UserParams::default());
+    PinRule::load(cx, session.policy_subject())?.check(&cx.view.configuration().settings, pin)?;
+    let scope = EnrollmentScope::new(cx, Some(&session.user), &UserParams::default());
     let pin = stored_pin(cx, &scope, serial, pin, PinStorage::default())?;
     change_token(cx, serial, |token| token.pin = pin);
     Ok(())

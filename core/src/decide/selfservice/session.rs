@@ -123,7 +123,7 @@ impl Session {
             return Err(Refusal::NoSession.into());
         }
         if record.stage == SessionStage::Invited
-            && let Some(token) = record.setting_up.as_ref().and_then(|serial| cx.view.token(serial))
+            && let Some(token) = record.enrolling_token.as_ref().and_then(|serial| cx.view.token(serial))
             && is_first_factor_only(&token)
             && has_factor_in_realm(cx, &user)?
         {
@@ -185,7 +185,7 @@ impl Session {
 
     /// Returns true if this session started the token's pending enrollment.
     pub(super) fn is_enrolling(&self, serial: &Serial, token: &TokenV1) -> bool {
-        self.record.setting_up.as_ref() == Some(serial) && is_pending(token)
+        self.record.enrolling_token.as_ref() == Some(serial) && is_pending(token)
     }
 
     /// Returns the tokens this session can access, oldest first. Excludes enrollments started by other sessions,
@@ -262,14 +262,14 @@ impl Session {
             return if may_complete_enrollment(cx, &self.user)? {
                 Ok(())
             } else {
-                Err(Refusal::StaleFactor.into())
+                Err(Refusal::StepUpRequired.into())
             };
         }
         self.require_recent_mfa(cx)
     }
 
     pub(super) fn require_recent_mfa(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if self.needs_step_up(cx)? { Err(Refusal::StaleFactor.into()) } else { Ok(()) }
+        if self.needs_step_up(cx)? { Err(Refusal::StepUpRequired.into()) } else { Ok(()) }
     }
 }
 
@@ -289,7 +289,7 @@ pub(super) fn select_token(
 
 /// Returns true if the user has, or might have, a fully enrolled token in any realm.
 pub(super) fn has_factor(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
-    Ok(Enrollment::of(cx, user)?.completed != TokenOwnership::NoTokens)
+    Ok(Enrollment::load(cx, user)?.completed != TokenOwnership::NoTokens)
 }
 
 /// Returns the fully enrolled tokens that can serve as a second factor at this stage, oldest first.
@@ -300,7 +300,7 @@ pub(super) fn second_factors(
     user: &KnownUser,
     stage: SessionStage,
 ) -> Result<Vec<(Serial, Arc<TokenV1>)>, Stop> {
-    let enrollment = Enrollment::of(cx, user)?;
+    let enrollment = Enrollment::load(cx, user)?;
     if enrollment.completed == TokenOwnership::OtherRealms
         && stage == SessionStage::Password
         && !allows(cx, PolicyTarget::user(user), MFA_PASS_ON_NO_TOKEN.name)?
@@ -319,7 +319,7 @@ pub(super) fn is_verified_upstream(cx: &mut Context<'_>, user: &KnownUser) -> Re
     let has_server = value(cx, &FORWARD_SERVER, PolicyTarget::user(user))?.is_some();
     Ok(has_server
         && (is_forwarded(cx, user)?
-            || Enrollment::of(cx, user)?.completed.permits(cx, user, &FORWARD_SERVER)?))
+            || Enrollment::load(cx, user)?.completed.permits(cx, user, &FORWARD_SERVER)?))
 }
 
 /// `userservice/logout`: ends a session, if there is one. Works even if the resolver is down.

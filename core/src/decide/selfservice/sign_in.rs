@@ -141,7 +141,7 @@ impl SignInFields {
         }
         // The login page must know whether MFA is required before the user is known, so this cannot vary by user.
         let requires_mfa = allows(cx, PolicyTarget::default(), MFA_LOGIN.name)?;
-        let ownership = Enrollment::of(cx, &user)?.completed;
+        let ownership = Enrollment::load(cx, &user)?.completed;
         let has_factor = ownership != TokenOwnership::NoTokens;
         if !requires_mfa || (!has_factor && allows(cx, PolicyTarget::user(&user), MFA_PASS_ON_NO_TOKEN.name)?)
         {

@@ -59,7 +59,7 @@ impl Quota {
         };
         times.retain(|at| now < at.plus_seconds(seconds));
         if times.len() >= limit {
-            return Err(Refusal::SentTooOften(name));
+            return Err(Refusal::QuotaExceeded(name));
         }
         times.push(now);
         quota.expires_at = quota.expires_at.max(now.plus_seconds(seconds));

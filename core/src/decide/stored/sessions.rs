@@ -65,7 +65,7 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: SessionStage, secon
         stage,
         confirmed_at: None,
         pending_challenge: None,
-        setting_up: None,
+        enrolling_token: None,
     }
 }
 

@@ -16,7 +16,7 @@ mod write_access;
 use std::sync::Arc;
 
 use crate::configuration::Configuration;
-use crate::context::{Context, RADIUS_OPTIONS_LEVEL, Request, format_level, seals_urls};
+use crate::context::{Context, RADIUS_OPTIONS_LEVEL, Request, can_seal_urls, format_level};
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -239,7 +239,7 @@ fn validate_fields(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
 }
 
 pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
-    let passwords = seals_urls(cx);
+    let passwords = can_seal_urls(cx);
     let keyring = cx.facts.keyring;
     let random = &mut cx.random;
     let sealed = seal_secrets(action, passwords, |plaintext| -> Result<String, SealError> {

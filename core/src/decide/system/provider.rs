@@ -159,7 +159,7 @@ impl SetProvider {
         // Legacy scripts set the provider class in a separate request, possibly after the settings, so accept settings
         // that are valid for any class.
         let fits_any_class = || {
-            ProviderClass::of_channel(channel)
+            ProviderClass::for_channel(channel)
                 .any(|class| check_settings(class, &config, &Value::Null).is_ok())
         };
         if !(is_legacy_provider(channel, &name) && fits_any_class()) {

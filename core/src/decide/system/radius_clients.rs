@@ -266,7 +266,7 @@ impl Request for TestRadiusClient {
         let client = find_radius_client(&configuration, &self.0.radius_client)?;
         let configured = client.options.nas_identifier.as_deref();
         let identifier = self.0.nas_identifier.as_deref().or(configured);
-        if !client.accepts_nas(identifier.map(NasKey::of)) {
+        if !client.accepts_nas(identifier.map(NasKey::new)) {
             return Err(
                 Refusal::invalid("nas_identifier", "does not match the client's NAS-Identifier").into()
             );

@@ -3,7 +3,7 @@
 
 use std::net::IpAddr;
 
-use super::doctor::policies::{active, value};
+use super::doctor::policies::{active_policies, value};
 use super::policy::{DelPolicy, SetPolicy};
 use crate::algo::webauthn::origin;
 use crate::configuration::Configuration;
@@ -41,18 +41,18 @@ pub struct SelfEnrollment {
 }
 
 impl SelfEnrollment {
-    fn of(Configuration { settings, policies, .. }: &Configuration) -> Self {
+    fn from_config(Configuration { settings, policies, .. }: &Configuration) -> Self {
         let url = settings.selfservice_base_url();
         let waives_mfa = |policy: &Policy| value(policy, &MFA_PASS_ON_NO_TOKEN) == Some(true);
-        let others = active(policies)
+        let others = active_policies(policies)
             .filter(|policy| ![FIRST_TOKEN_POLICY, PORTAL_POLICY].contains(&policy.name.as_str()))
             .filter(|policy| waives_mfa(policy) || allows_enrollment(policy));
         Self {
-            is_enabled: active(policies)
+            is_enabled: active_policies(policies)
                 .any(|policy| policy.name.as_str() == FIRST_TOKEN_POLICY && waives_mfa(policy)),
             url: url.map(str::to_owned),
             passkey_domain: url
-                .and_then(|url| active(policies).find_map(|policy| domain_covering(policy, url))),
+                .and_then(|url| active_policies(policies).find_map(|policy| passkey_domain_for(policy, url))),
             other_policies: others.map(|policy| policy.name.clone()).collect(),
         }
     }
@@ -67,7 +67,7 @@ pub(super) fn allows_enrollment(policy: &Policy) -> bool {
 }
 
 /// Returns the policy's passkey domain if browsers accept that domain at `url`.
-fn domain_covering(policy: &Policy, url: &str) -> Option<String> {
+fn passkey_domain_for(policy: &Policy, url: &str) -> Option<String> {
     let domain = domain_of(&value(policy, &FIDO2_RP_ID)?);
     origin::is_within_domain(&origin::from_url(url)?, &domain).then_some(domain)
 }
@@ -100,7 +100,7 @@ impl Request for GetSelfEnrollment {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SelfEnrollment, Stop> {
         cx.audit.success = true;
-        Ok(SelfEnrollment::of(&cx.view.configuration()))
+        Ok(SelfEnrollment::from_config(&cx.view.configuration()))
     }
 }
 
@@ -138,7 +138,7 @@ impl Request for SetSelfEnrollment {
             if let Some(url) = new_url.or_else(|| configuration.settings.selfservice_base_url()) {
                 set_passkey_domain(cx, policies, url)?;
             }
-        } else if SelfEnrollment::of(&configuration).is_enabled {
+        } else if SelfEnrollment::from_config(&configuration).is_enabled {
             DelPolicy { name: Some(FIRST_TOKEN_POLICY.to_owned()), enforce: false }.decide(cx)?;
         }
         mark_modified(cx);
@@ -179,7 +179,7 @@ fn portal_actions(policies: &PolicySet) -> String {
         Some(existing) => existing.record.action.to_string(),
         // Leave out `fresh_factor` if another policy sets it, because two different values for one action would
         // conflict.
-        None if active(policies).any(|policy| value(policy, &FRESH_FACTOR).is_some()) => {
+        None if active_policies(policies).any(|policy| value(policy, &FRESH_FACTOR).is_some()) => {
             PORTAL_ACTIONS.to_owned()
         }
         None => format!("{PORTAL_ACTIONS}, fresh_factor=5m"),
@@ -190,7 +190,7 @@ fn portal_actions(policies: &PolicySet) -> String {
 /// on the current one.
 fn set_passkey_domain(cx: &mut Context<'_>, policies: &PolicySet, url: &str) -> Result<(), Stop> {
     let domain = domain_of(url);
-    let is_set_elsewhere = active(policies).any(|policy| {
+    let is_set_elsewhere = active_policies(policies).any(|policy| {
         policy.name.as_str() != PASSKEY_POLICY
             && value(policy, &FIDO2_RP_ID).is_some()
             && policy.realm().raw_entries().any(|realm| realm == "*")
@@ -200,7 +200,7 @@ fn set_passkey_domain(cx: &mut Context<'_>, policies: &PolicySet, url: &str) -> 
     }
     if let Some(existing) = policies.get(&PASSKEY_POLICY.into()) {
         let is_edited = existing.parsed_actions().is_ok_and(|actions| actions.iter().count() > 1);
-        if is_edited || domain_covering(existing, url).is_some() || has_passkeys(cx) {
+        if is_edited || passkey_domain_for(existing, url).is_some() || has_passkeys(cx) {
             return Ok(());
         }
     }

@@ -126,7 +126,7 @@ impl Entry<'_> {
     fn is_secret(&self) -> bool {
         matches!(self.kind, "password" | "encrypted_data")
             || is_always_secret(self.key)
-            || ResolverField::of(self.key).is_some_and(|field| field.is_secret())
+            || ResolverField::parse(self.key).is_some_and(|field| field.is_secret())
             || matches!(self.stored, Some(SettingValue::Secret(_)))
     }
 
@@ -151,10 +151,10 @@ impl Entry<'_> {
     }
 
     fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        if let Some(field) = ResolverField::of(self.key) {
+        if let Some(field) = ResolverField::parse(self.key) {
             return field.set(cx, self.value);
         }
-        if let Some(part) = LegacyProviderKey::of(self.key) {
+        if let Some(part) = LegacyProviderKey::parse(self.key) {
             return part.set(cx, self.value);
         }
         let key = writable_key(self.key)?;
@@ -249,7 +249,7 @@ fn set_all(cx: &mut Context<'_>, parameters: &BTreeMap<String, String>) -> Resul
     let configuration = cx.view.configuration();
     let mut names = Vec::new();
     // Changing a connection target clears the stored password, so set passwords last.
-    let is_secret = |name: &str| ResolverField::of(name).is_some_and(|field| field.is_secret());
+    let is_secret = |name: &str| ResolverField::parse(name).is_some_and(|field| field.is_secret());
     let (last, first): (Vec<_>, Vec<_>) = parameters.iter().partition(|(name, _)| is_secret(name));
     for (name, value) in first.into_iter().chain(last) {
         if CONTROL_PARAMETERS.contains(&name.as_str()) {
@@ -315,9 +315,9 @@ impl Request for DelConfig {
 }
 
 fn remove(cx: &mut Context<'_>, key: &str) -> Result<(), Stop> {
-    if let Some(field) = ResolverField::of(key) {
+    if let Some(field) = ResolverField::parse(key) {
         field.delete(cx)?;
-    } else if let Some(part) = LegacyProviderKey::of(key) {
+    } else if let Some(part) = LegacyProviderKey::parse(key) {
         part.delete(cx)?;
     } else {
         remove_setting(cx, writable_key(key)?);

@@ -1,6 +1,6 @@
 //! Determines which parts of the initial setup are complete.
 
-use super::doctor::policies::{active, is_unconditional, unused_name, value};
+use super::doctor::policies::{active_policies, is_unconditional, unused_name, value};
 use super::doctor::tokens::is_second_factor;
 use super::self_enrollment::allows_enrollment;
 use crate::configuration::Configuration;
@@ -25,7 +25,7 @@ pub struct SetupProgress {
 
 impl SetupProgress {
     #[must_use]
-    pub fn of(state: &dyn StateRead, configuration: &Configuration) -> Self {
+    pub fn load(state: &dyn StateRead, configuration: &Configuration) -> Self {
         let Configuration { realms, settings, policies, providers, radius_clients, .. } = configuration;
         let is_usable_token = |key: &Key| {
             let record = state.record(key).map(|slot| slot.record);
@@ -36,9 +36,9 @@ impl SetupProgress {
             has_user_realm: realms.keys().any(|realm| realm.as_str() != ADMIN_REALM),
             has_public_url: settings.selfservice_base_url().is_some(),
             has_mail_provider: providers.keys().any(|(channel, _)| *channel == Channel::Email),
-            has_self_service: active(policies).any(allows_enrollment),
+            has_self_service: active_policies(policies).any(allows_enrollment),
             has_admin_token: admin_tokens.iter().any(is_usable_token),
-            requires_admin_mfa: active(policies).any(|policy| {
+            requires_admin_mfa: active_policies(policies).any(|policy| {
                 value(policy, &MFA_LOGIN) == Some(true)
                     && is_unconditional(policy)
                     && policy.realm().specificity(ADMIN_REALM).is_some()

@@ -174,7 +174,7 @@ fn format_date(day: UnixMillis) -> String {
 fn parse_date(text: &str) -> Option<UnixMillis> {
     let part = |range: std::ops::Range<usize>| text.get(range)?.parse::<u64>().ok();
     let (day, month, year) = (part(0..2)?, part(2..4)?, 2000 + part(4..6)?);
-    DateTime { year, month, day, hour: 0, minute: 0, second: 0 }.instant()
+    DateTime { year, month, day, hour: 0, minute: 0, second: 0 }.to_unix()
 }
 
 #[cfg(test)]

@@ -56,7 +56,7 @@ impl Request for Init {
         let existing = cx.view.token(&serial);
         let granted =
             require_enroll_permission(cx, token_type, &self.user, &identified, existing.as_deref())?;
-        self.enroll(cx, (&serial, token_type), identified.new_owner()?.as_ref(), &granted)
+        self.enroll(cx, (&serial, token_type), identified.into_new_owner()?.as_ref(), &granted)
     }
 }
 
@@ -135,7 +135,7 @@ impl Init {
         (granted, existing): (&GrantedRealms, Option<&TokenV1>),
     ) -> Result<(), Stop> {
         let (serial, token_type) = (draft.serial.clone(), draft.token.token_type);
-        let policy_scope = EnrollmentScope::of(cx, user, &self.user);
+        let policy_scope = EnrollmentScope::new(cx, user, &self.user);
         self.set_common_fields(&mut draft.token)?;
         draft.token.realms = self.realms(cx, user, granted);
         let action = admin::init_action_name(token_type.name());

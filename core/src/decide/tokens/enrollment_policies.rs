@@ -44,7 +44,7 @@ pub(crate) struct EnrollmentScope {
 
 impl EnrollmentScope {
     /// Derives the scope from request parameters.
-    pub(crate) fn of(cx: &mut Context<'_>, user: Option<&KnownUser>, params: &UserParams) -> Self {
+    pub(crate) fn new(cx: &mut Context<'_>, user: Option<&KnownUser>, params: &UserParams) -> Self {
         let configuration = cx.view.configuration();
         let realms = match (user, params.realm(), params.resolver()) {
             (Some(user), _, _) => vec![user.realm.clone()],
@@ -226,7 +226,10 @@ pub(crate) fn random_pin(
 }
 
 /// Generates a random PIN to be emailed to the user.
-pub(crate) fn mailed_pin(cx: &mut Context<'_>, policy_scope: &EnrollmentScope) -> Result<SecretText, Stop> {
+pub(crate) fn generate_email_pin(
+    cx: &mut Context<'_>,
+    policy_scope: &EnrollmentScope,
+) -> Result<SecretText, Stop> {
     let length = policy_scope.values(cx, &OTP_PIN_RANDOM)?.into_iter().max().unwrap_or(0);
     generate_pin(cx, policy_scope, length.max(MAILED_PIN_LENGTH))
 }

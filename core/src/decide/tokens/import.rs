@@ -207,7 +207,7 @@ impl ImportBatch {
             target.import.check_realm_change(admin::IMPORT.name, stored, &draft.token.realms)?;
         }
         let params = UserParams { realm: realm.map(ToString::to_string), ..UserParams::default() };
-        let policy_scope = EnrollmentScope::of(cx, user, &params);
+        let policy_scope = EnrollmentScope::new(cx, user, &params);
         let owner = user.map(|user| &user.owner);
         let active_realm =
             realm.filter(|realm| draft.token.active && !counts_toward_realm_limit(stored.as_deref(), realm));

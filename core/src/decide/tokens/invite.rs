@@ -63,7 +63,7 @@ impl Request for Invite {
         if !INVITABLE_TYPES.contains(&token_type) {
             return Err(Refusal::Unsupported { operation: "invite", token_type: token_type.name() }.into());
         }
-        let user = identified.new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
+        let user = identified.into_new_owner()?.ok_or(Refusal::MissingParameter("user"))?;
         let serial = prepare_token(cx, &token, &user)?;
         let mut invitation = create_link(cx, &user, serial, LIFETIME_HOURS)?;
         let id = fresh_id(cx, 0)?;
@@ -111,7 +111,7 @@ pub(crate) fn create_link(
     let configuration = cx.view.configuration();
     link_base_url(&configuration)?;
     let session = SessionV1 {
-        setting_up: Some(serial.clone()),
+        enrolling_token: Some(serial.clone()),
         ..sessions::new(cx, user, SessionStage::Invited, hours * 3600)
     };
     let IssuedSession { secret, expires_at } = sessions::issue(cx, SessionKind::Link, session)?;

@@ -222,7 +222,7 @@ impl Request for Assign {
         if user != UserResolution::NoUser {
             require_user(cx, &admin::ASSIGN, &self.user, &user)?;
         }
-        let owner = user.new_owner()?;
+        let owner = user.into_new_owner()?;
         let serials = existing_serials(cx, &self.serials)?;
         audit_tokens(cx, &serials)?;
         let realms: Vec<RealmName> = owner.iter().map(|user| user.realm.clone()).collect();
@@ -231,7 +231,7 @@ impl Request for Assign {
             let Some(token) = cx.view.token(serial) else { continue };
             granted.check_realm_change(admin::ASSIGN.name, &token, &realms)?;
         }
-        let policy_scope = EnrollmentScope::of(cx, owner.as_ref(), &self.user);
+        let policy_scope = EnrollmentScope::new(cx, owner.as_ref(), &self.user);
         check_assignment_limits(cx, &policy_scope, &serials, &realms)?;
         for serial in &serials {
             let given = random_pin(cx, &policy_scope)?.or_else(|| self.pin.clone());

@@ -100,7 +100,7 @@ impl Request for LostToken {
         let channels = [(TokenType::Sms, Channel::Sms), (TokenType::Email, Channel::Email)];
         if let Some((_, channel)) = channels.into_iter().find(|(sent, _)| *sent == token_type) {
             // Check that a provider exists. Otherwise the owner would be locked out, waiting for a message.
-            let recipient = Recipient::of(cx, None, &lost)?;
+            let recipient = Recipient::resolve(cx, None, &lost)?;
             providers(cx, channel, &recipient)?;
         }
         let end = expiry_time(validity, cx.facts.now)
@@ -206,8 +206,8 @@ fn expiry_time(validity: IntOrDuration, now: UnixMillis) -> Option<UnixMillis> {
         IntOrDuration::Seconds(seconds) => return Some(now.plus_seconds(seconds)),
         IntOrDuration::Int(days) => u64::try_from(days).unwrap_or(DEFAULT_DAYS),
     };
-    let day = DateTime::of(now.plus_seconds(days.checked_mul(DAY)?));
-    DateTime { hour: 23, minute: 59, second: 0, ..day }.instant()
+    let day = DateTime::from_unix(now.plus_seconds(days.checked_mul(DAY)?));
+    DateTime { hour: 23, minute: 59, second: 0, ..day }.to_unix()
 }
 
 #[cfg(test)]

@@ -74,7 +74,7 @@ pub(crate) fn discard(
         remove_token(cx, &serial);
         for (key, session) in sessions::list_by_owner(cx, &user.owner) {
             if session.stage == crate::record::SessionStage::Invited
-                && session.setting_up.as_ref() == Some(&serial)
+                && session.enrolling_token.as_ref() == Some(&serial)
             {
                 cx.view.delete(key);
             }
@@ -119,7 +119,7 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
         cx.note(&format!("replaces token {old}"));
         notify_owner(cx, user, TokenEvent::Removed, &old)?;
     }
-    let policy_scope = EnrollmentScope::of(cx, Some(user), &UserParams::default());
+    let policy_scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
     check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
     change_token(cx, serial, |token| {
         if is_pending(token) {
@@ -137,7 +137,7 @@ pub(crate) fn renew(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) -> 
     let token = cx.view.token(serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
     let (configuration, request) = (cx.view.configuration(), Init::default());
     let mut draft = request.draft(cx, token.token_type, serial, &configuration.settings)?;
-    let policy_scope = EnrollmentScope::of(cx, Some(user), &UserParams::default());
+    let policy_scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
     (draft.issuer, draft.account) = app_labels(cx, &policy_scope, serial, &token.description)?;
     if matches!(token.token_type, TokenType::Totp | TokenType::Hmac) {
         let digits = seed_text(cx.facts.keyring, serial, &token)?.len();

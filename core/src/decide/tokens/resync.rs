@@ -101,7 +101,7 @@ impl Resync {
             challenges: challenges.as_ref().map(|(first, second)| (first.as_str(), second.as_str())),
         };
         let Some(proof) = rules.resync(&attempt, pair)? else { return Ok(false) };
-        let is_unlocked = Lock::of(token.fail_count_max, &usage, cx.facts.now) == Lock::Unlocked;
+        let is_unlocked = Lock::from_usage(token.fail_count_max, &usage, cx.facts.now) == Lock::Unlocked;
         let should_reset = configuration.settings.resets_fail_count();
         let updated = Arc::make_mut(&mut usage);
         if rules.profile().resync_resets_failures && should_reset && token.active && is_unlocked {

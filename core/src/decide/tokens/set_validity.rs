@@ -62,7 +62,7 @@ impl Limit {
         };
         let value = if key.starts_with("validity") {
             let instant = value.parse().map(UnixMillis::from_seconds).ok();
-            let instant = instant.filter(|at| VALID_YEARS.contains(&DateTime::of(*at).year));
+            let instant = instant.filter(|at| VALID_YEARS.contains(&DateTime::from_unix(*at).year));
             let instant =
                 instant.ok_or_else(|| invalid("a number of seconds since 1970, up to the year 2068"))?;
             InfoValue::Text(format_validity(instant).into())

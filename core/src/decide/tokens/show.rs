@@ -110,12 +110,12 @@ impl Request for ShowTokens {
     fn decide(&self, cx: &mut Context<'_>) -> Result<TokenPage, Stop> {
         let page = self.find(cx, false)?;
         let rows = row::rows(cx, &page.serials, &self.user_fields, Some(&page), &OwnerNames::default())?;
-        Ok(TokenPage::of(&page, rows))
+        Ok(TokenPage::new(&page, rows))
     }
 }
 
 impl<R> TokenPage<R> {
-    const fn of(page: &SerialPage, rows: R) -> Self {
+    const fn new(page: &SerialPage, rows: R) -> Self {
         Self {
             rows,
             pages: page.pages,
@@ -244,7 +244,7 @@ impl ShowTokens {
         groups: &mut GroupCounts,
     ) -> bool {
         let Some(requested) = &self.groups else { return true };
-        let group = TokenGroup::of(token, usage, now);
+        let group = TokenGroup::from_token(token, usage, now);
         groups.add(group);
         requested.is_empty() || requested.contains(&group)
     }

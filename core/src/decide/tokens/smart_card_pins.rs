@@ -27,7 +27,7 @@ impl CardPins {
     }
 
     /// Joins both PINs into one string for encryption.
-    pub(crate) fn joined(&self) -> SecretText {
+    pub(crate) fn to_text(&self) -> SecretText {
         let text = |pin: &Option<SecretText>| {
             pin.as_ref().map_or_else(String::new, |pin| pin.expose().replace(SEPARATOR, ""))
         };
@@ -47,16 +47,16 @@ impl CardPins {
         serial: &Serial,
         token: &TokenV1,
     ) -> Result<Sealed, Stop> {
-        let stored = Self::of(cx, serial, token)?;
+        let stored = Self::decrypt(cx, serial, token)?;
         let all = Self {
             user: self.user.or(stored.user),
             security_officer_pin: self.security_officer_pin.or(stored.security_officer_pin),
         };
-        Ok(store_device_pin(cx, serial, &all.joined())?)
+        Ok(store_device_pin(cx, serial, &all.to_text())?)
     }
 
     /// Decrypts the PINs stored with a token.
-    pub fn of(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Self, Stop> {
+    pub fn decrypt(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<Self, Stop> {
         let Some(sealed) = &token.user_pin else { return Ok(Self::default()) };
         let opened = cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?;
         Ok(Self::split(&String::from_utf8_lossy(&opened)))
@@ -72,9 +72,9 @@ mod tests {
         for (user, officer) in [("1234", "987654"), ("1234", ""), ("", "987654"), ("", "")] {
             let pin = |text: &str| (!text.is_empty()).then(|| SecretText::from(text));
             let pins = CardPins { user: pin(user), security_officer_pin: pin(officer) };
-            assert_eq!(CardPins::split(pins.joined().expose()), pins);
+            assert_eq!(CardPins::split(pins.to_text().expose()), pins);
         }
         let with_newline = CardPins { user: Some(SecretText::from("12\n34")), security_officer_pin: None };
-        assert_eq!(CardPins::split(with_newline.joined().expose()).user, Some(SecretText::from("1234")));
+        assert_eq!(CardPins::split(with_newline.to_text().expose()).user, Some(SecretText::from("1234")));
     }
 }

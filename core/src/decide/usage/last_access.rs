@@ -12,7 +12,9 @@ pub(crate) fn access_time_to_record(settings: &Settings, now: UnixMillis) -> Opt
     match settings.last_access() {
         LastAccess::Off => None,
         LastAccess::Exact => Some(UnixMillis::from_seconds(now.seconds())),
-        LastAccess::Coarse(format) => FormatFields::parse(format)?.truncate(DateTime::of(now)).instant(),
+        LastAccess::Coarse(format) => {
+            FormatFields::parse(format)?.truncate(DateTime::from_unix(now)).to_unix()
+        }
     }
 }
 

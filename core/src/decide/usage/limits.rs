@@ -78,7 +78,7 @@ pub fn find_unusable_reason(
     if !token.is_usable() {
         return Ok(Some(UnusableReason::Inactive));
     }
-    if Lock::of(token.fail_count_max, usage, context.now) != Lock::Unlocked {
+    if Lock::from_usage(token.fail_count_max, usage, context.now) != Lock::Unlocked {
         return Ok(Some(UnusableReason::Locked));
     }
     if !is_in_scope(&token.info, context.entry.token_scope())? {
@@ -92,7 +92,7 @@ pub fn find_unusable_reason(
 
 /// Checks that all limits in the token info can be read. A token with an invalid limit is unusable.
 pub(crate) fn check_limits(info: &TokenInfo) -> Result<(), InvalidTokenInfo> {
-    UsageLimits::of(info)?;
+    UsageLimits::from_info(info)?;
     read_date(info, "validity_period_start")?;
     read_date(info, "validity_period_end")?;
     is_in_scope(info, "").map(drop)
@@ -105,7 +105,7 @@ fn find_exceeded_limit(
 ) -> Result<Option<UnusableReason>, InvalidTokenInfo> {
     let is_reached =
         |max: Option<u64>, count: Option<u32>| max.is_some_and(|max| u64::from(count.unwrap_or(0)) >= max);
-    let limits = UsageLimits::of(&token.info)?;
+    let limits = UsageLimits::from_info(&token.info)?;
     if is_reached(limits.attempts, usage.count_auth) {
         return Ok(Some(UnusableReason::CountExceeded));
     }
@@ -127,7 +127,7 @@ pub struct UsageLimits {
 
 impl UsageLimits {
     /// Reads the limits from the token info. Fails if one is not a number.
-    pub fn of(info: &TokenInfo) -> Result<Self, InvalidTokenInfo> {
+    pub fn from_info(info: &TokenInfo) -> Result<Self, InvalidTokenInfo> {
         Ok(Self {
             attempts: token_info::limit(info, "count_auth_max")?,
             successes: token_info::limit(info, "count_auth_success_max")?,

@@ -45,7 +45,7 @@ pub enum Lock {
 impl Lock {
     /// Returns the lock state of a token whose failure limit is `limit`.
     #[must_use]
-    pub fn of(limit: u32, usage: &UsageV1, now: UnixMillis) -> Self {
+    pub fn from_usage(limit: u32, usage: &UsageV1, now: UnixMillis) -> Self {
         if effective_fail_count(limit, usage, now) < limit {
             return Self::Unlocked;
         }

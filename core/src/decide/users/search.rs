@@ -55,7 +55,7 @@ impl Request for FindUsers {
             let is_selected =
                 requested.as_ref().map_or(name.as_str() != ADMIN_REALM, |requested| requested == name);
             if is_selected && granted.has_realm(name) {
-                let is_named = SearchWords::new(&configuration, &self.text, name).names_realm;
+                let is_named = SearchWords::new(&configuration, &self.text, name).has_realm_suffix;
                 for spec in &realm.resolvers {
                     if is_named || !resolver_realms.contains_key(spec) {
                         resolver_realms.insert(spec, name);

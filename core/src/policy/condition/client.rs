@@ -45,7 +45,7 @@ impl RequestClient {
 /// Splits off a trailing `nas:IDENTIFIER`. Returns `None` if the identifier is invalid.
 fn split_nas(text: &str) -> Option<(&str, Option<NasKey>)> {
     let Some((address, identifier)) = text.split_once(NAS_PREFIX) else { return Some((text, None)) };
-    is_valid_nas_identifier(identifier).then(|| (address.trim_end(), Some(NasKey::of(identifier))))
+    is_valid_nas_identifier(identifier).then(|| (address.trim_end(), Some(NasKey::new(identifier))))
 }
 
 impl Entry {

@@ -198,7 +198,7 @@ mod tests {
             (1_795_293_016, 30, 20, 21, 11, 6, 2026),
         ] {
             let time = WallTime { minute, hour, day, month, weekday, year };
-            assert_eq!(WallTime::of(UnixMillis::from_seconds(seconds)), time);
+            assert_eq!(WallTime::from_unix(UnixMillis::from_seconds(seconds)), time);
         }
     }
 

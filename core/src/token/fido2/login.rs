@@ -215,5 +215,5 @@ fn compare_counters(
         ("backed_up", flag(report.is_backed_up)),
     ];
     let updates = updates.map(|(key, value)| InfoUpdate { key, value }).into();
-    Verification::Accepted(Proof { info_updates: updates, ..Proof::at(counter) })
+    Verification::Accepted(Proof { info_updates: updates, ..Proof::with_counter(counter) })
 }

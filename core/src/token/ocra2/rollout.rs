@@ -107,7 +107,7 @@ pub(super) fn begin(
     suite: &Suite,
 ) -> Result<(), Stop> {
     let secret = match &request.seed.provided {
-        Some(_) if request.seed.generate => return Err(Refusal::SeedGivenAndGenerated.into()),
+        Some(_) if request.seed.generate => return Err(Refusal::SeedAndGenkey.into()),
         Some(input) => parse_seed(input)?,
         None if request.seed.generate => seed::generate(&mut cx.random, SEED_BYTES),
         None => return Err(Refusal::invalid("genkey", "the rollout requires genkey=1 or an otpkey").into()),
@@ -199,7 +199,7 @@ pub(super) fn activate(
 fn derive_key(secret: &[u8], activation: &[u8], nonce: &[u8; NONCE_BYTES]) -> Zeroizing<Vec<u8>> {
     let (head, salt) = nonce.split_at(NONCE_BYTES - SALT_BYTES);
     let password = Zeroizing::new([secret, activation, head].concat());
-    pbkdf2::with_sha256(&password, salt, ITERATIONS, KEY_BYTES)
+    pbkdf2::derive_sha256(&password, salt, ITERATIONS, KEY_BYTES)
 }
 
 /// Decodes an activation code: base32 followed by a two-digit hex XOR checksum. Users type it by hand, so mix-ups

@@ -52,7 +52,8 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
             FIRST_PRIVATE_PARTITION + cx.random.next_below(FIRST_PRIVATE_PARTITION)
         }
     };
-    let until = cx.facts.now.plus_seconds(cx.view.configuration().settings.pairing_seconds()).seconds();
+    let until =
+        cx.facts.now.plus_seconds(cx.view.configuration().settings.pairing_timeout_seconds()).seconds();
     token.info.insert(PARTITION_KEY.into(), InfoValue::Integer(partition.into()));
     token
         .info

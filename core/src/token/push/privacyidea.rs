@@ -159,7 +159,7 @@ fn signing_key(cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
     if let Some(stored) = cluster_secret(cx, SIGNING_KEY)? {
         return SigningKey::read(&stored).ok_or_else(unusable);
     }
-    let generated = match cx.ask(Outside::MakeSigningKey)?.signing_key()? {
+    let generated = match cx.ask(Outside::GenerateSigningKey)?.signing_key()? {
         Ok(generated) => generated.clone(),
         Err(problem) => return Err(Refusal::Other(problem.to_owned()).into()),
     };

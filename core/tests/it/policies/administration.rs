@@ -17,11 +17,11 @@ use tessera_core::txn::Outcome;
 use tessera_core::user::PolicyName;
 
 use super::cases;
-use super::site::{P, Site, policy_with_action};
+use super::site::{Site, TestPolicy, policy_with_action};
 use crate::tokens::some_string;
 
-const WRITER: P<'static> = policy_with_action("*").named("W").scope("system").user("superadmin");
-const READER: P<'static> = policy_with_action("read").named("R").scope("system").user("adminR1");
+const WRITER: TestPolicy<'static> = policy_with_action("*").name("W").scope("system").user("superadmin");
+const READER: TestPolicy<'static> = policy_with_action("read").name("R").scope("system").user("adminR1");
 
 fn delete(site: &mut Site, name: &str, enforce: bool) -> Result<Vec<String>, Refusal> {
     site.state.run(&DelPolicy { name: Some(name.to_owned()), enforce })
@@ -90,7 +90,7 @@ cases! {
     last_write_policy_cannot_be_disabled_or_moved(site) {
         site.policy(WRITER).policy(READER);
         assert_rejected(site.set(WRITER.inactive()), "lock");
-        assert_rejected(site.set(policy_with_action("*").named("W").scope("admin")), "lock");
+        assert_rejected(site.set(policy_with_action("*").name("W").scope("admin")), "lock");
     }
 
     a_system_policy_needs_a_user(site) {
@@ -101,9 +101,9 @@ cases! {
 
     names_with_dots_spaces_or_umlauts_are_rejected(site) {
         for name in ["a.b", "a b", "", "ä"] {
-            assert!(site.set(policy_with_action("autosms").named(name)).is_err(), "{name}");
+            assert!(site.set(policy_with_action("autosms").name(name)).is_err(), "{name}");
         }
-        site.policy(policy_with_action("autosms").named("A_9"));
+        site.policy(policy_with_action("autosms").name("A_9"));
     }
 
     a_policy_needs_an_action(site) {
@@ -182,8 +182,8 @@ cases! {
     }
 
     exported_policies_can_be_imported_again(site) {
-        site.policy(policy_with_action("otppin=1, smstext='say \"x\", y'").named("A").user("hans, *@r2").client("10.0.0.0/8, -10.1.1.1"));
-        site.policy(policy_with_action("forward_server=radius://h/?secret=x").named("B").time("* 8-17 * * * *").inactive());
+        site.policy(policy_with_action("otppin=1, smstext='say \"x\", y'").name("A").user("hans, *@r2").client("10.0.0.0/8, -10.1.1.1"));
+        site.policy(policy_with_action("forward_server=radius://h/?secret=x").name("B").time("* 8-17 * * * *").inactive());
         site.policy(WRITER);
         let before = get(&mut site, &all());
         let file = export(before.iter().map(AsRef::as_ref));
@@ -196,24 +196,24 @@ cases! {
     }
 
     check_policy_respects_user_and_realm(site) {
-        site.policy(policy_with_action("*").named("cp1").scope("admin").user("cp1_admin").realm("realm1"));
+        site.policy(policy_with_action("*").name("cp1").scope("admin").user("cp1_admin").realm("realm1"));
         assert_eq!(check(&mut site, ["cp1_admin", "realm1", "admin", "initHMAC", ""]), ["cp1"]);
         assert!(check(&mut site, ["cp1_admin", "realm2", "admin", "initHMAC", ""]).is_empty());
         assert!(check(&mut site, ["other", "realm1", "admin", "initHMAC", ""]).is_empty());
     }
 
     check_policy_finds_the_most_specific_policy(site) {
-        site.policy(policy_with_action("maxtoken=3").named("A").scope("enrollment").user("user1").realm("r1"));
-        site.policy(policy_with_action("maxtoken=1").named("B").scope("enrollment").user("").realm("r1"));
+        site.policy(policy_with_action("maxtoken=3").name("A").scope("enrollment").user("user1").realm("r1"));
+        site.policy(policy_with_action("maxtoken=1").name("B").scope("enrollment").user("").realm("r1"));
         assert_eq!(check(&mut site, ["user1", "r1", "enrollment", "maxtoken", ""]), ["A"]);
         assert_eq!(check(&mut site, ["user2", "r1", "enrollment", "maxtoken", ""]), ["B"]);
     }
 
     check_policy_respects_the_client(site) {
-        site.policy(policy_with_action("enrollHMAC, setOTPPIN").named("A").scope("selfservice").user("user1"));
-        let b = policy_with_action("enrollHMAC, setOTPPIN, enrollTOTP").named("B").scope("selfservice").user("user1");
+        site.policy(policy_with_action("enrollHMAC, setOTPPIN").name("A").scope("selfservice").user("user1"));
+        let b = policy_with_action("enrollHMAC, setOTPPIN, enrollTOTP").name("B").scope("selfservice").user("user1");
         site.policy(b.client("172.16.200.10"));
-        site.policy(policy_with_action("enrollHMAC").named("C").scope("selfservice").user(""));
+        site.policy(policy_with_action("enrollHMAC").name("C").scope("selfservice").user(""));
         assert!(check(&mut site, ["user1", "", "selfservice", "enrollTOTP", "192.168.20.1"]).is_empty());
         assert_eq!(check(&mut site, ["user1", "", "selfservice", "enrollTOTP", "172.16.200.10"]), ["B"]);
         assert_eq!(check(&mut site, ["user1", "", "selfservice", "enrollHMAC", "192.168.20.1"]), ["A"]);
@@ -226,9 +226,9 @@ cases! {
     }
 
     policies_are_found_by_every_filter(site) {
-        site.policy(policy_with_action("otppin=1, autosms").named("A").realm("r1").user("hans, eva"));
-        site.policy(policy_with_action("otppin=2").named("B").realm("*"));
-        site.policy(policy_with_action("*").named("C").scope("audit").user("root"));
+        site.policy(policy_with_action("otppin=1, autosms").name("A").realm("r1").user("hans, eva"));
+        site.policy(policy_with_action("otppin=2").name("B").realm("*"));
+        site.policy(policy_with_action("*").name("C").scope("audit").user("root"));
         let none = GetPolicy::default();
         for (request, expected) in [
             (GetPolicy { name: some_string("A,C,NOPE"), ..none.clone() }, vec!["A", "C"]),
@@ -301,7 +301,7 @@ cases! {
 
     /// Two concurrent deletions must not both commit if together they would lock out all administrators.
     concurrent_deletions_cannot_cause_a_lockout(site) {
-        site.policy(WRITER).policy(WRITER.named("W2")).policy(READER);
+        site.policy(WRITER).policy(WRITER.name("W2")).policy(READER);
         let one = site.state.decide(&DelPolicy { name: Some("W".to_owned()), enforce: false });
         let other = site.state.decide(&DelPolicy { name: Some("W2".to_owned()), enforce: false });
         assert!(one.reply.is_ok() && other.reply.is_ok());
@@ -335,7 +335,7 @@ cases! {
         let (one, two) = ("m\u{fc}ller", "mu\u{308}ller");
         site.policy(WRITER);
         for (stored, asked) in [(one, one), (one, two), (two, one), (two, two)] {
-            site.policy(WRITER.named("M").user(stored)).policy(policy_with_action("otppin=1").named("P").user(stored));
+            site.policy(WRITER.name("M").user(stored)).policy(policy_with_action("otppin=1").name("P").user(stored));
             assert_eq!(check(&mut site, [asked, "", "system", "write", ""]), ["M"]);
             assert_eq!(check(&mut site, [asked, "", "authentication", "otppin", ""]), ["P"]);
             let found = get(&mut site, &GetPolicy { user: Some(asked.to_owned()), ..all() });
@@ -345,22 +345,22 @@ cases! {
 
     /// As at login, a local administrator's name is never split at the `@`.
     check_policy_handles_an_admin_login_containing_an_at_sign(site) {
-        site.policy(WRITER).policy(WRITER.named("M").user("root")).policy(WRITER.named("N").user("root@adomain"));
+        site.policy(WRITER).policy(WRITER.name("M").user("root")).policy(WRITER.name("N").user("root@adomain"));
         let both = check(&mut site, ["root@adomain", "", "system", "write", ""]);
         assert_eq!(both, ["M", "N"], "no local administrator has this name, so it is split");
-        site.as_admin("root@adomain").as_admin("superadmin").policy(WRITER.named("N").user("eva"));
+        site.as_admin("root@adomain").as_admin("superadmin").policy(WRITER.name("N").user("eva"));
         assert!(check(&mut site, ["root@adomain", "", "system", "write", ""]).is_empty());
         assert_eq!(check(&mut site, ["root", "", "system", "write", ""]), ["M"]);
     }
 
     every_policy_is_explained(site) {
-        site.policy(policy_with_action("otppin=1").named("A").realm("r1"));
-        site.policy(policy_with_action("otppin=1").named("B"));
-        site.policy(policy_with_action("otppin=1").named("C").client("10.0.0.0/8"));
-        site.policy(policy_with_action("otppin=1").named("D").user("eva"));
-        site.policy(policy_with_action("otppin=1").named("E").time("* 3 * * * *"));
-        site.policy(policy_with_action("otppin=1").named("F").inactive());
-        site.policy(policy_with_action("autosms").named("G"));
+        site.policy(policy_with_action("otppin=1").name("A").realm("r1"));
+        site.policy(policy_with_action("otppin=1").name("B"));
+        site.policy(policy_with_action("otppin=1").name("C").client("10.0.0.0/8"));
+        site.policy(policy_with_action("otppin=1").name("D").user("eva"));
+        site.policy(policy_with_action("otppin=1").name("E").time("* 3 * * * *"));
+        site.policy(policy_with_action("otppin=1").name("F").inactive());
+        site.policy(policy_with_action("autosms").name("G"));
         let request = ExplainPolicy {
             scope: some_string("authentication"), action: some_string("otppin"), user: some_string("hans"), realm: some_string("R1"),
             client: some_string("192.0.2.1"), draft: None,

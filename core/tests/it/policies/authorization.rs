@@ -6,39 +6,39 @@ use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 
 use super::cases;
-use super::site::{HOTP_CODES, P, init_request, pin_and_otp, policy_with_action, request};
+use super::site::{HOTP_CODES, TestPolicy, init_request, pin_and_otp, policy_with_action, request};
 use crate::tokens::{serial_request, status_request, transaction_request};
 
-const fn authorization_policy(action: &str) -> P<'_> {
-    policy_with_action(action).named("A").scope("authorization")
+const fn authorization_policy(action: &str) -> TestPolicy<'_> {
+    policy_with_action(action).name("A").scope("authorization")
 }
 
 cases! {
     only_authorized_users_and_clients_log_in(site) {
         site.enroll("E1", "1234", "eva", "");
         site.policy(authorization_policy("authorize").user("hans").client("192.168.17.15"));
-        site.from("192.168.17.15").check("hans", &pin_and_otp(0), true);
-        site.from("192.168.17.16").check("hans", &pin_and_otp(1), false);
-        site.from("192.168.17.15").check("eva", &pin_and_otp(0), false);
+        site.with_client("192.168.17.15").check("hans", &pin_and_otp(0), true);
+        site.with_client("192.168.17.16").check("hans", &pin_and_otp(1), false);
+        site.with_client("192.168.17.15").check("eva", &pin_and_otp(0), false);
         assert_eq!((site.failures("H1"), site.failures("E1")), (0, 0));
     }
 
     another_policy_authorizes_another_user(site) {
         site.enroll("E1", "1234", "eva", "");
         site.policy(authorization_policy("authorize").user("hans").client("192.168.17.15"));
-        site.policy(authorization_policy("authorize").named("B").user("eva"));
-        site.from("192.168.17.16").check("eva", &pin_and_otp(0), true);
+        site.policy(authorization_policy("authorize").name("B").user("eva"));
+        site.with_client("192.168.17.16").check("eva", &pin_and_otp(0), true);
     }
 
     general_policy_also_applies_to_users_with_a_specific_one(site) {
         site.enroll("E1", "1234", "eva", "");
         site.policy(authorization_policy("authorize").user("hans").client("192.168.17.15, 192.168.17.16"));
         let others = "192.168.0.0/16, -192.168.17.15, !192.168.17.16";
-        site.policy(authorization_policy("authorize").named("B").client(others));
-        site.from("192.168.17.15").check("hans", &pin_and_otp(0), true).check("eva", &pin_and_otp(0), false);
-        site.from("192.168.20.1").check("hans", &pin_and_otp(1), true);
-        site.from("192.168.17.16").check("eva", &pin_and_otp(0), false);
-        site.from("192.168.20.1").check("eva", &pin_and_otp(0), true);
+        site.policy(authorization_policy("authorize").name("B").client(others));
+        site.with_client("192.168.17.15").check("hans", &pin_and_otp(0), true).check("eva", &pin_and_otp(0), false);
+        site.with_client("192.168.20.1").check("hans", &pin_and_otp(1), true);
+        site.with_client("192.168.17.16").check("eva", &pin_and_otp(0), false);
+        site.with_client("192.168.20.1").check("eva", &pin_and_otp(0), true);
     }
 
     inactive_policy_has_no_effect(site) {
@@ -69,7 +69,7 @@ cases! {
 
     setrealm_is_applied_only_once(site) {
         site.enroll("M1", "1234", "max", "r2");
-        site.policy(authorization_policy("setrealm=R2").realm("r1")).policy(authorization_policy("setrealm=r1").named("B").realm("r2"));
+        site.policy(authorization_policy("setrealm=R2").realm("r1")).policy(authorization_policy("setrealm=r1").name("B").realm("r2"));
         site.check("max", &pin_and_otp(0), true);
         assert_eq!(&*site.state.last_audit().realm, "r2");
         site.check("hans", &pin_and_otp(0), false);
@@ -111,7 +111,7 @@ cases! {
     /// Every endpoint that returns JSON includes details.
     check_by_transaction_returns_the_owners_details(site) {
         site.policy(authorization_policy("detail_on_success, detail_on_fail").user("hans"));
-        site.policy(authorization_policy("detail_on_fail").named("F")).policy(policy_with_action("challenge_response=*").named("C"));
+        site.policy(authorization_policy("detail_on_fail").name("F")).policy(policy_with_action("challenge_response=*").name("C"));
         let id = site.challenge(&request("hans", "1234"));
         let status = |pin: &str| status_request(&id, pin);
         let failed = |text: &str| Some(LoginDetail::Failure(text.to_owned()));
@@ -143,7 +143,7 @@ cases! {
         let seed = SeedSource { provided: Some(SecretText::from(key)), generate: false };
         let init = init_request("UBAM01382015", "1234", "hans", "");
         site.init(&Init { token_type: Some("yubikey".to_owned()), seed, ..init }).unwrap();
-        site.policy(authorization_policy("detail_on_success").user("hans")).policy(authorization_policy("detail_on_fail").named("F"));
+        site.policy(authorization_policy("detail_on_success").user("hans")).policy(authorization_policy("detail_on_fail").name("F"));
         // See `types/yubikey.rs` for the source of this OTP.
         let pass = Some(SecretText::from("1234ecebeeejedecebegfcniufvgvjturjgvinhebbbertjnihit"));
         let check = CheckYubikey { pass, ..CheckYubikey::default() };

@@ -109,7 +109,7 @@ cases! {
 
     a_policy_with_other_actions_does_not_hide_the_url(site) {
         site.init(&init_request_with_type("ocra2", "O1", "1234", "hans")).unwrap();
-        site.policy(policy_with_action(&format!("qrtanurl={CALLBACK_URL_1}")).named("A")).policy(policy_with_action("otppin=1").named("B").realm("r1"));
+        site.policy(policy_with_action(&format!("qrtanurl={CALLBACK_URL_1}")).name("A")).policy(policy_with_action("otppin=1").name("B").realm("r1"));
         assert_eq!(callback(&mut site, &[]), CALLBACK_URL_1);
     }
 
@@ -117,7 +117,7 @@ cases! {
         add_unassigned_token(&mut site, &["r1", "r2"]);
         site.policy(policy_with_action(&format!("qrtanurl={CALLBACK_URL_1}")));
         assert_eq!(callback(&mut site, &[]), CALLBACK_URL_1);
-        site.policy(policy_with_action("qrtanurl=https://two/").named("B").realm("r2"));
+        site.policy(policy_with_action("qrtanurl=https://two/").name("B").realm("r2"));
         let refusal = trigger(&mut site, &[]).unwrap_err().to_string();
         assert!(refusal.contains(CALLBACK_URL_1) && refusal.contains("https://two/ in r2"), "{refusal}");
         add_unassigned_token(&mut site, &[]);

@@ -140,8 +140,8 @@ cases! {
 
     challenges_can_be_restricted_by_client(site) {
         site.policy(policy_with_action("challenge_response=*").client("10.1.0.0/16"));
-        site.from("10.1.0.5").challenge(&request("hans", "1234"));
-        site.from("10.2.0.5").assert_no_challenge(&request("hans", "1234"));
+        site.with_client("10.1.0.5").challenge(&request("hans", "1234"));
+        site.with_client("10.2.0.5").assert_no_challenge(&request("hans", "1234"));
     }
 
     a_disabled_token_is_not_challenged(site) {

@@ -124,7 +124,7 @@ cases! {
     the_pin_of_an_enrolled_token_is_mailed(site) {
         site.with_autoenrollment("autoenrollment=sms");
         site.add_provider("email", "post");
-        let notify = |action| policy_with_action(action).named("N").scope("notification");
+        let notify = |action| policy_with_action(action).name("N").scope("notification");
         site.policy(notify("autoenrollment=email::nosuch"));
         assert!(site.state.run(&request("hans", "pw-hans")).is_err());
         site.policy(notify("autoenrollment=email::post"));
@@ -148,7 +148,7 @@ cases! {
     pin_email_is_dropped_if_the_token_was_deleted(site) {
         site.with_autoenrollment("autoenrollment=sms");
         site.add_provider("email", "post");
-        site.policy(policy_with_action("autoenrollment=email::post").named("N").scope("notification"));
+        site.policy(policy_with_action("autoenrollment=email::post").name("N").scope("notification"));
         site.state.failing_providers.insert("A");
         site.assert_no_challenge(&request("hans", "pw-hans"));
         site.wait(13);
@@ -267,9 +267,9 @@ cases! {
             options: [("data".to_owned(), "x".to_owned())].into(),
             ..Check::default()
         });
-        site.policy(policy_with_action("detail_on_fail").named("D").scope("authorization").user("eva"));
+        site.policy(policy_with_action("detail_on_fail").name("D").scope("authorization").user("eva"));
         assert_eq!(site.state.run(&request).unwrap().detail, None);
-        site.policy(policy_with_action("detail_on_fail").named("D").scope("authorization").user("hans"));
+        site.policy(policy_with_action("detail_on_fail").name("D").scope("authorization").user("hans"));
         site.state.now.0 += 600_000;
         let failure_detail = Some(LoginDetail::Failure("challenge created".to_owned()));
         assert_eq!(site.state.run(&request).unwrap().detail, failure_detail);

@@ -135,11 +135,11 @@ cases! {
         let text = format!("serial,key,user\nN1,{RFC_SEED},hans\nN2,{RFC_SEED},\n");
         let rows = read_rows(Format::OathCsv, &text);
         let all = ImportBatch { rows, realm: Some("r1".into()), enable: true, ..ImportBatch::default() };
-        site.policy(policy_with_action("import").named("I").scope("admin").realm("r1").user("superadmin"));
+        site.policy(policy_with_action("import").name("I").scope("admin").realm("r1").user("superadmin"));
         let reports = site.state.run(&all).unwrap().rows;
         assert!(matches!(&reports[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'assign' permission for user hans")), "{reports:?}");
         assert_eq!(reports[1].outcome, ImportOutcome::Created);
-        site.policy(policy_with_action("import, assign").named("I").scope("admin").realm("r1").user("superadmin"));
+        site.policy(policy_with_action("import, assign").name("I").scope("admin").realm("r1").user("superadmin"));
         assert_eq!(site.state.run(&all).unwrap().rows[0].outcome, ImportOutcome::Created);
     }
 
@@ -148,7 +148,7 @@ cases! {
         let rows = read_rows(Format::OathCsv, &text);
         let all = ImportBatch { rows, enable: true, ..ImportBatch::default() };
         let before = site.state.token("H1");
-        site.policy(policy_with_action("import").named("I").scope("admin").realm("r2").user("superadmin"));
+        site.policy(policy_with_action("import").name("I").scope("admin").realm("r2").user("superadmin"));
         let BatchReport { rows, .. } = site.state.run(&all).unwrap();
         assert!(matches!(&rows[0].outcome, ImportOutcome::Failed(why) if why.to_string().contains("'import' permission for token H1")), "{rows:?}");
         assert_eq!((&rows[1].outcome, site.state.token("H1")), (&ImportOutcome::Created, before), "hans keeps his seed");
@@ -156,7 +156,7 @@ cases! {
         assert!(site.state.last_audit().action_detail.starts_with("tokennum = "));
         let elsewhere = ImportBatch { realm: Some("r1".into()), ..all.clone() };
         assert!(matches!(site.state.run(&elsewhere), Err(Refusal::Other(_))));
-        site.policy(policy_with_action("show").named("I").scope("admin").realm("r2").user("superadmin"));
+        site.policy(policy_with_action("show").name("I").scope("admin").realm("r2").user("superadmin"));
         assert!(matches!(site.state.run(&all), Err(Refusal::NotAllowed(_))));
     }
 

@@ -6,13 +6,13 @@ use tessera_core::user::RealmName;
 
 use super::cases;
 use super::site::{
-    HOTP_CODES, P, Site, answer, init_request, init_request_with_type, pin_and_otp, policy_with_action,
-    request,
+    HOTP_CODES, Site, TestPolicy, answer, init_request, init_request_with_type, pin_and_otp,
+    policy_with_action, request,
 };
 use crate::tokens::set_info;
 
-const DISABLE_POLICY: P<'static> = policy_with_action("disable_on_authentication_exceed");
-const DELETE: P<'static> = policy_with_action("delete_on_authentication_exceed");
+const DISABLE_POLICY: TestPolicy<'static> = policy_with_action("disable_on_authentication_exceed");
+const DELETE: TestPolicy<'static> = policy_with_action("delete_on_authentication_exceed");
 
 fn set_token_limit(site: &mut Site, key: &str, value: &str) {
     set_info(&mut site.state, "H1", key, InfoValue::Text(value.into()));
@@ -64,7 +64,7 @@ cases! {
         site.check("hans", &pin_and_otp(2), false);
         assert!(!site.token_exists("H1"));
         site.check("hans", "pw-hans", false);
-        site.policy(policy_with_action("passthru").named("Q")).check("hans", "pw-hans", true);
+        site.policy(policy_with_action("passthru").name("Q")).check("hans", "pw-hans", true);
     }
 
     without_a_policy_a_used_up_token_stays_enabled(site) {
@@ -117,7 +117,7 @@ cases! {
     }
 
     deleting_beats_disabling(site) {
-        exhaust_token(site.policy(DISABLE_POLICY).policy(DELETE.named("Q")));
+        exhaust_token(site.policy(DISABLE_POLICY).policy(DELETE.name("Q")));
         site.check("hans", &pin_and_otp(2), false);
         assert!(!site.token_exists("H1"));
     }
@@ -153,7 +153,7 @@ cases! {
     }
 
     a_disabled_token_makes_room_for_another_one(site) {
-        exhaust_token(site.policy(DISABLE_POLICY).policy(policy_with_action("tokencount=1").named("N").scope("enrollment").realm("r1")));
+        exhaust_token(site.policy(DISABLE_POLICY).policy(policy_with_action("tokencount=1").name("N").scope("enrollment").realm("r1")));
         let another = init_request("H2", "1234", "eva", "");
         assert!(site.init(&another).is_err());
         site.check("hans", &pin_and_otp(2), false);

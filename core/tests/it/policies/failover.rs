@@ -14,7 +14,7 @@ const AT_SECOND: fn(u64) -> UnixMillis = UnixMillis::from_seconds;
 struct Node {
     backoff: Backoff,
     down_providers: BTreeSet<&'static str>,
-    rejecting: BTreeSet<&'static str>,
+    rejecting_providers: BTreeSet<&'static str>,
 }
 
 impl Node {
@@ -30,7 +30,7 @@ impl Node {
         while let NextStep::Try(provider) = next {
             let delivery = match provider.as_str() {
                 name if self.down_providers.contains(name) => SendOutcome::Unavailable,
-                name if self.rejecting.contains(name) => SendOutcome::Refused,
+                name if self.rejecting_providers.contains(name) => SendOutcome::Refused,
                 _ => SendOutcome::Sent,
             };
             tried.push(provider.to_string());
@@ -91,7 +91,7 @@ fn a_message_fails_while_no_provider_can_be_reached() {
 #[test]
 fn rejected_message_does_not_fail_over() {
     let mut node = Node::default();
-    node.rejecting.insert("pA");
+    node.rejecting_providers.insert("pA");
     assert_eq!(node.send("pA pB", 0), ("pA".to_owned(), NextStep::Refused));
     assert_eq!(node.send("pA pB", 1), ("pA".to_owned(), NextStep::Refused));
 }

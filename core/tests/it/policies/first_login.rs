@@ -103,7 +103,7 @@ cases! {
         let session = site.sign_in(SessionKind::Portal, "eva");
         let new = site.begin(&session, "totp", None).unwrap();
         site.enroll("H2", "1234", "eva", "");
-        assert_eq!(site.finish(&session, &new, None), Err(Refusal::StaleFactor));
+        assert_eq!(site.finish(&session, &new, None), Err(Refusal::StepUpRequired));
     }
 
     helpdesk_link_works_once_for_one_token(site) {

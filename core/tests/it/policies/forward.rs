@@ -187,8 +187,8 @@ cases! {
         let action = format!("forward_server=radius://radius_server:1812/?secret={secret}");
         site.policy(policy_with_action(&action).client("10.1.1.0/24"));
         answer(&mut site, &radius_forward_question("radius_server", secret, login("hans", "x")), Answer::Remote(RemoteReply::Accepted));
-        site.from("10.1.1.7").check("hans", "x", true);
-        site.from("10.1.2.7").check("hans", "x", false).check("hans", "1234755224", true);
+        site.with_client("10.1.1.7").check("hans", "x", true);
+        site.with_client("10.1.2.7").check("hans", "x", false).check("hans", "1234755224", true);
     }
 
     a_policy_that_was_saved_again_still_works(site) {
@@ -200,8 +200,8 @@ cases! {
     }
 
     user_specific_server_takes_precedence(site) {
-        site.policy(policy_with_action("forward_server=https://one/").named("B"));
-        site.policy(policy_with_action("forward_server=https://two/").named("A").user("hans"));
+        site.policy(policy_with_action("forward_server=https://one/").name("B"));
+        site.policy(policy_with_action("forward_server=https://two/").name("A").user("hans"));
         let yes = || http_reply(ACCEPTED);
         answer(&mut site, &http_forward_question("https://two/", login("hans", "x")), yes());
         answer(&mut site, &http_forward_question("https://one/", login("eva", "x")), yes());
@@ -225,7 +225,7 @@ cases! {
 
     details_are_passed_on(site) {
         site.policy(policy_with_action("forward_server=https://one/"));
-        site.policy(policy_with_action("detail_on_fail, detail_on_success").named("D").scope("authorization"));
+        site.policy(policy_with_action("detail_on_fail, detail_on_success").name("D").scope("authorization"));
         let question = http_forward_question("https://one/", login("hans", "x"));
         for (value, accepted) in [("false", false), ("true", true)] {
             let body = format!(r#"{{"detail":{{"transactionid":"7"}},"result":{{"status":true,"value":{value}}}}}"#);
@@ -332,20 +332,20 @@ cases! {
 
     forward_on_no_token_can_be_restricted_by_user(site) {
         site.enroll("E1", "1234", "eva", "");
-        site.policy(policy_with_action("forward_server=radius://h/?secret=x")).policy(policy_with_action("forward_on_no_token").named("B").user("hans"));
+        site.policy(policy_with_action("forward_server=radius://h/?secret=x")).policy(policy_with_action("forward_on_no_token").name("B").user("hans"));
         answer(&mut site, &radius_forward_question("h", "x", login("eva", "x")), Answer::Remote(RemoteReply::Accepted));
         site.check("hans", "1234755224", true).check("eva", "x", true).check("eva", "1234755224", false);
     }
 
     server_and_condition_can_be_in_separate_policies(site) {
-        site.policy(policy_with_action("forward_on_no_token=1")).policy(policy_with_action("forward_server=radius://h/?secret=x").named("B"));
+        site.policy(policy_with_action("forward_on_no_token=1")).policy(policy_with_action("forward_server=radius://h/?secret=x").name("B"));
         answer(&mut site, &radius_forward_question("h", "x", login("eva", "x")), Answer::Remote(RemoteReply::Accepted));
         site.check("hans", "1234755224", true).check("eva", "x", true);
     }
 
     authorize_comes_before_forwarding(site) {
         site.policy(policy_with_action("forward_server=radius://h/?secret=x"));
-        site.policy(policy_with_action("authorize").named("A").scope("authorization").client("10.0.0.0/8"));
+        site.policy(policy_with_action("authorize").name("A").scope("authorization").client("10.0.0.0/8"));
         site.check("hans", "1234755224", false);
         assert!(site.reason().contains("not authorized"), "{}", site.reason());
     }

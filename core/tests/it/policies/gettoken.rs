@@ -10,12 +10,12 @@ use tessera_core::token::UpcomingOtps;
 
 use super::cases;
 use super::site::{
-    HOTP_CODES, P, Site, init_request, init_request_with_type, pin_and_otp, policy_with_action,
+    HOTP_CODES, Site, TestPolicy, init_request, init_request_with_type, pin_and_otp, policy_with_action,
 };
 use crate::tokens::RFC_SEED;
 
-fn gettoken_policy(action: &str) -> P<'_> {
-    policy_with_action(action).named("G").scope("gettoken")
+fn gettoken_policy(action: &str) -> TestPolicy<'_> {
+    policy_with_action(action).name("G").scope("gettoken")
 }
 
 fn get_otp(site: &mut Site, serial: &str) -> Result<GetOtpReply, Refusal> {
@@ -47,10 +47,10 @@ cases! {
         assert_eq!(get_otp(&mut site, "H1"), Ok(GetOtpReply::NotAllowed), "policy for another administrator");
         site.policy(gettoken_policy("max_count_hotp=5").user("superadmin"));
         assert!(matches!(get_otp(&mut site, "H1"), Ok(GetOtpReply::Otp { .. })));
-        site.policy(policy_with_action("enable").named("A").scope("admin"));
+        site.policy(policy_with_action("enable").name("A").scope("admin"));
         assert!(matches!(get_otp(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
         assert!(matches!(get_otps(&mut site, "H1", 1), Err(Refusal::NotAllowed(_))));
-        site.policy(policy_with_action("getotp").named("A").scope("admin"));
+        site.policy(policy_with_action("getotp").name("A").scope("admin"));
         assert!(matches!(get_otp(&mut site, "H1"), Ok(GetOtpReply::Otp { .. })));
     }
 
@@ -115,7 +115,7 @@ cases! {
         request.seed.provided = Some("12341234123412341234123412341234".into());
         site.init(&request).unwrap();
         let noon = DateTime { year: 2012, month: 5, day: 19, hour: 12, minute: 0, second: 0 };
-        site.state.now = noon.instant().unwrap();
+        site.state.now = noon.to_unix().unwrap();
         let days = [(19, "167074"), (20, "000006"), (21, "325819")]
             .map(|(day, password)| (DateTime { day, ..noon }, SecretText::from(password)));
         assert_eq!(get_otps(&mut site, "W1", 5), Ok(UpcomingOtps::Days(days.to_vec())));

@@ -185,8 +185,8 @@ impl Site {
     fn add_phone(&mut self, realm: &str) {
         let action =
             "pushtoken_pairing_callback_url=https://otp.example.com/ttype/push, push_confirmation=plain";
-        self.policy(policy_with_action(action).named("phones"))
-            .policy(policy_with_action("push_app=privacyidea").named("app").scope("enrollment"));
+        self.policy(policy_with_action(action).name("phones"))
+            .policy(policy_with_action("push_app=privacyidea").name("app").scope("enrollment"));
         let enrolled = self.state.run(&device_init_request("push", "P1", realm)).unwrap();
         let (_, EnrollmentDetail::Text(url)) = &enrolled.detail[0] else { panic!("no pairing URL") };
         let credential =

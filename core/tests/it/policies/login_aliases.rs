@@ -33,13 +33,13 @@ cases! {
     login_aliases_cannot_bypass_a_policy(site) {
         add_directory_user(&mut site);
         for users in ["*, !HANS", "*, !hans", "*, -h.ns", "eva"] {
-            site.policy(policy_with_action("authorize").named("A").scope("authorization").user(users));
+            site.policy(policy_with_action("authorize").name("A").scope("authorization").user(users));
             for login in SPELLINGS {
                 site.check(login, &pin_and_otp(0), false);
             }
         }
         assert_eq!(site.failures("W1"), 0, "the OTP was never checked");
-        site.policy(policy_with_action("authorize").named("A").scope("authorization").user("hans"));
+        site.policy(policy_with_action("authorize").name("A").scope("authorization").user("hans"));
         for (login, otp) in SPELLINGS.iter().zip(HOTP_CODES) {
             site.check(login, &format!("1234{otp}"), true);
         }
@@ -55,7 +55,7 @@ cases! {
 
     policy_explanation_resolves_login_aliases(site) {
         add_directory_user(&mut site);
-        site.policy(policy_with_action("otppin=1").named("A").user("HANS"));
+        site.policy(policy_with_action("otppin=1").name("A").user("HANS"));
         for login in SPELLINGS {
             let [scope, action, user, realm] =
                 ["authentication", "otppin", login, "r1"].map(|text| Some(text.to_owned()));
@@ -79,7 +79,7 @@ cases! {
         let resolvers = vec![TestState::spec("res1")];
         site.state.put(Key::Realm("linotp_admins".into()), Record::Realm(Arc::new(RealmV1 { resolvers })));
         for users in ["*, !HANS", "*, !hans", "eva"] {
-            site.policy(policy_with_action("*").named("A").scope("admin").user(users).realm("*"));
+            site.policy(policy_with_action("*").name("A").scope("admin").user(users).realm("*"));
             for login in SPELLINGS {
                 let request = AdminLogin { login: login.to_owned(), password: "pw-HANS".into() };
                 let administrator = site.state.run(&request).unwrap().unwrap().administrator;
@@ -95,7 +95,7 @@ cases! {
 
     case_sensitive_resolver_distinguishes_users(site) {
         site.add_user("res1", "HANS", &[]);
-        site.policy(policy_with_action("authorize").named("A").scope("authorization").user("*, !HANS"));
+        site.policy(policy_with_action("authorize").name("A").scope("authorization").user("*, !HANS"));
         site.check("hans", &pin_and_otp(0), true);
         let by_serial = CheckSerial(Check { user: UserParams::login("Hans"), ..Check::default() });
         assert!(site.state.run(&by_serial).is_err(), "no user has that name");

@@ -49,16 +49,16 @@ cases! {
     replacement_moved_to_another_realm_cannot_be_overwritten(site) {
         report_lost(&mut site, "H1").unwrap();
         site.state.change_token("lostH1", |token| token.realms = vec!["r2".into()]);
-        site.policy(policy_with_action("losttoken").named("L").scope("admin").realm("r1").user("superadmin"));
+        site.policy(policy_with_action("losttoken").name("L").scope("admin").realm("r1").user("superadmin"));
         assert!(matches!(report_lost(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
     }
 
     requires_the_losttoken_permission(site) {
-        site.policy(policy_with_action("losttoken").named("L").scope("admin").realm("r2").user("superadmin"));
+        site.policy(policy_with_action("losttoken").name("L").scope("admin").realm("r2").user("superadmin"));
         assert!(matches!(report_lost(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
-        site.policy(policy_with_action("losttoken").named("L").scope("admin").realm("r1").user("superadmin"));
+        site.policy(policy_with_action("losttoken").name("L").scope("admin").realm("r1").user("superadmin"));
         report_lost(&mut site, "H1").unwrap();
-        site.policy(policy_with_action("show").named("L").scope("admin").realm("r1").user("superadmin"));
+        site.policy(policy_with_action("show").name("L").scope("admin").realm("r1").user("superadmin"));
         assert!(matches!(report_lost(&mut site, "H1"), Err(Refusal::NotAllowed(_))));
     }
 }

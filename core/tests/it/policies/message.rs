@@ -6,7 +6,7 @@ use tessera_core::configuration::Configuration;
 use tessera_core::context::{Context, Request};
 use tessera_core::decide::directory::user::{UserParams, UserResolution, identify_user};
 use tessera_core::decide::messages::compose::{
-    Recipient, address, mail_text, may_trigger_sms, policies_using_provider, providers, sends_next_sms,
+    Recipient, address, mail_text, may_trigger_sms, policies_using_provider, providers, should_send_next_sms,
     sms_text,
 };
 use tessera_core::decision::{Refusal, Stop};
@@ -54,7 +54,7 @@ impl Request for Message<'_> {
             UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => None,
         };
         let token = cx.view.token(&Serial::from(self.serial)).ok_or(Refusal::NoSelection)?;
-        let recipient = Recipient::of(cx, user.as_ref(), &token)?;
+        let recipient = Recipient::resolve(cx, user.as_ref(), &token)?;
         let chosen = match providers(cx, self.channel, &recipient) {
             Ok(names) => Ok(names.iter().map(ToString::to_string).collect()),
             Err(Stop::Refuse(refusal)) => Err(refusal.to_string()),
@@ -70,7 +70,7 @@ impl Request for Message<'_> {
             sms: sms_text(cx, &recipient, &options)?.fill(values).expose().to_owned(),
             mail: mail_text(cx, &recipient)?.fill(values, None),
             can_trigger: may_trigger_sms(cx, &token)?,
-            auto_sms: sends_next_sms(cx, user.as_ref())?,
+            auto_sms: should_send_next_sms(cx, user.as_ref())?,
         })
     }
 }
@@ -151,15 +151,15 @@ cases! {
     }
 
     the_most_specific_policy_chooses_the_provider(site) {
-        site.with_phones().policy(policy_with_action("sms_provider=A").named("A")).policy(policy_with_action("sms_provider=B").named("B").realm("r1"));
-        site.policy(policy_with_action("sms_provider=C").named("C").user("hans"));
+        site.with_phones().policy(policy_with_action("sms_provider=A").name("A")).policy(policy_with_action("sms_provider=B").name("B").realm("r1"));
+        site.policy(policy_with_action("sms_provider=C").name("C").user("hans"));
         assert_eq!((site.sms_providers("hans").as_str(), site.sms_providers("eva").as_str()), ("C", "B"));
     }
 
     the_provider_may_depend_on_the_client(site) {
         site.with_phones().policy(policy_with_action("sms_provider=B").client("10.1.0.0/16"));
-        assert_eq!(site.from("10.1.0.5").sms_providers("hans"), "B");
-        assert_eq!(site.from("10.2.0.5").sms_providers("hans"), "A");
+        assert_eq!(site.with_client("10.1.0.5").sms_providers("hans"), "B");
+        assert_eq!(site.with_client("10.2.0.5").sms_providers("hans"), "A");
     }
 
     unknown_providers_are_skipped(site) {
@@ -180,9 +180,9 @@ cases! {
     }
 
     active_policies_that_name_a_provider_are_found(site) {
-        site.policy(policy_with_action("sms_provider=A B").named("list")).policy(policy_with_action("sms_provider=B").named("off").inactive());
-        site.policy(policy_with_action("email_provider=B").named("mail"));
-        let notify = policy_with_action("enrollment=email::B").scope("notification").named("notify");
+        site.policy(policy_with_action("sms_provider=A B").name("list")).policy(policy_with_action("sms_provider=B").name("off").inactive());
+        site.policy(policy_with_action("email_provider=B").name("mail"));
+        let notify = policy_with_action("enrollment=email::B").scope("notification").name("notify");
         site.policy(notify.user("*").client("*"));
         let policies = Configuration::load(&site.state).policies;
         let with_provider = |channel, provider| {
@@ -198,7 +198,7 @@ cases! {
         site.with_phones().enroll("S1", "1234", "", "r2");
         site.state.change_token("S1", |token| token.owner = None);
         site.state.change_token("S1", |token| token.realms = ["r2", "r1"].map(RealmName::from).to_vec());
-        site.policy(policy_with_action("sms_provider=B").realm("r2").user("eva")).policy(policy_with_action("sms_provider=C").named("C").realm("r1"));
+        site.policy(policy_with_action("sms_provider=B").realm("r2").user("eva")).policy(policy_with_action("sms_provider=C").name("C").realm("r1"));
         assert_eq!(site.sms_providers(""), "B");
     }
 
@@ -247,14 +247,14 @@ cases! {
 
     sms_text_is_enforced_only_for_matching_users(site) {
         site.with_phones().policy(policy_with_action("smstext=A <otp>").user("hans"));
-        site.policy(policy_with_action("enforce_smstext").named("E").user("eva"));
+        site.policy(policy_with_action("enforce_smstext").name("E").user("eva"));
         assert_eq!(site.sms_message_text(&[("data", "x")]), "287082 x");
         assert_eq!(site.message(Channel::Sms, "eva", &[("data", "x")]).sms, "287082");
     }
 
     an_sms_text_for_the_realm_beats_a_general_one(site) {
-        site.with_phones().policy(policy_with_action("smstext=A <otp>").named("A"));
-        site.policy(policy_with_action("smstext=B <otp>").named("B").realm("r1"));
+        site.with_phones().policy(policy_with_action("smstext=A <otp>").name("A"));
+        site.policy(policy_with_action("smstext=B <otp>").name("B").realm("r1"));
         assert_eq!(site.sms_message_text(&[]), "B 287082");
         assert_eq!(site.message(Channel::Sms, "max@r2", &[]).sms, "A 287082");
     }
@@ -262,7 +262,7 @@ cases! {
     sms_text_can_be_restricted_by_client(site) {
         site.with_phones().policy(policy_with_action("smstext=A <otp>").client("10.1.0.0/16"));
         assert_eq!(site.sms_message_text(&[]), "287082");
-        assert_eq!(site.from("10.1.0.5").sms_message_text(&[]), "A 287082");
+        assert_eq!(site.with_client("10.1.0.5").sms_message_text(&[]), "A 287082");
     }
 
     an_sms_can_be_triggered_only_in_the_realms_of_the_policy(site) {
@@ -324,14 +324,14 @@ cases! {
     }
 
     a_mail_text_for_the_realm_beats_a_general_one(site) {
-        site.with_phones().policy(policy_with_action("emailtext=A <otp>").named("A"));
-        site.policy(policy_with_action("emailtext=B <otp>").named("B").realm("r1"));
+        site.with_phones().policy(policy_with_action("emailtext=A <otp>").name("A"));
+        site.policy(policy_with_action("emailtext=B <otp>").name("B").realm("r1"));
         assert_eq!((site.mail("hans").1.as_str(), site.mail("max@r2").1.as_str()), ("B 287082", "A 287082"));
     }
 
     subject_and_text_may_come_from_two_policies(site) {
-        site.with_phones().policy(policy_with_action("emailsubject=S").named("S").user("hans"));
-        site.policy(policy_with_action("emailtext=T <otp>").named("T").realm("r1"));
+        site.with_phones().policy(policy_with_action("emailsubject=S").name("S").user("hans"));
+        site.policy(policy_with_action("emailtext=T <otp>").name("T").realm("r1"));
         assert_eq!(site.mail("eva"), ("Your OTP".to_owned(), "T 287082".to_owned()));
         assert_eq!(site.mail("hans").0, "S");
     }

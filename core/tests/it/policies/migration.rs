@@ -48,7 +48,7 @@ impl Site {
     }
 
     /// Makes the upstream server in [`FORWARD_AND_LEARN`] answer one login.
-    pub(super) fn old_server_replies(&mut self, (user, realm): (&str, &str), pass: &str, reply: RemoteReply) {
+    pub(super) fn mock_old_server(&mut self, (user, realm): (&str, &str), pass: &str, reply: RemoteReply) {
         let servers =
             vec![RemoteServer::Http { url: "https://old.example.org/".to_owned(), verify_tls: true }];
         let login = ForwardedLogin {

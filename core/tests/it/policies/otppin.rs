@@ -96,26 +96,26 @@ cases! {
     }
 
     policy_is_selected_by_client(site) {
-        site.policy(policy_with_action("otppin=0").named("A").client("10.1.0.0/16"));
-        site.policy(policy_with_action("otppin=2").named("B").client("10.2.0.0/16"));
-        site.from("10.1.0.5").check("hans", "1234755224", true);
-        site.from("10.2.0.5").check("hans", "287082", true);
-        site.from("10.3.0.5").check("hans", "359152", false).check("hans", "1234359152", true);
+        site.policy(policy_with_action("otppin=0").name("A").client("10.1.0.0/16"));
+        site.policy(policy_with_action("otppin=2").name("B").client("10.2.0.0/16"));
+        site.with_client("10.1.0.5").check("hans", "1234755224", true);
+        site.with_client("10.2.0.5").check("hans", "287082", true);
+        site.with_client("10.3.0.5").check("hans", "359152", false).check("hans", "1234359152", true);
     }
 
     user_policy_beats_a_wildcard_policy(site) {
         site.enroll("E1", "1234", "eva", "");
-        site.policy(policy_with_action("otppin=1").named("A")).policy(policy_with_action("otppin=2").named("B").user("hans"));
+        site.policy(policy_with_action("otppin=1").name("A")).policy(policy_with_action("otppin=2").name("B").user("hans"));
         site.check("hans", "755224", true).check("eva", "pw-eva755224", true).check("eva", "287082", false);
     }
 
     a_policy_for_the_user_beats_one_for_the_realm(site) {
-        site.policy(policy_with_action("otppin=2").named("A").user("hans")).policy(policy_with_action("otppin=1").named("B").realm("r1"));
+        site.policy(policy_with_action("otppin=2").name("A").user("hans")).policy(policy_with_action("otppin=1").name("B").realm("r1"));
         site.check("hans", "755224", true);
     }
 
     first_policy_by_name_wins_a_conflict(site) {
-        site.policy(policy_with_action("otppin=2").named("B_pol")).policy(policy_with_action("otppin=1").named("A_pol"));
+        site.policy(policy_with_action("otppin=2").name("B_pol")).policy(policy_with_action("otppin=1").name("A_pol"));
         site.check("hans", "pw-hans755224", true);
         let warning = "policies A_pol and B_pol conflict on otppin; using A_pol";
         assert_eq!(&*site.state.last_audit().info, warning);

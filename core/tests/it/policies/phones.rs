@@ -22,7 +22,7 @@ fn phone_init_request(token_type: &str, serial: &str, user: &str, realm: &str) -
 
 /// Sets one callback URL for all users.
 fn url(site: &mut Site, name: &str, url: &str) {
-    site.policy(policy_with_action(&format!("{name}_callback_url={url}")).named(name));
+    site.policy(policy_with_action(&format!("{name}_callback_url={url}")).name(name));
 }
 
 /// Returns true if the pairing data contains this callback URL.
@@ -71,7 +71,7 @@ cases! {
             let pairing = format!("{prefix}_pairing");
             url(&mut site, &pairing, DEFAULT_URL);
             url(&mut site, &format!("{prefix}_challenge"), DEFAULT_URL);
-            site.policy(policy_with_action(&format!("{pairing}_callback_url={OTHER_URL}")).named("r1").realm("r1"));
+            site.policy(policy_with_action(&format!("{pairing}_callback_url={OTHER_URL}")).name("r1").realm("r1"));
             assert!(pairing_data_contains_url(&mut site, &phone_init_request(token_type, &format!("{prefix}1"), "hans", ""), OTHER_URL));
             assert!(pairing_data_contains_url(&mut site, &phone_init_request(token_type, &format!("{prefix}2"), "max", "r2"), DEFAULT_URL));
         }
@@ -81,9 +81,9 @@ cases! {
         url(&mut site, "qrtoken_pairing", DEFAULT_URL);
         url(&mut site, "qrtoken_challenge", DEFAULT_URL);
         let inside = format!("qrtoken_pairing_callback_url={OTHER_URL}");
-        site.policy(policy_with_action(&inside).named("inside").client("192.168.0.0/16"));
+        site.policy(policy_with_action(&inside).name("inside").client("192.168.0.0/16"));
         for (client, expected) in [("192.168.13.14", OTHER_URL), ("172.16.1.14", DEFAULT_URL)] {
-            site.from(client);
+            site.with_client(client);
             assert!(pairing_data_contains_url(&mut site, &phone_init_request("qr", "Q1", "hans", ""), expected), "{client}");
         }
     }
@@ -97,12 +97,12 @@ cases! {
         site.state.delete(Key::Policy("qrtoken_challenge".into()));
         site.state.change_token("Q1", |token| token.realms = ["r1", "r2"].map(Into::into).into());
         let of = |url: &str| format!("qrtoken_challenge_callback_url={url}");
-        site.policy(policy_with_action(&of(DEFAULT_URL)).named("one").realm("r1"));
+        site.policy(policy_with_action(&of(DEFAULT_URL)).name("one").realm("r1"));
         site.challenge(&request("hans", "1234"));
-        site.policy(policy_with_action(&of(OTHER_URL)).named("two").realm("r2"));
+        site.policy(policy_with_action(&of(OTHER_URL)).name("two").realm("r2"));
         let refusal = site.state.run(&request("hans", "1234")).unwrap_err().to_string();
         assert!(refusal.contains(DEFAULT_URL) && refusal.contains(OTHER_URL), "{refusal}");
-        site.policy(policy_with_action(&of(DEFAULT_URL)).named("two").realm("r2"));
+        site.policy(policy_with_action(&of(DEFAULT_URL)).name("two").realm("r2"));
         site.challenge(&request("hans", "1234"));
     }
 
@@ -122,7 +122,7 @@ cases! {
         pair(&mut site, "Q1", "");
         site.check_s("Q1", "1234").unwrap();
         site.state.delete(Key::Policy("qrtoken_challenge".into()));
-        site.policy(policy_with_action(&format!("qrtoken_challenge_callback_url={DEFAULT_URL}")).named("one").realm("r1"));
+        site.policy(policy_with_action(&format!("qrtoken_challenge_callback_url={DEFAULT_URL}")).name("one").realm("r1"));
         site.check_s("Q1", "1234").unwrap_err();
     }
 
@@ -130,7 +130,7 @@ cases! {
         pair(&mut site, "Q1", "hans");
         site.state.delete(Key::Token("H1".into()));
         assert!(!gets_offline_data(&mut site));
-        let offline = policy_with_action("support_offline=qr").named("offline");
+        let offline = policy_with_action("support_offline=qr").name("offline");
         for (policy, expected) in [
             (offline, true),
             (offline.realm("r2"), false),
@@ -138,7 +138,7 @@ cases! {
             (offline.user("hans"), true),
             (offline.client("10.1.0.0/16"), false),
             (offline.client("127.0.0.1"), true),
-            (policy_with_action("support_offline=u2f").named("offline"), false),
+            (policy_with_action("support_offline=u2f").name("offline"), false),
         ] {
             site.policy(policy);
             assert_eq!(gets_offline_data(&mut site), expected, "{policy:?}");

@@ -10,7 +10,7 @@ use tessera_core::record::{Key, Pin, Record};
 use tessera_core::state::StateRead as _;
 
 use super::cases;
-use super::site::{HOTP_CODES, P, Site, answer, pin_and_otp, policy_with_action, request};
+use super::site::{HOTP_CODES, Site, TestPolicy, answer, pin_and_otp, policy_with_action, request};
 use crate::tokens::some_string;
 
 fn vpn_client_request() -> SetRadiusClient {
@@ -30,7 +30,7 @@ fn login(user: &str, password: &str) -> RadiusLogin {
     }
 }
 
-const fn reply(action: &str) -> P<'_> {
+const fn reply(action: &str) -> TestPolicy<'_> {
     policy_with_action(action).scope("authorization")
 }
 
@@ -99,7 +99,7 @@ cases! {
     }
 
     policy_for_a_nas_identifier_overrides_one_for_the_address(site) {
-        site.with_vpn().policy(policy_with_action("otppin=0").named("A").client("127.0.0.1")).policy(policy_with_action("otppin=1").named("B").client("nas:admin"));
+        site.with_vpn().policy(policy_with_action("otppin=0").name("A").client("127.0.0.1")).policy(policy_with_action("otppin=1").name("B").client("nas:admin"));
         let with_password = format!("pw-hans{}", HOTP_CODES[0]);
         site.check("hans", &with_password, false);
         for (nas, password, accepted) in [
@@ -115,7 +115,7 @@ cases! {
 
     challenges_and_cached_logins_do_not_cross_to_a_nas_with_its_own_policies(site) {
         site.with_vpn().policy(policy_with_action("auth_cache=1h, challenge_response=*"));
-        site.policy(reply("radius_reply=Service-Type=6").named("B").client("nas:admin"));
+        site.policy(reply("radius_reply=Service-Type=6").name("B").client("nas:admin"));
         for (nas, accepted) in [("vpn", true), ("admin", false), ("vpn", true)] {
             assert_eq!(site.radius_login(&login_from_nas(nas, &pin_and_otp(0))) != RadiusAnswer::Reject, accepted, "{nas}");
         }
@@ -177,8 +177,8 @@ cases! {
 
     attributes_merge_and_the_most_specific_single_value_wins(site) {
         site.with_vpn().set_groups(["vpn-a", "mail", "VPN-b"].map(str::to_owned).into_iter());
-        site.policy(reply("radius_reply=Session-Timeout=60; Class={groups:vpn-*}").named("A"));
-        site.policy(reply("radius_reply=Session-Timeout=5; Class=vpn-a").named("B").user("hans"));
+        site.policy(reply("radius_reply=Session-Timeout=60; Class={groups:vpn-*}").name("A"));
+        site.policy(reply("radius_reply=Session-Timeout=5; Class=vpn-a").name("B").user("hans"));
         assert_eq!(*Configuration::load(&site.state).policies.attributes(), ["memberOf".into()]);
         let expected = [("Session-Timeout", "5"), ("Class", "vpn-a"), ("Class", "VPN-b")];
         let expected = expected.map(|(name, value)| (name.to_owned(), value.to_owned()));
@@ -216,7 +216,7 @@ cases! {
     auth_cache_requires_the_same_credential_user_and_source(site) {
         site.with_vpn().policy(policy_with_action("auth_cache=1h")).check("hans", &pin_and_otp(0), true);
         site.check("hans", HOTP_CODES[0], false).check("eva", &pin_and_otp(0), false);
-        site.from("192.0.2.1").check("hans", &pin_and_otp(0), false);
+        site.with_client("192.0.2.1").check("hans", &pin_and_otp(0), false);
         for (station, accepted) in [("home", true), ("elsewhere", false), ("home", true)] {
             let sent = RadiusLogin { calling_station: Some(station.to_owned()), ..login("hans", &pin_and_otp(1)) };
             assert_eq!(site.radius_login(&sent) != RadiusAnswer::Reject, accepted, "{station}");

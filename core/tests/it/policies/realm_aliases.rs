@@ -17,7 +17,9 @@ use tessera_core::record::{Key, Parameter, RealmV1, Record, ResolverKind, Resolv
 use tessera_core::resolver_name::spec;
 
 use super::cases;
-use super::site::{HOTP_CODES, P, Site, answer, init_request, pin_and_otp, policy_with_action, request};
+use super::site::{
+    HOTP_CODES, Site, TestPolicy, answer, init_request, pin_and_otp, policy_with_action, request,
+};
 use crate::state::TestState;
 use crate::tokens::some_string;
 
@@ -33,8 +35,8 @@ const LOGIN_NAME_VARIANTS: [&str; 8] = [
     "eva@corp.example",
 ];
 
-const fn authorization_policy(action: &str) -> P<'_> {
-    policy_with_action(action).named("A").scope("authorization")
+const fn authorization_policy(action: &str) -> TestPolicy<'_> {
+    policy_with_action(action).name("A").scope("authorization")
 }
 
 fn add(realm: &str, alias: &str) -> ChangeRealmAliases {

@@ -276,7 +276,7 @@ cases! {
         let (link, _) = site.create_enrollment_link("hans");
         let end = |user: &str| EndSessions { user: UserParams::login(user) };
         site.policy(policy_with_action("disable").scope("admin").user("desk").realm("r1"));
-        site.policy(policy_with_action("reset").named("other").scope("admin").user("clerk").realm("r1"));
+        site.policy(policy_with_action("reset").name("other").scope("admin").user("clerk").realm("r1"));
         for (administrator, user) in [("clerk", "hans"), ("desk", "hans@r12"), ("desk", "nobody@r2")] {
             let refusal = site.as_admin(administrator).state.run(&end(user)).unwrap_err();
             assert!(matches!(refusal, Refusal::NotAllowed(_)), "{administrator} {user}: {refusal}");

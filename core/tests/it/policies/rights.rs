@@ -19,13 +19,14 @@ use tessera_core::token::init::CardPins;
 use tessera_core::user::RealmName;
 
 use super::cases;
-use super::site::{P, Site, init_request, init_request_with_type, policy_with_action};
+use super::site::{Site, TestPolicy, init_request, init_request_with_type, policy_with_action};
 use crate::tokens::read_rows;
 
-const SYSTEM_POLICY: P<'static> = policy_with_action("*").named("S").scope("system").user("superadmin");
+const SYSTEM_POLICY: TestPolicy<'static> =
+    policy_with_action("*").name("S").scope("system").user("superadmin");
 
-fn admin(action: &str) -> P<'_> {
-    policy_with_action(action).named("A").scope("admin")
+fn admin(action: &str) -> TestPolicy<'_> {
+    policy_with_action(action).name("A").scope("admin")
 }
 
 impl Site {
@@ -82,37 +83,37 @@ cases! {
 
     /// Some clients omit optional fields, which must not lock out administrators.
     system_policy_without_a_client_applies_to_all_clients(site) {
-        site.policy(policy_with_action("*").named("S").scope("system").user("superadmin").client(""));
-        site.from("10.1.2.3").policy(policy_with_action("otppin=1")).policy(policy_with_action("otppin=2"));
+        site.policy(policy_with_action("*").name("S").scope("system").user("superadmin").client(""));
+        site.with_client("10.1.2.3").policy(policy_with_action("otppin=1")).policy(policy_with_action("otppin=2"));
         site.as_admin("other");
         assert!(site.set(policy_with_action("otppin=1")).is_err());
     }
 
     read_permission_does_not_grant_write(site) {
         site.as_admin("superadmin").policy(SYSTEM_POLICY);
-        site.policy(policy_with_action("read").named("R").scope("system").user("adminR1"));
+        site.policy(policy_with_action("read").name("R").scope("system").user("adminR1"));
         site.as_admin("adminR1").assert_permission(&GetPolicy::default(), true).assert_permission(&SYSTEM_POLICY.request(), false);
         site.assert_permission(&DelPolicy { name: Some("R".into()), enforce: true }, false);
     }
 
     scopes_are_restricted_independently(site) {
-        site.policy(policy_with_action("view").named("V").scope("audit").user("admin"));
+        site.policy(policy_with_action("view").name("V").scope("audit").user("admin"));
         site.as_admin("nimda").assert_permission(&set_config(), true);
     }
 
     read_and_write_can_be_granted_to_different_administrators(site) {
-        site.policy(policy_with_action("read, write").named("B").scope("system").user("admin"));
-        site.as_admin("admin").policy(policy_with_action("read").named("A").scope("system"));
+        site.policy(policy_with_action("read, write").name("B").scope("system").user("admin"));
+        site.as_admin("admin").policy(policy_with_action("read").name("A").scope("system"));
         site.assert_permission(&set_config(), true);
         site.as_admin("nimda").assert_permission(&set_config(), false).assert_permission(&GetConfig::default(), true);
     }
 
     permission_applies_only_in_its_time_window(site) {
         site.policy(admin("show"));
-        site.policy(admin("enable, disable").named("B").time("! * 0-24 * * * *"));
+        site.policy(admin("enable, disable").name("B").time("! * 0-24 * * * *"));
         let disable = SetActive { selection: Selection::serial("H1"), active: false };
         site.as_admin("admin").assert_permission(&ShowTokens::default(), true).assert_permission(&disable, false);
-        site.policy(admin("enable, disable").named("B").time("* 0-24 * * * *;")).assert_permission(&disable, true);
+        site.policy(admin("enable, disable").name("B").time("* 0-24 * * * *;")).assert_permission(&disable, true);
     }
 
     any_realm_permission_allows_listing_its_tokens(site) {
@@ -120,7 +121,7 @@ cases! {
         site.state.change_token("H1", |token| token.realms = vec![RealmName::from("r1")]);
         site.state.change_token("M1", |token| token.realms = vec![RealmName::from("r2")]);
         site.policy(admin("show").realm("r1").user("adminR1"));
-        site.policy(admin("initHMAC").named("B").realm("r2").user("adminR1"));
+        site.policy(admin("initHMAC").name("B").realm("r2").user("adminR1"));
         site.as_admin("adminR1");
         assert_eq!(listed_serials(&mut site), ["H1", "M1"]);
         site.as_admin("other").assert_permission(&ShowTokens::default(), false);
@@ -173,7 +174,7 @@ cases! {
     exact_match_overrides_a_wildcard_policy(site) {
         tokens(&mut site);
         site.policy(admin("enable").realm("*").user("*"));
-        site.policy(admin("enable").named("B").realm("r2").user("admin"));
+        site.policy(admin("enable").name("B").realm("r2").user("admin"));
         site.as_admin("admin").assert_permission(&enable("M1"), true).assert_permission(&enable("H1"), false);
         site.as_admin("other").assert_permission(&enable("H1"), true);
     }
@@ -288,7 +289,7 @@ cases! {
 impl Site {
     /// Stores a policy, bypassing permission checks.
     #[track_caller]
-    fn policy_unchecked(&mut self, policy: P<'_>) -> &mut Self {
+    fn policy_unchecked(&mut self, policy: TestPolicy<'_>) -> &mut Self {
         let administrator = self.state.caller.administrator.take();
         self.policy(policy);
         self.state.caller.administrator = administrator;

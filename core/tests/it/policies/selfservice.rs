@@ -34,7 +34,7 @@ const ALL: &str =
 impl Site {
     pub(super) fn allow(&mut self, action: &str) {
         self.state.set_format_level(GUARDS_LEVEL);
-        self.policy(policy_with_action(action).named("self").scope("selfservice"));
+        self.policy(policy_with_action(action).name("self").scope("selfservice"));
     }
 
     /// Runs a request without an administrator identity.
@@ -146,9 +146,9 @@ cases! {
         let session = site.sign_in(SessionKind::Portal, "hans");
         let refuses = |site: &mut Site| {
             for change in [Change::Delete, Change::Unassign(None), Change::Reset, Change::Enable, Change::AllPins("9".into())] {
-                assert_eq!(site.change(&session, change), Err(Refusal::StaleFactor));
+                assert_eq!(site.change(&session, change), Err(Refusal::StepUpRequired));
             }
-            assert_eq!(site.begin(&session, "totp", None), Err(Refusal::StaleFactor));
+            assert_eq!(site.begin(&session, "totp", None), Err(Refusal::StepUpRequired));
         };
         refuses(&mut site);
         assert!(site.verify(&session, VerifyStep::Answer(HOTP_CODES[0].into()), "H1").accepted);
@@ -190,8 +190,8 @@ cases! {
         let is_over = |site: &mut Site, session: &SessionCredential| site.run_action(session, ShowAccount).err() == Some(Refusal::NoSession);
         let (on_phone, session) = (site.sign_in(SessionKind::Userservice, "hans"), site.sign_in(SessionKind::Portal, "hans"));
         site.change(&session, Change::Block).unwrap();
-        site.from("10.9.9.9").wait(599);
-        assert!(!is_over(&mut site, &session) && is_over(site.from("127.0.0.1"), &on_phone));
+        site.with_client("10.9.9.9").wait(599);
+        assert!(!is_over(&mut site, &session) && is_over(site.with_client("127.0.0.1"), &on_phone));
         site.wait(1);
         assert!(is_over(&mut site, &session));
         let session = site.sign_in(SessionKind::Portal, "hans");
@@ -319,7 +319,7 @@ cases! {
         let sign_in = VerifyFactor::new(VerifyPurpose::SignIn, VerifyStep::Challenge, Some("Q1".into()));
         assert_eq!(site.run_action(&session, sign_in).err(), Some(Refusal::UnknownSerial("Q1".into())));
         let activate = VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, Some("Q1".into()));
-        assert_eq!(site.run_action(&session, activate).err(), Some(Refusal::StaleFactor));
+        assert_eq!(site.run_action(&session, activate).err(), Some(Refusal::StepUpRequired));
     }
 
     pins_follow_the_rules_of_linotps_manual(site) {

@@ -28,7 +28,7 @@ impl Site {
         AdminSession { id: id.to_owned(), owner, started_at: signed_in.at }
     }
 
-    fn signed_out<const N: usize>(&self, sessions: [&AdminSession; N]) -> [bool; N] {
+    fn are_signed_out<const N: usize>(&self, sessions: [&AdminSession; N]) -> [bool; N] {
         sessions.map(|session| is_signed_out(&self.state, session))
     }
 
@@ -47,9 +47,9 @@ cases! {
         // The next sign-in goes to a node whose clock is behind.
         site.state.now = UnixMillis(site.state.now.0 - 2000);
         let later = site.admin_session("hans", "3");
-        assert_eq!(site.signed_out([&hans, &eva, &later]), [true, false, false]);
+        assert_eq!(site.are_signed_out([&hans, &eva, &later]), [true, false, false]);
         site.end_sessions_as(None, "hans");
-        assert_eq!(site.signed_out([&hans, &eva, &later]), [true, false, true]);
+        assert_eq!(site.are_signed_out([&hans, &eva, &later]), [true, false, true]);
     }
 
     sign_out_spares_only_the_requesting_session(site) {
@@ -58,13 +58,13 @@ cases! {
         site.state.caller.session = Some(own.clone());
         site.set_active("H1", false);
         site.end_sessions_as(Some(&own), "hans");
-        assert_eq!(site.signed_out([&own, &other]), [false, true]);
+        assert_eq!(site.are_signed_out([&own, &other]), [false, true]);
         let eva = site.admin_session("eva", "3");
         site.end_sessions_as(Some(&eva), "hans");
-        assert_eq!(site.signed_out([&own, &eva]), [true, false]);
+        assert_eq!(site.are_signed_out([&own, &eva]), [true, false]);
         // Simulate a request that was authenticated just before the sign-out.
         site.end_sessions_as(Some(&own), "hans");
-        assert_eq!(site.signed_out([&own]), [true]);
+        assert_eq!(site.are_signed_out([&own]), [true]);
     }
 
     bulk_change_uses_a_resolver_wide_sign_out(site) {
@@ -78,7 +78,7 @@ cases! {
         }
         site.state.caller.session = Some(own.clone());
         site.set_active("B*", false);
-        assert_eq!(site.signed_out([&own, &eva]), [false, true]);
+        assert_eq!(site.are_signed_out([&own, &eva]), [false, true]);
     }
 
     nothing_is_stored_for_regular_users_or_in_a_mixed_version_cluster(site) {

@@ -26,7 +26,7 @@ pub(super) const HOTP_CODES: [&str; 12] = [
 
 /// A builder for test policies.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct P<'a> {
+pub(crate) struct TestPolicy<'a> {
     name: &'a str,
     scope: &'a str,
     action: &'a str,
@@ -37,9 +37,9 @@ pub(crate) struct P<'a> {
     active: &'a str,
 }
 
-/// Returns an active `authentication` policy named `P` that applies to all users.
-pub(crate) const fn policy_with_action(action: &str) -> P<'_> {
-    P {
+/// Returns an active `authentication` policy named "P" that applies to all users.
+pub(crate) const fn policy_with_action(action: &str) -> TestPolicy<'_> {
+    TestPolicy {
         name: "P",
         scope: "authentication",
         action,
@@ -51,8 +51,8 @@ pub(crate) const fn policy_with_action(action: &str) -> P<'_> {
     }
 }
 
-impl<'a> P<'a> {
-    pub(crate) const fn named(self, name: &'a str) -> Self {
+impl<'a> TestPolicy<'a> {
+    pub(crate) const fn name(self, name: &'a str) -> Self {
         Self { name, ..self }
     }
 
@@ -167,16 +167,16 @@ impl Site {
 
     /// Stores a policy and asserts that it is accepted.
     #[track_caller]
-    pub(super) fn policy(&mut self, policy: P<'_>) -> &mut Self {
+    pub(super) fn policy(&mut self, policy: TestPolicy<'_>) -> &mut Self {
         self.set(policy).unwrap_or_else(|refusal| panic!("{policy:?}: {refusal}"));
         self
     }
 
-    pub(super) fn set(&mut self, policy: P<'_>) -> Result<String, Refusal> {
+    pub(super) fn set(&mut self, policy: TestPolicy<'_>) -> Result<String, Refusal> {
         self.state.run(&policy.request())
     }
 
-    pub(super) fn from(&mut self, client: &str) -> &mut Self {
+    pub(super) fn with_client(&mut self, client: &str) -> &mut Self {
         self.state.caller.client = client.to_owned();
         self
     }
@@ -248,8 +248,8 @@ pub(super) fn init_request(serial: &str, pin: &str, user: &str, realm: &str) -> 
 }
 
 /// Returns an active `enrollment` policy named `E` that applies to all users.
-pub(super) const fn enrollment_policy(action: &str) -> P<'_> {
-    policy_with_action(action).named("E").scope("enrollment")
+pub(super) const fn enrollment_policy(action: &str) -> TestPolicy<'_> {
+    policy_with_action(action).name("E").scope("enrollment")
 }
 
 /// Returns the PIN and OTP that `hans` types to log in with `H1` at this counter.

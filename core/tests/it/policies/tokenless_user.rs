@@ -66,14 +66,14 @@ cases! {
     }
 
     passthru_beats_pass_on_no_token(site) {
-        site.policy(policy_with_action("passthru").named("A")).policy(policy_with_action("passOnNoToken").named("B"));
+        site.policy(policy_with_action("passthru").name("A")).policy(policy_with_action("passOnNoToken").name("B"));
         site.check("eva", "wrong", false).check("eva", "pw-eva", true);
     }
 
     passthru_can_be_restricted_by_client(site) {
-        site.policy(policy_with_action("passOnNoToken").named("A")).policy(policy_with_action("passthru").named("B").client("192.168.13.14"));
+        site.policy(policy_with_action("passOnNoToken").name("A")).policy(policy_with_action("passthru").name("B").client("192.168.13.14"));
         site.check("eva", "anything", true);
-        site.from("192.168.13.14").check("eva", "wrong", false).check("eva", "pw-eva", true);
+        site.with_client("192.168.13.14").check("eva", "wrong", false).check("eva", "pw-eva", true);
     }
 
     the_setting_pass_on_user_no_token_beats_passthru(site) {
@@ -96,7 +96,7 @@ cases! {
     }
 
     passthru_details_include_the_user_but_no_token(site) {
-        site.policy(policy_with_action("passthru")).policy(policy_with_action("detail_on_success").named("D").scope("authorization"));
+        site.policy(policy_with_action("passthru")).policy(policy_with_action("detail_on_success").name("D").scope("authorization"));
         let verdict = site.verdict("eva", "pw-eva");
         let Some(LoginDetail::Success(detail)) = verdict.detail else { panic!("{verdict:?}") };
         assert!(verdict.accepted);
@@ -107,7 +107,7 @@ cases! {
 
     passthru_follows_the_realm_that_setrealm_sets(site) {
         site.policy(policy_with_action("passthru").realm("r2"));
-        site.policy(policy_with_action("setrealm=r2").named("S").scope("authorization").user("res2:").realm("r12"));
+        site.policy(policy_with_action("setrealm=r2").name("S").scope("authorization").user("res2:").realm("r12"));
         let user = UserParams { user: "max".to_owned(), realm: Some("r12".to_owned()), res_conf: None };
         let check = Check { user, ..request("", "pw-max") };
         assert!(site.state.run(&check).unwrap().accepted);
@@ -122,14 +122,14 @@ cases! {
     }
 
     passthru_needs_authorization(site) {
-        site.policy(policy_with_action("passthru")).policy(policy_with_action("authorize").named("A").scope("authorization").client("10.0.0.0/8"));
+        site.policy(policy_with_action("passthru")).policy(policy_with_action("authorize").name("A").scope("authorization").client("10.0.0.0/8"));
         site.check("eva", "pw-eva", false);
-        site.from("10.1.1.1").check("eva", "pw-eva", true);
+        site.with_client("10.1.1.1").check("eva", "pw-eva", true);
     }
 
     passthru_ignores_conditions_on_tokens(site) {
         site.policy(policy_with_action("passthru"));
-        site.policy(policy_with_action("serial=^X, tokentype=hmac").named("A").scope("authorization"));
+        site.policy(policy_with_action("serial=^X, tokentype=hmac").name("A").scope("authorization"));
         site.check("eva", "pw-eva", true);
     }
 

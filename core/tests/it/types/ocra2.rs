@@ -337,7 +337,7 @@ fn app_key(secret: &str, nonce: &str) -> Vec<u8> {
     let bytes = |hex: &str| data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap();
     let nonce = bytes(nonce);
     let password = [bytes(secret), b"1234567890".to_vec(), nonce[..56].to_vec()].concat();
-    pbkdf2::with_sha256(&password, &nonce[56..], 10_000, 32).to_vec()
+    pbkdf2::derive_sha256(&password, &nonce[56..], 10_000, 32).to_vec()
 }
 
 const ACTIVATION_CODE: &str = "GEZDGNBVGY3TQOJQ01";
@@ -391,7 +391,7 @@ fn caller_can_supply_the_shared_secret() {
     assert_eq!(enroll_detail(&mut state, &begin(Some(SEED_HEX), false))["sharedsecret"], SEED_HEX);
     let nonce = &enroll_detail(&mut state, &activation_init(ACTIVATION_CODE))["nonce"];
     assert_eq!(app_key(SEED_HEX, nonce).len(), 32);
-    assert_eq!(enroll_err(&begin(Some(SEED_HEX), true)), Refusal::SeedGivenAndGenerated);
+    assert_eq!(enroll_err(&begin(Some(SEED_HEX), true)), Refusal::SeedAndGenkey);
     assert!(matches!(enroll_err(&begin(None, false)), Refusal::InvalidParameter { .. }));
 }
 
@@ -440,7 +440,7 @@ fn suites_seeds_and_digits_are_checked() {
         ..ocra2(QN08)
     };
     assert_eq!(enroll_err(&with_seed(None, false)), Refusal::MissingParameter("otpkey"));
-    assert_eq!(enroll_err(&with_seed(Some(SEED_HEX), true)), Refusal::SeedGivenAndGenerated);
+    assert_eq!(enroll_err(&with_seed(Some(SEED_HEX), true)), Refusal::SeedAndGenkey);
     assert!(matches!(enroll_err(&with_seed(Some("313"), false)), Refusal::InvalidSeed(_)));
     let mut state = state_with_token(&Init { ocra: OcraParams::default(), ..init_for("ocra2", SEED_HEX) });
     let suite = state.token("A").info.get("ocrasuite").cloned();

@@ -49,7 +49,7 @@ fn set_login_policy(state: &mut TestState, name: &str, action: &str) {
 }
 
 fn iso_time(state: &TestState) -> String {
-    let DateTime { year, month, day, hour, minute, second } = DateTime::of(state.now);
+    let DateTime { year, month, day, hour, minute, second } = DateTime::from_unix(state.now);
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}")
 }
 

@@ -14,10 +14,10 @@ use crate::tokens::{RFC_OTPS, RFC_SEED, enroll, init, resync_request, state_with
 const KEY: &str = "9163508031b20d2fbb1868954e041729";
 const PREFIX: &str = "ecebeeejedecebeg";
 const OTP_AT_COUNTER_256: &str = "fcniufvgvjturjgvinhebbbertjnihit";
-const AT_257: &str = "tbkfkdhnfjbjnkcbtbcckklhvgkljifu";
-const AT_258: &str = "ktvkekfgufndgbfvctgfrrkinergbtdj";
+const OTP_AT_COUNTER_257: &str = "tbkfkdhnfjbjnkcbtbcckklhvgkljifu";
+const OTP_AT_COUNTER_258: &str = "ktvkekfgufndgbfvctgfrrkinergbtdj";
 const OTP_AT_COUNTER_512: &str = "hutbgchjucnjnhlcnfijckbniegbglrt";
-const AT_768: &str = "kehbefcrnlfejedfdulubuldfbhdlicc";
+const OTP_AT_COUNTER_768: &str = "kehbefcrnlfejedfdulubuldfbhdlicc";
 const CORRUPT_OTP: &str = "fcniufvgvjturjgvinhebbvvvvvvvvvv";
 
 fn state(public_uid: Option<&str>) -> TestState {
@@ -37,13 +37,13 @@ fn submitted_password(otp: &str) -> String {
 fn replayed_and_older_otps_are_rejected() {
     let mut state = state(Some(PREFIX));
     assert_eq!(state.token("A").digits, 48);
-    login(&mut state, &submitted_password(AT_257), true);
+    login(&mut state, &submitted_password(OTP_AT_COUNTER_257), true);
     assert_eq!(state.usage("A").next_counter, 258);
-    for used in [AT_257, OTP_AT_COUNTER_256] {
+    for used in [OTP_AT_COUNTER_257, OTP_AT_COUNTER_256] {
         login(&mut state, &submitted_password(used), false);
     }
-    login(&mut state, &submitted_password(AT_258).to_uppercase().replace("PIN", "pin"), true);
-    login(&mut state, &submitted_password(AT_768), true);
+    login(&mut state, &submitted_password(OTP_AT_COUNTER_258).to_uppercase().replace("PIN", "pin"), true);
+    login(&mut state, &submitted_password(OTP_AT_COUNTER_768), true);
     login(&mut state, &submitted_password(OTP_AT_COUNTER_512), false);
     assert_eq!(state.usage("A").next_counter, 769);
 }
@@ -80,7 +80,7 @@ fn any_prefix_is_accepted_without_a_public_id() {
     let mut state = state(None);
     assert_eq!(state.token("A").digits, 48);
     login(&mut state, &format!("pin{}{OTP_AT_COUNTER_256}", "c".repeat(16)), true);
-    login(&mut state, &submitted_password(AT_257), true);
+    login(&mut state, &submitted_password(OTP_AT_COUNTER_257), true);
 }
 
 /// An empty public id is valid, even if the token previously had one.
@@ -108,21 +108,21 @@ fn private_id_is_stored_only_after_a_successful_login() {
     state.change_usage("A", |usage| {
         usage.info.insert("yubikey.tokenid".into(), InfoValue::Text("adb0ee7dd24b".into()));
     });
-    login(&mut state, &submitted_password(AT_257), false);
+    login(&mut state, &submitted_password(OTP_AT_COUNTER_257), false);
     // Re-enrolling clears the private id, because the key may have changed.
     enroll(&mut state, &init_for("yubikey", KEY));
     assert_eq!(state.usage("A").info.get("yubikey.tokenid"), None);
-    login(&mut state, &submitted_password(AT_257), true);
+    login(&mut state, &submitted_password(OTP_AT_COUNTER_257), true);
 }
 
 #[test]
 fn resync_needs_consecutive_otps_not_below_the_counter() {
     for (next, first, second, expected) in [
-        (0, OTP_AT_COUNTER_256, AT_257, true),
-        (256, OTP_AT_COUNTER_256, AT_257, true),
-        (257, OTP_AT_COUNTER_256, AT_257, false),
-        (0, AT_257, OTP_AT_COUNTER_256, false),
-        (0, OTP_AT_COUNTER_256, AT_258, false),
+        (0, OTP_AT_COUNTER_256, OTP_AT_COUNTER_257, true),
+        (256, OTP_AT_COUNTER_256, OTP_AT_COUNTER_257, true),
+        (257, OTP_AT_COUNTER_256, OTP_AT_COUNTER_257, false),
+        (0, OTP_AT_COUNTER_257, OTP_AT_COUNTER_256, false),
+        (0, OTP_AT_COUNTER_256, OTP_AT_COUNTER_258, false),
         (0, OTP_AT_COUNTER_256, OTP_AT_COUNTER_256, false),
         (0, OTP_AT_COUNTER_256, CORRUPT_OTP, false),
     ] {
@@ -139,7 +139,7 @@ fn key_and_public_id_are_validated() {
     let seed = |given: Option<&str>, generate| SeedSource { provided: given.map(SecretText::from), generate };
     let with_seed = |seed| Init { seed, ..init_for("yubikey", KEY) };
     assert_eq!(enroll_err(&with_seed(seed(None, false))), Refusal::MissingParameter("otpkey"));
-    assert_eq!(enroll_err(&with_seed(seed(Some(KEY), true))), Refusal::SeedGivenAndGenerated);
+    assert_eq!(enroll_err(&with_seed(seed(Some(KEY), true))), Refusal::SeedAndGenkey);
     for key in ["00", &KEY[1..], &format!("{KEY}00")] {
         assert!(
             matches!(enroll_err(&with_seed(seed(Some(key), false))), Refusal::InvalidParameter { .. }),

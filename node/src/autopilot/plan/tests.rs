@@ -70,7 +70,7 @@ impl Case {
         self.health(id, Health { unreachable_for: Some(SECOND * seconds), ..Health::default() })
     }
 
-    fn retired(mut self, id: u64) -> Self {
+    fn with_retired(mut self, id: u64) -> Self {
         self.record.nodes.insert(id, NodeEntry::Retired(<_>::default()));
         self
     }
@@ -127,35 +127,35 @@ fn no_promotion_if_it_would_lose_quorum() {
 
 #[test]
 fn retired_member_is_removed_if_quorum_remains() {
-    case(&[1, 2, 3], &[4]).retired(4).check(Some(Step::Remove(4)));
-    case(&[1, 2, 3], &[]).retired(3).check(Some(Step::Remove(3)));
-    case(&[1, 2, 3], &[]).retired(3).with_dead_node(3, 1).check(Some(Step::Remove(3)));
-    case(&[1, 2, 3], &[]).retired(3).with_dead_node(2, 1).check(None);
-    case(&[1, 2], &[]).retired(2).check(Some(Step::Remove(2)));
-    case(&[1, 2, 3, 4, 5], &[]).retired(5).with_dead_node(3, 1).with_dead_node(4, 1).check(None);
+    case(&[1, 2, 3], &[4]).with_retired(4).check(Some(Step::Remove(4)));
+    case(&[1, 2, 3], &[]).with_retired(3).check(Some(Step::Remove(3)));
+    case(&[1, 2, 3], &[]).with_retired(3).with_dead_node(3, 1).check(Some(Step::Remove(3)));
+    case(&[1, 2, 3], &[]).with_retired(3).with_dead_node(2, 1).check(None);
+    case(&[1, 2], &[]).with_retired(2).check(Some(Step::Remove(2)));
+    case(&[1, 2, 3, 4, 5], &[]).with_retired(5).with_dead_node(3, 1).with_dead_node(4, 1).check(None);
     case(&[1, 2, 3, 4, 5], &[])
-        .retired(4)
+        .with_retired(4)
         .with_dead_node(3, 1)
         .with_dead_node(4, 1)
         .check(Some(Step::Remove(4)));
     // A node that cannot be removed yet does not block the removal of another node.
-    case(&[1, 2, 3], &[4]).retired(3).with_dead_node(2, 1).retired(4).check(Some(Step::Remove(4)));
+    case(&[1, 2, 3], &[4]).with_retired(3).with_dead_node(2, 1).with_retired(4).check(Some(Step::Remove(4)));
 }
 
 #[test]
 fn retired_leader_transfers_leadership_to_remaining_voter() {
-    case(&[1, 2, 3], &[]).retired(1).check(Some(Step::TransferLeadership(2)));
+    case(&[1, 2, 3], &[]).with_retired(1).check(Some(Step::TransferLeadership(2)));
     let tail = Health { healthy_for: None, unreachable_for: None, lag: Some(7) };
-    case(&[1, 2, 3], &[]).retired(1).health(2, tail).check(Some(Step::TransferLeadership(3)));
+    case(&[1, 2, 3], &[]).with_retired(1).health(2, tail).check(Some(Step::TransferLeadership(3)));
     case(&[1, 2, 3, 4], &[])
-        .retired(1)
-        .retired(2)
+        .with_retired(1)
+        .with_retired(2)
         .with_dead_node(3, 1)
         .check(Some(Step::TransferLeadership(4)));
     // Without node 2 there is no quorum, and leadership is never transferred to a node that is being removed.
-    case(&[1, 2, 3], &[]).retired(1).retired(2).with_dead_node(3, 1).check(None);
-    case(&[1, 2, 3, 4], &[]).retired(1).retired(2).check(Some(Step::TransferLeadership(3)));
-    case(&[1], &[]).retired(1).check(None);
+    case(&[1, 2, 3], &[]).with_retired(1).with_retired(2).with_dead_node(3, 1).check(None);
+    case(&[1, 2, 3, 4], &[]).with_retired(1).with_retired(2).check(Some(Step::TransferLeadership(3)));
+    case(&[1], &[]).with_retired(1).check(None);
 }
 
 #[test]
@@ -170,7 +170,7 @@ fn replacement_swaps_voters_in_one_step() {
     // The replacement is a voter but the old ID is still a member, e.g. after a leader change.
     case(&[1, 2, 4], &[3]).replaces(4, 3).check(Some(Step::Retire(3)));
     case(&[1, 2, 4], &[]).replaces(4, 3).with_recorded_member(3).check(Some(Step::Retire(3)));
-    case(&[1, 2, 4], &[3]).replaces(4, 3).retired(3).check(Some(Step::Remove(3)));
+    case(&[1, 2, 4], &[3]).replaces(4, 3).with_retired(3).check(Some(Step::Remove(3)));
 }
 
 #[test]
@@ -179,10 +179,10 @@ fn wiped_machine_rejoins_after_old_id_is_removed() {
         |case: Case| case.replaces(4, 3).modify_member(4, |new| new.raft_addr = address(3).raft_addr.into());
     let wiped_case = || same_address(case(&[1, 2, 3], &[]).with_dead_node(3, 5).with_recorded_member(4));
     wiped_case().check(Some(Step::Retire(3)));
-    wiped_case().retired(3).check(Some(Step::Remove(3)));
+    wiped_case().with_retired(3).check(Some(Step::Remove(3)));
     // Without a quorum, the replacement has to wait.
     wiped_case().with_dead_node(2, 1).check(None);
-    let mut gone = wiped_case().retired(3);
+    let mut gone = wiped_case().with_retired(3);
     gone.view.voters.remove(&3);
     gone.view.members.remove(&3);
     let moved = Member { raft_addr: address(3).raft_addr, api_url: address(4).api_url };

@@ -129,7 +129,7 @@ fn filter_combines_with_conditions() {
     // The filter matches user1 and user2, and the conditions match user1 and user3, so only user1 remains.
     let filter = Filter::All(vec![
         Filter::Any(vec![is(Column::User, "user1"), is(Column::User, "user2")]),
-        Filter::except(is(Column::Info, "info 3")),
+        Filter::negate(is(Column::Info, "info 3")),
     ]);
     let conditions = vec![like(Column::User, "user1"), like(Column::User, "user3")];
     let query = Query { conditions, match_any: true, filter, ..Query::default() };

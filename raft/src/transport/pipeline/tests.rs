@@ -41,7 +41,7 @@ impl Fixture {
             sent = Some(requests.into_inner());
             UnboundedReceiverStream::new(receiver)
         };
-        let pipeline = Pipeline::start(None, SentRequest::now(&request(6, 1, 0)), open, |_, _| ());
+        let pipeline = Pipeline::start(None, SentRequest::new(&request(6, 1, 0)), open, |_, _| ());
         let pipelines = Pipelines::default();
         pipelines.add(2, &pipeline);
         Self { pipeline, pipelines, sent: sent.unwrap(), replies }

@@ -83,15 +83,15 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let (options, text) = match read(&mut call.params, content, &form) {
         Ok(read) => read,
         Err(ReadError::Json(refusal)) => return Err(refusal.into()),
-        Err(ReadError::Formatted(problem)) => return refuse(&call, &form, problem).await,
+        Err(ReadError::Formatted(problem)) => return reject_import(&call, &form, problem).await,
     };
     let (strict, dry_run) = (call.params.flag("strict")?.unwrap_or(true), call.params.is_set("dryrun"));
     let parsed_file = match parse_file(&call.shared.node, options, text).await {
         Ok(parsed_file) => parsed_file,
-        Err(problem) => return refuse(&call, &form, problem.to_string()).await,
+        Err(problem) => return reject_import(&call, &form, problem.to_string()).await,
     };
     if strict && let Some(problem) = first_row_error(&call, &parsed_file.job, &parsed_file.failed).await? {
-        return refuse(&call, &form, problem).await;
+        return reject_import(&call, &form, problem).await;
     }
     if matches!(form, ImportReplyFormat::Lines) {
         return Ok(stream_progress(&call, parsed_file, dry_run, permit));
@@ -108,7 +108,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let Ok((summary, end)) = task.await else { return Ok(Reply::unavailable()) };
     match end {
         Ok(()) => Ok(summary.reply(&form, dry_run)),
-        Err(ImportJobError::Refused(refusal)) => refuse(&call, &form, refusal_message(refusal)?).await,
+        Err(ImportJobError::Refused(refusal)) => reject_import(&call, &form, refusal_message(refusal)?).await,
         Err(ImportJobError::Run(problem)) => Ok(error::reply_for_run_error(&problem)),
     }
 }
@@ -138,7 +138,7 @@ fn refusal_message(refusal: Refusal) -> Result<String, Failure> {
 }
 
 /// Audits the rejection and renders it in the request's reply format.
-async fn refuse(call: &Call, form: &ImportReplyFormat, problem: String) -> Result<Reply, Failure> {
+async fn reject_import(call: &Call, form: &ImportReplyFormat, problem: String) -> Result<Reply, Failure> {
     match call.run(RejectedRequest::new(Refusal::Other(problem.clone()))).await {
         Err(Failure::Run(error)) => Ok(error::reply_for_run_error(&error)),
         Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {

@@ -28,7 +28,7 @@ pub(crate) const EXPORT: Doc = Doc::new(
 pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     let from = call.params.number::<u64>("from")?.unwrap_or(1);
     // Sign first, because only signed rows can be verified offline. If signing fails, export the rows anyway.
-    if let Err(error) = call.shared.node.seal_audit().await {
+    if let Err(error) = call.shared.node.sign_audit_head().await {
         tracing::warn!(error = %error, "failed to sign the audit log before an export");
     }
     let audit_log = call.shared.node.audit_log().await?;

@@ -42,7 +42,7 @@ pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
         user: Members(user),
         permissions: Permissions {
             in_realm: view.by_realm.into_iter().map(|(realm, rights)| (realm.to_string(), rights)).collect(),
-            any_realm: view.permissions_in_any_realm,
+            any_realm: view.permissions_in_all_realms,
             global: view.global_permissions,
         },
     };

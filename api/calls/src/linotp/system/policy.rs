@@ -299,7 +299,7 @@ pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
 }
 
 /// Describes why a policy does or does not apply.
-fn reason(verdict: &Applicability) -> String {
+fn describe_verdict(verdict: &Applicability) -> String {
     match verdict {
         Applicability::Applies => "counts".to_owned(),
         Applicability::Overridden(column) => {
@@ -346,14 +346,14 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
         .map(|found| ExplanationEntry {
             policy: PolicyResponse::from(found.policy.as_ref()),
             counts: found.applicability == Applicability::Applies,
-            reason: reason(&found.applicability),
+            reason: describe_verdict(&found.applicability),
         })
         .collect();
     Ok(reply::value(rows))
 }
 
 /// Renders an action's type, description and allowed values.
-fn definition(definition: &Definition) -> Value {
+fn definition_json(definition: &Definition) -> Value {
     let value = |text: &str| match text.parse::<i64>() {
         Ok(number) => json!(number),
         Err(_) => json!(text),
@@ -384,7 +384,7 @@ pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
     let has_scope = scope.is_some();
     let scopes = call.run(GetPolicyDef { scope }).await?;
     let actions = |list: &[&'static Definition]| {
-        Members(list.iter().map(|found| (found.name.to_owned(), definition(found))).collect())
+        Members(list.iter().map(|found| (found.name.to_owned(), definition_json(found))).collect())
     };
     let mut by_scope: Vec<(String, Members<Value>)> =
         scopes.iter().map(|(scope, list)| (scope.name().to_owned(), actions(list))).collect();

@@ -39,7 +39,7 @@ pub(crate) const BEGIN_PASSKEY: Doc =
     Doc::new("Returns fresh passkey creation options for a token.", &[value_with_detail::<bool, AnyJson>()])
         .with_params(&[SESSION, ONE_SERIAL]);
 
-pub(crate) async fn begin(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn begin_passkey(call: Call) -> Result<Reply, Failure> {
     Ok(init::enrollment_json(
         &call
             .run_in_session("fido2_activate_begin", EnrollmentStep::Renew(call.params.get_owned("serial")))
@@ -55,7 +55,7 @@ pub(crate) const FINISH_PASSKEY: Doc =
             &[required("attestationResponse", Text, "the browser's response as JSON")],
         ]);
 
-pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn finish_passkey(call: Call) -> Result<Reply, Failure> {
     let action = EnrollmentStep::Register {
         serial: call.params.get_owned("serial"),
         attestation: call.params.get_owned("attestationResponse"),
@@ -67,7 +67,7 @@ pub(crate) async fn finish(call: Call) -> Result<Reply, Failure> {
 pub(crate) const OCRA: Doc = Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<AnyJson>()])
     .with_params(&[SESSION, ONE_SERIAL, &[required("activationcode", Secret, "the code shown by the app")]]);
 
-pub(crate) async fn ocra(mut call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn activate_ocra(mut call: Call) -> Result<Reply, Failure> {
     let action = EnrollmentStep::ActivateOcra {
         serial: call.params.get_owned("serial"),
         code: call.params.take_secret("activationcode"),

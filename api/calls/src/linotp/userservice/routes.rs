@@ -31,9 +31,9 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Post "/userservice/enroll", User => enroll::{enroll, ENROLL};
         Post "/userservice/activate_init", User => verify::{activate, ACTIVATE};
         Post "/userservice/activate_check_status", User => verify::{status, STATUS};
-        Post "/userservice/activateocratoken", User => enroll::{ocra, OCRA};
+        Post "/userservice/activateocratoken", User => enroll::{activate_ocra, OCRA};
         Post "/userservice/finishocra2token", User => verify::{finish_ocra, FINISH_OCRA};
-        Post "/userservice/fido2_activate_begin", User => enroll::{begin, BEGIN_PASSKEY};
-        Post "/userservice/fido2_activate_finish", User => enroll::{finish, FINISH_PASSKEY};
+        Post "/userservice/fido2_activate_begin", User => enroll::{begin_passkey, BEGIN_PASSKEY};
+        Post "/userservice/fido2_activate_finish", User => enroll::{finish_passkey, FINISH_PASSKEY};
     }
 }

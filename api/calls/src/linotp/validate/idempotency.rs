@@ -38,7 +38,7 @@ where
 {
     match call.run(request).await {
         Ok(verdict) => Ok(CheckOutcome::Verdict(Box::new(verdict))),
-        Err(Failure::Refused { refusal: refusal @ Refusal::KeyReused(_), .. }) => {
+        Err(Failure::Refused { refusal: refusal @ Refusal::IdempotencyKeyReused(_), .. }) => {
             // This status is specified by the IETF draft "The Idempotency-Key HTTP Header Field".
             Ok(CheckOutcome::Reply(plain_page(StatusCode::UNPROCESSABLE_ENTITY, &format!("{refusal}."))))
         }

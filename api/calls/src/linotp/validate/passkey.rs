@@ -115,7 +115,7 @@ pub(super) async fn check(call: &Call) -> Result<Reply, Failure> {
         answer: SecretText::new(answer.to_string()),
         user: call.user(),
         serial: call.params.get_owned("serial"),
-        signs_text: false,
+        signed_as_text: false,
     };
     match call.run(request).await {
         Ok(PasskeyVerdict { verdict, user: Some(user) }) => {

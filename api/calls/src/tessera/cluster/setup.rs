@@ -50,7 +50,7 @@ struct SetupKeys<'a> {
 }
 
 /// Logs the cause instead of returning it, because it contains file paths that anonymous callers must not see.
-fn unreadable_keys(error: impl std::error::Error) -> Refusal {
+fn key_read_error(error: impl std::error::Error) -> Refusal {
     tracing::error!(%error, "failed to read the keys for a new node");
     Refusal::Other("the node failed to read its keys; see its log".to_owned())
 }
@@ -61,7 +61,7 @@ fn load_ca(config: &NodeConfig) -> Result<(IssuedCertificate, &Renewal), Refusal
             "setup tokens need a node with HTTPS and cluster.ca_key_file; use `tessera cluster token`";
         return Err(Refusal::Other(problem.to_owned()));
     };
-    let ca = tls::load_ca(&config.cluster.tls.ca, &renewal.ca_key_file).map_err(unreadable_keys)?;
+    let ca = tls::load_ca(&config.cluster.tls.ca, &renewal.ca_key_file).map_err(key_read_error)?;
     // The whole certificate file is sent to anonymous callers, and some tools store the key in the same file.
     if ca.certificate_pem.contains("PRIVATE KEY") {
         let problem = "setup tokens need a cluster.ca_file that contains only certificates";
@@ -119,7 +119,7 @@ pub(crate) async fn redeem(mut call: Call) -> Result<Reply, Failure> {
     let config = call.shared.node.config();
     // Read the CA files first, so that the setup token is not consumed if a file turns out to be unreadable.
     let (ca, renewal) = load_ca(config)?;
-    let cluster_key = ClusterKeys::load(&config.cluster.key_file).map_err(unreadable_keys)?.text();
+    let cluster_key = ClusterKeys::load(&config.cluster.key_file).map_err(key_read_error)?.text();
     let node = call.run(RedeemSetupToken { token, raft_addr }).await?;
     let members = call.shared.node.store().status().members;
     Ok(reply::value(SetupKeys {

@@ -207,12 +207,12 @@ fn summarize_rights(rights: &AdminView) -> AdminRights {
     let has = |name: &str| rights.global_permissions.contains(name);
     let has_all = |scope: Scope| {
         let mut all = definitions(scope).map(|action| format!("{}/{}", scope.name(), action.name));
-        all.all(|name| rights.permissions_in_any_realm.contains(&name) || has(&name))
+        all.all(|name| rights.permissions_in_all_realms.contains(&name) || has(&name))
     };
     let token_actions = |all: &BTreeSet<String>| -> Vec<String> {
         all.iter().filter(|right| right.starts_with("admin/")).cloned().collect()
     };
-    let global_actions = token_actions(&rights.permissions_in_any_realm);
+    let global_actions = token_actions(&rights.permissions_in_all_realms);
     let realm_actions: Vec<(&RealmName, Vec<String>)> = rights
         .by_realm
         .iter()

@@ -48,7 +48,8 @@ pub(crate) async fn download(call: Call) -> Result<Reply, Failure> {
         }
     };
     let secret = BackupSecret::Passphrase(passphrase);
-    let reply = Reply::from_writer(OCTET_STREAM, true, move |out| backup::seal(stream, &secret, out));
+    let reply =
+        Reply::from_writer(OCTET_STREAM, true, move |out| backup::encrypt_stream(stream, &secret, out));
     let name = HeaderValue::from_str(&content_disposition(call.shared.node.store().now()));
     Ok(match name {
         Ok(name) => reply.header(CONTENT_DISPOSITION, name),

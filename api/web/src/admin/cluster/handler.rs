@@ -74,7 +74,7 @@ async fn confirm_removal(call: &Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Cluster).await?;
     let cluster_view = ClusterView::fetch(&call.shared.node).await;
     // The cluster may have changed since the link was rendered.
-    if !ctx.has_right("cluster/members") || cluster_view.members.may_remove(node).is_err() {
+    if !ctx.has_right("cluster/members") || cluster_view.members.check_may_remove(node).is_err() {
         return Ok(see_other(PAGE));
     }
     let fallback_url = cluster_view.fallback_url(node);

@@ -23,7 +23,7 @@ pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverag
         let caption = if is_complete { caption } else { incomplete_label(language) };
         coverage.render(language, |_| key_figure(Some(url), figure, caption))
     };
-    let (enrolled, total) = (sum(|counts| counts.with_token()), sum(|counts| counts.total()));
+    let (enrolled, total) = (sum(|counts| counts.token_holders()), sum(|counts| counts.total()));
     let (part, whole) = (language.number(enrolled), language.number(total));
     let caption = say!(language, "{part} of {whole} users", "{part} von {whole} Benutzern");
     let enrolled = figure("/manage/users", &percent(language, enrolled, total), &caption);
@@ -61,9 +61,9 @@ fn realm_item(language: Language, RealmCoverage { realm, counts, is_complete }: 
         li {
             a.entry href=(url) {
                 span { (realm) } " "
-                b { (language.number(counts.with_token())) (language.say(" of ", " von ")) (language.number(counts.total())) }
+                b { (language.number(counts.token_holders())) (language.say(" of ", " von ")) (language.number(counts.total())) }
             }
-            (share_bar(counts.with_token(), counts.total()))
+            (share_bar(counts.token_holders(), counts.total()))
             p.breakdown.small.soft {
                 @for (status, count, label) in statuses {
                     @if count > 0 { a href={ (url) "&status=" (status) } { (language.number(count)) " " (label) } }
@@ -102,5 +102,5 @@ fn type_label(language: Language, token_type: TokenType) -> &'static str {
         (TokenType::Yubico, "YubiCloud"),
     ];
     let specific = labels.into_iter().find_map(|(known, label)| (known == token_type).then_some(label));
-    specific.unwrap_or_else(|| TokenTypeLabel::of(token_type.name(), "").name(language))
+    specific.unwrap_or_else(|| TokenTypeLabel::new(token_type.name(), "").name(language))
 }

@@ -142,7 +142,7 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
         .text(HIDE_CHECKLIST_KEY)
         .is_some_and(|value| value.eq_ignore_ascii_case("true"));
     (ctx.has_right("system/write") && !is_hidden).then(|| Checklist {
-        progress: SetupProgress::of(&*node.store().view(), &configuration),
+        progress: SetupProgress::load(&*node.store().view(), &configuration),
         has_login: logins.and_then(|logins| logins.stats.ready()).map(LoginStats::has_accepted_login),
         administrator: &ctx.administrator,
         csrf: &ctx.csrf,

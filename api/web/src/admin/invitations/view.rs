@@ -42,7 +42,7 @@ pub(super) fn method_name(language: Language, token_type: TokenType) -> String {
         return language.say("Counter-based app (HOTP)", "Zählerbasierte App (HOTP)").to_owned();
     }
     // Pass a serial that looks generated, to get the label for an app rather than for a hardware token.
-    TokenTypeLabel::of(token_type.name(), "TOTP").name(language).to_owned()
+    TokenTypeLabel::new(token_type.name(), "TOTP").name(language).to_owned()
 }
 
 fn audience(job: &InvitationJobV1) -> String {

@@ -28,7 +28,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         // Mention the expired session only if the user was redirected here.
         let has_expired = call.page_request.was_signed_in && call.params.has("next");
         let problem = if call.params.has("unsaved") {
-            Some(Problem::FormLost)
+            Some(Problem::ExpiredOnSubmit)
         } else {
             has_expired.then_some(Problem::SessionExpired)
         };

@@ -19,7 +19,7 @@ pub(crate) enum Problem {
     WrongCode,
     SessionExpired,
     /// A form was submitted after the session had ended.
-    FormLost,
+    ExpiredOnSubmit,
 }
 
 impl Problem {
@@ -33,7 +33,7 @@ impl Problem {
                 "Incorrect code. Wait for the next one and try again.",
                 "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
             ),
-            Self::FormLost => language.say(
+            Self::ExpiredOnSubmit => language.say(
                 "You have been signed out, so nothing was saved. Sign in and try again.",
                 "Sie wurden abgemeldet, daher wurde nichts gespeichert. Melden Sie sich an und versuchen Sie es erneut.",
             ),

@@ -369,7 +369,7 @@ pub(crate) struct Sentence {
 
 impl Sentence {
     /// Returns the sentence for an action and its current value, or `None` if there is no template.
-    pub(crate) fn of(language: Language, scope: &str, action: &str, current: &str) -> Option<Self> {
+    pub(crate) fn for_action(language: Language, scope: &str, action: &str, current: &str) -> Option<Self> {
         let (text, values) = match permission_label(language, scope, action) {
             Some(right) => (say!(language, "They {{}} {right}", "{right} {{}}"), PERMISSION_LABELS),
             None => {
@@ -390,7 +390,8 @@ impl Sentence {
 }
 
 pub(crate) fn action_sentence(language: Language, scope: &str, action: &str, value: &str) -> String {
-    let Some(Sentence { before, text_after: after, values }) = Sentence::of(language, scope, action, value)
+    let Some(Sentence { before, text_after: after, values }) =
+        Sentence::for_action(language, scope, action, value)
     else {
         return if value == "true" { action.to_owned() } else { format!("{action}: {value}") };
     };

@@ -43,7 +43,7 @@ fn to_request(name: &str, fields: &PolicyFields) -> SetPolicy {
 }
 
 impl Draft {
-    pub(crate) fn stored(policy: &Policy) -> Self {
+    pub(crate) fn from_policy(policy: &Policy) -> Self {
         Self {
             policy: to_request(policy.name.as_str(), &policy.fields),
             original: export([policy]),

@@ -213,7 +213,7 @@ impl Editor<'_> {
     fn render_action_sentence(&self, language: Language, index: usize, action: &Action) -> Markup {
         let Action { name, value, description, .. } = action;
         let id = format!("do.{index}.{name}");
-        let sentence = Sentence::of(language, &self.policy.scope, name, value);
+        let sentence = Sentence::for_action(language, &self.policy.scope, name, value);
         let has_labels = sentence.as_ref().is_some_and(|sentence| !sentence.values.is_empty());
         let Sentence { before, text_after: after, values } = sentence.unwrap_or_else(|| Sentence {
             before: format!("{name} "),
@@ -248,7 +248,7 @@ impl Editor<'_> {
     /// Renders the actions that can still be added to the policy. Those with a sentence template come first.
     fn available_actions(&self, language: Language) -> Markup {
         let has_label = |action: &&Action| {
-            Sentence::of(language, &self.policy.scope, &action.name, &action.value).is_some()
+            Sentence::for_action(language, &self.policy.scope, &action.name, &action.value).is_some()
         };
         let matching = self.available_actions.iter().filter(|action| self.matches_query(language, action));
         let (mut choices, others): (Vec<&Action>, Vec<&Action>) = matching.partition(has_label);
@@ -275,7 +275,7 @@ impl Editor<'_> {
             name,
             if value.is_empty() { OTHER_OPTION } else { value },
         );
-        let has_label = Sentence::of(language, &self.policy.scope, name, value).is_some();
+        let has_label = Sentence::for_action(language, &self.policy.scope, name, value).is_some();
         html! {
             li {
                 button.plain name="add" value=(name) data-draft="rule" {

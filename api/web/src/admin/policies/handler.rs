@@ -97,7 +97,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let search = PolicySearch::run(&call, &ctx).await?;
     let policy = search.get(&name).ok_or_else(|| not_found(&name))?;
     if ctx.has_right(WRITE) && call.params.text("ask") != Some("remove") {
-        let draft = Draft::stored(policy);
+        let draft = Draft::from_policy(policy);
         return form(&call, &ctx, search, draft, SaveError::default()).await;
     }
     let description = convert::policy(policy);
@@ -127,7 +127,7 @@ fn not_found(name: &str) -> Refusal {
 async fn load_draft(call: &Call, name: &str) -> Result<Draft, Failure> {
     let request = GetPolicy { name: Some(name.to_owned()), include_inactive: true, ..GetPolicy::default() };
     let found = call.run_as_action("system/getPolicy", request).await?;
-    Ok(Draft::stored(found.first().ok_or_else(|| not_found(name))?))
+    Ok(Draft::from_policy(found.first().ok_or_else(|| not_found(name))?))
 }
 
 async fn remove(call: &Call, name: &str) -> Result<Reply, Failure> {

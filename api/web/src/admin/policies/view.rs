@@ -47,7 +47,7 @@ impl Topic {
         Self::Off,
     ];
 
-    fn of(policy: &Policy) -> Self {
+    fn for_policy(policy: &Policy) -> Self {
         match policy.scope.as_str() {
             _ if !policy.active => Self::Off,
             _ if policy.role.is_some() => Self::Roles,
@@ -184,8 +184,9 @@ impl Policies<'_> {
 
     fn groups(&self, language: Language) -> Markup {
         let visible = self.list.get(..MAX_LISTED).unwrap_or(self.list);
-        let policies_for =
-            |topic| visible.iter().filter(move |policy| Topic::of(policy) == topic).collect::<Vec<_>>();
+        let policies_for = |topic| {
+            visible.iter().filter(move |policy| Topic::for_policy(policy) == topic).collect::<Vec<_>>()
+        };
         let groups = Topic::ALL.map(|topic| (topic, policies_for(topic)));
         let hidden = self.list.len() - visible.len();
         html! {

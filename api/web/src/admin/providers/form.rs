@@ -36,7 +36,7 @@ pub(crate) struct FormValues {
     pub(crate) timeout: String,
     pub(crate) json: String,
     /// The JSON as it was when the form was opened, used to detect edits.
-    pub(crate) original_name: String,
+    pub(crate) original_json: String,
     /// The recipient of the test message.
     pub(crate) to: String,
 }
@@ -183,7 +183,7 @@ impl Provider<'_> {
             "Etwa 5, oder 3,30 für Verbindung und Antwort getrennt",
         );
         html! {
-            (hidden_input("seen", &form.original_name))
+            (hidden_input("seen", &form.original_json))
             @if needs_password {
                 p.problem { (language.say("For security, enter the password again before you continue.",
                     "Geben Sie das Passwort aus Sicherheitsgründen erneut ein.")) }

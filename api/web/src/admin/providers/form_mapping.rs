@@ -69,7 +69,7 @@ impl Draft {
     /// Returns the submitted values without passwords, for redisplay. Later edits are compared against `stored`.
     pub(crate) fn redisplay(self, stored: &Value) -> FormValues {
         let json = if self.is_raw_edit { self.values.json } else { pretty_json(stored) };
-        FormValues { json, original_name: stored.to_string(), ..self.values }
+        FormValues { json, original_json: stored.to_string(), ..self.values }
     }
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn form(kind: ProviderClass, config: &Value) -> FormValues {
     FormValues {
         values: fields_of(kind).map(|field| (field.key, value(&field))).collect(),
         json: pretty_json(config),
-        original_name: config.to_string(),
+        original_json: config.to_string(),
         ..FormValues::default()
     }
 }

@@ -42,7 +42,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         name: name.as_str(),
         aliases: &realm.aliases,
         members: &members,
-        other_realms: &other_resolvers(&overview, &member_names),
+        other_resolvers: &other_resolvers(&overview, &member_names),
         is_default: realm.default,
         is_admin_realm: realm.admin,
         delete_confirmation: removal,

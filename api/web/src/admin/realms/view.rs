@@ -25,7 +25,7 @@ pub(crate) struct RealmPage<'a> {
     /// The realm's resolvers, in lookup order.
     pub(crate) members: &'a [Member],
     /// Resolvers that are not in the realm.
-    pub(crate) other_realms: &'a [String],
+    pub(crate) other_resolvers: &'a [String],
     pub(crate) is_default: bool,
     pub(crate) is_admin_realm: bool,
     /// `Some` if the delete confirmation is shown. Holds the token count if the administrator may view it.
@@ -103,7 +103,7 @@ impl RealmPage<'_> {
                 ol.card.items.stores.members {
                     @for (index, member) in self.members.iter().enumerate() { (self.render_member(language, index, member)) }
                 }
-                @if self.may_change && !self.other_realms.is_empty() { (self.add_form(language)) }
+                @if self.may_change && !self.other_resolvers.is_empty() { (self.add_form(language)) }
             }
         }
     }
@@ -132,7 +132,7 @@ impl RealmPage<'_> {
 
     fn add_form(&self, language: Language) -> Markup {
         let options: Vec<(&str, &str)> =
-            self.other_realms.iter().map(|name| (name.as_str(), name.as_str())).collect();
+            self.other_resolvers.iter().map(|name| (name.as_str(), name.as_str())).collect();
         self.form(
             "addition",
             &html! {

@@ -185,7 +185,7 @@ fn iso_date(at: UnixMillis) -> String {
 
 /// Converts `at` to an absolute date. Reports use UTC days, so "today" and "yesterday" could be misleading.
 fn date(now: UnixMillis, at: UnixMillis) -> Timestamp {
-    let (of, today) = (DateTime::of(at), DateTime::of(now));
+    let (of, today) = (DateTime::from_unix(at), DateTime::from_unix(now));
     let to_u8 = |number: u64| u8::try_from(number).unwrap_or_default();
     let (month, day) = (to_u8(of.month), to_u8(of.day));
     let day = match of.year == today.year {

@@ -148,7 +148,7 @@ impl ResolverPage<'_> {
     }
 }
 
-pub(crate) fn new(language: Language, kind: ResolverType, form: &Markup) -> Markup {
+pub(crate) fn new_resolver_page(language: Language, kind: ResolverType, form: &Markup) -> Markup {
     html! {
         div.work.person {
             div {

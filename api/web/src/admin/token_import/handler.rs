@@ -182,7 +182,7 @@ fn realms(ctx: &AdminContext) -> Vec<(String, String)> {
     let right = "admin/import";
     let none = ctx
         .rights
-        .permissions_in_any_realm
+        .permissions_in_all_realms
         .contains(right)
         .then(|| (String::new(), ctx.language.say("None yet", "Noch keiner").to_owned()));
     let allowed =
@@ -208,7 +208,7 @@ fn skipped_lines(skipped: &[SkippedRow], failed: &[ImportError]) -> Vec<(usize, 
     all
 }
 
-fn number(count: usize) -> u64 {
+fn to_u64(count: usize) -> u64 {
     u64::try_from(count).unwrap_or(u64::MAX)
 }
 
@@ -222,9 +222,9 @@ async fn preview_import(
     call.shared.node.dry_run_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
     let Summary { imported, unchanged, replaced, failed_rows: failed, .. } = summary;
     Ok(Preview {
-        created: number(imported - unchanged - replaced),
-        replaced: number(replaced),
-        unchanged: number(unchanged),
+        created: to_u64(imported - unchanged - replaced),
+        replaced: to_u64(replaced),
+        unchanged: to_u64(unchanged),
         line_errors: skipped_lines(&skipped, &failed),
         sample: preview::first_rows(&job.rows).iter().map(sample).collect(),
         has_owners,

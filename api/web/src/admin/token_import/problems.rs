@@ -10,7 +10,7 @@ const MAX_LISTED_ERRORS: usize = 50;
 
 /// Translates a parser error, falling back to English.
 fn reason(language: Language, problem: &ImportProblem) -> Markup {
-    match (language, problem, german(problem)) {
+    match (language, problem, german_message(problem)) {
         // The API's message names a request parameter, so use this page's label for that option instead.
         (Language::English, ImportProblem::UnknownOwnerWithDomain { login, realm }, _) => html! {
             "user " (login) " not found in realm " (realm) "; try “Assign tokens, ignoring @domain”"
@@ -21,7 +21,7 @@ fn reason(language: Language, problem: &ImportProblem) -> Markup {
     }
 }
 
-fn german(problem: &ImportProblem) -> Option<String> {
+fn german_message(problem: &ImportProblem) -> Option<String> {
     let text = match problem {
         ImportProblem::UnknownOwnerWithDomain { login, realm } => {
             return Some(format!(
@@ -69,7 +69,7 @@ pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)])
 
 /// Describes an error that concerns the whole file.
 pub(super) fn file_error(language: Language, error: &ImportError) -> String {
-    match german(&error.problem).filter(|_| language == Language::German) {
+    match german_message(&error.problem).filter(|_| language == Language::German) {
         Some(problem) => format!("Zeile {}: {problem}", error.line_number),
         None => error.to_string(),
     }

@@ -129,7 +129,7 @@ impl Import<'_> {
 
     fn summary(&self, language: Language, preview: &Preview) -> Markup {
         let Preview { created, replaced, unchanged, line_errors: errors, fingerprint, .. } = preview;
-        let (to_import, skipped) = (created + replaced, count(errors.len()));
+        let (to_import, skipped) = (created + replaced, to_u64(errors.len()));
         let number = |count: u64| language.number(count);
         let parts = [
             (*created, say!(language, "{0} new", "{0} neu", number(*created))),
@@ -211,7 +211,7 @@ impl Import<'_> {
     }
 }
 
-fn count(length: usize) -> u64 {
+fn to_u64(length: usize) -> u64 {
     u64::try_from(length).unwrap_or(u64::MAX)
 }
 
@@ -310,7 +310,7 @@ fn samples(language: Language, samples: &[SampleToken]) -> Markup {
                         @for sample in samples {
                             tr {
                                 td { (sample.serial) }
-                                td { (TokenTypeLabel::of(&sample.token_type, &sample.serial).render(language)) }
+                                td { (TokenTypeLabel::new(&sample.token_type, &sample.serial).render(language)) }
                                 td { (codes(sample)) }
                                 @if has_users {
                                     td { (sample.user) }
@@ -356,7 +356,7 @@ impl ImportResult {
         }
         if self.skipped > 0 {
             let lines: Vec<String> = self.skipped_lines.iter().map(ToString::to_string).collect();
-            let more = if self.skipped > count(lines.len()) { " …" } else { "" };
+            let more = if self.skipped > to_u64(lines.len()) { " …" } else { "" };
             text.push(say!(
                 language,
                 "{0} skipped: line {1}{more}.",

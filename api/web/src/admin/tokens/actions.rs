@@ -59,7 +59,7 @@ pub(crate) async fn set_pin(call: &mut Call, serial: &str) -> Result<(), Failure
 }
 
 /// Checks a code. An invalid code is returned as an error for the form to display.
-pub(crate) async fn try_code(call: &mut Call, serial: &str) -> Result<(), Failure> {
+pub(crate) async fn test_code(call: &mut Call, serial: &str) -> Result<(), Failure> {
     let otp = call.params.take_secret("code").unwrap_or_else(|| SecretText::from(""));
     let language = call.page_request.language;
     let problem =

@@ -72,7 +72,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
                 );
             }
         }
-        "try" => actions::try_code(call, serial).await?,
+        "try" => actions::test_code(call, serial).await?,
         "lost" if call.params.text("type") == Some("link") => {
             let sent = call.run_as_action("admin/losttoken", ReplaceByLink(serial.into())).await?;
             let ctx = AdminContext::open(call, Section::Tokens).await?;
@@ -243,5 +243,5 @@ pub(crate) fn user_match(user: &UserSearchHit) -> UserMatch {
 }
 
 fn token_counts_by_group(groups: GroupCounts) -> [u64; 6] {
-    Filter::ALL.map(|filter| filter.group.map_or_else(|| groups.sum(), |group| groups.of(group)))
+    Filter::ALL.map(|filter| filter.group.map_or_else(|| groups.sum(), |group| groups.get(group)))
 }

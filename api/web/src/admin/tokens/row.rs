@@ -27,7 +27,7 @@ pub(crate) fn row(call: &Call, ctx: &AdminContext, token: &TokenRow) -> Row {
         serial: token.serial.to_string(),
         address: token_url(token.serial.as_str()),
         owner: owner(token),
-        kind: TokenTypeLabel::of(token.token_type, token.serial.as_str()),
+        kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
         state: state(ctx.now, token),
         last_login: token.last_success_at.map(|at| ctx.timestamp(call, at)),
     }

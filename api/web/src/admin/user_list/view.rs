@@ -165,7 +165,7 @@ impl UsersPage<'_> {
         html! {
             nav.chips aria-label="Status" {
                 @for status in [None].into_iter().chain(UserStatus::ALL.map(Some)) {
-                    @let (count, is_current) = (self.found.counts.of(status), status == self.status);
+                    @let (count, is_current) = (self.found.counts.get(status), status == self.status);
                     @if is_current || count > 0 || status != Some(UserStatus::Disabled) {
                         a.chip href=(list_url(self.filter, status)) aria-current=[is_current.then_some("true")] data-part="found" {
                             (status.map_or(language.say("All", "Alle"), |status| status_label(language, status).1))
@@ -200,7 +200,7 @@ impl UsersPage<'_> {
         let labels = row
             .tokens
             .iter()
-            .map(|(token_type, serial)| TokenTypeLabel::of(token_type.name(), serial.as_str()));
+            .map(|(token_type, serial)| TokenTypeLabel::new(token_type.name(), serial.as_str()));
         let methods: BTreeSet<String> = labels.map(|label| label.name(language).to_owned()).collect();
         html! {
             tr {

@@ -161,7 +161,7 @@ fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) 
             serial: token.serial.to_string(),
             address: token_url(token.serial.as_str()),
             description: token.description.clone(),
-            kind: TokenTypeLabel::of(token.token_type, token.serial.as_str()),
+            kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
             state,
         }
     };

@@ -88,7 +88,7 @@ pub(crate) async fn begin(call: &mut Call, code: &str) -> Result<Reply, Failure>
         .await
     {
         Ok(enrolled) => setup_page(call, &enrolled, None).await,
-        Err(Failure::Refused { refusal: Refusal::StaleFactor, .. }) if view::needs_no_input(code) => {
+        Err(Failure::Refused { refusal: Refusal::StepUpRequired, .. }) if view::needs_no_input(code) => {
             Ok(see_other(&format!(
                 "/selfservice/confirm?then={code}&replaces={}",
                 url_encode(&replaces.unwrap_or_default())

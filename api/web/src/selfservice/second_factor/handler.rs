@@ -32,7 +32,7 @@ pub(crate) enum Step {
 }
 
 /// Runs the submitted action against `token`, or against any token if it is `None`.
-pub(crate) async fn step(
+pub(crate) async fn run_step(
     call: &mut Call,
     purpose: VerifyPurpose,
     action: &str,
@@ -77,7 +77,7 @@ pub(crate) async fn step(
             }
             Ok(outcome) => {
                 if let Some(challenge) = outcome.prompt.and_then(|prompt| prompt.challenge) {
-                    return Ok(Step::Prompt(Some(OpenChallenge::of(&challenge)), None));
+                    return Ok(Step::Prompt(Some(OpenChallenge::from_reply(&challenge)), None));
                 }
             }
             Err(failure) => error = form_error(failure)?,
@@ -100,7 +100,7 @@ pub(crate) async fn step(
 }
 
 impl OpenChallenge {
-    fn of(challenge: &ChallengeReply) -> Self {
+    fn from_reply(challenge: &ChallengeReply) -> Self {
         let requests =
             challenge.tokens().iter().flat_map(|token| &token.attributes).filter_map(|(name, attribute)| {
                 let ("signrequest", Attribute::Json(text)) = (name.as_str(), attribute) else { return None };

@@ -28,7 +28,7 @@ pub(crate) struct TokenCard {
 
 impl TokenCard {
     pub(crate) fn kind(&self) -> TokenTypeLabel {
-        TokenTypeLabel::of(self.token_type, &self.serial)
+        TokenTypeLabel::new(self.token_type, &self.serial)
     }
 
     pub(crate) fn name(&self, language: Language) -> &str {

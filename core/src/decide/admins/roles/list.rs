@@ -49,7 +49,7 @@ pub(super) fn entry(
     assignment: Assignment,
 ) -> Result<RoleEntry, Stop> {
     let names: BTreeSet<&str> =
-        policies.of_holder(&assignment.holder).flat_map(|policy| policy.realm().raw_entries()).collect();
+        policies.for_holder(&assignment.holder).flat_map(|policy| policy.realm().raw_entries()).collect();
     let realms: Vec<RealmName> =
         if names.contains("*") { Vec::new() } else { names.into_iter().map(RealmName::from).collect() };
     let is_modified = assignment.role != Role::Custom

@@ -130,7 +130,7 @@ fn put_policies(cx: &mut Context<'_>, policies: impl IntoIterator<Item = (Policy
 
 fn delete_policies(cx: &mut Context<'_>, holder: &Holder) -> bool {
     let configuration = cx.view.configuration();
-    for policy in configuration.policies.of_holder(holder) {
+    for policy in configuration.policies.for_holder(holder) {
         cx.view.delete(Key::Policy(policy.name.clone()));
     }
     configuration.policies.role_of(holder).is_some()
@@ -146,7 +146,7 @@ fn check_lockout(cx: &mut Context<'_>, changed: &Holder) -> Result<(), Stop> {
     if !needs_owner
         && before.has_active_policy(Scope::System)
         && !before
-            .of_holder(changed)
+            .for_holder(changed)
             .any(|policy| policy.scope == Some(Scope::System) && policy.grants(WRITE.name))
     {
         return Ok(());
@@ -157,7 +157,7 @@ fn check_lockout(cx: &mut Context<'_>, changed: &Holder) -> Result<(), Stop> {
         if cx.view.get(&Key::Admin(login.clone())).is_some()
             && after.has_active_policy(Scope::System)
             && (!needs_owner || after.role_of(&Holder::Local(login.to_string())) == Some(Role::Owner))
-            && Grants::of_subject(cx, &after, &subject)?.has(&WRITE)
+            && Grants::for_subject(cx, &after, &subject)?.has(&WRITE)
         {
             return Ok(());
         }

@@ -65,21 +65,21 @@ fn old_key_is_not_needed_after_rotation() {
     let mut state = cluster();
     assert!(check(&mut state, &format!("1234{}", OTPS[0])));
     let jwt_key = signing_key(&state, &state.keyring).unwrap().unwrap();
-    let before = ClusterKeyUsage::of(&state);
+    let before = ClusterKeyUsage::scan(&state);
     assert_eq!(before.required_keys().collect::<Vec<_>>(), [KeyId(1)]);
     assert_eq!(before.pin_counts_by_key, BTreeMap::from([(KeyId(1), 1)]));
 
     assert_eq!(state.run(&SwitchKey { to: KeyId(2) }), Ok(KeyId(1)));
     refresh(&mut state);
     assert_eq!(current_key(&state).unwrap().0, KeyId(2));
-    assert_eq!(ClusterKeyUsage::of(&state).required_keys().collect::<Vec<_>>(), [KeyId(1), KeyId(2)]);
+    assert_eq!(ClusterKeyUsage::scan(&state).required_keys().collect::<Vec<_>>(), [KeyId(1), KeyId(2)]);
     assert!(check(&mut state, &format!("1234{}", OTPS[1])), "must work before re-encryption");
 
     let done = reseal_all(&mut state);
     // Four secrets are re-encrypted: the seed, the administrator's password, the session signing key and the audit log
     // signing key.
     assert_eq!(done, ResealCounts { done: 4, unreadable: 0 });
-    let after = ClusterKeyUsage::of(&state);
+    let after = ClusterKeyUsage::scan(&state);
     assert_eq!(after.required_keys().collect::<Vec<_>>(), [KeyId(2)]);
     assert_eq!(after.pin_keys, [KeyId(1)]);
 
@@ -90,7 +90,7 @@ fn old_key_is_not_needed_after_rotation() {
     let password = SecretText::from("toor");
     assert!(state.run(&AdminLogin { login: "root".to_owned(), password }).unwrap().is_some());
     enroll(&mut state, "T2");
-    assert_eq!(ClusterKeyUsage::of(&state).required_keys().collect::<Vec<_>>(), [KeyId(2)]);
+    assert_eq!(ClusterKeyUsage::scan(&state).required_keys().collect::<Vec<_>>(), [KeyId(2)]);
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn second_rotation_keeps_both_old_pin_keys() {
     state.run(&SwitchKey { to: KeyId(3) }).unwrap();
     refresh(&mut state);
     reseal_all(&mut state);
-    let found = ClusterKeyUsage::of(&state);
+    let found = ClusterKeyUsage::scan(&state);
     assert_eq!(found.required_keys().collect::<Vec<_>>(), [KeyId(3)]);
     assert_eq!(found.pin_keys, [KeyId(1), KeyId(2)]);
     state.keyring = Keyring::new(KeyId(3), &[11; 32]);
@@ -148,7 +148,7 @@ fn reseal_batch_conflicts_with_token_change() {
     assert!(matches!(state.apply(batch), Outcome::Conflict(..)));
     reseal_all(&mut state);
     assert_eq!(&*state.token("T1").description, "changed meanwhile");
-    assert_eq!(ClusterKeyUsage::of(&state).required_keys().collect::<Vec<_>>(), [KeyId(2)]);
+    assert_eq!(ClusterKeyUsage::scan(&state).required_keys().collect::<Vec<_>>(), [KeyId(2)]);
 }
 
 #[test]
@@ -193,5 +193,5 @@ fn batches_run_in_order_and_skip_corrupt_secrets() {
     // Five records are re-encrypted: two tokens, the administrator and the two signing keys. The corrupt token is
     // skipped.
     assert_eq!((resealed, batches), (ResealCounts { done: 5, unreadable: 1 }, 6));
-    assert_eq!(ClusterKeyUsage::of(&state).sealed.get(&KeyId(1)), Some(&1));
+    assert_eq!(ClusterKeyUsage::scan(&state).sealed.get(&KeyId(1)), Some(&1));
 }

@@ -104,6 +104,7 @@ impl TokenChecker<'_> {
         if split.pin_only {
             return !split.pin.is_empty();
         }
-        OtpFormat::of(token).is_some_and(|format| format.matches(rules.normalize_otp(split.otp).expose()))
+        OtpFormat::for_token(token)
+            .is_some_and(|format| format.matches(rules.normalize_otp(split.otp).expose()))
     }
 }

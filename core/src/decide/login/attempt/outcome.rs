@@ -29,7 +29,7 @@ impl TokenChecker<'_> {
         };
         let valid = count_where(|result| matches!(result, CheckResult::Valid { .. }));
         let challenged = count_where(|result| matches!(result, CheckResult::Challenged(_)));
-        let failure_scope = FailureScope::of(&candidates);
+        let failure_scope = FailureScope::from_candidates(&candidates);
         if valid == 0 {
             if let Some(verdict) = Self::finish_approved_push(cx, &candidates) {
                 return Ok(verdict);
@@ -47,7 +47,7 @@ impl TokenChecker<'_> {
             return Ok(Verdict { token, ..Verdict::default() });
         }
         let mut verdict = match (valid, challenged, candidates.is_empty()) {
-            (1, ..) => self.succeed(cx, &mut candidates),
+            (1, ..) => self.accept_login(cx, &mut candidates),
             (0, 0, true) => {
                 cx.record_failure_reason(self.skip_reason.unwrap_or(FailureReason::NoMatchingToken));
                 Verdict::default()
@@ -113,7 +113,7 @@ impl TokenChecker<'_> {
     }
 
     /// Handles a match on exactly one token. Resets the fail counters of all checked tokens.
-    fn succeed(&self, cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
+    fn accept_login(&self, cx: &mut Context<'_>, candidates: &mut [CheckedToken]) -> Verdict {
         let mut verdict = Verdict { accepted: true, ..Verdict::default() };
         for candidate in candidates {
             if lockout::has_failures(&candidate.usage) {
@@ -137,7 +137,7 @@ impl TokenChecker<'_> {
                 cx.view.put(Key::Token(candidate.serial.clone()), Record::Token(candidate.token.clone()));
             }
             cx.audit.success = true;
-            cx.note_verified(&candidate.serial);
+            cx.record_verified(&candidate.serial);
             verdict.token = Some(UsedToken::record(cx, &candidate.serial, candidate.token.token_type));
             let text = match self.login.auth.user {
                 Some(user) => {
@@ -287,7 +287,7 @@ enum FailureScope {
 }
 
 impl FailureScope {
-    fn of(candidates: &[CheckedToken]) -> Self {
+    fn from_candidates(candidates: &[CheckedToken]) -> Self {
         let any = |is: fn(&CheckResult) -> bool| candidates.iter().any(|candidate| is(&candidate.result));
         if any(|result| matches!(result, CheckResult::WrongOtp)) {
             Self::TokensWithMatchingPin

@@ -83,5 +83,6 @@ fn expected_format(cx: &mut Context<'_>, serial: &Serial) -> Option<OtpFormat> {
     let token = cx.view.token(serial)?;
     let token = forward::find(cx, &token).ok().flatten().map_or(token, |target| target.token);
     let needs_challenge = token.token_type.rules().profile().modes == LoginModes::Challenge;
-    OtpFormat::of(&token).filter(|_| !needs_challenge || !challenge::all_for_token(cx, serial).is_empty())
+    OtpFormat::for_token(&token)
+        .filter(|_| !needs_challenge || !challenge::all_for_token(cx, serial).is_empty())
 }

@@ -57,7 +57,7 @@ impl TokenChecker<'_> {
         challenge::replace_data(cx, found, data);
         cx.audit.success = true;
         append_audit_detail(cx, "confirmed on the phone");
-        cx.note_verified(&candidate.serial);
+        cx.record_verified(&candidate.serial);
         let token = Some(UsedToken::record(cx, &candidate.serial, candidate.token.token_type));
         Some(Verdict { accepted: true, token, ..Verdict::default() })
     }

@@ -86,7 +86,7 @@ pub(super) fn begin(
 fn token_with_valid_link(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {
     let pending = pending_token(cx, user)?;
     let links = sessions::list_by_owner(cx, &user.owner);
-    Ok(pending.filter(|serial| links.iter().any(|(_, link)| link.setting_up.as_ref() == Some(serial))))
+    Ok(pending.filter(|serial| links.iter().any(|(_, link)| link.enrolling_token.as_ref() == Some(serial))))
 }
 
 fn pending_token(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<Serial>, Stop> {

@@ -6,7 +6,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::UserParams;
-use crate::decide::login::authorize::{LoginUser, may_log_in, restrict_token};
+use crate::decide::login::authorize::{LoginUser, authorize_token, may_log_in};
 use crate::decide::login::check_request::Check;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::login::without_pin::{self, effective_token, is_usable_by};
@@ -58,5 +58,5 @@ pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, Log
     }
     let auth = AuthContext::new(cx, &check.source, Some(user));
     let verdict = without_pin::check(cx, auth, &[serial], otp, None)?;
-    Ok((restrict_token(cx, &login_user, verdict)?, login_user))
+    Ok((authorize_token(cx, &login_user, verdict)?, login_user))
 }

@@ -104,7 +104,7 @@ pub enum PolicyRisk {
         new_policy: PolicyName,
     },
     /// The policy disables step-up authentication with `fresh_factor=0`.
-    FreshFactorOff {
+    StepUpDisabled {
         /// Whether signing in to the self-service portal needs a second factor.
         has_mfa_login: bool,
     },
@@ -184,7 +184,7 @@ impl Finding {
                 PolicyRisk::AutoassignmentWithoutPassword => "autoassignment_without_password",
                 PolicyRisk::SelfservicePassOnNoToken => "selfservice_pass_on_no_token",
                 PolicyRisk::EnrollmentWithoutMfa { .. } => "selfservice_without_mfa",
-                PolicyRisk::FreshFactorOff { .. } => "fresh_factor_off",
+                PolicyRisk::StepUpDisabled { .. } => "fresh_factor_off",
                 PolicyRisk::StaticEnrollment => "static_token_enrollment",
                 PolicyRisk::SharedPairingKey => "shared_pairing_key",
                 PolicyRisk::NondefaultOtpParameters => "nondefault_otp_parameters",
@@ -246,7 +246,7 @@ impl PolicyRisk {
         match self {
             Self::PassOnNoToken | Self::AutoassignmentWithoutPassword | Self::StaticEnrollment => true,
             Self::Passthru { lists_logins: has_login_list } => !*has_login_list,
-            Self::FreshFactorOff { has_mfa_login } => !*has_mfa_login,
+            Self::StepUpDisabled { has_mfa_login } => !*has_mfa_login,
             Self::Autoenrollment
             | Self::SelfservicePassOnNoToken
             | Self::EnrollmentWithoutMfa { .. }

@@ -31,7 +31,7 @@ fn is_action_enabled(policy: &Policy, action: &Action<bool>) -> bool {
     value(policy, action) == Some(true)
 }
 
-pub(crate) fn active(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
+pub(crate) fn active_policies(policies: &PolicySet) -> impl Iterator<Item = &Policy> {
     policies.iter().map(|policy| &**policy).filter(|policy| policy.fields.active)
 }
 
@@ -63,9 +63,10 @@ pub(crate) fn unused_name(policies: &PolicySet, stem: &str) -> PolicyName {
 pub(super) fn risky_actions(configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let policies = &configuration.policies;
-    let mfa_policies: Vec<&Policy> =
-        active(policies).filter(|policy| is_action_enabled(policy, &selfservice::MFA_LOGIN)).collect();
-    for policy in active(policies) {
+    let mfa_policies: Vec<&Policy> = active_policies(policies)
+        .filter(|policy| is_action_enabled(policy, &selfservice::MFA_LOGIN))
+        .collect();
+    for policy in active_policies(policies) {
         let Ok(items) = policy.parsed_actions() else { continue };
         let mut risks = login_risks(policy, items);
         if policy.scope == Some(Scope::Selfservice) {
@@ -132,7 +133,7 @@ fn selfservice_risks<'a>(
     }
     let fresh_factor = value(policy, &selfservice::FRESH_FACTOR);
     if matches!(fresh_factor, Some(IntOrDuration::Int(0) | IntOrDuration::Seconds(0))) {
-        risks.push((PolicyRisk::FreshFactorOff { has_mfa_login }, vec![selfservice::FRESH_FACTOR.name]));
+        risks.push((PolicyRisk::StepUpDisabled { has_mfa_login }, vec![selfservice::FRESH_FACTOR.name]));
     }
     let rights: Vec<&str> = granted().filter(|name| STATIC_TOKEN_ENROLL_ACTIONS.contains(name)).collect();
     if !rights.is_empty() {
@@ -162,7 +163,7 @@ const fn ignores_other_realms(risk: &PolicyRisk) -> bool {
         | PolicyRisk::SelfservicePassOnNoToken
         | PolicyRisk::EnrollmentWithoutMfa { .. } => true,
         PolicyRisk::AutoassignmentWithoutPassword
-        | PolicyRisk::FreshFactorOff { .. }
+        | PolicyRisk::StepUpDisabled { .. }
         | PolicyRisk::StaticEnrollment
         | PolicyRisk::NondefaultOtpParameters
         | PolicyRisk::SharedPairingKey => false,
@@ -185,8 +186,9 @@ fn shared_resolver(configuration: &Configuration, policy: &Policy) -> Option<Sha
 
 /// Reports secure defaults that are disabled in this cluster.
 pub(super) fn missing_defaults(Configuration { settings, policies, .. }: &Configuration) -> Vec<Finding> {
-    let has_passkeys = active(policies).any(|policy| value(policy, &enrollment::FIDO2_RP_ID).is_some());
-    let has_global_otppin = active(policies).any(|policy| {
+    let has_passkeys =
+        active_policies(policies).any(|policy| value(policy, &enrollment::FIDO2_RP_ID).is_some());
+    let has_global_otppin = active_policies(policies).any(|policy| {
         value(policy, &authentication::OTPPIN).is_some()
             && policy.realm().specificity(ADMIN_REALM) == Some(Specificity::Wildcard)
     });

@@ -53,7 +53,7 @@ impl Request for PreviewLostRights {
         let preview = Arc::new(configuration.with_policy_changes(&changes));
         cx.view.override_configuration(preview.clone());
         let after = Grants::current(cx, &preview.policies, caller)?;
-        for (scope, action) in before.beyond(&after) {
+        for (scope, action) in before.difference(&after) {
             lost.entry(scope).or_default().push(action);
         }
         Ok(lost)

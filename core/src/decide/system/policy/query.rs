@@ -209,7 +209,7 @@ impl Request for CheckPolicy {
         let user = to_nfc(user.trim()).into_owned();
         let params = UserParams { user, realm: realm.map(str::to_owned), res_conf: None };
         let known = if is_permission_scope { UserResolution::NoUser } else { identify_user(cx, &params)? };
-        let subject_user = identity(&params.user, realm, SubjectUser::of(cx, &known, &params.user));
+        let subject_user = identity(&params.user, realm, SubjectUser::new(cx, &known, &params.user));
         let wall_time = (!is_permission_scope).then(|| local_time(cx));
         let subject =
             Subject { user: subject_user, realm, client: client.address, nas: client.nas, time: wall_time };
@@ -231,7 +231,7 @@ pub(super) enum SubjectUser<'a> {
 }
 
 impl<'a> SubjectUser<'a> {
-    pub(super) fn of(cx: &mut Context<'_>, identified: &'a UserResolution, user: &str) -> Self {
+    pub(super) fn new(cx: &mut Context<'_>, identified: &'a UserResolution, user: &str) -> Self {
         match identified {
             UserResolution::Known(known) => Self::User(known),
             UserResolution::NoUser if cx.view.get(&Key::Admin(user.into())).is_some() => Self::Administrator,

@@ -41,7 +41,7 @@ pub(crate) enum LegacyProviderKey {
 
 impl LegacyProviderKey {
     /// Parses a configuration key, returning `None` if it is not a legacy provider key.
-    pub(crate) fn of(key: &str) -> Option<Self> {
+    pub(crate) fn parse(key: &str) -> Option<Self> {
         CHANNELS.into_iter().find_map(|channel| match stored_key(key).strip_prefix(channel.config_key())? {
             "" => Some(Self::Class(channel)),
             "Config" => Some(Self::Config(channel)),

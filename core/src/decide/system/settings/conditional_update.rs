@@ -55,7 +55,7 @@ impl Request for ListSettings {
         let configuration = cx.view.configuration();
         let is_setting = |key: &str| {
             writable_key(key).is_ok()
-                && LegacyProviderKey::of(key).is_none()
+                && LegacyProviderKey::parse(key).is_none()
                 && !MANAGED_KEYS.contains(&key)
                 && !is_branding_key(key)
                 && !key.starts_with(DEFAULT_PROVIDER_PREFIX)

@@ -45,7 +45,7 @@ pub(super) fn end_sessions_of_users(
     let own_token = own_session
         .as_ref()
         .and_then(|key| get_unexpired(cx, key))
-        .and_then(|session| session.setting_up.clone());
+        .and_then(|session| session.enrolling_token.clone());
     for owner in users {
         for (key, session) in sessions_of(cx, owner, users.len() <= PRECONDITIONS_MAX) {
             let is_link = session.stage == SessionStage::Invited;
@@ -59,7 +59,7 @@ pub(super) fn end_sessions_of_users(
             if own_session.as_ref() == Some(&key)
                 || (is_link
                     && links == LinkScope::UserCreated
-                    && session.setting_up.as_ref().is_some_and(is_exempt))
+                    && session.enrolling_token.as_ref().is_some_and(is_exempt))
             {
                 continue;
             }
@@ -106,13 +106,13 @@ fn discard_user_initiated_enrollments(cx: &mut Context<'_>, owner: &Owner, excep
 pub(super) fn revoke_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     let Some(owner) = &token.owner else { return };
     for (key, session) in list_by_owner(cx, owner) {
-        if session.setting_up.as_ref() != Some(serial) || cx.session.as_ref() == Some(&key) {
+        if session.enrolling_token.as_ref() != Some(serial) || cx.session.as_ref() == Some(&key) {
             continue;
         }
         if session.stage == SessionStage::Invited {
             cx.view.delete(key);
         } else {
-            let session = SessionV1 { setting_up: None, ..SessionV1::clone(&session) };
+            let session = SessionV1 { enrolling_token: None, ..SessionV1::clone(&session) };
             cx.view.put(key, Record::Session(Arc::new(session)));
         }
     }

@@ -209,7 +209,7 @@ pub(super) fn row(
         digits: token.digits,
         fail_count_max: token.fail_count_max,
         fail_count: lockout::effective_fail_count(token.fail_count_max, &usage, cx.facts.now),
-        locked_until: Lock::of(token.fail_count_max, &usage, cx.facts.now).end(),
+        locked_until: Lock::from_usage(token.fail_count_max, &usage, cx.facts.now).end(),
         next_counter: usage.next_counter,
         count_window: token.count_window,
         sync_window: token.sync_window,
@@ -219,7 +219,7 @@ pub(super) fn row(
         last_match_at: usage.last_match_at,
         realms: token.realms.clone(),
         user: row_user(token.owner.as_ref(), name, user_fields),
-        group: TokenGroup::of(&TokenHead::from(&**token), &usage, cx.facts.now),
+        group: TokenGroup::from_token(&TokenHead::from(&**token), &usage, cx.facts.now),
     }
 }
 

@@ -84,7 +84,7 @@ impl SortBy {
             Self::LastSuccess => return (at(usage.last_success_at), None),
             Self::State => {
                 let since = u64::MAX - at(usage.last_success_at);
-                return (TokenGroup::of(token, usage, now).sort_priority() << 62 | since >> 2, None);
+                return (TokenGroup::from_token(token, usage, now).sort_priority() << 62 | since >> 2, None);
             }
             Self::Id | Self::Serial | Self::ResolverId | Self::ResolverSpec => return (0, None),
         };

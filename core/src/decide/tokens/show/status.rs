@@ -27,7 +27,7 @@ impl TokenGroup {
         [Self::Locked, Self::Disabled, Self::Expiring, Self::Unassigned, Self::Unused, Self::Ready];
 
     #[must_use]
-    pub(super) fn of(token: &TokenHead<'_>, usage: &UsageV1, now: UnixMillis) -> Self {
+    pub(super) fn from_token(token: &TokenHead<'_>, usage: &UsageV1, now: UnixMillis) -> Self {
         if effective_fail_count(token.fail_count_max, usage, now) >= token.fail_count_max {
             return Self::Locked;
         }
@@ -88,7 +88,7 @@ impl GroupCounts {
     }
 
     #[must_use]
-    pub fn of(&self, group: TokenGroup) -> u64 {
+    pub fn get(&self, group: TokenGroup) -> u64 {
         TokenGroup::ALL
             .into_iter()
             .zip(self.0)
@@ -159,7 +159,7 @@ mod tests {
             let (mut listed, again) = show(Some(vec![group]));
             listed.sort_unstable();
             assert_eq!(
-                (listed, groups.of(group)),
+                (listed, groups.get(group)),
                 (expected.iter().map(ToString::to_string).collect(), expected.len() as u64)
             );
             assert_eq!(again, groups, "the counts do not depend on the state filter");

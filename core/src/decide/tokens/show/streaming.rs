@@ -67,7 +67,7 @@ impl Request for StreamTokens {
         } else {
             Rows::All(rows(cx, &page.serials, &show.user_fields, Some(&page), &OwnerNames::default())?)
         };
-        Ok(TokenPage::of(&page, found))
+        Ok(TokenPage::new(&page, found))
     }
 }
 

@@ -352,7 +352,7 @@ fn token_info_combines_settings_and_usage() {
 #[test]
 fn totp_tokens_always_show_their_time_shift() {
     let mut state = state();
-    state.change_token("N1", |token| token.token_type = crate::record::TokenType::Totp);
+    state.change_token("N1", |token| token.token_type = TokenType::Totp);
     let request = ShowTokens { serial: Some("N1".into()), ..ShowTokens::default() };
     let row = state.run(&request).unwrap().rows.remove(0);
     assert_eq!((row.token_type, row.info.text().as_str()), ("TOTP", "{\n\"timeShift\": 0\n}"));

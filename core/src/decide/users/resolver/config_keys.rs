@@ -29,7 +29,7 @@ pub(crate) struct ResolverField {
 
 impl ResolverField {
     /// Parses a configuration key, returning `None` if it is not a resolver parameter.
-    pub(crate) fn of(key: &str) -> Option<Self> {
+    pub(crate) fn parse(key: &str) -> Option<Self> {
         let mut parts = stored_key(key).split('.');
         let (kind, parameter, name) = (parts.next()?, parts.next()?, parts.next()?);
         let kind = KINDS.iter().find(|known| known.1 == kind)?.0;

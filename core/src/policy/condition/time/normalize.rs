@@ -194,7 +194,7 @@ fn is_satisfiable(window: &str) -> Result<bool, InvalidTime> {
         month.matches(number)
             && (1..=31).any(|date| {
                 let noon = DateTime { year, month: number, day: date, hour: 12, minute: 0, second: 0 };
-                let wall_time = noon.instant().map(WallTime::of);
+                let wall_time = noon.to_unix().map(WallTime::from_unix);
                 day.matches(date) && wall_time.is_some_and(|wall_time| weekday.matches(wall_time.weekday))
             })
     }))

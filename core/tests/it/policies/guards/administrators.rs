@@ -8,7 +8,7 @@ fn site_with_token_in_realm(realm: &str) -> Site {
     let mut site = site();
     site.state.add_realm(ADMIN_REALM, &["res1"]);
     site.state.change_token("H1", |token| token.realms = vec![realm.into()]);
-    site.policy(policy_with_action("mfa_login").named("admins").realm(ADMIN_REALM));
+    site.policy(policy_with_action("mfa_login").name("admins").realm(ADMIN_REALM));
     site
 }
 
@@ -51,10 +51,10 @@ fn policies_for_users_do_not_apply() {
     for realm in [ADMIN_REALM, "r1"] {
         let mut site = site_with_token_in_realm(realm);
         site.policy(policy_with_action("passthru, passOnNoToken").realm("r12, linotp_admins"))
-            .policy(policy_with_action("otppin=ignore_pin, auth_cache=1h").named("pins"));
+            .policy(policy_with_action("otppin=ignore_pin, auth_cache=1h").name("pins"));
         site.policy(
             policy_with_action("setrealm=r12, tokentype=totp, authorize")
-                .named("moved")
+                .name("moved")
                 .scope("authorization")
                 .user("*"),
         );
@@ -76,15 +76,13 @@ fn policies_naming_the_admin_realm_apply() {
     assert_eq!(site.admin_sign_in("res1", HOTP_CODES[0]), SecondFactorResult::Accepted);
     site.policy(
         policy_with_action("authorize")
-            .named("only")
+            .name("only")
             .scope("authorization")
             .realm(ADMIN_REALM)
             .client("10.0.0.0/8"),
     );
     assert_eq!(site.admin_sign_in("res1", HOTP_CODES[1]), SecondFactorResult::Rejected);
-    site.policy(
-        policy_with_action("tokentype=fido2").named("only").scope("authorization").realm(ADMIN_REALM),
-    );
+    site.policy(policy_with_action("tokentype=fido2").name("only").scope("authorization").realm(ADMIN_REALM));
     assert_eq!(site.admin_sign_in("res1", HOTP_CODES[1]), SecondFactorResult::Rejected);
 }
 

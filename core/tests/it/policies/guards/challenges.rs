@@ -57,7 +57,7 @@ fn push_prompt_and_audit_log_show_the_login_origin() {
         let mut site = site();
         site.add_phone("r1");
         let verdict = site
-            .from("192.0.2.1")
+            .with_client("192.0.2.1")
             .log_in_at(entry, with_calling_station(request("hans", PIN), "203.0.113.66"));
         assert_eq!(
             site.prompt(verdict.challenges()).unwrap().1,
@@ -79,7 +79,7 @@ fn original_caller_can_fetch_the_push_result_from_any_address() {
     for foreign in [collect("elsewhere"), collect(""), other_client] {
         assert!(!site.log_in_at(EntryPoint::Radius, foreign).accepted);
     }
-    assert!(site.from("192.0.2.99").log_in_at(EntryPoint::Radius, collect("home")).accepted);
+    assert!(site.with_client("192.0.2.99").log_in_at(EntryPoint::Radius, collect("home")).accepted);
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn a_challenge_is_answered_only_at_its_entry_point() {
         for entry in LOGIN_ENTRY_POINTS.into_iter().filter(|entry| *entry != opened_at) {
             assert!(!site.log_in_at(entry, answer("hans", "", &id)).accepted, "{opened_at:?} at {entry:?}");
         }
-        assert!(site.from("192.0.2.99").log_in_at(opened_at, answer("hans", "", &id)).accepted);
+        assert!(site.with_client("192.0.2.99").log_in_at(opened_at, answer("hans", "", &id)).accepted);
     }
 }
 
@@ -199,11 +199,11 @@ fn same_name_in_another_realm_cannot_authenticate_the_default_realm_user() {
                 .accepted
         );
         assert!(
-            !site.from("198.51.100.7").log_in_at(entry, answer("hans", HOTP_CODES[0], &id)).accepted,
+            !site.with_client("198.51.100.7").log_in_at(entry, answer("hans", HOTP_CODES[0], &id)).accepted,
             "{entry:?}"
         );
         assert!(
-            site.from("127.0.0.1").log_in_at(entry, answer("hans", HOTP_CODES[0], &id)).accepted,
+            site.with_client("127.0.0.1").log_in_at(entry, answer("hans", HOTP_CODES[0], &id)).accepted,
             "the original client is accepted"
         );
     }
@@ -214,7 +214,7 @@ fn challenge_cannot_be_answered_in_another_realm() {
     let mut site = site();
     site.state.change_token("H1", |token| token.realms.clear());
     site.policy(policy_with_action("challenge_response=*"))
-        .policy(policy_with_action("otppin=password").named("lax").realm("r12"));
+        .policy(policy_with_action("otppin=password").name("lax").realm("r12"));
     let id = transaction(&site.verdict("hans@r12", PASSWORD));
     site.assert_no_challenge(&answer("hans@r1", HOTP_CODES[0], &id));
     assert!(site.state.run(&answer("hans@r12", HOTP_CODES[0], &id)).unwrap().accepted);

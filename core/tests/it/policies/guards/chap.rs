@@ -125,7 +125,7 @@ fn authorization_policies_and_auth_cache_apply() {
     assert_eq!([HOTP_CODES[0]; 3].map(|otp| site.log_in_with_chap("hans", otp)), [true, true, false]);
     assert!(
         !site
-            .policy(policy_with_action("tokentype=TOTP").named("types").scope("authorization"))
+            .policy(policy_with_action("tokentype=TOTP").name("types").scope("authorization"))
             .log_in_with_chap("hans", HOTP_CODES[1])
     );
 }

@@ -129,7 +129,7 @@ fn transaction_ids_do_not_hide_password_guesses_from_the_directory() {
     for (tokens, guess) in [(&["email"][..], "wrong"), (&[], "wrong"), (&[], "abc123")] {
         let mut site = directory(PASSWORD, tokens);
         site.enroll("E1", PIN, "eva", "r1");
-        site.policy(policy_with_action("passthru").named("passthru")).verdict("hans", PASSWORD);
+        site.policy(policy_with_action("passthru").name("passthru")).verdict("hans", PASSWORD);
         let id = transaction(&site.verdict("eva", "pw-eva"));
         site.state.questions.clear();
         assert_eq!(
@@ -159,7 +159,7 @@ fn wrong_password_causes_at_most_one_bind_and_does_not_reveal_otp_validity() {
     for tokens in TOKEN_SETS {
         let mut site = directory(PASSWORD, tokens);
         site.verdict("hans", PASSWORD);
-        site.policy(policy_with_action("detail_on_fail").named("details").scope("authorization"));
+        site.policy(policy_with_action("detail_on_fail").name("details").scope("authorization"));
         let expected = site.verdict("hans", "wrong");
         assert_eq!(site.failed_binds(), 1);
         for otp in [HOTP_CODES[0], HOTP_CODES[0], LONG_OTP, "000000", "000000", "000000", "00000"] {
@@ -276,7 +276,7 @@ fn a_habitually_added_space_or_comma_costs_only_one_bind_in_total() {
 #[test]
 fn cached_logins_and_retransmissions_add_no_binds() {
     let mut site = directory(PASSWORD, &["hotp", "email"]);
-    site.policy(policy_with_action("auth_cache=1h").named("cache")).check("hans", "pw-hans755224", true);
+    site.policy(policy_with_action("auth_cache=1h").name("cache")).check("hans", "pw-hans755224", true);
     assert_eq!(site.set_password("changed").check("hans", "pw-hans755224", false).failed_binds(), 1);
     for _ in 0..3 {
         let packet = Check { idempotency_key: Some("1".to_owned()), ..request("hans", "wrong000000") };
@@ -311,7 +311,7 @@ fn autoassignment_with_a_fallback_causes_no_failed_binds() {
     for fallback in [policy_with_action("passthru"), enrollment_policy("autoenrollment=email")] {
         let mut site = directory(PASSWORD, &[]);
         site.enroll("U1", "", "", "r1");
-        site.policy(enrollment_policy("autoassignment")).policy(fallback.named("fallback"));
+        site.policy(enrollment_policy("autoassignment")).policy(fallback.name("fallback"));
         assert_eq!(site.check("hans", "pw-hans000000", false).failed_binds(), 0);
         assert_eq!(site.check("hans", "wrong755224", false).failed_binds(), 1);
         let verdict = site.verdict("hans", PASSWORD);
@@ -323,7 +323,7 @@ fn autoassignment_with_a_fallback_causes_no_failed_binds() {
 fn self_service_checks_the_password_once() {
     for tokens in [&["hotp", "email"][..], &[]] {
         let mut site = directory(PASSWORD, tokens);
-        site.policy(policy_with_action("mfa_login").named("portal").scope("selfservice"))
+        site.policy(policy_with_action("mfa_login").name("portal").scope("selfservice"))
             .policy(enrollment_policy("autoenrollment=email"));
         for single_step in [true, false] {
             for otp in ["000000", "wrong755224x", "12"] {
@@ -337,7 +337,7 @@ fn self_service_checks_the_password_once() {
 #[test]
 fn separately_entered_passwords_are_never_ambiguous() {
     let mut site = directory("Summer202617", &["hotp", "email"]);
-    site.policy(policy_with_action("otp_separator=','").named("comma"));
+    site.policy(policy_with_action("otp_separator=','").name("comma"));
     for otp in ["000000", "55224", "7755224", "x"] {
         site.check("hans", &static_challenge("Summer202617", otp), false);
     }

@@ -25,7 +25,7 @@ fn push_quota_of_ten_recovers_over_time_or_on_helpdesk_reset() {
     assert_eq!(site.flood(), 10);
     let (session, _) = site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap();
     let ask = VerifyFactor::new(VerifyPurpose::SignIn, VerifyStep::Challenge, Some("P1".to_owned()));
-    assert_eq!(site.run_action(&session, ask).err(), Some(Refusal::SentTooOften("push prompts")));
+    assert_eq!(site.run_action(&session, ask).err(), Some(Refusal::QuotaExceeded("push prompts")));
     site.check("hans", &pin_and_otp(0), true).wait(15 * 60);
     assert_eq!(site.flood(), 10);
     site.state.run(&Reset { selection: Selection::serial("P1") }).unwrap();
@@ -99,8 +99,8 @@ fn notifications_are_rate_limited() {
 fn challenge_flood_evicts_only_its_own_challenges() {
     let mut site = site();
     site.policy(policy_with_action("challenge_response=*"));
-    let own = transaction(&site.from("198.51.100.7").verdict("hans", PIN));
-    assert_eq!(site.from("203.0.113.66").flood(), 30);
+    let own = transaction(&site.with_client("198.51.100.7").verdict("hans", PIN));
+    assert_eq!(site.with_client("203.0.113.66").flood(), 30);
     assert_eq!(site.state.index_len(&IndexKey::ChallengesOfToken("H1".into())), 10);
     assert!(site.state.run(&answer("hans", HOTP_CODES[0], &own)).unwrap().accepted);
 }

@@ -69,7 +69,7 @@ fn separator_needs_a_valid_policy() {
         "1234/755224",
         true,
     );
-    site.policy(policy_with_action("!otp_separator").named("off").user("hans")).check(
+    site.policy(policy_with_action("!otp_separator").name("off").user("hans")).check(
         "hans",
         "1234/287082",
         false,
@@ -132,7 +132,7 @@ fn push_waits_for_a_tap_but_never_drops_number_matching() {
             assert!(site.approve_push(verdict.challenges()));
             assert!(site.log_in_at(entry, collect).accepted);
 
-            site.policy(policy_with_action("push_confirmation=presence").named("letters").user("hans"));
+            site.policy(policy_with_action("push_confirmation=presence").name("letters").user("hans"));
             let verdict = site.log_in_at(entry, request("hans", &input));
             assert_eq!((verdict.challenges().len(), verdict.wait), (1, None));
             assert!(!site.approve_push(verdict.challenges()), "a tap must not be enough");

@@ -58,7 +58,7 @@ fn login_in_another_realm_is_neither_autoassigned_nor_forwarded() {
     site.policy(policy_with_action("autoassignment").scope("enrollment"));
     site.policy(
         policy_with_action("forward_server=https://old.example.org/validate/check, forward_on_no_token")
-            .named("old"),
+            .name("old"),
     );
     site.check("hans@wifi", &format!("{PASSWORD}{}", HOTP_CODES[0]), false);
     assert!(!site.state.questions.iter().any(|question| matches!(question, Question::ForwardLogin { .. })));
@@ -158,7 +158,7 @@ fn changes_in_another_realm_need_the_token_even_without_mfa_login() {
     let mut site = site();
     site.allow("enrollTOTP");
     let (mut session, _) = site.start_sign_in(SessionKind::Portal, "hans@r12", "", false).unwrap();
-    assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::StaleFactor));
+    assert_eq!(site.begin(&session, "totp", None).err(), Some(Refusal::StepUpRequired));
     assert!(site.step(&mut session, VerifyStep::Answer(HOTP_CODES[0].into()), Some("H1"), None).accepted);
     site.begin(&session, "totp", None).unwrap();
 }
@@ -201,7 +201,7 @@ fn userservice_changes_need_a_second_factor_unless_waived() {
         ];
         assert_eq!(
             refusals,
-            [(); 2].map(|()| is_guarded.then_some(Refusal::StaleFactor)),
+            [(); 2].map(|()| is_guarded.then_some(Refusal::StepUpRequired)),
             "{setting}{action}"
         );
     }

@@ -11,7 +11,7 @@ use crate::tokens::{OTPS_FROM_COUNTER_35, SEED};
 
 /// Logs in with a credential that the old server accepts, and returns the note in the audit log.
 fn forward(site: &mut Site, user: &str, pass: &str) -> String {
-    site.old_server_replies((user, "r1"), pass, RemoteReply::Accepted);
+    site.mock_old_server((user, "r1"), pass, RemoteReply::Accepted);
     site.check(user, pass, true).state.last_audit().info.to_string()
 }
 
@@ -40,7 +40,7 @@ cases! {
         site.policy(policy_with_action("forward_server=https://old.example.org/"));
         forward(&mut site, "hans", &pin_and_otp(0));
         site.policy(policy_with_action(FORWARD_AND_LEARN));
-        site.old_server_replies(("hans", "r1"), &pin_and_otp(1), RemoteReply::Rejected);
+        site.mock_old_server(("hans", "r1"), &pin_and_otp(1), RemoteReply::Rejected);
         site.check("hans", &pin_and_otp(1), false).check("hans", &pin_and_otp(2), false);
         assert_eq!((site.state.usage("H1").next_counter, site.migration_status().users), (0, 0));
     }
@@ -66,7 +66,7 @@ cases! {
         let pass = format!("1234{}", OTPS_FROM_COUNTER_35[0]);
         forward(&mut site, "eva", &pass.replacen("1234", "4321", 1));
         let reply = json!({ "result": { "status": true, "value": true }, "detail": { "serial": "OTHER" } });
-        site.old_server_replies(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
+        site.mock_old_server(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
         assert_eq!(site.check("eva", &pass, true).state.usage("M1").next_counter, 0);
         assert!(forward(&mut site, "eva", &pass).contains("caught up"));
         assert_eq!(site.state.usage("M1").next_counter, 36);

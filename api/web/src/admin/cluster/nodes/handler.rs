@@ -115,7 +115,7 @@ impl ClusterView {
     }
 
     fn removal_status(&self, node: u64) -> Removal {
-        if self.members.may_remove(node).is_ok() {
+        if self.members.check_may_remove(node).is_ok() {
             return Removal::Possible;
         }
         let has_others = self.members.nodes.iter().any(|(other, _)| other.voter && other.id != node);

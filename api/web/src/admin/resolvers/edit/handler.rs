@@ -80,7 +80,9 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
     };
     match content.handle_form(&call, &ctx).await? {
         FormOutcome::Done(reply) => Ok(reply),
-        FormOutcome::Form(form) => Ok(ctx.page(title, &detail::new(ctx.language, kind, &form), None)),
+        FormOutcome::Form(form) => {
+            Ok(ctx.page(title, &detail::new_resolver_page(ctx.language, kind, &form), None))
+        }
     }
 }
 
@@ -116,7 +118,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         | ResolverType::Directory
         | ResolverType::Database
         | ResolverType::File => {
-            match EditPage::of(view, kind, !realms.is_empty(), &ctx).handle_form(&call, &ctx).await? {
+            match EditPage::from_view(view, kind, !realms.is_empty(), &ctx).handle_form(&call, &ctx).await? {
                 FormOutcome::Done(reply) => return Ok(reply),
                 FormOutcome::Form(form) => Some(form),
             }
@@ -195,7 +197,7 @@ fn page_with_flash(call: &Call, ctx: &AdminContext, name: &str, content: &Markup
 }
 
 impl EditPage {
-    fn of(view: &ResolverView, kind: ResolverType, has_realm: bool, ctx: &AdminContext) -> Self {
+    fn from_view(view: &ResolverView, kind: ResolverType, has_realm: bool, ctx: &AdminContext) -> Self {
         let account =
             by_role(fields::fields_of(kind), Role::Account).and_then(|field| view.data.get(field.key));
         Self {

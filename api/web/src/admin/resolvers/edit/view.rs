@@ -37,7 +37,7 @@ enum FieldGroup {
 
 impl FieldGroup {
     /// Returns `None` for a field that only the API can set, such as the contents of a passwd file.
-    fn of(spec: &Field) -> Option<Self> {
+    fn for_field(spec: &Field) -> Option<Self> {
         match spec.role {
             Some(Role::Account | Role::Password) => Some(Self::Account),
             Some(Role::StartTls | Role::CaCertificate) => Some(Self::Encryption),
@@ -52,7 +52,7 @@ impl FieldGroup {
 impl ResolverForm<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
         let group = |group| {
-            let specs = fields_of(self.kind).iter().filter(|spec| FieldGroup::of(spec) == Some(group));
+            let specs = fields_of(self.kind).iter().filter(|spec| FieldGroup::for_field(spec) == Some(group));
             html! { @for spec in specs { (self.field(language, spec)) } }
         };
         let advanced = match self.kind == ResolverType::Database {

@@ -33,7 +33,7 @@ pub(crate) async fn new(call: Call, ctx: &AdminContext, address: &str) -> Result
     match handle_form(&call, ctx, None, address).await? {
         FormOutcome::Done(reply) => Ok(reply),
         FormOutcome::Form(form) => {
-            Ok(ctx.page(title, &detail::new(ctx.language, ResolverType::Imported, &form), None))
+            Ok(ctx.page(title, &detail::new_resolver_page(ctx.language, ResolverType::Imported, &form), None))
         }
     }
 }

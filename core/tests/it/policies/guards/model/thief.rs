@@ -81,8 +81,8 @@ impl Thief {
         let (realm, guess) = (world.home_realm, self.guess(world));
         let reply = world.pick(&[RemoteReply::Accepted, RemoteReply::Rejected]);
         world.log(format!("thief sends {guess:?}, and the old server says {reply:?}"));
-        world.site.policy(policy_with_action(FORWARD_AND_LEARN).named("old_server"));
-        world.site.old_server_replies(("hans", realm), &guess, reply.clone());
+        world.site.policy(policy_with_action(FORWARD_AND_LEARN).name("old_server"));
+        world.site.mock_old_server(("hans", realm), &guess, reply.clone());
         let check = request(&format!("hans@{realm}"), &guess);
         let accepted = world.site.log_in_at(EntryPoint::Validate, check.clone()).accepted;
         world.require(!accepted || reply == RemoteReply::Accepted, "Tessera overrules the old server");
@@ -194,8 +194,10 @@ impl Thief {
     /// Triggers a challenge for the thief's own "hans" account, then tries to use it to log in as the real hans.
     fn use_same_name_account(&mut self, world: &mut World) {
         let (entry, Some(code)) = (world.pick(&LOGIN_ENTRY_POINTS), OTPS.get(self.counter)) else { return };
-        let opened =
-            world.site.from("203.0.113.66").log_in_at(entry, request("hans@partners", SAME_NAME_USER_PIN));
+        let opened = world
+            .site
+            .with_client("203.0.113.66")
+            .log_in_at(entry, request("hans@partners", SAME_NAME_USER_PIN));
         if !opened.challenges().iter().any(|challenge| challenge.serial.as_str() == "N1") {
             return;
         }
@@ -203,7 +205,7 @@ impl Thief {
         self.send(world, entry, &foreign);
         if world
             .site
-            .from("203.0.113.66")
+            .with_client("203.0.113.66")
             .log_in_at(entry, answer("hans@partners", code, &transaction(&opened)))
             .accepted
         {

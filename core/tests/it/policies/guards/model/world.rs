@@ -149,7 +149,7 @@ impl World {
 
     fn policy(&mut self, action: &str, scope: &str, realm: &str) {
         self.site.policy(
-            policy_with_action(action).named(&format!("p{}", self.history.len())).scope(scope).realm(realm),
+            policy_with_action(action).name(&format!("p{}", self.history.len())).scope(scope).realm(realm),
         );
         self.log(format!("policy {action} for {realm}"));
     }
@@ -163,7 +163,7 @@ impl World {
     /// Picks a random address and Calling-Station-Id for a check. The owner and the thief may share them.
     pub(super) fn with_random_source(&mut self, check: Check) -> Check {
         let client = self.pick(&["192.0.2.1", "192.0.2.1", "192.0.2.1", "198.51.100.7"]);
-        self.site.from(client);
+        self.site.with_client(client);
         with_calling_station(check, self.pick(&["", "", "", "laptop"]))
     }
 
