@@ -8,7 +8,7 @@
 //! Start reading at [`PolicySet`], then [`query`].
 
 pub mod action_syntax;
-pub mod app_support;
+pub mod admin_lockout;
 pub mod catalogue;
 pub mod condition;
 #[cfg(test)]
@@ -17,6 +17,7 @@ pub mod form;
 pub mod forward_server;
 mod identity;
 pub mod import_export;
+pub mod nondefault_otp_parameters;
 mod password_checks;
 pub mod query;
 pub mod radius_reply;

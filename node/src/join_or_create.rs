@@ -127,7 +127,7 @@ pub(crate) async fn join_or_bootstrap(node: Node) {
         }
     }
     if let Err(error) = StartRequest::remove(&node.config().node.data_dir) {
-        tracing::warn!(error = %error, "failed to remove the completed start request");
+        tracing::warn!(error = %error, "failed to delete the file left by `tessera cluster init` or `join`");
     }
     complete_bootstrap(&node).await;
 }

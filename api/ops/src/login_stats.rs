@@ -7,16 +7,12 @@ use std::ops::Range;
 use tessera_api_http::error::Failure;
 use tessera_core::audit::login_outcome::LoginOutcome;
 use tessera_core::audit::reason::FailureReason;
-use tessera_core::decide::admins::own_permissions::AdminView;
-use tessera_core::decision::Refusal;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::RealmName;
 use tessera_node::Node;
 
 use crate::audit::search_failure;
 
-/// An administrator sees the logins of the realms in which they have this permission.
-pub const REQUIRED_RIGHT: &str = "admin/show";
 /// The period that the statistics cover, in hours (31 days).
 pub const HOURS_MAX: usize = 31 * 24;
 const HOUR_MS: u64 = 3_600_000;
@@ -42,15 +38,7 @@ pub struct LoginStats {
 
 impl LoginStats {
     /// Loads the counts for [`recent_hours`].
-    pub async fn load(node: &Node, rights: &AdminView, now: UnixMillis) -> Result<Self, Failure> {
-        if !rights.has_right_in_any_realm(REQUIRED_RIGHT) {
-            return Err(
-                Refusal::NotAllowed(format!("you do not have the '{REQUIRED_RIGHT}' permission")).into()
-            );
-        }
-        let granted = rights.by_realm.iter().filter(|(_, rights)| rights.contains(REQUIRED_RIGHT));
-        let realms = (!rights.has_right_in_realms(REQUIRED_RIGHT, &[]))
-            .then(|| granted.map(|(realm, _)| realm.clone()).collect());
+    pub async fn load(node: &Node, realms: Option<Vec<RealmName>>, now: UnixMillis) -> Result<Self, Failure> {
         let since = recent_hours(now).last().map_or(now, |hour| hour.start);
         let mut stats = Self { realms, by_hour: BTreeMap::new() };
         for entry in node.audit_log().await?.hourly_logins(since).await.map_err(search_failure)? {

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tessera_client::{
     Client, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
 };
-use tessera_core::policy::{Scope, app_support, import_export};
+use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
 use tessera_core::text_encoding::decode_text;
 
 use super::realm;
@@ -243,7 +243,7 @@ impl Set {
 }
 
 fn warn_about_authenticator_apps(name: &str, scope: &str, actions: &str) {
-    if let Some(warning) = app_support::warning(scope, actions) {
+    if let Some(warning) = nondefault_otp_parameters::warning(scope, actions) {
         output::note(&format!("warning: policy {name} sets {warning}"));
     }
 }

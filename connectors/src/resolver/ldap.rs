@@ -1,6 +1,6 @@
 //! Resolver for LDAP directories, including Active Directory.
 
-mod account_status;
+mod ad_account;
 mod bind_pool;
 mod config;
 mod connect;
@@ -216,7 +216,7 @@ impl LdapResolver {
         if !self.config().has_account_status {
             return AccountStatus::ENABLED;
         }
-        let account = account_status::read(entry);
+        let account = ad_account::read(entry);
         AccountStatus {
             is_system: account.is_system && !self.config().filters.selects_computers(),
             ..account
@@ -367,8 +367,8 @@ fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String
     let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
     let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
     // Also check for the account status attribute: if it cannot be read, disabled accounts could log in.
-    let named = named
-        .chain(config.filters.active_directory.then_some((account_status::FLAGS_ATTR, "disabled accounts")));
+    let named =
+        named.chain(config.filters.active_directory.then_some((ad_account::FLAGS_ATTR, "disabled accounts")));
     let is_present = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());
     let missing: Vec<String> = named
         .filter(|(attribute, _)| !is_present(attribute))

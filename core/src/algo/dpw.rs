@@ -47,8 +47,8 @@ mod tests {
         }
     }
 
-    /// Checks each day of a month against an arithmetic implementation. For example, `printf 'k210500' | md5sum` ends
-    /// in 0bc5, which is 3013 in decimal.
+    /// Recomputes the password of each day in a month from the last four hex digits of its MD5 hash. For example,
+    /// `printf 'k210500' | md5sum` ends in 0bc5, which is 3013 in decimal.
     #[test]
     fn short_numbers_keep_their_last_digits() {
         for date in 1..=31 {

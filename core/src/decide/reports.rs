@@ -1,5 +1,6 @@
 //! Current and historical token and user counts.
 
 pub mod count_history;
+pub mod login_stats;
 pub mod token_counts;
 pub mod token_types;

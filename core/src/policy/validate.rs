@@ -7,7 +7,7 @@ use super::catalogue::{self, AllowedValues, Definition, admin};
 use super::condition::time::{self, InvalidTime};
 use super::radius_reply::RadiusReply;
 use super::scope::Scope;
-use super::set::{Policy, none_as_empty};
+use super::set::none_as_empty;
 use super::value::{ActionValue, AuthCache, IntOrDuration, OtpSeparator, ValueType, words};
 use crate::record::PolicyV1;
 use crate::settings::parse_switch;
@@ -164,56 +164,9 @@ fn describe_expected(definition: &Definition) -> String {
     }
 }
 
-/// Why a change to a system policy may lock administrators out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Lockout {
-    #[error("the policy has no user")]
-    NoUser,
-    #[error("the policy has no realm")]
-    NoRealm,
-    /// No administrator would be able to change the configuration.
-    #[error("no active system policy with the action 'write' or '*' would remain")]
-    NoWriter,
-}
-
-/// Checks whether a change to a system policy could lock administrators out.
-///
-/// `changed` is the policy being written or deleted, and `others` are all remaining policies.
-pub fn lockout_risk<'a, P: Iterator<Item = &'a Policy>>(
-    others: P,
-    changed: &Policy,
-    is_save: bool,
-) -> Option<Lockout> {
-    let is_system = |policy: &Policy| policy.scope == Some(Scope::System);
-    let mut has_policy = false;
-    let mut has_writer = false;
-    let mut count = |policy: &Policy| {
-        if is_system(policy) && policy.fields.active {
-            has_policy = true;
-            has_writer |= policy.fields.action.split(',').any(|item| matches!(item.trim(), "write" | "*"));
-        }
-    };
-    others.for_each(&mut count);
-    if is_save {
-        count(changed);
-    }
-    if has_policy && !has_writer {
-        return Some(Lockout::NoWriter);
-    }
-    if !is_system(changed) {
-        return None;
-    }
-    if changed.fields.realm.trim().is_empty() {
-        return Some(Lockout::NoRealm);
-    }
-    changed.fields.user.trim().is_empty().then_some(Lockout::NoUser)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::user::PolicyName;
-    use std::sync::Arc;
 
     #[track_caller]
     fn check(scope: &str, action: &str, strict: bool, expected: bool) {
@@ -321,48 +274,5 @@ mod tests {
         ] {
             check(scope, action, false, expected);
         }
-    }
-
-    fn policy(name: &str, scope: &str, action: &str, user: &str, active: &str) -> Policy {
-        let record = PolicyV1 {
-            active: active.into(),
-            scope: scope.into(),
-            action: action.into(),
-            realm: "*".into(),
-            user: user.into(),
-            ..PolicyV1::default()
-        };
-        Policy::compile(PolicyName::from(name), Arc::new(record))
-    }
-
-    #[test]
-    fn detects_lockout() {
-        let writer = policy("w", "system", "read, write", "admin", "True");
-        let all = policy("w", "system", "*", "admin", "");
-        let reader = policy("r", "system", "read", "bob", "True");
-        let inactive = policy("w", "system", "write", "admin", "False");
-        let other = policy("o", "admin", "*", "bob", "True");
-        let no_user = policy("n", "system", "write", "", "False");
-        for (others, changed, remains, expected) in [
-            (vec![], &reader, true, Some(Lockout::NoWriter)),
-            (vec![], &writer, true, None),
-            (vec![], &all, true, None),
-            (vec![&writer], &reader, true, None),
-            (vec![&inactive], &reader, true, Some(Lockout::NoWriter)),
-            (vec![&reader], &writer, false, Some(Lockout::NoWriter)),
-            (vec![&reader], &inactive, true, Some(Lockout::NoWriter)),
-            (vec![&other], &writer, false, None),
-            (vec![], &writer, false, None),
-            (vec![&writer], &no_user, true, Some(Lockout::NoUser)),
-            (vec![], &no_user, false, Some(Lockout::NoUser)),
-            (vec![&reader], &other, true, Some(Lockout::NoWriter)),
-            (vec![], &other, true, None),
-        ] {
-            let reason = lockout_risk(others.iter().copied(), changed, remains);
-            assert_eq!(reason, expected, "{} {}", changed.fields.action, changed.fields.user);
-        }
-        let mut no_realm = writer;
-        no_realm.fields.realm = " ".into();
-        assert_eq!(lockout_risk([].iter().copied(), &no_realm, true), Some(Lockout::NoRealm));
     }
 }

@@ -9,6 +9,7 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::login_stats::{HOURS_MAX, LoginCounts, LoginStats, recent_hours};
 use tessera_core::audit::search::timestamp;
+use tessera_core::decide::reports::login_stats::ViewLoginStats;
 
 #[derive(Serialize, JsonSchema)]
 struct LoginsInHour {
@@ -45,12 +46,12 @@ pub(crate) const SHOW: Doc =
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;
-    let (rights, now) = (node.rights_of(&call.caller).await??, node.store().now());
+    let now = node.store().now();
     let count = call.params.number("hours")?.unwrap_or(24);
     if !(1..=HOURS_MAX).contains(&count) {
         return Err(invalid_param("hours", &format!("expected a number from 1 to {HOURS_MAX}")).into());
     }
-    let stats = LoginStats::load(node, &rights, now).await?;
+    let stats = LoginStats::load(node, call.run(ViewLoginStats).await?, now).await?;
     let hours: Vec<_> = recent_hours(now).take(count).collect();
     let period = hours.last().map_or(now, |hour| hour.start)..hours.first().map_or(now, |hour| hour.end);
     let hours = hours.iter().rev().map(|hour| {

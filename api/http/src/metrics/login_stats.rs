@@ -55,7 +55,7 @@ impl LoginCountsSnapshots {
 }
 
 impl Metrics {
-    /// Returns the load measured since the baseline, which is the most recent reading that is old enough.
+    /// Returns the recent login load, by comparing the counters with a reading that is at least `MIN_INTERVAL` old.
     pub fn load(&self) -> Load {
         let mut counts = LoginCountsSnapshot::default();
         for path in LOGIN_ENDPOINTS {

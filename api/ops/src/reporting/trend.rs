@@ -60,7 +60,7 @@ impl TrendPeriod {
         Self { from, to, days }
     }
 
-    fn count(self) -> usize {
+    fn step_count(self) -> usize {
         let steps = (self.to.0.saturating_sub(self.from.0) / DAY_MS).div_ceil(self.days);
         usize::try_from(steps.min(YEARS_MAX)).unwrap_or_default()
     }
@@ -73,7 +73,7 @@ impl TrendPeriod {
 
     pub fn start_times(self) -> impl Iterator<Item = UnixMillis> {
         let length = self.days * DAY_MS;
-        (0..self.count()).map(move |step| {
+        (0..self.step_count()).map(move |step| {
             let step = u64::try_from(step).unwrap_or_default();
             UnixMillis(self.from.0.saturating_add(step.saturating_mul(length)))
         })
@@ -128,7 +128,7 @@ impl TrendBuilder {
             }
             None => current,
         };
-        let steps = (0..period.count()).map(step).collect();
+        let steps = (0..period.step_count()).map(step).collect();
         let highest = self.highest.map(|(count, at)| (count, Some(at)));
         Trend {
             steps,

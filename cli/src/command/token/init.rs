@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 use tessera_client::{Client, InitRequest, Secret};
 use tessera_core::algo::otpauth::OtpParameters;
 use tessera_core::import::{Row, normalize_seed, otpauth};
-use tessera_core::policy::app_support::APP_WARNING;
+use tessera_core::policy::nondefault_otp_parameters::APP_WARNING;
 
 use super::list::show_request_for_serial;
 use super::{OwnerOptions, TYPES, terminal_qr};

@@ -8,7 +8,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::url_password::with_masked_password;
 
 use super::super::definition::{Definition, DefinitionError};
-use super::account_status;
+use super::ad_account;
 use super::filter::{Filters, LOGIN_PLACEHOLDER, strip_whitespace};
 
 /// Used when the configured timeout is unlimited, so that a dead server cannot block a request forever.
@@ -122,7 +122,7 @@ impl LdapConfig {
         let mut requested = self.base_attributes();
         requested.extend(self.policy_attributes.iter().cloned());
         if self.has_account_status {
-            requested.extend(account_status::LOOKUP_ATTRS.map(str::to_owned));
+            requested.extend(ad_account::LOOKUP_ATTRS.map(str::to_owned));
             if !self.groups.is_empty() {
                 requested.extend([PRIMARY_GROUP_ATTR, SID_ATTR].map(str::to_owned));
             }
@@ -137,7 +137,7 @@ impl LdapConfig {
         let mut requested: Vec<String> = self.attributes.values().cloned().collect();
         requested.push(self.login_attribute.clone());
         if self.has_account_status {
-            requested.extend(account_status::LISTING_ATTRS.map(str::to_owned));
+            requested.extend(ad_account::LISTING_ATTRS.map(str::to_owned));
         }
         match &self.uid {
             UidType::Dn => {}

@@ -108,7 +108,7 @@ fn migrate(cx: &mut Context<'_>, writer: &mut PolicyWriter, policy: &SourcePolic
         (Some(_), _) => Outcome::Unchanged,
     };
     let source = policy_fingerprint(keyring, key, name, &record)?;
-    // The lockout check is skipped here, because only the complete set of policies can pass it.
+    // Skip the check that administrators keep their access, because only the complete set of policies can pass it.
     writer.write(cx, name, record, true)?;
     let info = std::mem::take(&mut cx.audit.info);
     let stored = stored_fingerprint(cx, key, name)?.unwrap_or_default();

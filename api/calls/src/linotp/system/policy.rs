@@ -25,7 +25,7 @@ use tessera_core::policy::catalogue::{AllowedValues, Definition};
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::Applicability;
 use tessera_core::policy::value::ValueType as ValueKind;
-use tessera_core::policy::{Policy, app_support};
+use tessera_core::policy::{Policy, nondefault_otp_parameters};
 use tessera_core::text_encoding::decode_text;
 use tessera_core::user::PolicyName;
 
@@ -135,7 +135,7 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
         active: raw_param(params, "active"),
         enforce: is_forced(params),
     };
-    let warning = app_support::warning(
+    let warning = nondefault_otp_parameters::warning(
         request.scope.as_deref().unwrap_or_default(),
         request.action.as_deref().unwrap_or_default(),
     );

@@ -14,7 +14,7 @@ use crate::layout::Section;
 pub(super) struct Checklist<'a> {
     pub(super) progress: SetupProgress,
     /// `None` if the login statistics are unavailable, in which case the step is left out.
-    pub(super) has_login: Option<bool>,
+    pub(super) has_accepted_login: Option<bool>,
     pub(super) administrator: &'a str,
     pub(super) csrf: &'a str,
 }
@@ -107,9 +107,9 @@ impl Checklist<'_> {
                 language.say("Connect your VPN or firewall.", "Binden Sie VPN oder Firewall an."),
             ),
         ];
-        steps.extend(self.has_login.map(|has_login| {
+        steps.extend(self.has_accepted_login.map(|has_accepted_login| {
             Step::link(
-                has_login,
+                has_accepted_login,
                 "/auth/index",
                 language.say("Try a first login", "Erste Anmeldung testen"),
                 language

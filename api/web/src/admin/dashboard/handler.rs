@@ -8,8 +8,9 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::doctor::cache::DoctorCache;
-use tessera_api_ops::login_stats::{self, LoginStats};
+use tessera_api_ops::login_stats::LoginStats;
 use tessera_api_ops::user_status;
+use tessera_core::decide::reports::login_stats;
 use tessera_core::decide::reports::token_types::CountTokenTypes;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;
@@ -97,10 +98,13 @@ async fn load<T>(timeout: Duration, source: impl Future<Output = Result<T, Failu
 
 async fn logins(call: &Call, ctx: &AdminContext, timeout: Duration) -> Logins {
     let period = Period::parse(call.params.text("period"));
+    let stats = async {
+        LoginStats::load(&call.shared.node, login_stats::visible_realms(&ctx.rights)?, ctx.now).await
+    };
     Logins {
         period,
         intervals: period.intervals(ctx.language, &ctx.zone, ctx.now),
-        stats: load(timeout, Box::pin(LoginStats::load(&call.shared.node, &ctx.rights, ctx.now))).await,
+        stats: load(timeout, Box::pin(stats)).await,
         may_view_audit: ctx.has_right("audit/view"),
     }
 }
@@ -143,7 +147,9 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
         .is_some_and(|value| value.eq_ignore_ascii_case("true"));
     (ctx.has_right("system/write") && !is_hidden).then(|| Checklist {
         progress: SetupProgress::load(&*node.store().view(), &configuration),
-        has_login: logins.and_then(|logins| logins.stats.ready()).map(LoginStats::has_accepted_login),
+        has_accepted_login: logins
+            .and_then(|logins| logins.stats.ready())
+            .map(LoginStats::has_accepted_login),
         administrator: &ctx.administrator,
         csrf: &ctx.csrf,
     })

@@ -182,7 +182,7 @@ impl RadiusClientsPage<'_> {
         };
         html! {
             @if is_new {
-                (text_field("name", &client.name, "Name", language.say("Without spaces, such as office-vpn. Shown in the audit log.", "Ohne Leerzeichen, etwa buero-vpn. Erscheint im Audit-Log.")))
+                (text_field("name", &client.name, "Name", language.say("A name without spaces, such as office-vpn. Shown in the audit log.", "Ein Name ohne Leerzeichen, etwa buero-vpn. Erscheint im Audit-Log.")))
             } @else {
                 (hidden_input("name", &client.name))
             }

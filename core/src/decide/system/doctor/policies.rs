@@ -4,10 +4,10 @@
 use super::finding::{Finding, PolicyRisk, SafeDefault, SharedResolver};
 use crate::configuration::Configuration;
 use crate::policy::action_syntax::ActionMap;
-use crate::policy::app_support::nondefault_otp_actions;
 use crate::policy::catalogue::{Action, authentication, enrollment, selfservice};
 use crate::policy::condition::Specificity;
 use crate::policy::condition::user::UserCoverage;
+use crate::policy::nondefault_otp_parameters::nondefault_otp_actions;
 use crate::policy::value::{ActionValue, IntOrDuration, words};
 use crate::policy::{Policy, PolicySet, Scope};
 use crate::resolver_name::ADMIN_REALM;

@@ -1,4 +1,4 @@
-//! The summary state of a token in lists, and counts by state.
+//! The status that token lists show for each token, and the number of tokens with each status.
 
 use crate::decide::usage::lockout::effective_fail_count;
 use crate::record::{TokenHead, TokenType, UsageV1};
