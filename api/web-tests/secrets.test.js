@@ -73,7 +73,7 @@ test("seed, PIN, password and session leave no trace in the portal", async () =>
   await user.fill("Choose a PIN", PIN);
   await user.enterCode(codeNow(fromBase32(key)));
   await user.expectText("Setup complete");
-  const [session] = await page.context().cookies();
+  const session = (await page.context().cookies()).find(({ name }) => name === "user_selfservice");
   assert.ok(session.httpOnly);
   await assertNoTrace(page, [key, fromBase32(key).toString("hex"), PIN, PASSWORD, session.value]);
   assert.deepEqual(errors, []);

@@ -237,7 +237,8 @@ pub(crate) fn is_ready(port: &str) -> bool {
 /// Logs in with the helpdesk password from the banner and checks the demo company's users.
 fn check_demo_company(banner: &[String], url: &str, home: &Path) {
     let (_, password) = banner.iter().find_map(|line| line.split_once("helpdesk (password ")).unwrap();
-    let login = ["--url", url, "--user", "helpdesk", "--password", password.trim_end_matches(')'), "--json"];
+    let login =
+        ["--url", url, "--user", "demo-helpdesk", "--password", password.trim_end_matches(')'), "--json"];
     for (user, reason) in [
         ("carla", "ready"),
         ("noah", "locked"),
@@ -245,7 +246,7 @@ fn check_demo_company(banner: &[String], url: &str, home: &Path) {
         ("ivan", "unconfirmed"),
         ("zoe", "no_token"),
     ] {
-        let output = run(&[&["why", user, "--realm", "staff"], &login[..]].concat(), home);
+        let output = run(&[&["why", user, "--realm", "demo-corp"], &login[..]].concat(), home);
         assert_eq!(serde_json::from_str::<Value>(&stdout(&output)).unwrap()["reason"], reason, "{user}");
     }
     assert!(!run(&[&["config", "set", "site_name", "x"], &login[..]].concat(), home).status.success());

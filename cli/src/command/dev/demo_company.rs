@@ -18,8 +18,9 @@ use tokio::task::JoinSet;
 
 use super::data_dir::DevDir;
 
-pub(super) const REALM: &str = "staff";
-pub(super) const HELPDESK: &str = "helpdesk";
+// The prefix keeps these names clear of those that scripts and the manual's examples create.
+pub(super) const REALM: &str = "demo-corp";
+pub(super) const HELPDESK: &str = "demo-helpdesk";
 /// A user without a token, for trying self-enrollment.
 pub(super) const NEW_USER: &str = "zoe";
 pub(super) const PIN: &str = "1234";
