@@ -123,7 +123,7 @@ impl MailKind {
             (Self::Invitation, MailPart::Body) => [
                 "Hello ${name},\n\n${organization} protects your account (${username}) with a second factor. Use this \
                  link to set it up. It takes about a minute.\n\n${link}\n\nThe link works once and expires in \
-                 ${validity}. Do not share it. If you did not expect this email, contact your helpdesk.",
+                 ${validity}. Do not share it. If you did not expect this email, contact your help desk.",
                 "Guten Tag ${name},\n\n${organization} schützt Ihr Konto (${username}) mit einem zweiten Faktor. Über \
                  diesen Link richten Sie ihn ein. Das dauert etwa eine Minute.\n\n${link}\n\nDer Link ist ${validity} \
                  gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter. Wenn Sie diese E-Mail nicht erwartet \
@@ -136,7 +136,7 @@ impl MailKind {
             (Self::Reminder, MailPart::Body) => [
                 "Hello ${name},\n\nYour account at ${organization} (${username}) has no second factor yet. Use this \
                  link to set it up. It takes about a minute.\n\n${link}\n\nThe link works once and expires in \
-                 ${validity}. Do not share it. If you need help, contact your helpdesk.",
+                 ${validity}. Do not share it. If you need help, contact your help desk.",
                 "Guten Tag ${name},\n\nIhr Konto bei ${organization} (${username}) hat noch keinen zweiten Faktor. \
                  Über diesen Link richten Sie ihn ein. Das dauert etwa eine Minute.\n\n${link}\n\nDer Link ist noch \
                  ${validity} gültig und nur einmal verwendbar. Geben Sie ihn nicht weiter. Bei Fragen hilft Ihr \
@@ -145,7 +145,7 @@ impl MailKind {
             (Self::Notice, MailPart::Subject) => ["${event}", "${event}"],
             (Self::Notice, MailPart::Body) => [
                 "${event}.\n\nAccount: ${username}@${realm}\nToken: ${serial}\nFrom: ${client}\n\nIf this was not you, \
-                 change your password and contact your helpdesk immediately.\n\n${organization}",
+                 change your password and contact your help desk immediately.\n\n${organization}",
                 "${event}.\n\nKonto: ${username}@${realm}\nToken: ${serial}\nVon: ${client}\n\nWenn Sie das nicht \
                  waren, ändern Sie Ihr Passwort und wenden Sie sich sofort an Ihren Helpdesk.\n\n${organization}",
             ],

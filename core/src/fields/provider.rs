@@ -43,7 +43,7 @@ const URL: Field = Field::new("URL", Text, "Gateway URL")
     .required()
     .role(Role::Server)
     .help("For example https://sms.example.com/send");
-const USERNAME: Field = Field::new("USERNAME", Text, "User name").role(Role::Account);
+const USERNAME: Field = Field::new("USERNAME", Text, "Username").role(Role::Account);
 const PASSWORD: Field = Field::new("PASSWORD", Secret, "Password").role(Role::Password);
 const HEADERS: Field = Field::new("HEADERS", Mapping, "HTTP headers").advanced();
 const PROXY: Field = Field::new("PROXY", Text, "Proxy").mark_as_destination().advanced();
@@ -184,7 +184,7 @@ const SMTP_SMS: &[Field] = &[
         .help("For example mail.example.com"),
     Field::new("start_tls", Switch, "Use STARTTLS").role(Role::StartTls),
     Field::new("use_ssl", Switch, "Use implicit TLS").role(Role::ImplicitTls),
-    Field::new("mailuser", Text, "User name").role(Role::Account),
+    Field::new("mailuser", Text, "Username").role(Role::Account),
     Field::new("mailpassword", Secret, "Password").role(Role::Password),
     Field::new("mailsender", Text, "Sender address").required().role(Role::Sender),
     Field::new("mailto", Text, "Gateway address")
@@ -253,7 +253,7 @@ const SMTP_EMAIL: &[Field] = &[
         .help("For example mail.example.com"),
     Field::new("START_TLS", Switch, "Use STARTTLS").role(Role::StartTls),
     Field::new("USE_SSL", Switch, "Use implicit TLS").role(Role::ImplicitTls),
-    Field::new("SMTP_USER", Text, "User name")
+    Field::new("SMTP_USER", Text, "Username")
         .role(Role::Account)
         .help("Leave empty if the server requires no login."),
     Field::new("SMTP_PASSWORD", Secret, "Password").role(Role::Password),

@@ -90,6 +90,24 @@ impl Timestamp {
         self.element(&text)
     }
 
+    /// Renders the date and time, naming the day even if it is today.
+    pub(crate) fn render_with_day(&self, language: Language) -> Markup {
+        if self.day != RelativeDay::Today {
+            return self.render_long(language);
+        }
+        let clock = self.time_of_day();
+        self.element(&say!(language, "Today {clock}", "Heute {clock}"))
+    }
+
+    /// Renders the timestamp for use in a sentence: `today 17:05`, `yesterday` or the date.
+    pub(crate) fn render_inline(&self, language: Language) -> Markup {
+        if self.day != RelativeDay::Today {
+            return self.render_short(language);
+        }
+        let clock = self.time_of_day();
+        self.element(&say!(language, "today {clock}", "heute {clock}"))
+    }
+
     fn element(&self, text: &str) -> Markup {
         html! { time datetime=(self.exact) title=(self.exact) { (text) } }
     }

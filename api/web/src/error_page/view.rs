@@ -67,7 +67,7 @@ impl ErrorPage<'_> {
                     "Ihre Rolle oder Ihre Richtlinien erlauben diese Aktion nicht.",
                 ),
             ),
-            ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your helpdesk.", "Ihr Helpdesk hilft weiter.")),
+            ErrorKind::NotOffered => (language.say("This is not available in self-service", "Das können Sie nicht selbst tun"), language.say("Contact your help desk.", "Ihr Helpdesk hilft weiter.")),
 ErrorKind::NotFound => (language.say("Not found", "Nicht gefunden"), ""),
             ErrorKind::Timeout => (
                 language.say("The cluster did not respond in time", "Der Cluster hat nicht rechtzeitig geantwortet"),

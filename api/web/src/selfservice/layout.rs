@@ -195,7 +195,7 @@ const fn restriction_text(restriction: AccountRestriction) -> (&'static str, &'s
             "Ihr Passwort ist abgelaufen. Ändern Sie es in Windows und melden Sie sich dann hier an.",
         ),
         AccountRestriction::Expired => (
-            "Your account has expired. Contact your helpdesk.",
+            "Your account has expired. Contact your help desk.",
             "Ihr Konto ist abgelaufen. Wenden Sie sich an Ihren Helpdesk.",
         ),
         AccountRestriction::LogonHours => (
@@ -203,11 +203,11 @@ const fn restriction_text(restriction: AccountRestriction) -> (&'static str, &'s
             "Mit Ihrem Konto ist die Anmeldung zu dieser Zeit nicht erlaubt.",
         ),
         AccountRestriction::Workstation => (
-            "Your account can only sign in on certain computers. Contact your helpdesk.",
+            "Your account can only sign in on certain computers. Contact your help desk.",
             "Ihr Konto ist auf bestimmte Computer beschränkt. Wenden Sie sich an Ihren Helpdesk.",
         ),
         AccountRestriction::Disabled | AccountRestriction::Locked => (
-            "Your account is blocked. Contact your helpdesk.",
+            "Your account is blocked. Contact your help desk.",
             "Ihr Konto ist gesperrt. Wenden Sie sich an Ihren Helpdesk.",
         ),
     }
@@ -252,11 +252,11 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Marku
             "Die PINs stimmen nicht überein. Geben Sie sie erneut ein.",
         ),
         FormError::TooManyTokens => (
-            "You cannot add any more sign-in methods. Delete one or contact your helpdesk.",
+            "You cannot add any more sign-in methods. Delete one or contact your help desk.",
             "Weitere Anmeldemethoden sind nicht erlaubt. Löschen Sie eine oder wenden Sie sich an Ihren Helpdesk.",
         ),
         FormError::RateLimited => (
-            "Too many requests or codes were sent to you. Try again later or contact your helpdesk.",
+            "Too many requests or codes were sent to you. Try again later or contact your help desk.",
             "Es wurden zu viele Anfragen oder Codes gesendet. Versuchen Sie es später erneut oder fragen Sie den Helpdesk.",
         ),
         FormError::TokenUnavailable => (

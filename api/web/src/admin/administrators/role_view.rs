@@ -38,7 +38,7 @@ pub(super) fn role_summary(language: Language, entry: &RoleEntry) -> Markup {
         }
         @if entry.is_modified { p { (StatusStyle::Warn.badge(&language.say("Policies edited", "Richtlinien bearbeitet"))) } }
         @if !entry.other_policies.is_empty() {
-            p { (StatusStyle::Warn.badge(&language.say("Extra permissions", "Hat weitere Rechte"))) }
+            p { (StatusStyle::Warn.badge(&language.say("Extra permissions", "Weitere Berechtigungen"))) }
             @for name in &entry.other_policies {
                 p.tick { a.code href={ "/manage/policies?q=" (url_encode(name.as_str())) } { (name) } }
             }

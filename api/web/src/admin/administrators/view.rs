@@ -195,7 +195,7 @@ impl AdministratorsPage<'_> {
             li {
                 (Icon::People)
                 div.holder {
-                    h3 { (local.login) @if local.is_caller { " " span.soft { (language.say("that’s you", "das sind Sie")) } } }
+                    h3 { (local.login) @if local.is_caller { " " span.soft { (language.say("(you)", "(Sie)")) } } }
                     @if let Some(entry) = role { (role_summary(language, entry)) }
                     @else { p.soft { (local.rights.summary_sentence(language)) } }
                 }
@@ -204,7 +204,7 @@ impl AdministratorsPage<'_> {
                     @if local.is_caller {
                         (ask("", "own", language.say("Change password…", "Passwort ändern…")))
                     } @else if self.may_write {
-                        (ask("", "password", language.say("Reset password…", "Neues Passwort…")))
+                        (ask("", "password", language.say("Reset password…", "Passwort zurücksetzen…")))
                     }
                     @if self.may_write && self.local_admins.len() > 1 { (ask("stop", "remove", language.say("Remove…", "Entfernen…"))) }
                 }

@@ -27,6 +27,7 @@ pub(super) fn render(
             @if !filter.realms.is_empty() { " · " (filter.realms.join(", ")) }
             @if let Some(since) = filter.since { " · " (localize(since).render_long(language)) }
             @if let Some(before) = filter.before { " – " (localize(before).render_long(language)) }
+            @if filter.since.is_some() && filter.before.is_none() { " – " (language.say("now", "jetzt")) }
             " · " a href="/manage/audit" { (language.say("Clear filter", "Filter entfernen")) }
         }
     }

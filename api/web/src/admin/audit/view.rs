@@ -156,7 +156,7 @@ impl AuditPage<'_> {
             div.buttons {
                 button.button.follow type="button" data-follow aria-pressed="false" { (language.say("Follow", "Mitlesen")) }
                 @if !self.rows.is_empty() {
-                    a.button href=(export) download="audit.csv" { (language.say("Export CSV", "Als CSV exportieren")) }
+                    a.button href=(export) download="audit.csv" { (language.say("Export CSV", "CSV exportieren")) }
                 }
             }
         }

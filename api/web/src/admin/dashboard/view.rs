@@ -62,7 +62,7 @@ fn search_form(language: Language) -> Markup {
         form.search role="search" action=(Section::Tokens.url()) {
             (Icon::Search)
             input.input type="search" name="q" aria-label=(language.say("Search", "Suchen"))
-                placeholder=(language.say("Name, serial or current code", "Name, Seriennummer oder ein Code"))
+                placeholder=(language.say("Name, serial or current code", "Name, Seriennummer oder Code"))
                 autocomplete="off" autocapitalize="none" spellcheck="false" autofocus;
             kbd aria-hidden="true" { "/" }
         }

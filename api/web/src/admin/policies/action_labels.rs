@@ -223,7 +223,7 @@ const PHRASES: &[Phrase] = &[
     phrase(
         SELFSERVICE,
         "helpdesk_text",
-        ["The helpdesk contact is {}", "Der Helpdesk-Kontakt lautet {}"],
+        ["The help desk contact is {}", "Der Helpdesk-Kontakt lautet {}"],
         &[],
     ),
     phrase(SELFSERVICE, "footer_text", ["The page footer is {}", "Die Fußzeile lautet {}"], &[]),

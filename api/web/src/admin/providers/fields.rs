@@ -102,7 +102,7 @@ pub(crate) const fn class_label(kind: ProviderClass, language: Language) -> &'st
         ProviderClass::RestSms => language.say("REST gateway (JSON)", "REST-Gateway (JSON)"),
         ProviderClass::TwilioSms => "Twilio",
         ProviderClass::VonageSms => "Vonage",
-        ProviderClass::SmtpSms => language.say("Email-to-SMS gateway", "E-Mail an ein Gateway"),
+        ProviderClass::SmtpSms => language.say("Email-to-SMS gateway", "E-Mail-zu-SMS-Gateway"),
         ProviderClass::SmppSms => language.say("Mobile operator (SMPP)", "Mobilfunkbetreiber (SMPP)"),
         ProviderClass::DeviceSms => language.say("GSM modem", "GSM-Modem"),
         ProviderClass::FileSms => language.say("File (for testing)", "Datei (für Tests)"),

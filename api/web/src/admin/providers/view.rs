@@ -66,7 +66,7 @@ impl ProvidersPage<'_> {
             section aria-labelledby=(channel.name()) {
                 div.head { h2 id=(channel.name()) { (channel_label(channel, language)) } (add) }
                 @if rows.is_empty() {
-                    p.soft { (language.say("None yet. ", "Noch keiner. ")) (purpose(channel, language)) }
+                    p.soft { (language.say("None yet. ", "Noch kein Anbieter. ")) (purpose(channel, language)) }
                 } @else {
                     ol.card.items.providers { @for row in rows { (item(language, row)) } }
                 }

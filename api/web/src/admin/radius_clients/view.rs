@@ -168,7 +168,7 @@ impl RadiusClientsPage<'_> {
     fn fields(&self, language: Language, client: &RadiusClientRow, is_new: bool) -> Markup {
         let mut realms = vec![(
             "",
-            language.say("From the username, or the default realm", "Aus dem Benutzernamen, sonst Standard"),
+            language.say("From the username, or the default realm", "Aus Benutzername, sonst Standard"),
         )];
         realms.extend(self.realms.iter().map(|realm| (realm.as_str(), realm.as_str())));
         // If the client's realm was deleted, still list it, so that saving does not silently switch to "any realm".

@@ -257,7 +257,7 @@ fn reporting_disabled_note(language: Language) -> Markup {
         button("", "/manage/policies/new", Some(Icon::Plus), language.say("New policy", "Neue Richtlinie"));
     Note {
         tone: Tone::Info,
-        title: language.say("Reporting is not enabled", "Berichte sind nicht aktiviert"),
+        title: language.say("History is not being recorded", "Der Verlauf wird nicht aufgezeichnet"),
         text: language.say(
             "To record the token count whenever it changes, add a policy in the “reporting” scope with the \
              “token_total” action.",

@@ -101,7 +101,7 @@ impl Import<'_> {
                 p.soft.small {
                     (language.say("To program blank YubiKeys or eTokens, run these commands on your own computer: ",
                         "Leere YubiKeys und eTokens programmieren Sie mit diesen Befehlen an Ihrem Computer: "))
-                    code { "tessera token program-yubikeys" } ", " code { "program-etokens" }
+                    code { "tessera token program-yubikeys" } ", " code { "tessera token program-etokens" }
                 }
             }
         }

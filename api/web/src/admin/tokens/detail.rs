@@ -167,8 +167,8 @@ impl TokenDetail<'_> {
             State::Locked => (
                 match &self.locked_until {
                     Some(until) => html! {
-                        (say!(language, "{0} failed attempts in a row. Locked until: ", "{0} Fehlversuche in Folge. Gesperrt bis: ", self.fail_count))
-                        (until.render_long(language))
+                        (say!(language, "{0} failed attempts in a row. Locked until ", "{0} Fehlversuche in Folge. Gesperrt bis ", self.fail_count))
+                        (until.render_long(language)) "."
                     },
                     None => {
                         html! { (say!(language, "{0} failed attempts in a row.", "{0} Fehlversuche in Folge.", self.fail_count)) }
@@ -253,7 +253,7 @@ impl TokenDetail<'_> {
                     @if let Some((_, target)) = target { (property(language.say("Sent to", "Gesendet an"), target)) }
                     (property(language.say("Valid until (UTC)", "Gültig bis (UTC)"), &valid_until.replace('T', " ")))
                     (property(language.say("Locks after", "Sperrt nach"), &say!(language, "{max_fail_count} failed attempts", "{max_fail_count} Fehlversuchen")))
-                    dt { (language.say("Created", "Angelegt")) } dd { (self.created.render_long(language)) }
+                    dt { (language.say("Created", "Angelegt")) } dd { (self.created.render_with_day(language)) }
                 }
             }
         }
@@ -389,7 +389,7 @@ impl TokenDetail<'_> {
                 (datetime("ends", language.say("Valid until (UTC)", "Gültig bis (UTC)"), &settings.valid_until))
             }
             details {
-                summary { (language.say("Limits and windows", "Limits und Fenster")) }
+                summary { (language.say("Limits and windows", "Limits und Toleranzen")) }
                 (number("maxfailcount", language.say("Maximum failed attempts", "Maximale Fehlversuche"), "", &settings.max_fail_count.to_string()))
                 (number("otplen", language.say("Code length", "Code-Länge"), "", &settings.digits.to_string()))
                 (number("counterwindow", language.say("Look-ahead window", "Zählerfenster"), "", &settings.window.to_string()))

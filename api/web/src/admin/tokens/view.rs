@@ -134,14 +134,16 @@ impl TokensPage<'_> {
                 div.work {
                     div.head {
                         h1 { (language.say("Tokens", "Token")) }
-                        @if self.permissions.import {
-                            (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import", "Importieren")))
-                        }
-                        @if self.permissions.enroll {
-                            (button(if self.needs_resolver { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), language.say("New token", "Neues Token")))
+                        div.buttons {
+                            @if self.permissions.import {
+                                (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import", "Importieren")))
+                            }
+                            @if self.permissions.enroll {
+                                (button(if self.needs_resolver { "" } else { "main" }, "/manage/tokens/new", Some(Icon::Plus), language.say("New token", "Neues Token")))
+                            }
                         }
                     }
-                    (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say("Name, serial or current code", "Name, Seriennummer oder ein Code")))
+                    (search(language, "/manage/tokens", (self.query, pane.is_none()), language.say("Name, serial or current code", "Name, Seriennummer oder Code")))
                     div #found {
                         (self.filter_chips(language))
                         (self.user_list(language))

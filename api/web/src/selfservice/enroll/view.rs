@@ -26,7 +26,7 @@ fn type_label(viewer: Viewer<'_>, code: &str) -> (Icon, (&'static str, &'static 
         "fido2" => (
             Icon::Fingerprint,
             ["Passkey", "Fingerprint, face or security key"],
-            ["Passkey", "Finger, Gesicht oder Sicherheitsschlüssel"],
+            ["Passkey", "Fingerabdruck, Gesicht oder Sicherheitsschlüssel"],
         ),
         "push" => (
             Icon::Phone,
@@ -94,7 +94,7 @@ pub(crate) fn type_list(viewer: Viewer<'_>, codes: &[&str]) -> Markup {
 pub(crate) fn type_picker(viewer: Viewer<'_>, codes: &[&str]) -> PortalPage {
     let lead = match codes {
         [] => viewer.say(
-            "You cannot add a sign-in method yourself. Contact your helpdesk.",
+            "You cannot add a sign-in method yourself. Contact your help desk.",
             "Sie können selbst keine Anmeldemethode hinzufügen. Wenden Sie sich an Ihren Helpdesk.",
         ),
         _ => viewer.say(
@@ -194,7 +194,7 @@ impl ScanPage<'_> {
             ol.steps data-address=(self.factor_form.address) {
                 li.card.step {
                     div.text {
-                        h2 { (viewer.say("Add this account to your authenticator app", "Fügen Sie das Konto Ihrer Authenticator-App hinzu")) }
+                        h2 { (viewer.say("Add this account to your authenticator app", "Fügen Sie das Konto in Ihrer Authenticator-App hinzu")) }
                         p.soft { (app_hint) " " span.far { (viewer.say("Tap “Add” or “+” in the app, then scan the QR code.", "Tippen Sie dort auf „Hinzufügen“ oder „+“ und scannen Sie den QR-Code.")) } }
                         @if !self.key.is_empty() {
                             details data-secret {

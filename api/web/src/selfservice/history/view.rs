@@ -12,7 +12,7 @@ pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
         ol.card.block.history {
             @for event in events {
                 li {
-                    (event.timestamp.render_long(language))
+                    (event.timestamp.render_with_day(language))
                     div {
                         (event.kind.style().badge(&event.kind.text(language)))
                         p.soft.small { (event.serial) @if !event.serial.is_empty() && !event.client.is_empty() { " · " } (event.client) }
@@ -22,7 +22,7 @@ pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
         }
         p.after {
             (viewer.say("Don’t recognize something? Change your password and contact ", "Kommt Ihnen etwas unbekannt vor? Ändern Sie Ihr Passwort und informieren Sie "))
-            a href="/selfservice/help" { (viewer.say("your helpdesk", "Ihren Helpdesk")) } "."
+            a href="/selfservice/help" { (viewer.say("your help desk", "Ihren Helpdesk")) } "."
         }
     };
     let lead = viewer.say(

@@ -48,7 +48,7 @@ impl Home<'_> {
     fn headline(&self, viewer: Viewer<'_>) -> (String, &'static str) {
         let (language, name) = (viewer.language, self.name);
         let helpdesk = viewer.say(
-            "Your helpdesk can set up a sign-in method for you.",
+            "Your help desk can set up a sign-in method for you.",
             "Ihr Helpdesk kann eine Anmeldemethode für Sie einrichten.",
         );
         let or_helpdesk = |text| if self.enrollable_types.is_empty() { helpdesk } else { text };
@@ -59,12 +59,12 @@ impl Home<'_> {
             ),
             0 => (
                 say!(language, "You cannot sign in at the moment, {name}", "Sie können sich im Moment nicht anmelden"),
-                viewer.say("None of your sign-in methods is available. If the options below don’t help, contact your helpdesk.", "Keine Ihrer Anmeldemethoden ist verfügbar. Wenn hier nichts hilft, wenden Sie sich an Ihren Helpdesk."),
+                viewer.say("None of your sign-in methods is available. If the options below don’t help, contact your help desk.", "Keine Ihrer Anmeldemethoden ist verfügbar. Wenn hier nichts hilft, wenden Sie sich an Ihren Helpdesk."),
             ),
             1 => (
                 say!(language, "You have one sign-in method, {name}", "Sie haben nur eine Anmeldemethode"),
                 match self.enrollable_types {
-                    [] => viewer.say("If you lose it, contact your helpdesk.", "Wenn Sie sie verlieren, wenden Sie sich an Ihren Helpdesk."),
+                    [] => viewer.say("If you lose it, contact your help desk.", "Wenn Sie sie verlieren, wenden Sie sich an Ihren Helpdesk."),
                     _ => viewer.say("Add a second one so you aren’t locked out if you lose your phone.", "Fügen Sie eine zweite hinzu, für den Fall, dass Sie Ihr Handy verlieren."),
                 },
             ),

@@ -113,7 +113,7 @@ impl MfaStep<'_> {
                 @for method in &self.other_tokens { li { (method_button(method, "plain link")) } }
                 @if self.may_resync { li { a href="/selfservice/refused" { (viewer.say("My codes don’t work", "Meine Codes werden abgelehnt")) } } }
                 li { a href="/selfservice/help" {
-                    @if self.preferred_token.is_none() && self.factor_form.is_none() { (viewer.say("Contact the helpdesk", "Helpdesk kontaktieren")) }
+                    @if self.preferred_token.is_none() && self.factor_form.is_none() { (viewer.say("Contact the help desk", "Helpdesk kontaktieren")) }
                     @else { (viewer.say("I can’t use any of these", "Ich habe nichts davon bei mir")) }
                 } }
             }
@@ -129,7 +129,7 @@ impl MfaStep<'_> {
 
 pub(crate) fn help(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     let lead = viewer.say(
-        "After verifying your identity, the helpdesk can give you a temporary password or a link to set up a new \
+        "After verifying your identity, the help desk can give you a temporary password or a link to set up a new \
          phone.",
         "Der Helpdesk prüft Ihre Identität. Danach erhalten Sie ein vorläufiges Passwort oder einen Link für ein \
          neues Handy.",
@@ -140,7 +140,7 @@ pub(crate) fn help(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     };
     PortalPage::new(
         Layout::Narrow,
-        viewer.say("Your helpdesk can help", "Ihr Helpdesk hilft weiter"),
+        viewer.say("Your help desk can help", "Ihr Helpdesk hilft weiter"),
         lead,
         body,
     )
@@ -167,7 +167,7 @@ pub(crate) fn enrollment_link_page(viewer: Viewer<'_>, login: &str, key: &str) -
 /// Renders the page for a used, expired or invalid link.
 pub(crate) fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
     let lead = viewer.say(
-        "The link has expired or has already been used. Ask your helpdesk for a new one, and let them know if you \
+        "The link has expired or has already been used. Ask your help desk for a new one, and let them know if you \
          did not use it yourself.",
         "Der Link ist abgelaufen oder wurde bereits verwendet. Bitten Sie Ihren Helpdesk um einen neuen. Falls Sie den Link nicht selbst verwendet haben, weisen Sie darauf hin.",
     );

@@ -135,7 +135,7 @@ impl FactorForm {
 
 pub(crate) fn passkey_errors(viewer: Viewer<'_>) -> Markup {
     let wrong_domain = viewer.say(
-        "Passkeys do not work at this address. Contact your helpdesk.",
+        "Passkeys do not work at this address. Contact your help desk.",
         "Unter dieser Adresse funktionieren keine Passkeys. Wenden Sie sich an Ihren Helpdesk.",
     );
     let duplicate =

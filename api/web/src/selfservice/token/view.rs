@@ -70,7 +70,7 @@ impl TokenCard {
                         @if let Some(left) = self.codes_left { span { (say!(language, "{left} left", "noch {left}")) } " " }
                         @else if !self.target.is_empty() { span { (self.target) } " " }
                         @else if self.description.is_empty() { span { (self.serial) } " " }
-                        @if let Some(used) = &self.last_used { span { (viewer.say("last used ", "zuletzt benutzt ")) (used.render_short(language)) } }
+                        @if let Some(used) = &self.last_used { span { (viewer.say("last used ", "zuletzt benutzt ")) (used.render_inline(language)) } }
                     }
                     @if self.state != State::Ready { p { (self.state.render(language)) } }
                 }

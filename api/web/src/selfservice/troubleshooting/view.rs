@@ -22,7 +22,7 @@ pub(crate) fn lost_phone_page(viewer: Viewer<'_>, methods: &[TokenCard]) -> Port
         @if !methods.is_empty() { ul.card.block { @for method in methods { (method.list_item(viewer, &block(method))) } } }
         p.soft.small.after {
             (viewer.say("To set up a replacement, use another sign-in method or contact ", "Um einen Ersatz einzurichten, nutzen Sie eine andere Anmeldemethode oder kontaktieren Sie "))
-            a href="/selfservice/help" { (viewer.say("your helpdesk", "Ihren Helpdesk")) } "."
+            a href="/selfservice/help" { (viewer.say("your help desk", "Ihren Helpdesk")) } "."
         }
     };
     let lead = viewer.say(
@@ -72,7 +72,7 @@ pub(crate) fn resync(
         (field("otp", viewer.say("Current code", "Aktueller Code"), "", None,
             &html! { input.input.digits #otp name="otp" inputmode="numeric" autocomplete="off" required autofocus; }))
         (field("second", viewer.say("Next code", "Nächster Code"),
-            viewer.say("Wait for the code to change, or press the button again.", "Warten Sie auf den nächsten Code oder drücken Sie die Taste erneut."), None,
+            viewer.say("Wait for the code to change, or press the button on your token again.", "Warten Sie auf den nächsten Code oder drücken Sie erneut die Taste am Token."), None,
             &html! { input.input.digits #second name="second" inputmode="numeric" autocomplete="one-time-code" data-digits=(digits) aria-describedby="second-help" required; }))
         button.button.main.wide { (viewer.say("Resync", "Synchronisieren")) }
     };
@@ -84,7 +84,8 @@ pub(crate) fn resync(
     };
     let lead = viewer.say(
         "Your app or token may be out of sync. Enter two consecutive codes to fix this.",
-        "Ihre App oder Ihr Token ist möglicherweise nicht synchron. Geben Sie zwei Codes nacheinander ein.",
+        "Ihre App oder Ihr Token ist möglicherweise nicht synchron. Geben Sie zwei aufeinanderfolgende \
+         Codes ein.",
     );
     PortalPage::new(Layout::Narrow, viewer.say("Resync your codes", "Codes synchronisieren"), lead, body)
 }

@@ -56,8 +56,8 @@ impl HostForm<'_> {
                 }
                 (Form { action: "/manage/cluster/token", csrf: self.csrf }.wrap("question narrow-form", &form))
                 p.soft.measure {
-                    (language.say("If you created the cluster with tessera setup, run this on a node instead: ",
-                        "Wenn Sie den Cluster mit tessera setup erstellt haben, führen Sie stattdessen auf einem Knoten aus: "))
+                    (language.say("If you created the cluster with “tessera setup”, run this on a node instead: ",
+                        "Wenn Sie den Cluster mit „tessera setup“ erstellt haben, führen Sie stattdessen auf einem Knoten aus: "))
                     code { "tessera setup token" @if let Some(old) = self.replaces { " --replace " (old) } }
                 }
             }

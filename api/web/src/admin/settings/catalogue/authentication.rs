@@ -99,7 +99,7 @@ pub(super) const SELF_SERVICE: Group = Group {
             "selfservice.url",
             SettingType::Text,
             "",
-            ["Base URL for links", "Basis-URL für Links"],
+            ["Public URL", "Öffentliche URL"],
             ["For example https://otp.example.com", "Zum Beispiel https://otp.example.com"],
         ),
         setting(
