@@ -70,6 +70,14 @@ impl RadiusClientsPage<'_> {
                         (button("main", &format!("{PAGE}?ask=create"), Some(Icon::Plus), language.say("New RADIUS client", "Neuer RADIUS-Client")))
                     }
                 }
+                @if self.listeners.is_empty() && !has_dialog {
+                    (Note {
+                        tone: Tone::Warn,
+                        title: &say!(language, "RADIUS is not enabled on {node}", "RADIUS ist auf {node} nicht aktiviert"),
+                        text: language.say("Set radius.listen in each node’s configuration.", "Setzen Sie radius.listen in der Konfiguration jedes Knotens."),
+                        buttons: None,
+                    }.inline())
+                }
                 (self.render_dialog(language))
                 @for (reason, from, when) in &self.dropped {
                     p.problem {
@@ -87,11 +95,7 @@ impl RadiusClientsPage<'_> {
                              anderer Geräte werden ignoriert.")) }
                     }
                 }
-                @if self.listeners.is_empty() {
-                    p { (say!(language, "RADIUS is not enabled on {node}. Set radius.listen in each node’s configuration.",
-                        "RADIUS ist auf {node} nicht aktiviert. Setzen Sie radius.listen in der Konfiguration jedes \
-                         Knotens.")) }
-                } @else {
+                @if !self.listeners.is_empty() {
                     p.soft.small { (say!(language, "{node} listens on {0}.", "{node} lauscht auf {0}.", self.listeners.join(", "))) }
                 }
             }
