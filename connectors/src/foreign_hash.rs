@@ -44,7 +44,8 @@ fn verify(foreign: &ForeignHash, password: &SecretText) -> bool {
     let ForeignHash::Crypt { hash, pepper } = foreign else {
         return foreign.verify_if_fast(password.expose()) == Some(true);
     };
-    if password.expose().len() > PASSWORD_BYTES_MAX {
+    // PBKDF2 ignores trailing NUL bytes, so a different password could match and then replace the hash.
+    if password.expose().len() > PASSWORD_BYTES_MAX || password.expose().contains('\0') {
         return false;
     }
     let input = SecretText::new([pepper.expose(), password.expose()].concat());
@@ -79,7 +80,7 @@ mod tests {
         for text in HASHES {
             let hash = ForeignHash::Crypt { hash: text.into(), pepper: "pepper".into() };
             assert!(verify(&hash, &"pïn".into()), "{text}");
-            for wrong in ["pin", "", "pepperpïn", text] {
+            for wrong in ["pin", "", "pepperpïn", "pïn\0", text] {
                 assert!(!verify(&hash, &wrong.into()), "{text} {wrong}");
             }
         }
