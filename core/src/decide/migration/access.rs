@@ -1,7 +1,9 @@
 //! The permissions that a migration requires.
 
 use crate::context::{Context, MIGRATION_LEVEL, format_level};
-use crate::decide::rights::{GrantedRealms, granted_realms, permission_denied, require_system_right};
+use crate::decide::rights::{
+    GrantedRealms, granted_realms, permission_denied, require_all_rights, require_system_right,
+};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::IMPORT;
@@ -13,6 +15,8 @@ pub(super) fn require_owner(cx: &mut Context<'_>) -> Result<(), Stop> {
     if granted_realms(cx, &[IMPORT.name])? != GrantedRealms::Everywhere {
         return Err(permission_denied(IMPORT.name, "all realms (*)"));
     }
+    // Comparisons write nothing, but would let a limited administrator test guesses of an Owner's PIN.
+    require_all_rights(cx, "migrate from another server")?;
     if format_level(cx) < MIGRATION_LEVEL {
         return Err(Refusal::Other("you can migrate once all nodes run this version".to_owned()).into());
     }

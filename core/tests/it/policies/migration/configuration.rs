@@ -2,9 +2,12 @@
 
 use serde_json::json;
 use tessera_core::decide::admins::local_accounts::SetAdminPassword;
+use tessera_core::decide::admins::roles::{RoleParams, SetRole};
 use tessera_core::decide::migration::admins::{MigrateAdmins, SourceAdmin};
+use tessera_core::decide::migration::compare::CompareTokens;
 use tessera_core::decide::migration::outcome::Outcome::{self, *};
 use tessera_core::decide::migration::policies::MigratePolicies;
+use tessera_core::policy::role::Holder;
 use tessera_core::record::Key;
 
 use crate::policies::cases;
@@ -73,5 +76,16 @@ cases! {
         let both = policies(&[reader, ["owner", "system", "read, write", "superadmin"]]);
         assert_eq!(site.state.run(&both).unwrap(), [Created, Created]);
         assert!(site.as_admin("helpdesk").state.run(&both).is_err());
+    }
+
+    only_an_owner_may_compare_tokens(site) {
+        let role = RoleParams { name: Some("owner".into()), realms: Some(vec!["*".into()]) };
+        site.state.run(&SetRole { holder: (&Holder::Local("superadmin".into())).into(), role }).unwrap();
+        site.policy(policy_with_action("read, write").named("S").scope("system").user("importer"));
+        site.policy(policy_with_action("import").named("I").scope("admin").user("importer").realm("*"));
+        let request = CompareTokens(vec![super::source(json!({ "serial": "H1" }))]);
+        site.state.run(&request).unwrap();
+        let refusal = site.as_admin("importer").state.run(&request).unwrap_err();
+        assert!(refusal.to_string().contains("Owner"), "{refusal}");
     }
 }
