@@ -11,7 +11,7 @@ mod check_request;
 mod credential;
 pub mod diagnosis;
 pub(crate) mod expired_tokens;
-mod forward_learn;
+pub(crate) mod forward_learn;
 pub(crate) mod forward_server;
 pub mod idempotency;
 pub mod offline;

@@ -37,7 +37,7 @@ enum Outcome {
 }
 
 /// Updates the user's tokens and the statistics after a forwarded login.
-pub(super) fn learn(
+pub(crate) fn learn(
     cx: &mut Context<'_>,
     user: &KnownUser,
     check: &Check,
@@ -79,15 +79,15 @@ fn check_locally(
         let has_rule = tokenless_rules(cx, user, ownership)?.iter().any(|rule| *rule != FORWARD_SERVER.name);
         return Ok(if has_rule { Outcome::Unchecked } else { Outcome::Rejected("the user has no token") });
     }
-    if let Some(used) = verdict.remote_serial() {
-        serials.retain(|serial| *serial == used);
-    }
+    let used = verdict.remote_serial();
+    serials.retain(|serial| used.as_ref().is_none_or(|used| serial == used));
     let mode = otp_pin_mode(cx, AuthContext::new(cx, &check.source, Some(user)), &serials)?;
     let mut learner = Learner {
         user,
         check,
         submitted: check.pass.as_ref().map_or("", |pass| pass.expose()),
         is_response: non_empty(check.transaction_id.as_deref()).is_some(),
+        is_token_known: used.is_some(),
         pins: PinCheck::new(mode, Some(user)),
     };
     let mut candidates: Vec<Candidate> =
@@ -135,6 +135,8 @@ struct Learner<'a> {
     submitted: &'a str,
     /// Whether the request answers a challenge of the old server.
     is_response: bool,
+    /// Whether the old server has named the token that was used.
+    is_token_known: bool,
     pins: PinCheck<'a>,
 }
 
@@ -166,8 +168,9 @@ impl<'a> Learner<'a> {
         })
     }
 
-    /// Searches the resync window, for a token that was used directly at the old server. A chance match would move the
-    /// counter past the device for good, so this is the last resort and it requires the PIN.
+    /// Searches the resync window, for a token that was used directly at the old server. One in a thousand OTPs of
+    /// any other token matches by chance, which would move the counter past the device for good. So the counter moves only
+    /// if the old server has named the token.
     fn catch_up(&mut self, cx: &mut Context<'_>, candidates: &[Candidate]) -> Result<Outcome, Stop> {
         for candidate in candidates {
             let token = &candidate.otp_token;
@@ -178,6 +181,9 @@ impl<'a> Learner<'a> {
             if let OtpCheck::Valid(proof) = self.check_otp(cx, candidate, &widened)?
                 && self.accepts_pin(cx, candidate)?
             {
+                if !self.is_token_known {
+                    return Ok(Outcome::Rejected("the token appears to be out of sync"));
+                }
                 self.follow(cx, candidate, proof)?;
                 return Ok(Outcome::Rejected("the token was out of sync, and has now caught up"));
             }

@@ -11,7 +11,8 @@ use crate::decide::challenge;
 use crate::decide::challenge::origin::{self, Responder};
 use crate::decide::challenge::{ChallengeReply, StoredChallenge, TokenToChallenge};
 use crate::decide::login::attempt::accept_with_detail;
-use crate::decide::login::forward_server::try_forward_without_token;
+use crate::decide::login::forward_learn;
+use crate::decide::login::forward_server::{is_forwarded, try_forward_without_token};
 use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
 use crate::decide::login::without_pin;
@@ -298,7 +299,11 @@ impl VerifyFactor {
             && is_verified_upstream(cx, &session.user)?
         {
             let check = Check { pass: Some(submitted.clone()), ..Check::default() };
-            return Ok(try_forward_without_token(cx, &session.user, &check)?.unwrap_or_default());
+            let verdict = try_forward_without_token(cx, &session.user, &check)?.unwrap_or_default();
+            if is_forwarded(cx, &session.user)? {
+                forward_learn::learn(cx, &session.user, &check, &verdict)?;
+            }
+            return Ok(verdict);
         }
         let is_other_transaction = transaction.is_some()
             && transaction != session.record.pending_challenge.as_ref().map(TransactionId::as_str);

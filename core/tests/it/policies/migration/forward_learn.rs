@@ -1,6 +1,8 @@
 //! The `forward_learn` policy.
 
 use serde_json::json;
+use tessera_core::decide::selfservice::verify_factor::{VerifyFactor, VerifyPurpose, VerifyStep};
+use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::facts::RemoteReply;
 use tessera_core::record::Key;
 
@@ -61,15 +63,16 @@ cases! {
         assert_eq!(status.unmatched_examples, ["eva@r1"]);
     }
 
-    token_beyond_the_window_catches_up_only_on_good_evidence(site) {
+    token_beyond_the_window_catches_up_only_if_the_old_server_names_it(site) {
         site.policy(policy_with_action(FORWARD_AND_LEARN)).migrate(json!({ "seed": SEED }));
-        let pass = format!("1234{}", OTPS_FROM_COUNTER_35[0]);
-        forward(&mut site, "eva", &pass.replacen("1234", "4321", 1));
-        let reply = json!({ "result": { "status": true, "value": true }, "detail": { "serial": "OTHER" } });
-        site.old_server_replies(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
-        assert_eq!(site.check("eva", &pass, true).state.usage("M1").next_counter, 0);
-        assert!(forward(&mut site, "eva", &pass).contains("caught up"));
-        assert_eq!(site.state.usage("M1").next_counter, 36);
+        let otp = OTPS_FROM_COUNTER_35[0];
+        assert!(forward(&mut site, "eva", &format!("1234{otp}")).contains("out of sync"));
+        for (pin, serial, expected) in [("1234", "", 0), ("1234", "OTHER", 0), ("4321", "M1", 0), ("1234", "M1", 36)] {
+            let pass = format!("{pin}{otp}");
+            let reply = json!({ "result": { "status": true, "value": true }, "detail": { "serial": serial } });
+            site.old_server_replies(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
+            assert_eq!(site.check("eva", &pass, true).state.usage("M1").next_counter, expected, "{pin} {serial}");
+        }
     }
 
     one_time_token_is_used_up(site) {
@@ -90,5 +93,15 @@ cases! {
         site.policy(policy_with_action(FORWARD_AND_LEARN)).state.set_format_level(4);
         forward(&mut site, "hans", &pin_and_otp(0));
         assert_eq!(site.state.usage("H1").next_counter, 1);
+    }
+
+    portal_sign_in_is_learned_too(site) {
+        site.policy(policy_with_action(FORWARD_AND_LEARN)).allow("mfa_login");
+        site.old_server_replies(("hans", "r1"), &pin_and_otp(0), RemoteReply::Accepted);
+        let session = site.sign_in(SessionKind::Portal, "hans");
+        let step = VerifyStep::Answer(pin_and_otp(0).as_str().into());
+        assert!(site.run_action(&session, VerifyFactor::new(VerifyPurpose::SignIn, step, None)).unwrap().accepted);
+        site.state.delete(Key::Policy("P".into()));
+        site.check("hans", &pin_and_otp(0), false).check("hans", &pin_and_otp(1), true);
     }
 }
