@@ -189,6 +189,8 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
         start_date: start_date.to_owned(),
         owner: params.text("user").unwrap_or_default().trim().to_owned(),
         model: if format == Format::DuoCsv { token_model(params)? } else { TokenModel::default() },
+        // LinOTP and earlier versions import such tokens, so existing clients rely on this default.
+        allows_nonstandard: params.flag("nonstandard").map_err(ReadError::Json)?.unwrap_or(true),
     };
     let realm =
         params.non_empty("realm").or_else(|| params.non_empty("targetrealm")).map(RealmName::normalized);

@@ -127,6 +127,9 @@ fn token_import_detects_the_format(files: &ImportFixture<'_>) {
     let (_, problem) =
         files.import(&files.write("duo", format!("8.65962E+12,{HEX_SEED},30\n")), "token", &[]);
     assert!(problem.contains("rounded by a spreadsheet"), "{problem}");
+    let file = files.write("seven", format!("S7,{HEX_SEED},hotp,7\n"));
+    assert!(files.import(&file, "token", &[]).0.contains("1 failed"));
+    assert!(files.import(&file, "token", &["--nonstandard"]).0.starts_with("1 created"));
 }
 
 /// The OTPs are those of RFC 4226 appendix D for the counters 0, 1 and 2.

@@ -34,6 +34,8 @@ pub struct Device {
     pub last_use: Option<Box<LastUse>>,
     /// Whether the token or its owner was disabled in the exporting system.
     pub is_disabled: bool,
+    /// Whether the token may have an OTP length or a time step that `admin/init` rejects.
+    pub may_be_nonstandard: bool,
 }
 
 /// The last login with a TOTP token in the exporting system.

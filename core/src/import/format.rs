@@ -96,6 +96,8 @@ pub struct Options {
     pub owner: String,
     /// `tokentype` and `otplen`: the tokens in a file for Duo.
     pub model: TokenModel,
+    /// `nonstandard`: allows OTP lengths and time steps that `admin/init` rejects.
+    pub allows_nonstandard: bool,
 }
 
 /// Parses a token file.
@@ -112,7 +114,7 @@ pub fn read(
     options: &Options,
     random: &mut Random,
 ) -> Result<ParsedTokens, ImportError> {
-    let parsed = match format {
+    let mut parsed = match format {
         Format::SafeNet => safenet::parse(text, &options.hashlib),
         Format::OathCsv => oath_csv::parse(text),
         Format::YubikeyCsv => yubikey_csv::parse(text, random),
@@ -127,6 +129,9 @@ pub fn read(
         Format::GoogleAuthenticator => google_authenticator::parse(text, &options.owner),
         Format::Keycloak => keycloak::parse(text),
     }?;
+    for row in &mut parsed.rows {
+        row.token.may_be_nonstandard = options.allows_nonstandard;
+    }
     Ok(if format == Format::YubikeyCsv {
         drop_overwritten_slots(parsed)
     } else {

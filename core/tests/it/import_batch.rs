@@ -300,17 +300,6 @@ fn dry_run_reports_without_writing() {
     );
 }
 
-/// Enrollment refuses lengths that no authenticator app supports. An import accepts them, since devices may have any
-/// length.
-#[test]
-fn nonstandard_otp_lengths_can_be_imported() {
-    let mut state = TestState::with_users();
-    let rows = read_rows(Format::OathCsv, &format!("A1,{RFC_SEED},hotp,7\nA2,{RFC_SEED},totp,8,90\n"));
-    let results = outcomes(state.run(&batch(&rows)).unwrap());
-    assert!(results.iter().all(|(_, _, outcome)| *outcome == ImportOutcome::Created), "{results:?}");
-    assert_eq!(state.token("A1").digits, 7);
-}
-
 #[test]
 fn import_into_unknown_realm_is_rejected() {
     let mut state = TestState::with_users();

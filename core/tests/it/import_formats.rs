@@ -195,6 +195,33 @@ fn impossible_values_fail_their_row() {
 }
 
 #[test]
+fn values_that_token_init_rejects_need_an_option() {
+    for (file, is_possible) in
+        [("Z1,$HEX,hotp,7", true), ("Z1,$HEX,totp,6,90", true), ("Z1,$HEX,hotp,60", false)]
+    {
+        assert!(matches!(import(&mut state(), file)[..], [ImportOutcome::Failed(_)]), "{file}");
+        let options = Options { allows_nonstandard: true, ..Options::default() };
+        let parsed =
+            read_or_suggest_format(Format::OathCsv, &with_seed(file), &options, &mut Random::new(&[1; 32]));
+        let batch = ImportBatch { rows: parsed.unwrap().rows.into(), ..ImportBatch::default() };
+        assert_eq!(
+            state().run(&batch).unwrap().rows[0].outcome == ImportOutcome::Created,
+            is_possible,
+            "{file}"
+        );
+    }
+}
+
+/// The file has the layout that Keycloak writes, with invented values.
+#[test]
+fn a_keycloak_export_with_other_credentials_and_federated_users_is_read() {
+    let parsed = read(include_str!("../token_files/keycloak-realm.json"));
+    let rows: Vec<String> = parsed.rows.iter().map(describe).collect();
+    assert_eq!(rows, ["totp 6 sha1 30 alice", "hmac 8 sha256 3 bob"]);
+    assert_eq!((parsed.failures, parsed.notes.ignored), (vec![], ["password".to_owned()].into()));
+}
+
+#[test]
 fn ignored_parts_are_named() {
     for (file, name) in [
         ("Serial,Secret,Takt\nX1,$HEX,60", "Takt"),

@@ -91,7 +91,8 @@ pub(crate) async fn upload_imports_tokens_and_replies_in_xml(server: &Server) {
 
 pub(crate) async fn bad_row_aborts_only_a_strict_import(server: &Server) {
     let admin = server.admin().await;
-    let file = format!("A1,{SEED}\nA2,{SEED},hotp,six\nA3,nothex\n");
+    // Seven digits are not an error, as in LinOTP.
+    let file = format!("A1,{SEED},hotp,7\nA2,{SEED},hotp,six\nA3,nothex\n");
     let answer = upload(server, Some(&admin), &[("type", "oathcsv")], Some(file.as_bytes())).await;
     let text = answer.text();
     assert!(

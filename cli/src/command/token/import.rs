@@ -60,6 +60,9 @@ pub(crate) struct Import {
     /// Import nothing if any row fails
     #[arg(long)]
     strict: bool,
+    /// Allow OTP lengths other than 6 and 8, and time steps other than 30 and 60 seconds
+    #[arg(long)]
+    nonstandard: bool,
     /// Import the tokens as disabled
     #[arg(long)]
     disabled: bool,
@@ -214,6 +217,7 @@ impl Import {
             ("type", name_of(file_format.to_possible_value())),
             ("owners", name_of(self.owners.to_possible_value())),
             ("strict", flag(self.strict)),
+            ("nonstandard", flag(self.nonstandard)),
             ("dryrun", flag(self.dry_run)),
             ("enable", flag(!self.disabled)),
         ];

@@ -26,7 +26,7 @@ use crate::secret::{Purpose, SecretText, constant_time_eq};
 use crate::seed::key_bytes;
 use crate::serial;
 use crate::token::init::Init;
-use crate::token::{TokenDraft, tan};
+use crate::token::{TokenDraft, UriNames, tan};
 use crate::user::{Owner, RealmName, Serial};
 
 pub use limits::AddedTokens;
@@ -193,6 +193,9 @@ impl ImportBatch {
             token_type.rules().enroll(cx, &init, &mut draft)?;
         }
         check_parameters(&init, &draft)?;
+        if !row.token.may_be_nonstandard {
+            check_standard_parameters(&draft)?;
+        }
         crate::size_limits::check_token(&draft.token, stored.as_deref())?;
         if let (Some(stored), Some(seed)) = (&stored, &draft.seed)
             && has_seed(cx, &serial, stored, seed)?
@@ -275,8 +278,16 @@ fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditR
     }
 }
 
-/// Rejects an unusable seed, OTP length or time step. `admin/init` has narrower ranges, because its QR code must suit
-/// authenticator apps, whereas hardware tokens may have seven digits or a time step of 90 seconds.
+/// Runs the checks that `admin/init` makes when it builds the `otpauth` URI.
+fn check_standard_parameters(draft: &TokenDraft) -> Result<(), Refusal> {
+    let token_type = draft.token.token_type;
+    let (TokenType::Hmac | TokenType::Totp, Some(seed)) = (token_type, &draft.seed) else { return Ok(()) };
+    let uri = token_type.rules().otpauth_uri(&draft.token, seed, UriNames { issuer: "", account: "" });
+    uri.map(drop)
+        .map_err(|refusal| Refusal::Other(format!("{refusal}; import with --nonstandard if this is right")))
+}
+
+/// Rejects a seed, OTP length or time step that no device can have.
 pub(crate) fn check_parameters(init: &Init, draft: &TokenDraft) -> Result<(), Refusal> {
     let token_type = draft.token.token_type;
     let Some(seed) = &draft.seed else { return Ok(()) };

@@ -56,6 +56,11 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional("targetrealm", Text, "alias of `realm`"),
     optional("enable", Flag, "enable the tokens immediately (default: true)"),
     optional("strict", Flag, "import nothing if any row is invalid (default: true)"),
+    optional(
+        "nonstandard",
+        Flag,
+        "allow OTP lengths and time steps that `/admin/init` rejects (default: true)",
+    ),
     optional("dryrun", Flag, "only report what would change"),
     optional("report", OneOf(&["lines"]), "reply format"),
     optional(
