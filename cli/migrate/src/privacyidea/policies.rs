@@ -104,6 +104,10 @@ fn translate_actions(
             "authorized" => translate_authorized(policy, all),
             // This action becomes a setting, which has no conditions.
             "passOnNoUser" if policy.applies_always() => continue,
+            // eduMFA has these actions once for each of its two push types.
+            "push_registration_url" | "push_wait" if policy.actions.contains_key(&format!("edu{name}")) => {
+                continue;
+            }
             // Tessera cannot limit this right to some realms.
             "auditlog" if policy.scope == "admin" && !is_unrestricted(&policy.conditions.realm) => None,
             _ if is_overridden(policy, name, all, entry) => continue,
@@ -274,7 +278,12 @@ mod tests {
     fn a_translation_never_allows_more_without_a_warning() {
         let grant = "scope=authorization|action=authorized=grant_access|realm=staff";
         let deny = "scope=authorization|action=authorized=deny_access|priority=9";
-        let cases: [(&[&str], &[&str], bool); 12] = [
+        let cases: [(&[&str], &[&str], bool); 13] = [
+            (
+                &["scope=authentication|action=push_wait=10, edupush_wait=20"],
+                &["authentication|push_wait=20|*|*"],
+                false,
+            ),
             (
                 &["scope=authentication|action=passthru|realm=*, !admins|user=*, -bob"],
                 &["authentication|passthru|staff|!bob, *"],

@@ -63,8 +63,15 @@ pub(super) async fn read(
         info.entry(row.text("token_id").to_owned()).or_default().push(entry);
     };
     database.for_each("tokeninfo", &mut add_info).await?;
+    let realm_rows = database.rows("realm").await?;
     let mut owners = BTreeMap::<String, Vec<(u64, MigratedOwner)>>::new();
     let mut add_owner = |row: Row| {
+        // In Tessera, a token without a realm would be valid in all realms instead of only the owner's.
+        let own_realms = realms.entry(row.text("token_id").to_owned()).or_default();
+        if own_realms.is_empty() {
+            let realm = realm_rows.iter().find(|realm| realm.text("id") == row.text("realm_id"));
+            own_realms.extend(realm.map(|realm| realm.text("name").to_lowercase()));
+        }
         let user_id = directory.user_id(row.text("resolver"), row.text("user_id"));
         let owner = MigratedOwner { resolver: resolver_name(row.text("resolver")), user_id };
         owners
@@ -137,7 +144,8 @@ fn read_columns(
             source.info.insert(key.into(), value.as_str().into());
             continue;
         }
-        if !value.is_empty() && !OMITTED_INFO.contains(&&*key) {
+        // A refill token is a secret with which an offline client fetches more OTPs.
+        if !value.is_empty() && !OMITTED_INFO.contains(&&*key) && !key.starts_with("refilltoken") {
             let name = RENAMED_INFO.iter().find(|(old, _)| **old == *key).map_or(&*key, |(_, new)| new);
             token.info.insert(name.to_owned(), convert_info(&key, &value)?.into());
         }

@@ -87,6 +87,20 @@ async fn edumfa_is_read_like_privacyidea() {
 }
 
 #[tokio::test]
+async fn a_privacyidea_token_gets_its_owners_realm_and_no_refill_token() {
+    let sample = Sample::copy("privacyidea");
+    let id = "(SELECT id FROM token WHERE serial = 'OATH0001')";
+    let sql = format!(
+        "DELETE FROM tokenrealm WHERE token_id = {id};
+         INSERT INTO tokeninfo (token_id, Key, Value) VALUES ({id}, 'refilltoken', 'hunter2')"
+    );
+    sample.execute(&sql).await;
+    let token = sample.read().await.tokens.into_iter().find(|token| token.serial == "OATH0001").unwrap();
+    assert_eq!(token.realms, ["hauptsitz"]);
+    assert!(!json!(token).to_string().contains("hunter2"));
+}
+
+#[tokio::test]
 async fn mg06_mg07_mg09_only_corrupt_rows_are_left_out() {
     let sample = Sample::copy("linotp");
     sample.update_token("OATH0002", "LinOtpKeyEnc = 'zz'").await;

@@ -33,7 +33,7 @@ const EQUIVALENTS: [(&str, Scope, &str); 7] = [
     (
         "authentication",
         Scope::Authentication,
-        "passOnNoToken smsautosend>autosms push_wait \
+        "passOnNoToken smsautosend>autosms push_wait edupush_wait>push_wait \
          webauthn_user_verification_requirement>fido2_user_verification_requirement",
     ),
     ("authorization", Scope::Authorization, "serial setrealm add_user_in_response>detail_on_success"),
