@@ -122,6 +122,12 @@ pub struct TokenChange {
     pub next_counter: u64,
     /// The number of successful logins, if they are counted.
     pub count_auth_success: Option<u32>,
+    /// True if the token exists and is enabled.
+    pub active: bool,
+    /// True if the token is limited to one successful login.
+    pub single_use: bool,
+    /// The salts of the unused codes in a migrated TAN list.
+    pub unused_code_salts: Vec<String>,
     /// True if the token has a new seed, so that its counter does not apply to the old server's token.
     pub reenrolled: bool,
     /// The names of the fields that were changed in Tessera, such as `pin` or `owner`.

@@ -1,8 +1,9 @@
-//! SQL statements that raise the old server's counters, for switching back to it.
+//! SQL statements that invalidate used OTPs on the old server, for switching back to it.
 
 use std::collections::BTreeMap;
 
 use tessera_client::migration::MigratedToken;
+use tessera_core::algo::code_list;
 
 use crate::database::Database;
 use crate::error::MigrationError;
@@ -15,6 +16,8 @@ const TYPES_WITH_COUNTER: [&str; 8] = ["hmac", "totp", "motp", "yubikey", "ocra2
 pub struct CounterTable {
     /// The quoted names of the table, its ID column and its counter column.
     names: [String; 3],
+    /// The quoted names of privacyIDEA's token info table, and of its key and value columns.
+    info_names: Option<[String; 3]>,
     stores_last_time_step: bool,
     /// Statements select rows by number, so that they contain no text from the database.
     pub(crate) row_ids: BTreeMap<String, u64>,
@@ -28,8 +31,32 @@ impl CounterTable {
         };
         Ok(Self {
             names: [database.quoted_table("token")?, database.quote(id), database.quote(counter)],
+            info_names: database
+                .quoted_table("tokeninfo")
+                .ok()
+                .map(|table| [table, database.quote("Key"), database.quote("Value")]),
             stores_last_time_step: product == Product::PrivacyIdea,
             row_ids: BTreeMap::new(),
+        })
+    }
+
+    /// Returns the statement that deletes a list's TANs except those with `unused_salts`, or `None` if none is used.
+    pub fn delete_used_tans(&self, old: &MigratedToken, unused_salts: &[String]) -> Option<String> {
+        let list = old.seed.as_ref().filter(|_| old.token_type == "tan")?;
+        let entries = code_list::entries(list.expose().as_bytes())?;
+        // Only hexadecimal text is safe in a statement. A TAN with any other salt is deleted.
+        let is_kept = |salt: &&str| {
+            unused_salts.iter().any(|unused| unused == salt)
+                && salt.bytes().all(|byte| byte.is_ascii_hexdigit())
+        };
+        let kept = entries.iter().map(|entry| code_list::salt(entry)).filter(is_kept);
+        let ([table, key, value], row) = (self.info_names.as_ref()?, self.row_ids.get(&old.serial)?);
+        let exceptions: Vec<String> = kept.map(|salt| format!(" AND {value} NOT LIKE '{salt}:%'")).collect();
+        (exceptions.len() < entries.len()).then(|| {
+            format!(
+                "DELETE FROM {table} WHERE token_id = {row} AND {key} LIKE 'tan.tan%'{};\n",
+                exceptions.concat()
+            )
         })
     }
 

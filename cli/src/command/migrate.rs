@@ -7,6 +7,7 @@ mod batches;
 mod compare;
 mod configuration;
 mod conflicts;
+mod history;
 mod source;
 mod status;
 mod summary;
@@ -28,7 +29,7 @@ pub(crate) enum Migrate {
     Sync(transfer::Transfer),
     /// Show how many logins Tessera would have accepted alone, and how many old PIN hashes remain.
     Status,
-    /// Write SQL that raises the old server's counters, for switching back to it.
+    /// Write SQL that invalidates used OTPs on the old server, for switching back to it.
     Back(back::Back),
 }
 

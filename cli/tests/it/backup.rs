@@ -26,7 +26,7 @@ const fn used_otp_count(number: usize) -> usize {
 }
 
 /// Creates a stopped cluster with empty data directories and another cluster's key.
-fn empty_cluster(temp: &Path, name: &str, nodes: u16, key_source: &DevCluster) -> DevCluster {
+pub(crate) fn empty_cluster(temp: &Path, name: &str, nodes: u16, key_source: &DevCluster) -> DevCluster {
     let mut env = DevCluster::start(temp, name, nodes);
     env.stop();
     for id in 1..=nodes {

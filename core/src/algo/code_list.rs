@@ -38,6 +38,11 @@ pub fn entries(seed: &[u8]) -> Option<Vec<&str>> {
     (entries.len() <= CODES_MAX && entries.iter().all(is_valid)).then_some(entries)
 }
 
+#[must_use]
+pub fn salt(entry: &str) -> &str {
+    entry.split_once(':').map_or("", |(salt, _)| salt)
+}
+
 pub(crate) fn matches(entry: &str, code: &str) -> bool {
     entry
         .split_once(':')

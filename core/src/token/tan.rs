@@ -13,7 +13,7 @@ use super::{
 use crate::algo::code_list;
 use crate::context::{Context, GUARDS_LEVEL, PHONE_TOKENS_LEVEL, format_level};
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenV1, UsageV1};
+use crate::record::{InfoValue, TokenType, TokenV1, UsageV1};
 use crate::secret::{Keyring, SecretText};
 use crate::token::init::{EnrollmentDetail, Init};
 use crate::user::Serial;
@@ -154,6 +154,24 @@ pub(crate) fn sync_used_codes(
         usage.info.insert(USED_CODES_KEY.into(), format_indexes(&used));
     }
     remaining.is_empty() || remaining.iter().any(|entry| stored.contains(entry))
+}
+
+/// Returns the salts of the imported codes that are still valid. They identify the codes in the other system.
+pub(crate) fn unused_code_salts(
+    keyring: &Keyring,
+    serial: &Serial,
+    token: &TokenV1,
+    usage: &UsageV1,
+) -> Vec<String> {
+    if token.token_type != TokenType::Tan {
+        return Vec::new();
+    }
+    let (seed, used) = (seed_text(keyring, serial, token).unwrap_or_default(), used_indexes(usage));
+    let entries = code_list::entries(&seed).into_iter().flatten().enumerate();
+    entries
+        .filter(|(index, _)| !used.contains(index))
+        .map(|(_, entry)| code_list::salt(entry).to_owned())
+        .collect()
 }
 
 /// Returns the index of the submitted code, whether or not it has been used.

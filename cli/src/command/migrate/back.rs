@@ -17,7 +17,7 @@ use crate::output::{self, Format};
 pub(crate) struct Back {
     #[command(flatten)]
     source: Source,
-    /// File for the UPDATE statements, which you then run on the old database
+    /// File for the SQL statements, which you then run on the old database
     #[arg(long, value_name = "FILE")]
     sql: PathBuf,
 }
@@ -26,21 +26,30 @@ impl Back {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (_, plan) = self.source.read().await?;
         let old_tokens: BTreeMap<_, _> = plan.tokens.iter().map(|token| (&token.serial, token)).collect();
-        let (mut statements, mut manual) = (Vec::new(), BTreeMap::new());
+        let (mut counters, mut tan_lists, mut manual) = (Vec::new(), Vec::new(), BTreeMap::new());
         let visit = |token: TokenChange| {
             let old = old_tokens.get(&token.serial).copied();
             if token.origin == TokenOrigin::Migrated && !token.reenrolled {
-                statements.extend(old.and_then(|old| plan.counters.raise(old, token.next_counter)));
+                counters.extend(old.and_then(|old| plan.counters.raise(old, token.next_counter)));
+            }
+            if token.origin != TokenOrigin::New {
+                tan_lists.extend(
+                    old.and_then(|old| plan.counters.delete_used_tans(old, &token.unused_code_salts)),
+                );
             }
             manual.extend(manual_step(&token, old).map(|step| (token.serial, step)));
         };
         batches::for_each_change(client, visit).await?;
-        std::fs::write(&self.sql, format!("BEGIN;\n{}COMMIT;\n", statements.concat()))
+        std::fs::write(&self.sql, format!("BEGIN;\n{}{}COMMIT;\n", counters.concat(), tan_lists.concat()))
             .with_context(|| format!("failed to write {}", self.sql.display()))?;
-        let mut lines = vec![format!("counters to raise with {}: {}", self.sql.display(), statements.len())];
+        let mut lines = vec![
+            format!("counters to raise with {}: {}", self.sql.display(), counters.len()),
+            format!("TAN lists to shorten: {}", tan_lists.len()),
+        ];
         lines.extend((!manual.is_empty()).then(|| "The statements do not cover these changes:".to_owned()));
         lines.extend(manual.iter().map(|(serial, step)| format!("  {serial}: {step}")));
-        output::print_results(format, lines, &json!({ "counters": statements.len(), "changes": manual }))
+        let summary = json!({ "counters": counters.len(), "tan_lists": tan_lists.len(), "changes": manual });
+        output::print_results(format, lines, &summary)
     }
 }
 
@@ -53,9 +62,6 @@ fn manual_step(token: &TokenChange, old: Option<&MigratedToken>) -> Option<Strin
         (TokenOrigin::Migrated | TokenOrigin::New, _) => return Some("enrolled in Tessera".to_owned()),
     };
     let mut steps: Vec<String> = token.changed.iter().map(|field| format!("{field} changed")).collect();
-    if old.token_type == "tan" {
-        steps.push("TANs that were used in Tessera are valid again".to_owned());
-    }
     let has_new_logins = token.count_auth_success.unwrap_or(0) > old.usage.count_auth_success.unwrap_or(0);
     if has_new_logins && old.info.contains_key("count_auth_success_max") {
         steps.push("logins in Tessera do not count toward the usage limit".to_owned());

@@ -61,11 +61,11 @@ pub(super) async fn for_each_change(
     }
 }
 
-/// Returns the serials of migrated tokens that are no longer among the old server's `tokens`.
-pub(super) async fn stale_serials(
+/// Returns the migrated tokens that are no longer among the old server's `tokens`.
+pub(super) async fn stale_tokens(
     client: &Client,
     tokens: &[MigratedToken],
-) -> Result<Vec<String>, ClientError> {
+) -> Result<Vec<TokenChange>, ClientError> {
     let current: BTreeSet<&str> = tokens.iter().map(|token| token.serial.as_str()).collect();
     let mut stale = Vec::new();
     let collect = |token: TokenChange| {
@@ -73,7 +73,7 @@ pub(super) async fn stale_serials(
             && !token.reenrolled
             && !current.contains(token.serial.as_str())
         {
-            stale.push(token.serial);
+            stale.push(token);
         }
     };
     for_each_change(client, collect).await?;

@@ -31,8 +31,10 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
         };
         errors.insert(result.serial, problem);
     }
-    for serial in batches::stale_serials(client, &plan.tokens).await? {
-        errors.insert(serial, "deleted or unreadable on the old server".to_owned());
+    for token in batches::stale_tokens(client, &plan.tokens).await? {
+        if token.active || !token.single_use {
+            errors.insert(token.serial, "deleted or unreadable on the old server".to_owned());
+        }
     }
     let left_out = plan.report.count(Kind::Token, Outcome::LeftOut);
     let mut lines: Vec<String> =

@@ -10,20 +10,23 @@ use tessera_migrate::plan::{KEY_PAIR_FINGERPRINT, ResolverDefinition, is_key_pai
 use tessera_migrate::report::Kind;
 
 use super::configuration::import_users;
+use super::history::History;
 use crate::output::to_plain_text;
 
-pub(super) async fn resolve_references(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+/// Removes the items that were deleted in Tessera from the plan, and all references to missing items.
+pub(super) async fn resolve_references(client: &Client, plan: &mut Plan) -> anyhow::Result<History> {
+    let history = History::skip_deleted(client, plan).await?;
     plan.drop_dangling_references(
         client.list_resolvers().await?.into_iter().map(|resolver| resolver.name).collect(),
     );
-    Ok(())
+    Ok(history)
 }
 
 /// Removes the items that the cluster already has from the plan, and reports those that differ.
-pub(super) async fn skip_existing(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+pub(super) async fn skip_existing(client: &Client, plan: &mut Plan, history: &History) -> anyhow::Result<()> {
     // The configuration is written before the first token. Once tokens exist, the operator's changes take precedence.
     let is_repeat = client.migration_status().await?.tokens > 0;
-    skip_resolvers(client, plan).await?;
+    skip_resolvers(client, plan, history).await?;
     for realm in client.list_realms().await?.into_iter().filter(|realm| !realm.is_admin) {
         let planned = plan.realms.remove(&realm.name);
         if realm.is_default
@@ -60,7 +63,7 @@ pub(super) async fn skip_existing(client: &Client, plan: &mut Plan) -> anyhow::R
     Ok(())
 }
 
-async fn skip_resolvers(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
+async fn skip_resolvers(client: &Client, plan: &mut Plan, history: &History) -> anyhow::Result<()> {
     let existing = client.list_resolvers().await?;
     for planned in std::mem::take(&mut plan.resolvers) {
         let Some(stored) = existing.iter().find(|stored| stored.name == planned.name) else {
@@ -70,7 +73,9 @@ async fn skip_resolvers(client: &Client, plan: &mut Plan) -> anyhow::Result<()> 
         let is_same = match &planned.definition {
             ResolverDefinition::Managed(users) if stored.readonly => {
                 let changes = import_users(client, &planned.name, users, true).await?;
-                let keeps_users = changes.modified.is_empty() && changes.deleted.is_empty();
+                let revives_users = !changes.created.is_empty()
+                    && changes.unchanged.len() < history.user_count(&planned.name);
+                let keeps_users = changes.modified.is_empty() && changes.deleted.is_empty() && !revives_users;
                 if keeps_users && !changes.created.is_empty() {
                     plan.resolvers.push(planned);
                     continue;

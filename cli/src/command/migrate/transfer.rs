@@ -8,10 +8,12 @@ use std::path::PathBuf;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use tessera_client::migration::{BATCH_LEN_MAX, MigrationMode, MigrationOutcome, MigrationResult};
-use tessera_client::{Client, PolicyFilter, ShowRequest};
+use tessera_client::{Client, Policy, PolicyFilter, ShowRequest, TokenSelector};
+use tessera_core::record::CREDENTIAL_ID;
 use tessera_migrate::report::{Acceptance, Entry, Kind};
 use tessera_migrate::{Plan, export_audit_log};
 
+use super::history::History;
 use super::source::Source;
 use super::summary::{self, TokenCounts};
 use super::{batches, configuration, conflicts};
@@ -55,7 +57,8 @@ impl Transfer {
 
     pub(super) async fn check(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (_, mut plan) = self.source.read().await?;
-        dry_run(client, &mut plan).await?;
+        let history = conflicts::resolve_references(client, &mut plan).await?;
+        dry_run(client, &mut plan, &history).await?;
         self.finish_check(&mut plan, format)
     }
 
@@ -76,7 +79,7 @@ impl Transfer {
         );
         conflicts::resolve_references(client, &mut plan).await?;
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
-        report_stale_tokens(client, &mut plan).await?;
+        disable_tokens(client, report_stale_tokens(client, &mut plan).await?).await?;
         plan.report.keep_only(Kind::Token);
         self.show_report(&mut plan, &written, format)?;
         match self.missing_acceptance(&plan) {
@@ -112,8 +115,9 @@ impl Run {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let transfer = &self.transfer;
         let (location, mut plan) = transfer.source.read().await?;
+        let mut history = conflicts::resolve_references(client, &mut plan).await?;
         let resolvers: Vec<String> = plan.resolvers.iter().map(|resolver| resolver.name.clone()).collect();
-        dry_run(client, &mut plan).await?;
+        let used_up = dry_run(client, &mut plan, &history).await?;
         if let Some(advice) = transfer.missing_acceptance(&plan) {
             transfer.show_report(&mut plan, &TokenCounts::new(), format)?;
             bail!("nothing was written, because {advice}");
@@ -133,7 +137,9 @@ impl Run {
         }
         configuration::write_realms(client, &plan).await?;
         configuration::write_providers_and_settings(client, &mut plan).await?;
+        history.save(client, &plan).await?;
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
+        disable_tokens(client, used_up).await?;
         if let Some(advice) = transfer.missing_acceptance(&plan) {
             transfer.show_report(&mut plan, &written, format)?;
             bail!("stopped before policies and administrators, because {advice}");
@@ -143,6 +149,7 @@ impl Run {
         send_policies(client, &mut plan, MigrationMode::Run).await?;
         send_admins(client, &mut plan, MigrationMode::Run).await?;
         configuration::extend_admin_realm(client, &plan).await?;
+        history.save(client, &plan).await?;
         if !self.no_resolver_test {
             report_unknown_owners(client, &mut plan).await;
         }
@@ -150,13 +157,13 @@ impl Run {
     }
 }
 
-/// Removes everything from the plan that the cluster already has or would reject.
-async fn dry_run(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
-    conflicts::resolve_references(client, plan).await?;
-    conflicts::skip_existing(client, plan).await?;
+/// Removes everything from the plan that the cluster already has or would reject. Returns the tokens to disable.
+async fn dry_run(client: &Client, plan: &mut Plan, history: &History) -> anyhow::Result<Vec<String>> {
+    conflicts::skip_existing(client, plan, history).await?;
     let operator =
         client.session().context("a migration requires an administrator's login, not an API key")?.user;
     let policies = client.list_policies(&PolicyFilter::default()).await?;
+    report_passkey_origins(plan, &policies);
     plan.policies.keep_access(&operator, &policies, &mut plan.report);
     send_policies(client, plan, MigrationMode::Check).await?;
     send_admins(client, plan, MigrationMode::Check).await?;
@@ -220,12 +227,38 @@ async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> a
     Ok(())
 }
 
-async fn report_stale_tokens(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
-    for serial in batches::stale_serials(client, &plan.tokens).await? {
-        let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";
-        plan.report.entry(Kind::Token, &serial).leave_out(reason).weakens_security = true;
+/// Reports the tokens that the old server no longer has. Returns those that must be disabled, because the old server
+/// deletes a single-use token when it is used.
+async fn report_stale_tokens(client: &Client, plan: &mut Plan) -> anyhow::Result<Vec<String>> {
+    let mut used_up = Vec::new();
+    for token in batches::stale_tokens(client, &plan.tokens).await? {
+        let entry = plan.report.entry(Kind::Token, &token.serial);
+        if !token.single_use {
+            let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";
+            entry.leave_out(reason).weakens_security = true;
+        } else if token.active {
+            entry.note("this single-use token is gone from the old server, so Tessera disables its copy");
+            used_up.push(token.serial);
+        }
+    }
+    Ok(used_up)
+}
+
+async fn disable_tokens(client: &Client, serials: Vec<String>) -> anyhow::Result<()> {
+    for serial in serials {
+        client.disable_tokens(&TokenSelector::serial(serial)).await?;
     }
     Ok(())
+}
+
+/// The old server did not record where passkeys are used, so they work only at origins that are configured.
+fn report_passkey_origins(plan: &mut Plan, policies: &[Policy]) {
+    let has_origins = policies.iter().any(|policy| policy.active && policy.action.contains("fido2_origins"));
+    if !has_origins && plan.tokens.iter().any(|token| token.info.contains_key(CREDENTIAL_ID)) {
+        let reason =
+            "the old server did not record where passkeys are used; list your login pages in fido2_origins";
+        plan.report.entry(Kind::Feature, "passkey-origins").leave_out(reason);
+    }
 }
 
 /// The migration is complete at this point, so a slow directory only causes a warning.

@@ -3,9 +3,16 @@
 use std::time::UNIX_EPOCH;
 
 use serde_json::json;
-use tessera_client::Method;
+use tessera_client::{CheckRequest, Method, Verdict};
 
-use super::fixture::Migration;
+use super::fixture::{Migration, text};
+
+async fn accepts(migration: &Migration, serial: &str, password: &str) -> bool {
+    matches!(
+        migration.client.check_s(&CheckRequest::serial(serial, password)).await.unwrap(),
+        Verdict::Accepted { .. }
+    )
+}
 
 #[tokio::test]
 async fn mg40_mg41_mg44_sync_only_raises_counters_and_compare_finds_differences() {
@@ -67,4 +74,38 @@ async fn mg45_the_statements_of_back_invalidate_the_otps_used_in_tessera() {
             |serial: &str| tokens.iter().find(|token| token.serial == serial).unwrap().usage.next_counter;
         assert_eq!(serials.map(next), [6, 9, step + 1], "{name}");
     }
+}
+
+#[tokio::test]
+async fn single_use_credentials_are_used_up_on_both_servers() {
+    let migration = Migration::start_without_servers("privacyidea").await;
+    // The SHA-256 of 111111 and 222222, each followed by its salt.
+    let tans =
+        "DELETE FROM tokeninfo WHERE Key LIKE 'tan.tan%'; INSERT INTO tokeninfo (token_id, Key, Value) VALUES
+        (31, 'tan.tan0', 'aa:ed1dad90cc277aa80dc86163ded41fc0ba1b1d46d1431845af2cbaca5841d12c'),
+        (31, 'tan.tan1', 'bb:fb09273f650842e22f4cc163819cb88f9d15a70dadf2b6a9eedbc1d14976f1c1')";
+    migration.old.execute(tans).await;
+    migration.old.update_token("PITN0001", "pin_hash = '', otplen = 6").await;
+    migration.run();
+
+    // privacyIDEA deletes a registration token when it is used.
+    migration.old.execute("PRAGMA foreign_keys = OFF; DELETE FROM token WHERE serial = 'REG0001'").await;
+    migration.migrate_ok(&["sync", "--accept=all"]);
+    let code = text(&migration.old.expected["tokens"]["REG0001"]["password"]);
+    assert!(!accepts(&migration, "REG0001", code).await);
+    migration.migrate_ok(&["compare"]);
+    migration.client.call(Method::Post, "/admin/enable", &[("serial", "REG0001")]).await.unwrap();
+    assert!(accepts(&migration, "REG0001", code).await);
+
+    let tans_after_back = async || {
+        migration.migrate_ok(&["back", "--sql=back.sql"]);
+        migration.old.execute(&std::fs::read_to_string(migration.old.path("back.sql")).unwrap()).await;
+        let tokens = migration.old.read().await.tokens;
+        let list = tokens.into_iter().find(|token| token.serial == "PITN0001").unwrap().seed.unwrap();
+        ["aa:", "bb:"].map(|salt| list.expose().contains(salt))
+    };
+    assert!(accepts(&migration, "PITN0001", "111111").await);
+    assert_eq!(tans_after_back().await, [false, true]);
+    migration.client.call(Method::Post, "/admin/remove", &[("serial", "PITN0001")]).await.unwrap();
+    assert_eq!(tans_after_back().await, [false, false]);
 }

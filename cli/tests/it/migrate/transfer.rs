@@ -4,9 +4,11 @@ use std::process::Stdio;
 use std::time::UNIX_EPOCH;
 
 use serde_json::json;
-use tessera_client::{Method, ShowRequest};
+use tessera_client::{Method, ProviderType, ShowRequest};
 
 use super::fixture::{Migration, left_out, sample_file};
+use crate::backup::empty_cluster;
+use crate::dev_cluster::wait_until;
 
 #[tokio::test]
 async fn mg05_nothing_is_written_with_a_wrong_key_or_an_unaccepted_loss() {
@@ -62,6 +64,104 @@ async fn mg23_mg24_a_privacyidea_pin_is_rehashed_and_a_revoked_token_is_rejected
     assert_eq!(old_hashes(), before - 1);
     assert!(migration.accepts("OATH0001", 4).await);
     assert!(!migration.accepts("OATH0014", 0).await);
+}
+
+#[tokio::test]
+async fn a_repeated_run_does_not_undo_deletions() {
+    let migration = Migration::start_without_servers("linotp").await;
+    migration
+        .old
+        .execute(
+            "UPDATE Config SET Value = Value || ',useridresolver.LDAPIdResolver.IdResolver.werkldap' \
+         WHERE Key = 'linotp.useridresolver.group.linotp_admins'",
+        )
+        .await;
+    migration.run();
+    let client = &migration.client;
+    let mut admins = client.list_realms().await.unwrap().into_iter().find(|realm| realm.is_admin).unwrap();
+    assert!(admins.resolvers.pop().unwrap().ends_with("werkldap"));
+    client.set_realm(&admins.name, &[&admins.resolvers[0]]).await.unwrap();
+    for realm in ["archiv", "kunden"] {
+        assert!(client.delete_realm(realm).await.unwrap());
+    }
+    assert!(client.delete_resolver("kundenimport").await.unwrap());
+    client.delete_provider(ProviderType::Sms, "reserve").await.unwrap().unwrap();
+    client.delete_config("AutoResync").await.unwrap();
+    let configuration = async || {
+        let providers = client.list_providers(ProviderType::Sms).await.unwrap();
+        (
+            client.list_realms().await.unwrap(),
+            client.list_resolvers().await.unwrap(),
+            providers.len(),
+            client.config().await.unwrap(),
+        )
+    };
+    let before = configuration().await;
+
+    // This token is in a deleted realm too, which must not keep its counter from following.
+    migration.old.update_token("OATH0008", "LinOtpCount = 5").await;
+    migration.migrate_ok(&["sync", "--accept=all"]);
+    assert!(!migration.accepts("OATH0008", 4).await && migration.accepts("OATH0008", 5).await);
+    assert!(migration.run().to_string().contains("realm:archiv was deleted in Tessera"));
+    assert_eq!(configuration().await, before);
+}
+
+#[tokio::test]
+async fn a_repeated_run_adds_managed_users_unless_some_were_deleted() {
+    let migration = Migration::start_without_servers("linotp").await;
+    migration.old.execute("DELETE FROM imported_user WHERE groupid = 'kundenimport'").await;
+    for (user, is_created) in [("a", true), ("b", true), ("c", false)] {
+        if !is_created {
+            migration
+                .client
+                .import_users(&[("resolver", "kundenimport")], "users.csv", b"a,a,,,,,,\n")
+                .await
+                .unwrap();
+        }
+        let sql = format!(
+            "INSERT INTO imported_user (groupid, userid, username) VALUES ('kundenimport', '{user}', '{user}')"
+        );
+        migration.old.execute(&sql).await;
+        assert_eq!(left_out(&migration.run(), "resolver").contains(&"kundenimport"), !is_created, "{user}");
+    }
+}
+
+#[tokio::test]
+async fn foreign_hashes_survive_a_key_rotation_and_a_restore() {
+    let mut migration = Migration::start_without_servers("linotp").await;
+    migration.run();
+    let (source, status) = (&migration.cluster, migration.client.migration_status().await.unwrap());
+    let [keys, backup_key, backup] = ["cluster.key", "backup.key", "backup"].map(|name| source.path(name));
+    source.run_ok(&["key", "add", &keys]);
+    wait_until("the node has the new key", || {
+        source.run_for_json(&["key", "status"])["nodes"][0]["keys"] == json!([1, 2])
+    });
+    source.run_ok(&["key", "rotate", "--to", "2"]);
+    source.run_ok(&["key", "remove", &keys, "1"]);
+    source.run_ok(&["backup", "new-key", &backup_key]);
+    source.run_ok(&["backup", "create", &backup, "--backup-key", &backup_key]);
+    let mut target = empty_cluster(source.directory.parent().unwrap(), "target", 1, source);
+    target.run_ok(&[
+        "backup",
+        "restore",
+        &backup,
+        "--backup-key",
+        &backup_key,
+        "--config",
+        &target.path("node-1/node.toml"),
+    ]);
+    target.resume();
+    (migration.client, migration.cluster) = (target.client().await, target);
+
+    assert_eq!(migration.client.migration_status().await.unwrap(), status);
+    assert!(migration.accepts("OATH0001", 4).await);
+    migration.admin("zoltan", "Zweiter-Admin-2").await;
+    let after = migration.client.migration_status().await.unwrap();
+    assert_eq!(
+        (after.foreign_pins + 1, after.foreign_admin_passwords + 1),
+        (status.foreign_pins, status.foreign_admin_passwords)
+    );
+    assert_eq!(migration.migrate_ok(&["compare"])["equal"], 40);
 }
 
 /// Kills a run of `extra` more tokens once it has started to write, and repeats it twice.

@@ -11,7 +11,8 @@ use crate::facts::LongList;
 use crate::foreign_hash::ForeignHash;
 use crate::record::{Key, LearnedLoginsV1, Pin, Record, TokenType};
 use crate::secret::Purpose;
-use crate::token::pw;
+use crate::token::{pw, tan};
+use crate::token_info;
 use crate::user::Serial;
 
 const EXAMPLES_MAX: usize = 100;
@@ -103,6 +104,11 @@ pub struct TokenChange {
     pub is_migrated: bool,
     pub next_counter: u64,
     pub count_auth_success: Option<u32>,
+    pub is_active: bool,
+    /// Whether the token is limited to one successful login.
+    pub is_single_use: bool,
+    /// The salts of the unused codes in a migrated TAN list.
+    pub unused_code_salts: Vec<String>,
     /// The fields that have been changed since the migration.
     pub changed: Vec<Field>,
 }
@@ -147,7 +153,12 @@ fn token_change(cx: &Context<'_>, serial: Serial) -> Result<TokenChange, Stop> {
         _ => Vec::new(),
     };
     let usage = state.usage(&serial);
+    let success_max = token.as_ref().map(|token| token_info::integer(&token.info, "count_auth_success_max"));
+    let salts = token.as_ref().map(|token| tan::unused_code_salts(cx.facts.keyring, &serial, token, &usage));
     Ok(TokenChange {
+        is_active: token.as_ref().is_some_and(|token| token.active),
+        is_single_use: matches!(success_max, Some(Ok(Some(1)))),
+        unused_code_salts: salts.unwrap_or_default(),
         serial,
         token_type: token.map(|token| token.token_type),
         is_migrated: baseline.is_some(),

@@ -67,6 +67,11 @@ struct TokenChangeRow {
     /// The next acceptable counter or time step.
     next_counter: u64,
     count_auth_success: Option<u32>,
+    active: bool,
+    /// Whether the token is limited to one successful login.
+    single_use: bool,
+    /// The salts of the unused codes in a migrated TAN list.
+    unused_code_salts: Vec<String>,
     /// Whether the token has a new seed, so that its counter does not apply to the old server's token.
     reenrolled: bool,
     /// The names of the fields that were changed in Tessera.
@@ -85,6 +90,9 @@ impl From<TokenChange> for TokenChangeRow {
             },
             next_counter: change.next_counter,
             count_auth_success: change.count_auth_success,
+            active: change.is_active,
+            single_use: change.is_single_use,
+            unused_code_salts: change.unused_code_salts,
             reenrolled: change.changed.contains(&Field::Seed),
             changed: change.changed.into_iter().map(Field::name).collect(),
         }
