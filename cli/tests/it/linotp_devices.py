@@ -58,7 +58,7 @@ def tokens() -> list[tuple[str, str, dict[str, object]]]:
         (
             "U2F1",
             "u2f",
-            {"appId": ORIGIN, "keyHandle": CREDENTIAL_ID, "publicKey": text_of(point), "counter": str(LAST_COUNTER)},
+            {"appId": ORIGIN, "keyHandle": CREDENTIAL_ID + "=", "publicKey": text_of(point) + "=", "counter": LAST_COUNTER},
         ),
         ("FIDO1", "fido2", {"fido2_credential": json.dumps(credential), "counter": LAST_COUNTER}),
     ]
@@ -102,11 +102,14 @@ def main(program: str, password: str, *urls: str) -> None:
         environment = {"HOME": directory, "TESSERA_URL": urls[0], "TESSERA_USER": "admin", "TESSERA_PASSWORD": password}
         command = [program, "migrate", "run", f"--from={write_installation(Path(directory))}", "--accept=all", "--timeout=120"]
         subprocess.run(command, check=True, cwd=directory, env=environment)
+        assert "passkey-origins" in Path(directory, "migration-report.csv").read_text()
     cluster = Cluster(password, urls)
     cluster.policy(
         "phones", "authentication", ", ".join(f"{app}token_challenge_callback_url={ANSWERS}" for app in ("qr", "push"))
     )
     start_push_service(cluster)
+    assert not log_in_with_key(cluster, "FIDO1", RP_ID, LAST_COUNTER + 1), "a passkey works at an unlisted origin"
+    cluster.policy("origins", "enrollment", f"fido2_origins={ORIGIN}")
     phone, keys = MigratedPushPhone(cluster), {"U2F1": ORIGIN, "FIDO1": RP_ID}
     for serial, relying_party in keys.items():
         assert not log_in_with_key(cluster, serial, relying_party, LAST_COUNTER), f"{serial} accepted a clone"

@@ -27,6 +27,9 @@ pub(super) fn translate(
     match source.token_type.as_str() {
         "fido2" => fido2(source, counter, token),
         "u2f" => {
+            // LinOTP stores the handle with padding, but sends it without.
+            let handle = source.info("keyHandle").map(|handle| handle.trim_end_matches('=').to_owned());
+            token.info.extend(handle.map(|handle| ("keyHandle".to_owned(), handle.into())));
             token.usage.next_counter = counter.saturating_add(1);
             Ok(())
         }

@@ -39,7 +39,6 @@ impl Passkey {
         details.insert("public_key".into(), base64url::encode(&public_key).into());
         details.insert("public_key_algorithm".into(), algorithm.number().into());
         details.insert("rp_id".into(), rp_id.as_str().into());
-        details.insert("migrated".into(), true.into());
         token.info.insert(CREDENTIAL_KEY.into(), Value::Object(details).to_string().into());
         token.info.insert(CREDENTIAL_ID.into(), id.into());
         token.info.insert("rp_id".into(), rp_id.into());

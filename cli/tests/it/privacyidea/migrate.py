@@ -1,8 +1,10 @@
 """Uses tokens at the real privacyIDEA, migrates them, and continues with the same devices at each Tessera node."""
 
 import base64
+import contextlib
 import json
 import re
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -90,9 +92,9 @@ class Push:
         self.phone = Phone(pairing_url)
         self.paired_url = self.phone.url
 
-    def log_in(self, url: str) -> None:
+    def log_in(self, url: str, path: str = "/ttype/push") -> None:
         # This stands in for the host name moving to the new server. The path stays the same.
-        self.phone.url = url.removesuffix("/privacyidea") + "/ttype/push"
+        self.phone.url = url.removesuffix("/privacyidea") + path
         plugin = plugin_for(url)
         login = plugin.challenge("push-pin", PIN, user="hugo")
         plugin.poll("push-unanswered", "REJECT", login)
@@ -146,6 +148,7 @@ def check_migration(server: PrivacyIdea, tessera: Cli, urls: tuple[str, ...]) ->
             device.log_in(url)
 
     log_in_with_each_device(old.url)
+    tessera("policy", "set", "origins", "--scope=enrollment", f"--action=fido2_origins={WEB_ORIGIN}")
     tessera("migrate", "run", "--from", server.config, "--accept=all")
     log_in_with_each_device(old.url)
     # Each sync must invalidate what the old server has accepted, without reviving what Tessera has accepted.
@@ -158,10 +161,14 @@ def check_migration(server: PrivacyIdea, tessera: Cli, urls: tuple[str, ...]) ->
     check_pskc_export(server, tessera)
 
     webauthn.log_in(nodes[0], "REJECT", "https://example.net")
-    webauthn.log_in(nodes[0], "ACCEPT", "https://wiki.example.com")
-    tessera("policy", "set", "origins", "--scope=enrollment", f"--action=fido2_origins={WEB_ORIGIN}")
     webauthn.log_in(nodes[0], "REJECT", "https://wiki.example.com")
     webauthn.log_in(nodes[0])
+
+    # eduMFA stores and signs the same data as privacyIDEA, under another type and path.
+    with contextlib.closing(sqlite3.connect(server.database)) as database, database:
+        database.execute("UPDATE token SET tokentype = 'edupush' WHERE tokentype = 'push'")
+    tessera("migrate", "compare", "--from", server.config)
+    push.log_in(nodes[0], "/ttype/edupush")
 
 
 def main(program: str, password: str, *urls: str) -> None:

@@ -42,9 +42,6 @@ pub(super) struct StoredCredential {
     /// Tessera extension: the origin at which the credential was registered.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) origin: Option<String>,
-    /// Tessera extension: whether the credential was registered at another server.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(super) migrated: bool,
 }
 
 impl StoredCredential {

@@ -43,11 +43,7 @@ impl Origins {
         stored: &StoredCredential,
     ) -> Result<Self, Stop> {
         let mut origins = Self::for_registration(cx, subject, &stored.rp_id)?;
-        if stored.migrated {
-            // The old server accepted any subdomain and did not record which ones are in use. Only an explicit list can
-            // replace that rule without locking users out.
-            origins.allows_subdomains |= merged_list(cx, &FIDO2_ORIGINS, subject)?.is_empty();
-        } else if origins.allows_subdomains && cx.view.configuration().settings.restricts_passkey_origins() {
+        if origins.allows_subdomains && cx.view.configuration().settings.restricts_passkey_origins() {
             origins.allows_subdomains = false;
             origins.listed.extend(stored.origin.clone());
         }

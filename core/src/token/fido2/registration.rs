@@ -245,7 +245,6 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
         attestation_cert_b64: new_credential.certificate.map(|bytes| data_encoding::BASE64.encode(bytes)),
         registered_at: format_timestamp(cx.facts.now),
         transports: answer.transports,
-        migrated: false,
         resident_key: answer.is_resident.unwrap_or(is_required),
     };
     let text = serde_json::to_string(&stored).map_err(|error| refuse(error.to_string()))?;

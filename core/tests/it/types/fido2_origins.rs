@@ -1,5 +1,7 @@
 //! `fido2`: the origins at which passkeys are accepted, and the policies that apply to every kind of login.
 
+use tessera_core::record::InfoValue;
+
 use super::fido2::{creation_options, log_in, log_in_usernameless, request, state};
 use crate::authenticator::Authenticator;
 use crate::state::TestState;
@@ -58,6 +60,27 @@ fn passkey_defaults_to_its_registration_origin() {
         &mut device,
         &[("https://portal.example.net", true), ("https://example.org:8443", false)],
     );
+}
+
+#[test]
+fn a_migrated_passkey_works_only_at_configured_origins() {
+    let mut state = strict_state();
+    let mut device = register(&mut state, OTP_SERVER_ORIGIN).unwrap();
+    // The old server has not recorded the origin of the registration.
+    state.change_token("F1", |token| {
+        let Some(InfoValue::Text(credential)) = token.info.get_mut("fido2_credential") else {
+            panic!("not registered")
+        };
+        *credential =
+            credential.replace(&format!("\"origin\":\"{OTP_SERVER_ORIGIN}\""), "\"migrated\":true").into();
+    });
+    assert_origin_results(
+        &mut state,
+        &mut device,
+        &[(OTP_SERVER_ORIGIN, false), (WIKI_ORIGIN, false), ("https://example.org", true)],
+    );
+    set_origins(&mut state, OTP_SERVER_ORIGIN);
+    assert_origin_results(&mut state, &mut device, &[(OTP_SERVER_ORIGIN, true), (WIKI_ORIGIN, false)]);
 }
 
 #[test]
