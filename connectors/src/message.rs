@@ -30,6 +30,7 @@ use tessera_core::message::template::{Content, MessageBody, MessageValues};
 use tessera_core::message::{OutgoingMessage, ProviderRef};
 use tessera_core::record::Channel;
 use tessera_core::secret::{Keyring, SecretText};
+use tessera_core::url_password::SECRET_MASK;
 use tokio::time::Instant;
 
 use self::last_delivery::DeliveryTracker;
@@ -59,6 +60,27 @@ pub(crate) enum ProviderError {
     /// The provider rejected the message. Its reply may echo the message, so it is shown only in provider tests.
     #[error("{problem}")]
     ErrorReply { problem: String, reply: String },
+}
+
+impl ProviderError {
+    /// Masks a secret that the server has quoted in its error.
+    fn without(mut self, secret: &str) -> Self {
+        let (Self::Unavailable(problem)
+        | Self::Temporary { problem, .. }
+        | Self::Busy(problem)
+        | Self::Refused(problem)
+        | Self::ErrorReply { problem, .. }) = &mut self;
+        if !secret.is_empty() {
+            *problem = problem.replace(secret, SECRET_MASK);
+        }
+        self
+    }
+
+    /// Masks a message's code, or the key in its link. Mail filters quote the text that they object to.
+    fn without_secret_of(self, content: &Content) -> Self {
+        let secret = content.otp.expose();
+        self.without(secret.rsplit_once("key=").map_or(secret, |(_, key)| key))
+    }
 }
 
 fn temporary_error(problem: impl std::fmt::Display) -> ProviderError {
@@ -155,7 +177,7 @@ impl Messenger {
             if let Some(provider) = remaining.first() {
                 self.deliveries.record(message.channel, provider, result.is_ok());
             }
-            let problem = match result {
+            let problem = match result.map_err(|error| error.without_secret_of(&message.content)) {
                 Ok(_) => {
                     shared_backoff.record_success(name.as_str());
                     return Ok(());

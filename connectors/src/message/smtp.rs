@@ -17,7 +17,6 @@ use lettre::transport::smtp::commands::{Data, Mail, Noop, Rcpt};
 use lettre::transport::smtp::extension::{Extension, MailBodyParameter, MailParameter};
 use tessera_core::fields::provider::MAX_CONNECTIONS;
 use tessera_core::secret::SecretText;
-use tessera_core::url_password::SECRET_MASK;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{timeout, timeout_at};
 
@@ -160,7 +159,7 @@ impl Client {
                     continue;
                 }
             }
-            return Err(redact(classify_error(error), [&response, &token.secret]));
+            return Err(classify_error(error).without(response.expose()).without(token.secret.expose()));
         }
     }
 }
@@ -178,19 +177,6 @@ async fn xoauth2(connection: &mut AsyncSmtpConnection, response: &SecretText) ->
         connection.command("\r\n").await?;
     }
     Ok(())
-}
-
-/// Masks secrets that the server has quoted in its error.
-fn redact(mut error: ProviderError, secrets: [&SecretText; 2]) -> ProviderError {
-    let (ProviderError::Unavailable(problem)
-    | ProviderError::Temporary { problem, .. }
-    | ProviderError::Busy(problem)
-    | ProviderError::Refused(problem)
-    | ProviderError::ErrorReply { problem, .. }) = &mut error;
-    for secret in secrets {
-        *problem = problem.replace(secret.expose(), SECRET_MASK);
-    }
-    error
 }
 
 /// Runs a mail transaction (RFC 5321, section 3.3). Unlike the library's version, does not wait for the reply to QUIT.

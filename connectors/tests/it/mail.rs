@@ -168,6 +168,17 @@ async fn ehlo_uses_a_domain_name() {
     assert!(name.contains('.') && !name.contains(['[', ' ']), "{name}");
 }
 
+/// Delivery errors are logged, and shown to administrators.
+#[tokio::test]
+async fn errors_do_not_repeat_the_secret_that_a_server_quotes() {
+    let (port, _server) = start_mock_smtp_server("554 blocked: 287082", true).await;
+    let config = json!({"SMTP_SERVER": "127.0.0.1", "SMTP_PORT": port, "EMAIL_FROM": "otp@example.com"});
+    let post = provider(Channel::Email, "M", "SMTPEmailProvider", &config);
+    let text = MessageBody::Notice(MailText::default());
+    let error = deliver(Channel::Email, vec![post], "alice@example.org", text).await.unwrap_err();
+    assert!(error.contains("blocked") && !error.contains(OTP), "{error}");
+}
+
 /// The result depends only on the replies before QUIT.
 #[tokio::test]
 async fn delivery_does_not_wait_for_quit_reply() {
