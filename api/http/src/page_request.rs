@@ -32,6 +32,8 @@ pub struct ErrorPages {
 /// What an admin page needs to show its navigation.
 pub struct SignedInAdmin {
     pub login: String,
+    /// Whether the account's password is stored in the cluster.
+    pub is_local: bool,
     pub csrf: String,
     pub rights: AdminView,
     /// Cluster time.

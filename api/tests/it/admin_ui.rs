@@ -256,3 +256,19 @@ async fn policies_that_some_apps_ignore_get_a_warning() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_help_desk_changes_its_own_password() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    admin.post("/admins/add", "username=helen&password=first+password&role=helpdesk").await.value();
+    let helen = server.login("helen", "first password").await;
+    let link = "/manage/administrators?ask=own";
+    assert!(helen.get("/manage/tokens").await.text().contains(link));
+    let page = helen.get(link).await.text();
+    assert!(page.contains("Current password") && !page.contains("Local administrators"), "{page}");
+    let fields = "action=own&old_password=first+password&password=second+password";
+    let changed = form(&server, &helen, "/manage/administrators", fields).await;
+    assert_eq!(redirect_target(&changed), "/manage/?did=password&about=helen");
+    server.login("helen", "second password").await;
+}

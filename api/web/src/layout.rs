@@ -187,6 +187,8 @@ pub(crate) struct AdminLayout<'a> {
     pub(crate) section: Option<Section>,
     pub(crate) visible_sections: &'a [Section],
     pub(crate) administrator: &'a str,
+    /// True for a local administrator who cannot reach the button on the Administrators page.
+    pub(crate) offers_password_change: bool,
     pub(crate) csrf: &'a str,
     /// `None` if the administrator may not view the cluster.
     pub(crate) health: Option<Health>,
@@ -337,6 +339,9 @@ impl AdminLayout<'_> {
                 (findings_link(language, self.serious_findings))
                 @if let Some(health) = self.health { a href="/manage/cluster" { (health.render(language)) } }
                 (zone_note(language, self.zone))
+                @if self.offers_password_change {
+                    a href={ (Section::Administrators.url()) "?ask=own" } { (language.say("Change password", "Passwort ändern")) }
+                }
                 form method="post" action="/manage/logout" {
                     (hidden_input("csrf_token", self.csrf))
                     span.soft { (self.administrator) " · " }

@@ -8,6 +8,7 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
 use tessera_core::facts::Caller;
+use tessera_core::resolver_name::is_local_admin_resolver;
 
 use crate::auth::session::Session;
 use crate::call::Call;
@@ -103,8 +104,10 @@ impl FailureContext {
     ) -> Option<SignedInAdmin> {
         let Requester::Session(requester) = &self.requester else { return None };
         let (caller, ..) = &**requester;
+        let administrator = caller.administrator.as_ref()?;
         Some(SignedInAdmin {
-            login: caller.administrator.as_ref()?.login.clone(),
+            login: administrator.login.clone(),
+            is_local: is_local_admin_resolver(&administrator.resolver),
             csrf: session?.claims.csrf.clone(),
             rights: shared.node.rights_of(caller).await.ok()?.ok()?,
             now: shared.node.store().now(),

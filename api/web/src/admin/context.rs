@@ -10,7 +10,7 @@ use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::admins::own_permissions::AdminView;
 use tessera_core::decision::Refusal;
-use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
 use tessera_core::time::UnixMillis;
 use tessera_core::time_zone::Zone;
 use tessera_core::user::RealmName;
@@ -33,6 +33,7 @@ pub(crate) struct AdminContext {
     brand: Brand,
     section: Option<Section>,
     pub(crate) administrator: String,
+    is_local: bool,
     pub(crate) health: Option<Health>,
     serious_findings: usize,
 }
@@ -50,8 +51,10 @@ impl AdminContext {
             true => call.shared.extension::<DoctorCache>().serious_finding_count(call).await,
             false => 0,
         };
+        let administrator = call.caller.administrator.as_ref();
         let admin = SignedInAdmin {
-            login: call.caller.administrator.as_ref().map(|user| user.login.clone()).unwrap_or_default(),
+            login: administrator.map(|user| user.login.clone()).unwrap_or_default(),
+            is_local: administrator.is_some_and(|user| is_local_admin_resolver(&user.resolver)),
             csrf: session_csrf(call).to_owned(),
             rights,
             now: call.shared.node.store().now(),
@@ -75,6 +78,7 @@ impl AdminContext {
             brand: Brand::load(configuration),
             section: None,
             administrator: admin.login,
+            is_local: admin.is_local,
             health: None,
             serious_findings: 0,
         }
@@ -120,6 +124,7 @@ impl AdminContext {
             section: self.section,
             visible_sections: &self.visible_sections(),
             administrator: &self.administrator,
+            offers_password_change: self.is_local && !self.has_right("system/read"),
             csrf: &self.csrf,
             health: self.health,
             serious_findings: self.serious_findings,

@@ -125,11 +125,13 @@ async fn sign_in_again(call: &Call, request: AdminLogin) -> Result<Reply, Failur
         return Ok(see_other("/manage/login"));
     };
     let shared = &call.shared;
+    let rights = shared.node.rights_of(&call.caller).await?.unwrap_or_default();
+    let page = if rights.has_right_in_any_realm("system/read") { PAGE } else { Section::Dashboard.url() };
     let (state, now) = (shared.node.store().view(), shared.node.store().now());
     Ok(match session::begin(&*state, &shared.node.keyring(), &admin, now, shared.settings.lifetime()) {
         Ok((issued, names)) => {
             let flash = Flash { action: "password", subject: &admin.administrator.login, count: 1 };
-            let redirect = flash.redirect_in_session(&issued.csrf, PAGE);
+            let redirect = flash.redirect_in_session(&issued.csrf, page);
             shared.settings.cookie_options().set(redirect, &names, &issued.token, &issued.csrf)
         }
         Err(_) => see_other("/manage/login"),
@@ -168,6 +170,7 @@ async fn render_page(
         dialog: if is_unknown { Dialog::Closed } else { dialog },
         username,
         problem: problem.as_deref(),
+        may_list: show_lists,
         may_write: ctx.has_right("system/write"),
         csrf: &ctx.csrf,
     };

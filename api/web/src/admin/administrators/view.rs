@@ -13,6 +13,7 @@ use crate::admin::settings::view::Tab;
 use crate::components::form::url_encode;
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, button, field, hidden_input};
+use crate::layout::Section;
 
 pub(super) const PAGE: &str = "/manage/administrators";
 
@@ -142,12 +143,22 @@ pub(crate) struct AdministratorsPage<'a> {
     pub(crate) dialog: Dialog,
     pub(crate) username: &'a str,
     pub(crate) problem: Option<&'a str>,
+    /// False if the caller may only change their own password.
+    pub(crate) may_list: bool,
     pub(crate) may_write: bool,
     pub(crate) csrf: &'a str,
 }
 
 impl AdministratorsPage<'_> {
     pub(crate) fn render(&self, language: Language) -> Markup {
+        if !self.may_list {
+            return html! {
+                div.work.person.settings {
+                    div.head { h1 { (language.say("Your account", "Ihr Konto")) } }
+                    (self.render_dialog(language))
+                }
+            };
+        }
         html! {
             div.work.person.settings {
                 div.head {
@@ -281,7 +292,7 @@ impl AdministratorsPage<'_> {
             (fields)
             div.buttons {
                 button.button.(class) name="action" value=(action) { (verb) }
-                a.button href=(PAGE) { (language.say("Cancel", "Abbrechen")) }
+                a.button href=(if self.may_list { PAGE } else { Section::Dashboard.url() }) { (language.say("Cancel", "Abbrechen")) }
             }
         };
         Form { action: PAGE, csrf: self.csrf }.wrap("question card ask", &content)
