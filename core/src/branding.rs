@@ -14,6 +14,8 @@ pub const NAME_KEY: &str = "site_name";
 pub const LOGO_KEY: &str = "branding.logo";
 pub const ACCENT_KEY: &str = "branding.accent";
 pub const BANNER_KEY: &str = "branding.banner";
+/// The dashboard's setup checklist is hidden while this setting is `True`.
+pub const HIDE_CHECKLIST_KEY: &str = "dashboard.hide_checklist";
 
 pub const BANNER_CHARS_MAX: usize = 200;
 

@@ -26,6 +26,9 @@ const RETENTION_DAYS: &str = "audit.retention_days";
 /// Approximate maximum number of audit rows to keep.
 const RETENTION_ROWS: &str = "audit.retention_rows";
 
+/// The key of the configuration's last-modified timestamp.
+pub(crate) const MODIFIED_KEY: &str = "Config";
+
 /// The realm for logins that do not specify one.
 pub(crate) const DEFAULT_REALM: &str = "DefaultRealm";
 

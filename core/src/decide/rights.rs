@@ -32,17 +32,19 @@ pub use system_wide::{Permission, Right};
 pub(crate) use system_wide::{has_cluster_right, require};
 pub use upgrade_warnings::lost_access_warnings;
 
-/// Actions that reveal or test a token's secrets. They may write nothing, so [`escalation`] does not catch them.
-const REVEALING_ACTIONS: [&str; 6] = [
+/// Actions that reveal or test a token's secrets, or affect its owner's sessions or limits. They may leave the token
+/// unchanged, so [`escalation`] does not catch them.
+const GUARDED_ACTIONS: [&str; 9] = [
     admin::CHECK_STATUS.name,
     admin::COPY_TOKEN_PIN.name,
+    admin::DISABLE.name,
     admin::GETOTP.name,
     admin::GET_SERIAL.name,
+    admin::REMOVE.name,
+    admin::RESET.name,
     admin::RESYNC.name,
     admin::TOTP_LOOKUP.name,
 ];
-/// Actions that affect a user's sessions or limits, even if they change no token.
-const ACCOUNT_ACTIONS: [&str; 3] = [admin::DISABLE.name, admin::REMOVE.name, admin::RESET.name];
 
 pub(crate) fn require_system_right(cx: &mut Context<'_>, right: SystemRight) -> Result<(), Stop> {
     require(cx, right.action())
@@ -253,7 +255,7 @@ pub(crate) fn require_permission_for_tokens(
             return Err(permission_denied(action.name, &format!("token {serial}")));
         }
     }
-    if REVEALING_ACTIONS.contains(&action.name) {
+    if GUARDED_ACTIONS.contains(&action.name) {
         require_unprotected_tokens(cx, serials)?;
     }
     Ok(())
@@ -302,7 +304,7 @@ pub(crate) fn require_user(
         return Err(user_access_denied(action, params));
     }
     if let UserResolution::Known(user) = user
-        && (REVEALING_ACTIONS.contains(&action.name) || ACCOUNT_ACTIONS.contains(&action.name))
+        && GUARDED_ACTIONS.contains(&action.name)
     {
         protected_accounts::require_unprotected_users(cx, &user.owners().cloned().collect())?;
     }

@@ -13,9 +13,15 @@ use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::cluster::bootstrap::Bootstrap;
 use tessera_core::decide::cluster::setup_token::IssueSetupToken;
 use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
+use tessera_core::decide::login::validate::Check;
+use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::system::policy::{DelPolicy, ImportPolicy, PreviewLostRights, SetPolicy};
+use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
+use tessera_core::decide::tokens::lifecycle::{Reset, SetActive};
 use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
+use tessera_core::decide::tokens::verify_enrollment::VerifyEnrollment;
 use tessera_core::decide::users::resolver::SetResolver;
 use tessera_core::decision::Refusal;
 use tessera_core::policy::role::{Holder, Role};
@@ -275,4 +281,124 @@ fn write_access_alone_does_not_yield_the_cluster_keys() {
     state.run(&policy("system", "*", "helen")).unwrap();
     as_local(&mut state, "helen");
     assert_fails(state.run(&IssueSetupToken::default()), "requires the Owner role");
+}
+
+#[test]
+fn an_owners_sessions_and_limits_are_protected_even_if_no_token_changes() {
+    let mut state = cluster();
+    for (serial, user) in [("A", "alice"), ("B", "bob")] {
+        enroll(&mut state, serial, user).unwrap();
+        state.change_token(serial, |token| token.active = false);
+    }
+    assign(&mut state, &group(GROUP), "owner", "*").unwrap();
+    add(&mut state, "helen", role("helpdesk", "*")).unwrap();
+    as_local(&mut state, "helen");
+    for (serial, is_allowed) in [("A", false), ("B", true)] {
+        let selection = Selection::serial(serial);
+        assert_eq!(state.run(&Reset { selection: selection.clone() }).is_ok(), is_allowed, "{serial}");
+        assert_eq!(state.run(&SetActive { selection, active: false }).is_ok(), is_allowed, "{serial}");
+    }
+    let verify = VerifyEnrollment { serial: Some("A".into()), otp: "000000".into() };
+    assert_fails(state.run(&verify), "permissions that you lack");
+}
+
+/// Some resolvers use the login name as the ID, as local accounts do. Admin sign-in then accepts either account's tokens.
+#[test]
+fn a_local_and_a_directory_account_of_one_person_protect_each_other() {
+    let mut state = cluster();
+    for login in ["admin", "olga"] {
+        state.add_user("staff", login, login);
+    }
+    let olga = Holder::User { resolver: "staff".into(), login: "olga".into() };
+    assign(&mut state, &olga, "owner", "*").unwrap();
+    for login in ["helen", "olga"] {
+        add(&mut state, login, role("helpdesk", "*")).unwrap();
+    }
+    as_local(&mut state, "helen");
+    assert_fails(enroll(&mut state, "X", "admin@corp"), "permissions that you lack");
+    let init = |login: &str| {
+        let (realm, res_conf) = (Some("linotp_admins".into()), Some("LinOTP_local_admins".into()));
+        let seed = SeedSource { provided: None, generate: true };
+        Init { user: UserParams { user: login.into(), realm, res_conf }, seed, ..Init::default() }
+    };
+    assert_fails(state.run(&init("olga")).map(drop), "permissions that you lack");
+    state.run(&init("helen")).unwrap();
+}
+
+#[test]
+fn a_namesake_in_the_directory_does_not_lock_out_a_local_administrator() {
+    let mut state = cluster();
+    state.add_user("staff", "admin", "u9");
+    enroll(&mut state, "N", "admin@corp").unwrap();
+    state.run(&policy("authentication", "mfa_login", "*")).unwrap();
+    assign(&mut state, &group(GROUP), "auditor", "*").unwrap();
+    let administrator = state.caller.administrator.take().unwrap();
+    let request = SecondFactor { administrator, otp: None, transaction: None };
+    assert_eq!(state.run(&request), Ok(SecondFactorResult::NotNeeded));
+}
+
+#[test]
+fn only_users_with_a_role_can_log_in_through_the_admin_realm() {
+    let mut state = cluster();
+    for (serial, user) in [("A", "alice"), ("B", "bob")] {
+        enroll(&mut state, serial, user).unwrap();
+        state.change_token(serial, |token| token.realms.clear());
+    }
+    state.add_user("staff", "dave", "u4");
+    state.set("PassOnUserNotFound", "True");
+    state.run(&policy("authentication", "passthru", "*")).unwrap();
+    assign(&mut state, &group(GROUP), "auditor", "*").unwrap();
+    state.caller.administrator = None;
+    for (user, pass, is_accepted) in [
+        ("alice@linotp_admins", "1234755224", true),
+        ("bob@linotp_admins", "1234755224", false),
+        ("bob@corp", "1234755224", true),
+        ("dave@linotp_admins", "dave-password", false),
+        ("dave@corp", "dave-password", true),
+    ] {
+        let check = Check { user: UserParams::login(user), pass: Some(pass.into()), ..Check::default() };
+        assert_eq!(state.run(&check).unwrap().accepted, is_accepted, "{user}");
+    }
+}
+
+#[test]
+fn a_policy_change_does_not_make_a_whole_directory_administrators() {
+    let mut state = cluster();
+    state.run(&policy("system", "*", "admin")).unwrap();
+    assign(&mut state, &group(GROUP), "auditor", "*").unwrap();
+    for users in ["*", "*, !bob", "*@linotp_admins", "*.staff:"] {
+        assert_fails(state.run(&policy("audit", "view", users)), "every user of resolver staff");
+    }
+    // Without the last role, the scopes that it closed would be open to the directory.
+    state.run(&RemoveRole((&group(GROUP)).into())).unwrap();
+    let remove_last = RemoveRole((&Holder::Local("admin".into())).into());
+    assert_fails(state.run(&remove_last), "every user of resolver staff");
+    assert_eq!(sign_in(&mut state, "bob", "bob-password"), None);
+
+    state.run(&policy("audit", "view", "bob")).unwrap();
+    assign(&mut state, &Holder::Resolver("staff".into()), "auditor", "*").unwrap();
+}
+
+#[test]
+fn write_access_alone_changes_nothing_that_administrators_depend_on() {
+    let mut state = cluster();
+    add(&mut state, "helen", role("helpdesk", "*")).unwrap();
+    state.run(&policy("system", "*", "helen")).unwrap();
+    let resolver = |file: &str| SetResolver {
+        name: Some("guests".into()),
+        previous_name: Some("guests".into()),
+        kind: Some("passwdresolver".into()),
+        parameters: [("fileName".to_owned(), file.to_owned())].into(),
+        readonly: None,
+    };
+    let set = |key: &str, value: &str| SetConfig::Bulk([(key.to_owned(), value.to_owned())].into());
+    as_local(&mut state, "helen");
+    assert_fails(state.run(&set("selfservice.url", "https://helen.example")), "requires the Owner role");
+    state.run(&set("site_name", "Example")).unwrap();
+    state.run(&resolver("/first")).unwrap();
+
+    as_local(&mut state, "admin");
+    state.run(&policy("tools", "*", "*.guests:")).unwrap();
+    as_local(&mut state, "helen");
+    assert_fails(state.run(&resolver("/second")), "requires the Owner role");
 }

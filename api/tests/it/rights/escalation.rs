@@ -23,6 +23,10 @@ const OWNER_ONLY: &str = "\
 /system/setResolver name=renamed&previous_name=resours&type=passwdresolver&fileName=DIR/theirs
 /system/setRealm realm=linotp_admins&resolvers=sqlresolver.LinOTP_local_admins,passwdresolver.restheirs
 /system/setRealm realm=copy&resolvers=passwdresolver.resours
+/system/setDefaultRealm realm=theirs
+/system/setConfig selfservice.url=https://ME.example.com
+/system/setProvider type=sms&name=mine&class=FileSMSProvider&timeout=5&config={\"file\":\"sms\"}
+/system/setRadiusClient name=mine&address=192.0.2.1&realm=theirs
 /admin/init type=hmac&genkey=1&user=admin&realm=linotp_admins
 /admin/init type=hmac&genkey=1&user=anna&realm=ours
 /admin/init type=hmac&genkey=1&serial=OURS&user=bert&realm=theirs

@@ -14,7 +14,7 @@ use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
 use crate::decide::foreign_pin;
 use crate::decide::password::has_encoding_errors;
 use crate::decide::policy_lookup::PolicyTarget;
-use crate::decide::rights::grants::Grants;
+use crate::decide::rights::grants::lacks_role;
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::facts::{Administrator, Question};
 use crate::foreign_hash::ForeignHash;
@@ -101,7 +101,7 @@ impl AdminLogin {
                 continue;
             };
             let administrator = &authenticated.administrator;
-            if lacks_role(cx, administrator)? {
+            if lacks_role(cx, PolicyTarget::administrator(administrator).user.unwrap_or_default())? {
                 cx.note("the user has no role");
                 continue;
             }
@@ -333,17 +333,6 @@ pub fn cluster_secret(
     let Some(slot) = state.record(&Key::ClusterSecret(Arc::from(name))) else { return Ok(None) };
     let Record::ClusterSecret(secret) = slot.record else { return Ok(None) };
     keyring.open(Purpose::Cluster, name, &secret.secret).map(Some)
-}
-
-/// Returns true for a directory user without any permission, if roles are in use. A role for one group puts the whole
-/// resolver into the admin realm.
-fn lacks_role(cx: &mut Context<'_>, administrator: &Administrator) -> Result<bool, Stop> {
-    let configuration = cx.view.configuration();
-    if is_local_admin_resolver(&administrator.resolver) || !configuration.policies.has_roles() {
-        return Ok(false);
-    }
-    let account = PolicyTarget::administrator(administrator).user.unwrap_or_default();
-    Ok(Grants::at_most(cx, &configuration.policies, account)?.is_empty())
 }
 
 #[cfg(test)]

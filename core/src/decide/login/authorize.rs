@@ -10,11 +10,12 @@ use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, origin};
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{
-    KnownUser, UserLookup, UserParams, UserResolution, identify_user, user_by_login,
+    KnownUser, RequestUser, UserLookup, UserParams, UserResolution, identify_user, user_by_login,
 };
 use crate::decide::policy_lookup::{
     PolicyTarget, is_set, realm_of_owner, resolve_owner, value, value_for_entry_point,
 };
+use crate::decide::rights::grants::lacks_role;
 use crate::decision::{LoginSubject, Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::authorization::{
@@ -24,7 +25,7 @@ use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::value::{ActionValue, words};
 use crate::policy::{Identity, Scope};
 use crate::record::EntryPoint;
-use crate::resolver_name::ADMIN_REALM;
+use crate::resolver_name::{ADMIN_REALM, name_of};
 use crate::user::RealmName;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,13 +71,31 @@ impl LoginUser {
         };
         let target = login_user.policy_subject();
         if target.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
-            return Ok(login_user);
+            return login_user.only_with_role(cx);
         }
         let mapped = match setrealm::map_unknown_domain(cx, params, &login_user.resolution)? {
             Some(mapped) => Some(mapped),
             None => setrealm::map_user(cx, params, target, &[submitted, canonical, params.user.trim()])?,
         };
         Ok(Self { resolution: mapped.unwrap_or(login_user.resolution), ..login_user })
+    }
+
+    /// Treats a user without a role as unknown in the admin realm. Otherwise a role for one group would let everyone
+    /// in its directory log in through that realm, and so evade the policies of their own.
+    fn only_with_role(self, cx: &mut Context<'_>) -> Result<Self, Stop> {
+        let Some(user) = self.as_known_user() else { return Ok(self) };
+        let mut has_role = false;
+        for owner in user.owners() {
+            let account =
+                Identity { resolver: Some(name_of(&owner.resolver)), entry: None, ..user.identity() };
+            has_role = has_role || !lacks_role(cx, account)?;
+        }
+        if has_role {
+            return Ok(self);
+        }
+        cx.note("the user has no role");
+        let unknown = RequestUser { login: user.login.clone(), realm: Some(user.realm.clone()) };
+        Ok(Self { resolution: UserResolution::Unknown(unknown), ..self })
     }
 
     /// Like [`Self::find`], for a request that may answer a challenge.

@@ -113,6 +113,9 @@ impl Enrollment {
     fn search_realm(&mut self, cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
         let configuration = cx.view.configuration();
         let resolvers = configuration.realms.get(&user.realm).into_iter().flat_map(|realm| &realm.resolvers);
+        // A role adds a whole directory to the admin realm. Its users must not lock out a local administrator.
+        let ignores_namesakes =
+            is_local_admin_resolver(&user.owner.resolver) && configuration.policies.has_roles();
         for resolver in resolvers.filter(|spec| user.owners().all(|owner| owner.resolver != **spec)) {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
             let mut found = match_login(cx, resolver, &user.submitted_login)?;
@@ -125,6 +128,7 @@ impl Enrollment {
                     self.add_owner_tokens(cx, user, &same_id);
                     continue;
                 }
+                _ if ignores_namesakes => {}
                 LoginMatch::One(UserLookup::Entry(entry)) => {
                     let same_name = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
                     tokens(cx, &same_name).iter().for_each(|(_, token)| {

@@ -2,7 +2,7 @@
 //!
 //! The check looks at the writes of a decision, not at its request, so that it also covers requests added later.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::grants::{Grants, local_identity};
@@ -10,23 +10,28 @@ use super::protected_accounts::{
     limits_of, protected_account_error, require_all_rights, require_unprotected_tokens,
     require_unprotected_users,
 };
+use crate::branding::{HIDE_CHECKLIST_KEY, NAME_KEY, is_branding_key};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
 use crate::facts::Administrator;
-use crate::policy::{Policy, PolicyChanges, Scope};
+use crate::policy::catalogue::access::SystemRight;
+use crate::policy::role::Holder;
+use crate::policy::{Identity, Policy, PolicyChanges, Scope};
 use crate::record::{Key, RealmV1, Record};
 use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
-use crate::user::{RealmName, ResolverSpec};
+use crate::settings::MODIFIED_KEY;
+use crate::user::{RealmName, ResolverSpec, UserEntry};
 
-pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
+/// `right` is the access to the configuration that the request needs.
+pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(), Stop> {
     let Some(caller) = &cx.facts.caller.administrator else { return Ok(()) };
     // A service account that passes on a login changes tokens on behalf of their owner.
     if !cx.subjects.is_empty() || !cx.changes_state() {
         return Ok(());
     }
     let policies = pending_policies(cx);
-    require_closed_scopes(cx, &policies)?;
+    check_role_boundaries(cx, &policies)?;
     let Some(limits) = limits_of(cx, caller)? else { return Ok(()) };
     let configuration = cx.view.configuration();
     for (name, after) in &policies {
@@ -42,6 +47,12 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
             (_, Some(Record::Session(link))) => invited.extend([link.owner.clone()]),
             (Key::Admin(login), _) => check_local_admin(cx, caller, &limits, login.as_str())?,
             (Key::ApiKey(_), _) => require_all_rights(cx, "manage API keys")?,
+            // Other requests write only settings of their own, such as the key pair for pairing phones.
+            (Key::Setting(name), _) if right != Some(SystemRight::Write) || is_cosmetic(name.as_str()) => {}
+            // These decide where the codes, links and passwords of administrators are sent.
+            (Key::Setting(_) | Key::Provider(..) | Key::RadiusClient(_), _) => {
+                require_all_rights(cx, "change settings, message providers or RADIUS clients")?;
+            }
             (key, after) if defines_administrators(&configuration, &key, after.as_ref()) => {
                 require_all_rights(cx, "change a resolver or realm that contains administrators")?;
             }
@@ -66,23 +77,46 @@ pub(crate) fn pending_policies(cx: &mut Context<'_>) -> PolicyChanges {
     keys.into_iter().filter_map(change).collect()
 }
 
-/// Fails if roles exist and a scope would be left without a policy, which would grant that scope to every role.
-fn require_closed_scopes(cx: &mut Context<'_>, changes: &PolicyChanges) -> Result<(), Refusal> {
+/// Fails if roles exist and the changes would grant permissions to users who are not named.
+fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Result<(), Stop> {
     if changes.is_empty() {
         return Ok(());
     }
     let configuration = cx.view.configuration();
-    if !configuration.policies.has_roles() && changes.values().flatten().all(|policy| policy.role.is_none()) {
+    let before = &configuration.policies;
+    if !before.has_roles() && changes.values().flatten().all(|policy| policy.role.is_none()) {
         return Ok(());
     }
-    let after = configuration.policies.with_changes(changes);
-    let open = after.open_permission_scopes().next().filter(|_| after.has_roles());
-    open.map_or(Ok(()), |scope| {
-        Err(Refusal::Other(format!(
+    let after = before.with_changes(changes);
+    if let Some(scope) = after.open_permission_scopes().next().filter(|_| after.has_roles()) {
+        let problem = format!(
             "scope {scope} would have no active policy, which would open it to every role; give another \
              administrator the Owner role first"
-        )))
-    })
+        );
+        return Err(Refusal::Other(problem).into());
+    }
+    // A role for one group or user has put the whole resolver into the admin realm.
+    for resolver in admin_resolvers(&configuration).iter().filter(|spec| !is_local_admin_resolver(spec)) {
+        let (resolver, entry) =
+            (name_of(resolver), UserEntry::new("".into(), String::new(), BTreeMap::new()));
+        let anyone = Identity { resolver: Some(resolver), entry: Some(&entry), ..local_identity("") };
+        if after.role_of(&Holder::Resolver(resolver.to_owned())).is_none()
+            && Grants::at_most(cx, before, anyone)?.is_empty()
+            && !Grants::at_most(cx, &after, anyone)?.is_empty()
+        {
+            let problem = format!(
+                "this change would make every user of resolver {resolver} an administrator; name the \
+                 administrators in the policy, or remove the resolver from realm {ADMIN_REALM}"
+            );
+            return Err(Refusal::Other(problem).into());
+        }
+    }
+    Ok(())
+}
+
+/// Returns true for a setting that has no effect on how anyone is authenticated.
+fn is_cosmetic(key: &str) -> bool {
+    is_branding_key(key) || [NAME_KEY, MODIFIED_KEY, HIDE_CHECKLIST_KEY].contains(&key)
 }
 
 fn check_local_admin(
@@ -121,7 +155,13 @@ fn affects_administrators(configuration: &Configuration, policy: &Policy) -> boo
 fn defines_administrators(configuration: &Configuration, key: &Key, after: Option<&Record>) -> bool {
     match (key, after) {
         (Key::Resolver(name), _) => {
+            // A user condition such as `*.staff:` also matches an administrator whose name exists in that resolver.
+            let selector = format!("{name}:");
             admin_resolvers(configuration).iter().any(|spec| name_of(spec) == name.as_str())
+                || configuration.policies.iter().any(|policy| {
+                    policy.scope.is_some_and(Scope::applies_to_administrators)
+                        && policy.fields.user.contains(&selector)
+                })
         }
         (_, Some(Record::Realm(realm))) if contains_administrators(configuration, realm) => true,
         (Key::Realm(name), _) => {

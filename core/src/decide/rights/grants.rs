@@ -47,6 +47,16 @@ pub(crate) fn local_identity(login: &str) -> Identity<'_> {
     Identity { login, realm: Some(ADMIN_REALM), resolver: Some(LOCAL_ADMIN_RESOLVER), ..Identity::default() }
 }
 
+/// Returns true for a directory user without any permission, if roles are in use. A role for one group puts the whole
+/// resolver into the admin realm.
+pub(crate) fn lacks_role(cx: &mut Context<'_>, account: Identity<'_>) -> Result<bool, Stop> {
+    let configuration = cx.view.configuration();
+    if account.resolver == Some(LOCAL_ADMIN_RESOLVER) || !configuration.policies.has_roles() {
+        return Ok(false);
+    }
+    Ok(Grants::at_most(cx, &configuration.policies, account)?.is_empty())
+}
+
 impl Grants {
     /// Returns what an administrator may do at the time, and from the address, of the current request.
     pub(crate) fn current(

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::grants::{Grants, local_admins, local_identity};
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::directory::{UserLookup, resolver_ref, user_by_id, users_by_id};
+use crate::decide::directory::{UserLookup, resolver_ref, user_by_id, user_by_login, users_by_id};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Administrator, Question};
 use crate::policy::Subject;
@@ -78,11 +78,11 @@ pub(crate) fn protected_owners(
     let resolvers = configuration.realms.get(&realm).map_or(&[][..], |realm| &realm.resolvers);
     let mut protected = BTreeSet::new();
     for resolver in resolvers {
-        // Admin sign-in also accepts the tokens that the same person has in other directory resolvers.
+        // Admin sign-in also accepts the tokens that the same person has in other resolvers. A local account can be
+        // the same person only as an account in the admin realm.
         let is_local = is_local_admin_resolver(resolver);
-        let candidates = owners.iter().filter(|owner| is_local_admin_resolver(&owner.resolver) == is_local);
-        let ids: BTreeSet<&UserId> = candidates.clone().map(|owner| &owner.user_id).collect();
-        if ids.is_empty() {
+        let candidates = owners.iter().filter(|owner| !is_local || resolvers.contains(&owner.resolver));
+        if candidates.clone().next().is_none() {
             continue;
         }
         let limits = actor.map_or_else(|| Ok(Some(Grants::default())), |actor| limits_of(cx, actor))?;
@@ -90,7 +90,13 @@ pub(crate) fn protected_owners(
         if limits.includes(&Grants::at_most_in_resolver(policies, name_of(resolver))) {
             continue;
         }
-        for entry in look_up(cx, resolver, ids.into_iter().cloned().collect(), resolvers.len())? {
+        let mut ids = BTreeSet::new();
+        for owner in candidates.clone() {
+            if is_local || may_exist_in(cx, resolver, owner)? {
+                ids.insert(owner.user_id.clone());
+            }
+        }
+        for entry in look_up(cx, resolver, ids.into_iter().collect(), resolvers.len())? {
             let id = Owner { resolver: resolver.clone(), user_id: entry.user_id.clone() };
             let account = KnownUser::new(entry, id, realm.clone(), "");
             let is_actor =
@@ -106,6 +112,19 @@ pub(crate) fn protected_owners(
         }
     }
     Ok(protected)
+}
+
+/// Returns false if a directory certainly has no user with this ID. A local administrator's ID is a login name, which
+/// a directory may reject as a malformed ID.
+fn may_exist_in(cx: &mut Context<'_>, directory: &ResolverSpec, owner: &Owner) -> Result<bool, Stop> {
+    if !is_local_admin_resolver(&owner.resolver) {
+        return Ok(true);
+    }
+    Ok(match user_by_login(cx, directory, owner.user_id.as_str())? {
+        UserLookup::Entry(entry) => entry.user_id == owner.user_id,
+        UserLookup::Absent => false,
+        UserLookup::Unavailable => true,
+    })
 }
 
 fn is_same_person(cx: &mut Context<'_>, owner: &Owner, account: &KnownUser) -> Result<bool, Stop> {

@@ -4,12 +4,10 @@ use crate::context::Context;
 use crate::decision::Stop;
 use crate::record::{Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
+use crate::settings::MODIFIED_KEY;
 use crate::time::UnixMillis;
 use crate::user::SettingKey;
 use std::sync::Arc;
-
-/// The key of the configuration's last-modified timestamp.
-pub(crate) const MODIFIED_KEY: &str = "Config";
 
 pub(crate) fn set_plaintext_setting(cx: &mut Context<'_>, key: &str, value: &str) {
     let setting = SettingV1 {

@@ -9,7 +9,7 @@ use super::enrollment_policies::check_enable_limits;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::rights::token_selection::audit_tokens;
-use crate::decide::rights::{granted_realms, permission_denied};
+use crate::decide::rights::{granted_realms, permission_denied, require_unprotected_tokens};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
@@ -64,6 +64,7 @@ impl Request for VerifyEnrollment {
         if !granted_realms(cx, &[&action])?.covers_token(&token) {
             return Err(permission_denied(&action, &format!("token {serial}")));
         }
+        require_unprotected_tokens(cx, std::slice::from_ref(&serial))?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         if !is_unverified(&token.info) {
             return Err(Refusal::Other(format!("token {serial} is not awaiting verification")).into());

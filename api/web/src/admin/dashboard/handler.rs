@@ -10,6 +10,7 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_api_ops::login_stats::{self, LoginStats};
 use tessera_api_ops::user_status;
+use tessera_core::branding::HIDE_CHECKLIST_KEY;
 use tessera_core::decide::reports::token_types::CountTokenTypes;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;
@@ -30,8 +31,6 @@ use crate::layout::Section;
 const FIRST_TIMEOUT: Duration = Duration::from_millis(150);
 /// How long a request with `wait=true` waits.
 const FULL_TIMEOUT: Duration = Duration::from_secs(60);
-/// The checklist is hidden while this setting is `True`.
-const HIDE_CHECKLIST_KEY: &str = "dashboard.hide_checklist";
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Dashboard).await?;

@@ -3,11 +3,11 @@
 use super::{Entry, LegacyProviderKey, remove, writable_key};
 use crate::branding::is_branding_key;
 use crate::context::{Context, Request};
-use crate::decide::stored::settings::{MODIFIED_KEY, mark_modified};
+use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::SettingValue;
-use crate::settings::Settings;
+use crate::settings::{MODIFIED_KEY, Settings};
 
 /// Entries managed by other calls, in addition to those that [`writable_key`] rejects.
 const MANAGED_KEYS: [&str; 4] = [MODIFIED_KEY, "DefaultRealm", "license", "license_duration"];
