@@ -29,6 +29,7 @@ mod property_types;
 mod radius_dictionary;
 mod resync;
 mod roles;
+mod self_enrollment;
 #[path = "../../src/test_state.rs"]
 mod state;
 mod time_based;
