@@ -75,6 +75,14 @@ impl Format {
         }
     }
 
+    /// Returns true if the format may contain OTP lengths and time steps that `admin/init` rejects, without the option
+    /// `nonstandard`. These are LinOTP's formats: it imports such hardware tokens, and existing clients rely on that.
+    #[must_use]
+    pub const fn allows_nonstandard_by_default(self) -> bool {
+        use Format::{Dpw, EToken, Feitian, OathCsv, Pskc, SafeNet, YubikeyCsv};
+        matches!(self, SafeNet | OathCsv | YubikeyCsv | Feitian | Pskc | Dpw | EToken)
+    }
+
     #[must_use]
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|format| format.name() == name)
@@ -96,6 +104,8 @@ pub struct Options {
     pub owner: String,
     /// `tokentype` and `otplen`: the token type and OTP length for a file in Duo's format, which does not specify them.
     pub model: TokenModel,
+    /// `nonstandard`: allows OTP lengths and time steps that `admin/init` rejects.
+    pub allows_nonstandard: bool,
 }
 
 /// Parses a token file.
@@ -112,7 +122,7 @@ pub fn read(
     options: &Options,
     random: &mut Random,
 ) -> Result<ParsedTokens, ImportError> {
-    let parsed = match format {
+    let mut parsed = match format {
         Format::SafeNet => safenet::parse(text, &options.hashlib),
         Format::OathCsv => oath_csv::parse(text),
         Format::YubikeyCsv => yubikey_csv::parse(text, random),
@@ -127,6 +137,9 @@ pub fn read(
         Format::GoogleAuthenticator => google_authenticator::parse(text, &options.owner),
         Format::Keycloak => keycloak::parse(text),
     }?;
+    for row in &mut parsed.rows {
+        row.token.may_be_nonstandard = options.allows_nonstandard;
+    }
     Ok(if format == Format::YubikeyCsv {
         drop_overwritten_slots(parsed)
     } else {

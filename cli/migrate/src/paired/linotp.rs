@@ -28,6 +28,9 @@ pub(super) fn translate(
     match source.token_type.as_str() {
         "fido2" => fido2(source, counter, token),
         "u2f" => {
+            // LinOTP stores the handle with padding, but sends it without.
+            let handle = source.info("keyHandle").map(|handle| handle.trim_end_matches('=').to_owned());
+            token.info.extend(handle.map(|handle| ("keyHandle".to_owned(), handle.into())));
             token.usage.next_counter = counter.saturating_add(1);
             Ok(())
         }
@@ -54,6 +57,7 @@ fn phone(source: &SourceToken, config: &Config, token: &mut MigratedToken) -> Re
         let state = if source.token_type == "qr" { "pairing_url_sent" } else { "unpaired" };
         token.info.insert("state".into(), state.into());
         // LinOTP's pairing URLs have no secret and never expire, so anyone who knows the serial could pair a phone.
+        // Mark the pairing as expired.
         // Mark the pairing as expired.
         token.info.insert("pairing_until".into(), 0.into());
         // LinOTP leaves a token enabled when it is unpaired. Disable it, but mark it as previously paired, so that its

@@ -60,6 +60,10 @@ pub(crate) struct Import {
     /// Import nothing if any row fails
     #[arg(long)]
     strict: bool,
+    /// Allow OTP lengths other than 6 and 8, and time steps other than 30 and 60 seconds [default for LinOTP's
+    /// formats]
+    #[arg(long)]
+    nonstandard: bool,
     /// Import the tokens as disabled
     #[arg(long)]
     disabled: bool,
@@ -217,6 +221,7 @@ impl Import {
             ("dryrun", flag(self.dry_run)),
             ("enable", flag(!self.disabled)),
         ];
+        parameters.extend(self.nonstandard.then(|| ("nonstandard", flag(true))));
         all.extend(self.realm.clone().map(|realm| ("realm", realm)));
         all.extend(self.encoding.clone().map(|encoding| ("encoding", encoding)));
         all.extend(self.hashlib.clone().map(|hash| ("aladdin_hashlib", hash)));
