@@ -23,13 +23,13 @@ use crate::foreign_hash::ForeignHasher;
 use crate::message::last_delivery::LastDeliveries;
 use crate::message::{DeliveryError, Messenger};
 use crate::password::PasswordVerdict;
+use crate::push_signing_key;
 use crate::resolver::{
     Definition, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver, ResolverError, SqlResolver,
     UserIdResolver,
 };
 use crate::resolver_cache::{PendingLoad, ResolverCache};
 use crate::roster_cache::RosterCache;
-use crate::signing_key;
 use crate::subscription_signature;
 use crate::upstream::forward::{ForwardError, ForwardServers};
 use crate::upstream::yubico::{YubicoError, YubicoServers};
@@ -207,7 +207,7 @@ impl Connectors {
                 Answer::Hash(self.run_hashing(move || admin_password::hash(&password)).await??)
             }
             Question::GenerateSigningKey => {
-                Answer::SigningKey(self.run_hashing(signing_key::generate).await??)
+                Answer::SigningKey(self.run_hashing(push_signing_key::generate).await??)
             }
             Question::ValidateYubico { urls, client_id, secret, otp } => {
                 let reply = self.yubico.verify(urls, client_id, secret, otp).await?;
@@ -382,7 +382,7 @@ enum ConnectorError {
     #[error("failed to hash the password")]
     Hash(#[from] admin_password::HashError),
     #[error(transparent)]
-    Key(#[from] signing_key::KeyError),
+    Key(#[from] push_signing_key::KeyError),
     #[error(transparent)]
     Yubico(#[from] YubicoError),
     #[error(transparent)]

@@ -17,10 +17,10 @@ mod error;
 mod foreign_hash;
 mod message;
 pub mod password;
+mod push_signing_key;
 pub mod resolver;
 mod resolver_cache;
 mod roster_cache;
-mod signing_key;
 mod subscription_signature;
 mod upstream_health;
 #[cfg(test)]

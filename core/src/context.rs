@@ -336,7 +336,7 @@ pub const MIGRATION_LEVEL: u32 = 5;
 /// Returns true if passwords in URLs may be encrypted.
 ///
 /// Members running an older version would misread the encrypted form, so the old form is stored until all members are
-/// upgraded. [`crate::decide::cluster::upgrade::SealUrls`] converts it later.
+/// upgraded. [`crate::decide::cluster::data_migration::SealUrls`] converts it later.
 pub(crate) fn can_seal_urls(cx: &mut Context<'_>) -> bool {
     format_level(cx) >= UPGRADES_LEVEL
 }

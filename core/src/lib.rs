@@ -30,7 +30,6 @@ pub mod facts;
 pub mod fields;
 pub mod foreign_hash;
 pub mod import;
-pub mod license;
 pub mod managed_users;
 pub mod message;
 pub mod nas_identifier;
@@ -48,6 +47,7 @@ pub mod serial;
 pub mod settings;
 mod size_limits;
 pub mod state;
+pub mod subscription_file;
 #[cfg(test)]
 mod test_state;
 pub mod text_encoding;

@@ -1,4 +1,4 @@
-//! Migrates data stored by earlier versions (`tessera_core::decide::cluster::upgrade`).
+//! Migrates data stored by earlier versions (`tessera_core::decide::cluster::data_migration`).
 //!
 //! The leader does this once, when all nodes run this version. The audit log records the result for each token.
 
@@ -7,8 +7,8 @@ use std::time::Duration;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::UPGRADES_LEVEL;
-use tessera_core::decide::cluster::upgrade;
-use tessera_core::decide::cluster::upgrade::{
+use tessera_core::decide::cluster::data_migration;
+use tessera_core::decide::cluster::data_migration::{
     CompleteMigration, FixTokenRealms, RIGHTS_MIGRATION, RealmEvidence, RealmFixCounts, ReportLostRights,
     SealUrls, TOKEN_REALMS_MIGRATION, URL_PASSWORDS_MIGRATION,
 };
@@ -46,8 +46,8 @@ pub(crate) async fn upgrade(node: Node) {
     loop {
         tokio::time::sleep(INTERVAL).await;
         let state = node.store().view();
-        let done = |name| upgrade::is_migration_done(&*state, name);
-        if upgrade::ALL.into_iter().all(done) {
+        let done = |name| data_migration::is_migration_done(&*state, name);
+        if data_migration::ALL.into_iter().all(done) {
             return;
         }
         // Warn without waiting for the other nodes to be upgraded, because this node already enforces the new
@@ -70,7 +70,7 @@ pub(crate) async fn upgrade(node: Node) {
 
 async fn migrate(node: &Node) -> Result<(), MigrationError> {
     node.run_internal("upgrade", ReportLostRights).await??;
-    let is_due = |name| !upgrade::is_migration_done(&*node.store().view(), name);
+    let is_due = |name| !data_migration::is_migration_done(&*node.store().view(), name);
     if is_due(URL_PASSWORDS_MIGRATION) {
         seal_urls(node).await?;
     }
@@ -83,7 +83,7 @@ async fn migrate(node: &Node) -> Result<(), MigrationError> {
 async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
     let state = node.store().barrier().await.map_err(RunError::from)?;
     let mut sealed = 0;
-    for keys in upgrade::records_with_urls(&*state).chunks(BATCH_SIZE) {
+    for keys in data_migration::records_with_urls(&*state).chunks(BATCH_SIZE) {
         sealed += node.run_internal("upgrade", SealUrls { keys: keys.to_vec() }).await??;
     }
     node.run_internal("upgrade", CompleteMigration { name: URL_PASSWORDS_MIGRATION }).await??;
@@ -95,7 +95,7 @@ async fn seal_urls(node: &Node) -> Result<(), MigrationError> {
 
 async fn fix_token_realms(node: &Node) -> Result<(), MigrationError> {
     let state = node.store().barrier().await.map_err(RunError::from)?;
-    let candidates = spawn_blocking(move || upgrade::multi_realm_tokens(&*state)).await?;
+    let candidates = spawn_blocking(move || data_migration::multi_realm_tokens(&*state)).await?;
     let mut counts = RealmFixCounts::default();
     if !candidates.is_empty() {
         let evidence = collect_evidence(node, RealmEvidence::for_tokens(candidates)).await?;
@@ -128,8 +128,8 @@ async fn collect_evidence(node: &Node, mut evidence: RealmEvidence) -> Result<Re
     };
     let mut numbers = Vec::new();
     for filter in [
-        condition(Column::Action, &upgrade::REALM_ACTIONS),
-        condition(Column::ActionDetail, &upgrade::AUTO_ASSIGN_PATTERNS),
+        condition(Column::Action, &data_migration::REALM_ACTIONS),
+        condition(Column::ActionDetail, &data_migration::AUTO_ASSIGN_PATTERNS),
     ] {
         let query = Query { conditions: vec![filter], ..Query::default() };
         numbers.extend(audit_log.search(query).await?.row_numbers);

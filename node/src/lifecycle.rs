@@ -6,8 +6,9 @@ use tessera_raft::supervisor::supervise;
 use crate::config::NodeConfig;
 use crate::node::{Node, StartError};
 use crate::{
-    audit, audit_retention, autopilot, background, certificate_renewal, data_migration, format_upgrade,
-    invitations, join_or_create, key_check, key_rotation, outbox, peer_ips, peer_monitor, telemetry,
+    audit, audit_retention, autopilot, certificate_renewal, data_migration, expiry_and_store_monitor,
+    format_upgrade, invitations, join_or_create, key_check, key_rotation, outbox, peer_ips, peer_monitor,
+    telemetry,
 };
 
 impl Node {
@@ -34,8 +35,8 @@ impl Node {
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
         self.start_job("outbox", outbox::deliver);
         self.start_job("invitations", invitations::send);
-        self.start_job("record expiry", background::remove_expired);
-        self.start_job("disk and clock", background::watch_store);
+        self.start_job("record expiry", expiry_and_store_monitor::remove_expired);
+        self.start_job("disk and clock", expiry_and_store_monitor::watch_store);
         self.start_job("format level", format_upgrade::raise_format_level);
         self.start_job("audit log retention", audit_retention::enforce_retention);
         self.start_job("audit log signing", audit::signing::sign_periodically);

@@ -189,7 +189,10 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
         start_date: start_date.to_owned(),
         owner: params.text("user").unwrap_or_default().trim().to_owned(),
         model: if format == Format::DuoCsv { token_model(params)? } else { TokenModel::default() },
-        allows_nonstandard: params.flag("nonstandard").map_err(ReadError::Json)?.unwrap_or(format.allows_nonstandard_by_default()),
+        allows_nonstandard: params
+            .flag("nonstandard")
+            .map_err(ReadError::Json)?
+            .unwrap_or(format.allows_nonstandard_by_default()),
     };
     let realm =
         params.non_empty("realm").or_else(|| params.non_empty("targetrealm")).map(RealmName::normalized);

@@ -18,7 +18,7 @@ use tessera_core::radius_client::{RadiusClientEntry, clients_for_address};
 use tessera_core::user::{RadiusClientName, RealmName};
 use zeroize::Zeroizing;
 
-use crate::recent_events::RecentEvents;
+use crate::accounting_limits::RecentEvents;
 use crate::sender::{Sender, authenticate};
 
 /// The maximum number of concurrent requests, including those waiting for a phone.

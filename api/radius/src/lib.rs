@@ -4,9 +4,9 @@
 //! the packet so that the client fails over to another node.
 
 mod accounting;
+mod accounting_limits;
 mod admission;
 mod exchange;
-mod recent_events;
 mod sender;
 mod tls;
 mod udp;

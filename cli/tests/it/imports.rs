@@ -129,7 +129,8 @@ fn token_import_detects_the_format(files: &ImportFixture<'_>) {
     assert!(problem.contains("rounded by a spreadsheet"), "{problem}");
     let file = files.write("seven", format!("S7,{HEX_SEED},hotp,7\n"));
     assert!(files.import(&file, "token", &[]).0.starts_with("1 created"));
-    let file = files.write("uri", "otpauth://hotp/?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&digits=7&counter=0\n");
+    let file =
+        files.write("uri", "otpauth://hotp/?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&digits=7&counter=0\n");
     assert!(files.import(&file, "token", &[]).0.contains("1 failed"));
     assert!(files.import(&file, "token", &["--nonstandard"]).0.starts_with("1 created"));
 }

@@ -3,10 +3,10 @@
 pub mod audit_signing;
 pub mod backup_audit;
 pub mod bootstrap;
+pub mod data_migration;
 pub mod expired_records;
 pub mod key_rotation;
 pub mod node_registry;
 pub mod restore;
 pub mod security_module;
 pub mod setup_token;
-pub mod upgrade;

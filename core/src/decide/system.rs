@@ -8,5 +8,5 @@ pub mod provider;
 pub mod radius_clients;
 pub mod self_enrollment;
 pub mod settings;
-pub mod setup_progress;
+pub mod setup_checklist;
 pub mod subscription;

@@ -2,12 +2,12 @@
 
 pub mod copy_pin_or_owner;
 pub mod enroll;
+pub mod enrollment_link;
 pub(crate) mod enrollment_policies;
 pub mod find_by_otp;
+pub mod future_otps;
 pub mod get_owner;
-pub mod gettoken;
 pub mod import;
-pub mod invite;
 pub mod lifecycle;
 pub mod list_challenges;
 pub mod losttoken;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_core::context::UPGRADES_LEVEL;
-use tessera_core::decide::cluster::upgrade::{ALL, is_migration_done};
+use tessera_core::decide::cluster::data_migration::{ALL, is_migration_done};
 use tessera_core::record::{Key, Record, TokenV1};
 use tessera_core::state::StateRead;
 use tessera_node::Node;

@@ -16,7 +16,7 @@ use tessera_core::decide::system::monitoring::{
     CheckEncryption, CheckLicense, CountActiveUsers, CountConfig, CountTokens, CountUsers, LicenseUsage,
     UserCounts,
 };
-use tessera_core::license::Volume;
+use tessera_core::subscription_file::Volume;
 
 pub(crate) const REALMS: &[Param] = &[optional(
     "realms",

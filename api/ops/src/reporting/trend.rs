@@ -182,7 +182,7 @@ mod tests {
             (20_000, 365, 55),
         ] {
             let steps = TrendPeriod::new(day_of(0), day_of(length));
-            assert_eq!((steps.days, steps.count()), (days, count), "{length}");
+            assert_eq!((steps.days, steps.step_count()), (days, count), "{length}");
             assert_eq!(steps.start_times().count(), count);
         }
         let week = TrendPeriod::new(day_of(100), day_of(107));

@@ -104,7 +104,7 @@ fn translate_actions(
         let translated = match name.as_str() {
             "authorized" => translate_authorized(policy, all),
             // This action becomes a setting, which has no conditions.
-            "passOnNoUser" if policy.applies_always() => continue,
+            "passOnNoUser" if policy.is_unconditional() => continue,
             // eduMFA has these actions once for each of its two push types.
             "push_registration_url" | "push_wait" if policy.actions.contains_key(&format!("edu{name}")) => {
                 continue;

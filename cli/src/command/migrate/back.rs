@@ -30,7 +30,7 @@ impl Back {
         let visit = |token: TokenChange| {
             let old = old_tokens.get(&token.serial).copied();
             if token.origin == TokenOrigin::Migrated && !token.reenrolled {
-                counters.extend(old.and_then(|old| plan.counters.raise(old, token.next_counter)));
+                counters.extend(old.and_then(|old| plan.counters.advance_sql(old, token.next_counter)));
             }
             if token.origin != TokenOrigin::New {
                 tan_lists.extend(

@@ -236,7 +236,7 @@ async fn report_stale_tokens(client: &Client, plan: &mut Plan) -> anyhow::Result
         let entry = plan.report.entry(Kind::Token, &token.serial);
         if !token.single_use {
             let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";
-            entry.leave_out(reason).weakens_security = true;
+            entry.mark_left_out(reason).weakens_security = true;
         } else if token.active {
             entry.note("this single-use token is gone from the old server, so Tessera disables its copy");
             used_up.push(token.serial);
@@ -258,7 +258,7 @@ fn report_passkey_origins(plan: &mut Plan, policies: &[Policy]) {
     if !has_origins && plan.tokens.iter().any(|token| token.info.contains_key(CREDENTIAL_ID)) {
         let reason =
             "the old server did not record where passkeys are used; list your login pages in fido2_origins";
-        plan.report.entry(Kind::Feature, "passkey-origins").leave_out(reason);
+        plan.report.entry(Kind::Feature, "passkey-origins").mark_left_out(reason);
     }
 }
 

@@ -221,7 +221,7 @@ impl Import {
             ("dryrun", flag(self.dry_run)),
             ("enable", flag(!self.disabled)),
         ];
-        parameters.extend(self.nonstandard.then(|| ("nonstandard", flag(true))));
+        all.extend(self.nonstandard.then(|| ("nonstandard", flag(true))));
         all.extend(self.realm.clone().map(|realm| ("realm", realm)));
         all.extend(self.encoding.clone().map(|encoding| ("encoding", encoding)));
         all.extend(self.hashlib.clone().map(|hash| ("aladdin_hashlib", hash)));

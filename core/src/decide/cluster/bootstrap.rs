@@ -4,7 +4,7 @@ use crate::decide::admins::local_accounts::put_admin;
 use std::sync::Arc;
 
 use super::audit_signing::generate_signing_secret;
-use super::upgrade;
+use super::data_migration;
 use crate::context::{Context, Request};
 use crate::decide::admins::session::{SIGNING_KEY_NAME, cluster_secret};
 use crate::decide::stored::secrets::put_cluster_secret;
@@ -95,7 +95,7 @@ impl Request for Bootstrap {
         if let Some(level) = self.level {
             cx.view.put(Key::FormatLevel, Record::FormatLevel(level));
             if level >= crate::context::UPGRADES_LEVEL {
-                upgrade::mark_all_migrations_complete(cx);
+                data_migration::mark_all_migrations_complete(cx);
             }
         }
         for (key, value) in INITIAL_SETTINGS {
@@ -193,8 +193,8 @@ mod tests {
             let mut state = TestState::new();
             state.run(&Bootstrap { level, ..bootstrap() }).unwrap();
             assert_eq!(state.record(&Key::FormatLevel).map(|slot| slot.record), stored);
-            for name in upgrade::ALL {
-                assert_eq!(upgrade::is_migration_done(&state, name), level.is_some(), "{name}");
+            for name in data_migration::ALL {
+                assert_eq!(data_migration::is_migration_done(&state, name), level.is_some(), "{name}");
             }
         }
     }

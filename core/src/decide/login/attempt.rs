@@ -24,16 +24,16 @@
 
 mod challenge_types;
 mod forward_target;
-mod guesses;
 mod input;
 mod outcome;
 mod password;
 mod push;
-mod replay;
+mod resent_otp;
 mod response;
 mod slow_pin;
 mod state;
 mod upstream;
+mod wrong_otp_count;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -186,7 +186,7 @@ impl<'a> Learner<'a> {
                 if !self.is_token_known {
                     return Ok(Outcome::Rejected("the token appears to be out of sync"));
                 }
-                self.follow(cx, candidate, proof)?;
+                self.consume_otp(cx, candidate, proof)?;
                 return Ok(Outcome::Rejected("the token was out of sync, and has now caught up"));
             }
         }

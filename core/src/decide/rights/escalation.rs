@@ -102,8 +102,8 @@ fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Resul
             (name_of(resolver), UserEntry::new("".into(), String::new(), BTreeMap::new()));
         let anyone = Identity { resolver: Some(resolver), entry: Some(&entry), ..local_identity("") };
         if after.role_of(&Holder::Resolver(resolver.to_owned())).is_none()
-            && Grants::at_most(cx, before, anyone)?.is_empty()
-            && !Grants::at_most(cx, &after, anyone)?.is_empty()
+            && Grants::upper_bound(cx, before, anyone)?.is_empty()
+            && !Grants::upper_bound(cx, &after, anyone)?.is_empty()
         {
             let problem = format!(
                 "this change would make every user of resolver {resolver} an administrator; name the \

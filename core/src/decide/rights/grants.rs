@@ -54,7 +54,7 @@ pub(crate) fn lacks_role(cx: &mut Context<'_>, account: Identity<'_>) -> Result<
     if account.resolver == Some(LOCAL_ADMIN_RESOLVER) || !configuration.policies.has_roles() {
         return Ok(false);
     }
-    Ok(Grants::at_most(cx, &configuration.policies, account)?.is_empty())
+    Ok(Grants::upper_bound(cx, &configuration.policies, account)?.is_empty())
 }
 
 impl Grants {

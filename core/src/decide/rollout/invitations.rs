@@ -11,7 +11,7 @@ use crate::configuration::Configuration;
 use crate::context::{Context, INVITATION_JOBS_LEVEL, Request, format_level};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::rights::{granted_realms, has_all_rights, permission_denied, require_realm};
-use crate::decide::tokens::invite::{INVITABLE_TYPES, link_base_url};
+use crate::decide::tokens::enrollment_link::{INVITABLE_TYPES, link_base_url};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{

@@ -14,7 +14,7 @@ use crate::decide::messages::outbox::existing_providers;
 use crate::decide::rights::protected_owners;
 use crate::decide::stored::sessions::{self, SessionKind};
 use crate::decide::stored::tokens::remove_token;
-use crate::decide::tokens::invite::{link_url, prepare_token};
+use crate::decide::tokens::enrollment_link::{link_url, prepare_token};
 use crate::decide::tokens::pending;
 use crate::decision::{Refusal, Stop};
 use crate::message::OutgoingMessage;

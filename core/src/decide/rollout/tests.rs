@@ -11,7 +11,7 @@ use crate::decide::fixtures::{add_policy, add_token, as_root, token_exists};
 use crate::decide::selfservice::enroll::FollowLink;
 use crate::decide::selfservice::session::{InSession, SessionCredential};
 use crate::decide::stored::sessions::SessionKind;
-use crate::decide::tokens::invite::Invite;
+use crate::decide::tokens::enrollment_link::Invite;
 use crate::decision::Refusal;
 use crate::message::template::Content;
 use crate::record::{Channel, InvitationFailure, InvitationOptionsV1, JobPhase, Key, ProviderV1, Record};

@@ -11,11 +11,11 @@ use crate::decide::reports::token_counts::{
 };
 use crate::decide::rights::{require, visible_realms};
 use crate::decision::{Refusal, Stop};
-use crate::license::{Volume, count_usage};
 use crate::policy::catalogue::access::{ACTIVE_USERS, CONFIG, LICENSE, STORAGE_ENCRYPTION, TOKENS, USERINFO};
 use crate::record::{OwnerHead, ResolverKind};
 use crate::resolver_name::name_of;
 use crate::secret::Purpose;
+use crate::subscription_file::{Volume, count_usage};
 use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName};
 

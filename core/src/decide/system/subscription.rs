@@ -9,9 +9,9 @@ use crate::context::{Context, Request};
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting, set_secret};
 use crate::decision::{Refusal, Stop};
 use crate::facts::Question;
-use crate::license::{License, Volume, count_usage};
 use crate::policy::catalogue::access::SystemRight;
 use crate::settings::Settings;
+use crate::subscription_file::{License, Volume, count_usage};
 use crate::time::{DateTime, UnixMillis};
 
 /// Setting that holds the hex-encoded file.
@@ -182,7 +182,7 @@ mod tests {
     use super::*;
     use crate::decide::fixtures::add_token;
     use crate::facts::Answer;
-    use crate::license::tests::file;
+    use crate::subscription_file::tests::file;
     use crate::test_state::TestState;
 
     fn set(state: &mut TestState, entries: &str) -> Result<(), Refusal> {

@@ -1,6 +1,6 @@
 //! Replaces a lost token with an enrollment link.
 
-use super::invite::{Invitation, Invite};
+use super::enrollment_link::{Invitation, Invite};
 use super::losttoken::copy_pin;
 use super::revocation::revoke_inactive;
 use crate::context::{Context, Request};

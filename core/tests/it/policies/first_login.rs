@@ -7,7 +7,7 @@ use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::SessionCredential;
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
-use tessera_core::decide::tokens::invite::{Invitation, Invite};
+use tessera_core::decide::tokens::enrollment_link::{Invitation, Invite};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, Record};
 use tessera_core::token::challenge::Attribute;

@@ -2,7 +2,7 @@
 
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::token_selection::Selection;
-use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtpReply, GetOtps};
+use tessera_core::decide::tokens::future_otps::{GetOtp, GetOtpReply, GetOtps};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
 use tessera_core::time::{DateTime, UnixMillis};

@@ -7,7 +7,7 @@ use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::session::SessionCredential;
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decide::tokens::invite::Invite;
+use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::revocation::user::EndSessions;

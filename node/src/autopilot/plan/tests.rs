@@ -83,7 +83,7 @@ impl Case {
     #[track_caller]
     #[expect(clippy::needless_pass_by_value, reason = "a table of values reads better without references")]
     fn check(&self, expected: Option<Step>) {
-        assert_eq!(next(&self.record, &self.view, &autopilot_settings()), expected, "{:?}", self.view);
+        assert_eq!(next_step(&self.record, &self.view, &autopilot_settings()), expected, "{:?}", self.view);
     }
 }
 
@@ -206,7 +206,7 @@ fn dead_voters_are_retired_only_if_safe() {
     case(&[1, 2, 3, 4, 5], &[]).with_dead_node(3, 60).with_dead_node(4, 60).with_dead_node(5, 60).check(None);
     let no_removal = AutopilotSettings { remove_dead_after: None, ..autopilot_settings() };
     let dead = case(&[1, 2, 3, 4, 5], &[]).with_dead_node(5, 6000);
-    assert_eq!(next(&dead.record, &dead.view, &no_removal), None);
+    assert_eq!(next_step(&dead.record, &dead.view, &no_removal), None);
 }
 
 #[test]
@@ -254,7 +254,7 @@ fn refusal_gives_reason_and_remedy() {
 fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
     let step = |mut case: Case, preferred: &[u64]| {
         case.view.preferred_leaders = preferred.iter().copied().collect();
-        next(&case.record, &case.view, &autopilot_settings())
+        next_step(&case.record, &case.view, &autopilot_settings())
     };
     let three_voters = || case(&[1, 2, 3], &[]);
     let restarted = Health { healthy_for: Some(SECOND), unreachable_for: None, lag: Some(0) };
@@ -271,7 +271,11 @@ fn leadership_moves_only_to_a_stable_voter_in_the_preferred_zone() {
 fn a_surplus_voter_is_retired_only_if_it_is_gone_and_removal_is_safe() {
     let step = |mut case: Case| {
         case.view.surplus_nodes = [4, 5].into();
-        next(&case.record, &case.view, &AutopilotSettings { remove_dead_after: None, ..autopilot_settings() })
+        next_step(
+            &case.record,
+            &case.view,
+            &AutopilotSettings { remove_dead_after: None, ..autopilot_settings() },
+        )
     };
     let five_voters = || case(&[1, 2, 3, 4, 5], &[]);
     assert_eq!(step(five_voters().with_dead_node(4, 30).with_dead_node(5, 30)), Some(Step::Retire(4)));

@@ -8,7 +8,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::enroll_params;
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::tokens::invite::Invite;
+use tessera_core::decide::tokens::enrollment_link::Invite;
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Invited")]

@@ -8,7 +8,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Number, ONE_SERIAL, Text, optional, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, escape};
-use tessera_core::decide::tokens::gettoken::{GetOtps, OtpList};
+use tessera_core::decide::tokens::future_otps::{GetOtps, OtpList};
 use tessera_core::secret::SecretText;
 use tessera_core::time::DateTime;
 use tessera_core::token::UpcomingOtps;

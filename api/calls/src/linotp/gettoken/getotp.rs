@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, SERIAL, USER, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, NO_DETAIL, Reply};
-use tessera_core::decide::tokens::gettoken::{GetOtp, GetOtpReply};
+use tessera_core::decide::tokens::future_otps::{GetOtp, GetOtpReply};
 use tessera_core::decision::Refusal;
 
 use super::{disable_caching, map_failure};

@@ -15,7 +15,7 @@ use tessera_core::decide::reports::login_stats;
 use tessera_core::decide::reports::token_types::CountTokenTypes;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;
-use tessera_core::decide::system::setup_progress::{SetupProgress, admin_mfa_policy};
+use tessera_core::decide::system::setup_checklist::{SetupProgress, admin_mfa_policy};
 use tessera_core::decision::Refusal;
 
 use super::card::Loaded;

@@ -18,7 +18,7 @@ use crate::decide::policy_lookup::{PolicyTarget, is_on};
 use crate::decide::stored::message_quota::{Quota, QuotaKind};
 use crate::decide::stored::sessions;
 use crate::decide::tokens::enroll::EnrolledToken;
-use crate::decide::tokens::invite::create_link;
+use crate::decide::tokens::enrollment_link::create_link;
 use crate::decide::tokens::pending;
 use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::{Refusal, Stop};

@@ -81,8 +81,8 @@ cases! {
     only_an_owner_may_compare_tokens(site) {
         let role = RoleParams { name: Some("owner".into()), realms: Some(vec!["*".into()]) };
         site.state.run(&SetRole { holder: (&Holder::Local("superadmin".into())).into(), role }).unwrap();
-        site.policy(policy_with_action("read, write").named("S").scope("system").user("importer"));
-        site.policy(policy_with_action("import").named("I").scope("admin").user("importer").realm("*"));
+        site.policy(policy_with_action("read, write").name("S").scope("system").user("importer"));
+        site.policy(policy_with_action("import").name("I").scope("admin").user("importer").realm("*"));
         let request = CompareTokens(vec![super::source(json!({ "serial": "H1" }))]);
         site.state.run(&request).unwrap();
         let refusal = site.as_admin("importer").state.run(&request).unwrap_err();

@@ -70,7 +70,7 @@ cases! {
         for (pin, serial, expected) in [("1234", "", 0), ("1234", "OTHER", 0), ("4321", "M1", 0), ("1234", "M1", 36)] {
             let pass = format!("{pin}{otp}");
             let reply = json!({ "result": { "status": true, "value": true }, "detail": { "serial": serial } });
-            site.old_server_replies(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
+            site.mock_old_server(("eva", "r1"), &pass, RemoteReply::Http(reply.to_string()));
             assert_eq!(site.check("eva", &pass, true).state.usage("M1").next_counter, expected, "{pin} {serial}");
         }
     }
@@ -97,7 +97,7 @@ cases! {
 
     portal_sign_in_is_learned_too(site) {
         site.policy(policy_with_action(FORWARD_AND_LEARN)).allow("mfa_login");
-        site.old_server_replies(("hans", "r1"), &pin_and_otp(0), RemoteReply::Accepted);
+        site.mock_old_server(("hans", "r1"), &pin_and_otp(0), RemoteReply::Accepted);
         let session = site.sign_in(SessionKind::Portal, "hans");
         let step = VerifyStep::Answer(pin_and_otp(0).as_str().into());
         assert!(site.run_action(&session, VerifyFactor::new(VerifyPurpose::SignIn, step, None)).unwrap().accepted);
