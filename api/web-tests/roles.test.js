@@ -84,6 +84,9 @@ test("a new help desk finishes a lost-phone call", async () => {
   await helen.page.goto(`${site}/manage/tokens/LOST1`);
   await helen.expectText("Test a code");
   assert.equal((await helen.page.goto(`${site}/manage/policies`)).status(), 403);
+  await helen.press("Change password");
+  await helen.page.getByLabel("New password").waitFor();
+  assert.deepEqual(await inspect(helen.page, "own-password", DEVICES[0]), []);
 });
 
 test("an LDAP group gets a role, and the help desk cannot take over its members", async () => {

@@ -7,8 +7,8 @@ use crate::config::NodeConfig;
 use crate::node::{Node, StartError};
 use crate::{
     audit, audit_retention, autopilot, certificate_renewal, data_migration, expiry_and_store_monitor,
-    format_upgrade, invitations, join_or_create, key_check, key_rotation, outbox, peer_ips, peer_monitor,
-    telemetry,
+    format_upgrade, invitation_mailer, join_or_create, key_check, key_rotation, outbox_poller, peer_ip_file,
+    peer_monitor, telemetry,
 };
 
 impl Node {
@@ -27,14 +27,14 @@ impl Node {
         self.start_job("admission", join_or_create::join_or_bootstrap);
         self.start_job("membership check", join_or_create::watch_membership);
         self.start_job("members", autopilot::run);
-        self.start_job("peer addresses", peer_ips::persist);
+        self.start_job("peer addresses", peer_ip_file::persist);
         self.start_job("peer monitor", peer_monitor::run);
         self.start_job("key check", key_check::watch_keys);
         self.start_job("key file", key_rotation::watch_key_file);
         self.start_job("key rotation", key_rotation::reseal);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
-        self.start_job("outbox", outbox::deliver);
-        self.start_job("invitations", invitations::send);
+        self.start_job("outbox", outbox_poller::deliver);
+        self.start_job("invitations", invitation_mailer::send);
         self.start_job("record expiry", expiry_and_store_monitor::remove_expired);
         self.start_job("disk and clock", expiry_and_store_monitor::watch_store);
         self.start_job("format level", format_upgrade::raise_format_level);

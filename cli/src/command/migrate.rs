@@ -9,6 +9,7 @@ mod configuration;
 mod conflicts;
 mod history;
 mod source;
+mod stale_tokens;
 mod status;
 mod summary;
 mod transfer;

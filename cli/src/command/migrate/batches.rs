@@ -1,9 +1,8 @@
 //! Exchanges tokens with the cluster in batches.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use tessera_client::migration::{MigratedToken, TokenChange, TokenOrigin};
+use tessera_client::migration::{MigratedToken, TokenChange};
 use tessera_client::{Client, ClientError};
 
 use crate::exit::is_transient;
@@ -59,23 +58,4 @@ pub(super) async fn for_each_change(
             return Ok(());
         }
     }
-}
-
-/// Returns the migrated tokens that are no longer among the old server's `tokens`.
-pub(super) async fn stale_tokens(
-    client: &Client,
-    tokens: &[MigratedToken],
-) -> Result<Vec<TokenChange>, ClientError> {
-    let current: BTreeSet<&str> = tokens.iter().map(|token| token.serial.as_str()).collect();
-    let mut stale = Vec::new();
-    let collect = |token: TokenChange| {
-        if token.origin == TokenOrigin::Migrated
-            && !token.reenrolled
-            && !current.contains(token.serial.as_str())
-        {
-            stale.push(token);
-        }
-    };
-    for_each_change(client, collect).await?;
-    Ok(stale)
 }

@@ -31,7 +31,7 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
         };
         errors.insert(result.serial, problem);
     }
-    for token in batches::stale_tokens(client, &plan.tokens).await? {
+    for token in super::stale_tokens::find(client, &plan.tokens).await? {
         if token.active || !token.single_use {
             errors.insert(token.serial, "deleted or unreadable on the old server".to_owned());
         }

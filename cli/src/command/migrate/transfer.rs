@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use tessera_client::migration::{BATCH_LEN_MAX, MigrationMode, MigrationOutcome, MigrationResult};
-use tessera_client::{Client, Policy, PolicyFilter, ShowRequest, TokenSelector};
+use tessera_client::{Client, Policy, PolicyFilter, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;
 use tessera_migrate::report::{Acceptance, Entry, Kind};
 use tessera_migrate::{Plan, export_audit_log};
@@ -16,7 +16,7 @@ use tessera_migrate::{Plan, export_audit_log};
 use super::history::History;
 use super::source::Source;
 use super::summary::{self, TokenCounts};
-use super::{batches, configuration, conflicts};
+use super::{batches, configuration, conflicts, stale_tokens};
 use crate::output::{self, Format};
 
 const LISTED_LOSSES_MAX: usize = 30;
@@ -80,7 +80,7 @@ impl Transfer {
         );
         conflicts::resolve_references(client, &mut plan).await?;
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
-        disable_tokens(client, report_stale_tokens(client, &mut plan).await?).await?;
+        stale_tokens::disable(client, stale_tokens::report(client, &mut plan).await?).await?;
         plan.report.keep_only(Kind::Token);
         self.show_report(&mut plan, &written, format)?;
         match self.missing_acceptance(&plan) {
@@ -140,7 +140,7 @@ impl Run {
         configuration::write_providers_and_settings(client, &mut plan).await?;
         history.save(client, &plan).await?;
         let written = send_tokens(client, &mut plan, MigrationMode::Run).await?;
-        disable_tokens(client, used_up).await?;
+        stale_tokens::disable(client, used_up).await?;
         if let Some(advice) = transfer.missing_acceptance(&plan) {
             transfer.show_report(&mut plan, &written, format)?;
             bail!("stopped before policies and administrators, because {advice}");
@@ -169,7 +169,7 @@ async fn dry_run(client: &Client, plan: &mut Plan, history: &History) -> anyhow:
     send_policies(client, plan, MigrationMode::Check).await?;
     send_admins(client, plan, MigrationMode::Check).await?;
     send_tokens(client, plan, MigrationMode::Check).await?;
-    report_stale_tokens(client, plan).await
+    stale_tokens::report(client, plan).await
 }
 
 /// Adds a result to the report and returns its name for the summary.
@@ -224,30 +224,6 @@ async fn send_admins(client: &Client, plan: &mut Plan, mode: MigrationMode) -> a
                 entry.mark_left_out(error);
             }
         }
-    }
-    Ok(())
-}
-
-/// Reports the tokens that the old server no longer has. Returns those that must be disabled, because the old server
-/// deletes a single-use token when it is used.
-async fn report_stale_tokens(client: &Client, plan: &mut Plan) -> anyhow::Result<Vec<String>> {
-    let mut used_up = Vec::new();
-    for token in batches::stale_tokens(client, &plan.tokens).await? {
-        let entry = plan.report.entry(Kind::Token, &token.serial);
-        if !token.single_use {
-            let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";
-            entry.mark_left_out(reason).weakens_security = true;
-        } else if token.active {
-            entry.note("this single-use token is gone from the old server, so Tessera disables its copy");
-            used_up.push(token.serial);
-        }
-    }
-    Ok(used_up)
-}
-
-async fn disable_tokens(client: &Client, serials: Vec<String>) -> anyhow::Result<()> {
-    for serial in serials {
-        client.disable_tokens(&TokenSelector::serial(serial)).await?;
     }
     Ok(())
 }
