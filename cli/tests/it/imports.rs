@@ -121,7 +121,7 @@ fn token_import_detects_the_format(files: &ImportFixture<'_>) {
     assert!(output.starts_with("2 created") && notes.contains("ignored: RATE_LIMIT"), "{output} {notes}");
     assert_eq!(files.operator.serials(&["--owner", "bob"]).len(), 3);
     let (_, problem) = files.import(&file, "token", &["--format", "oathcsv"]);
-    assert!(problem.contains("the format google-authenticator"), "{problem}");
+    assert!(problem.contains("in google-authenticator format"), "{problem}");
     let (_, problem) = files.import(&files.write("letter", "Dear customer\n"), "token", &[]);
     assert!(problem.contains("failed to detect the file format"), "{problem}");
     let (_, problem) =
