@@ -219,7 +219,7 @@ def a_lock_is_reported_only_to_the_helpdesk(site, dc):
     site.tessera("policy", "set", "pin", "--scope=authentication", "--action=otppin=0", "--realm=office", "--owner=lou")
     assert site.check("lou", "1234" + site.otps["lou"].pop(0))
     assert "the account is locked" in site.tessera("why", "lou")
-    assert "The directory account is locked. The portal" in site.user_page("lou")
+    assert "The directory account is locked. Password logins" in site.user_page("lou")
     dc.modify("lou", lockoutTime=0)
     assert "Password accepted" in site.portal("lou")
 
