@@ -31,7 +31,7 @@ async function openAndPress(address, ...labels) {
 test("the navigation links to serious findings, and a finding links to its policy", async () => {
   await cluster.call("/system/setPolicy", { name: "until_friday", scope: "authentication", action: "passthru", realm: REALM, user: "*" });
   await openAndPress("/manage/doctor", "[0-9]+ serious findings");
-  await page.getByRole("listitem").filter({ hasText: "Policy until_friday" }).getByRole("link", { name: "Open" }).click();
+  await page.getByRole("listitem").filter({ hasText: "Policy until_friday" }).getByRole("link", { name: "View details" }).click();
   await page.waitForURL("**/manage/policies/until_friday");
   await cluster.call("/system/delPolicy", { name: "until_friday" });
   await openAndPress("/manage/settings", "Doctor");
@@ -46,6 +46,7 @@ test("assign, edit, resync, unassign and delete a token", async () => {
   await admin.press("Assign$");
   await admin.expectText("KEY1 assigned");
   await openAndPress("/manage/tokens/KEY1", "Edit");
+  await admin.expectText("Hardware token · KEY1");
   await admin.fill("Description", "<b>Bob’s</b> key");
   await admin.press("Save");
   await admin.expectText("KEY1 changed");

@@ -165,6 +165,7 @@ const TASKS = [
       await fixtures.logIn(login, `${PIN}000000`);
       await user.press("Recent activity");
       await user.expectText("Wrong code");
+      await user.expectText("Sign-in method added by an administrator");
     },
   },
 ];

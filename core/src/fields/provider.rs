@@ -43,7 +43,9 @@ const URL: Field = Field::new("URL", Text, "Gateway URL")
     .required()
     .role(Role::Server)
     .help("For example https://sms.example.com/send");
-const USERNAME: Field = Field::new("USERNAME", Text, "Username").role(Role::Account);
+const USERNAME: Field = Field::new("USERNAME", Text, "Username")
+    .role(Role::Account)
+    .help("Leave empty if the server requires no login.");
 const PASSWORD: Field = Field::new("PASSWORD", Secret, "Password").role(Role::Password);
 const HEADERS: Field = Field::new("HEADERS", Mapping, "HTTP headers").advanced();
 const PROXY: Field = Field::new("PROXY", Text, "Proxy").mark_as_destination().advanced();
@@ -184,7 +186,7 @@ const SMTP_SMS: &[Field] = &[
         .help("For example mail.example.com"),
     Field::new("start_tls", Switch, "Use STARTTLS").role(Role::StartTls),
     Field::new("use_ssl", Switch, "Use implicit TLS").role(Role::ImplicitTls),
-    Field::new("mailuser", Text, "Username").role(Role::Account),
+    Field { key: "mailuser", ..USERNAME },
     Field::new("mailpassword", Secret, "Password").role(Role::Password),
     Field::new("mailsender", Text, "Sender address").required().role(Role::Sender),
     Field::new("mailto", Text, "Gateway address")
@@ -253,9 +255,7 @@ const SMTP_EMAIL: &[Field] = &[
         .help("For example mail.example.com"),
     Field::new("START_TLS", Switch, "Use STARTTLS").role(Role::StartTls),
     Field::new("USE_SSL", Switch, "Use implicit TLS").role(Role::ImplicitTls),
-    Field::new("SMTP_USER", Text, "Username")
-        .role(Role::Account)
-        .help("Leave empty if the server requires no login."),
+    Field { key: "SMTP_USER", ..USERNAME },
     Field::new("SMTP_PASSWORD", Secret, "Password").role(Role::Password),
     Field::new("EMAIL_FROM", Text, "Sender address").with_default("linotp@example.com").role(Role::Sender),
     Field::new("EMAIL_SUBJECT", Text, "Subject").help("A policy can override this."),

@@ -35,20 +35,20 @@ const LDAP: &[Field] = &[
         .role(Role::Account)
         .help("The service account. Leave empty for an anonymous bind."),
     Field::new("BINDPW", Secret, "Bind password").may_be_empty().role(Role::Password),
-    Field::new("LOGINNAMEATTRIBUTE", Text, "Login attribute")
+    Field::new("LOGINNAMEATTRIBUTE", Text, "Username attribute")
         .required()
         .advanced()
         .help("For example uid or sAMAccountName"),
     Field::new("LDAPFILTER", Text, "User filter")
         .required()
         .advanced()
-        .help("Finds one user; %s is replaced with the login."),
+        .help("Finds one user; %s is replaced with the username."),
     Field::new("LDAPSEARCHFILTER", Text, "Search filter").required().advanced().help("Must match all users."),
     Field::new("USERINFO", Mapping, "Attribute mapping")
         .required()
         .advanced()
         .help("Maps user fields to LDAP attributes."),
-    Field::new("UIDTYPE", Text, "User ID attribute")
+    Field::new("UIDTYPE", Text, "Unique ID attribute")
         .with_default("DN")
         .advanced()
         .help("An attribute that never changes, such as entryUUID or objectGUID."),

@@ -173,6 +173,8 @@ mod tests {
         for field in ProviderClass::all().flat_map(fields::provider::fields) {
             let is_in_encryption_menu = matches!(field.role, Some(Role::StartTls | Role::ImplicitTls));
             assert!(is_in_encryption_menu || find(PROVIDER, field).is_some(), "{}", field.key);
+            let has_german_help = find(PROVIDER, field).is_some_and(|(.., help)| !help.is_empty());
+            assert!(!has_german_help || !field.help.is_empty(), "{} has no English help", field.key);
         }
     }
 }

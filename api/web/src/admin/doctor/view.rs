@@ -81,7 +81,7 @@ impl Finding {
                 p.about {
                     (severity)
                     span.code.soft { (self.code) }
-                    @if let Some(address) = &self.address { a href=(address) { (language.say("Open", "Öffnen")) } }
+                    @if let Some(address) = &self.address { a href=(address) { (language.say("View details", "Details anzeigen")) } }
                 }
                 h3 { (self.message) }
                 p {

@@ -141,6 +141,8 @@ impl TokenDetail<'_> {
                                 a href=(owner.address) { (language.say("View user", "Benutzer anzeigen")) } " · "
                             }
                             (self.kind.name(language))
+                            // A dialog replaces the properties, and on a phone it also hides the list.
+                            @if self.dialog != Dialog::Closed { " · " span.code { (self.serial) } }
                         }
                     }
                     a.button.round href=(if self.return_url.is_empty() { "/manage/tokens" } else { self.return_url })

@@ -53,7 +53,7 @@ fn status_label(language: Language, status: UserStatus) -> (StatusStyle, &'stati
         UserStatus::Invited => (StatusStyle::New, language.say("Invited", "Eingeladen")),
         UserStatus::Enrolled => (StatusStyle::Healthy, language.say("Enrolled", "Eingerichtet")),
         UserStatus::Locked => (StatusStyle::Error, language.say("Locked", "Gesperrt")),
-        UserStatus::Disabled => (StatusStyle::Warn, language.say("Disabled", "Deaktiviert")),
+        UserStatus::Disabled => (StatusStyle::Off, language.say("Disabled", "Deaktiviert")),
     }
 }
 

@@ -1,9 +1,39 @@
 //! Renders the user's recent sign-ins and changes.
 
 use maud::html;
+use tessera_api_http::language::Language;
 
-use crate::components::audit_event::Event;
+use crate::components::audit_event::{Event, EventKind};
 use crate::selfservice::layout::{Layout, PortalPage, Viewer};
+
+/// Describes a change in the portal's terms. Other events keep their audit log label.
+fn label(language: Language, kind: &EventKind) -> String {
+    let EventKind::Call { path, success, .. } = kind else { return kind.label(language) };
+    let (controller, action) = path.split_once('/').unwrap_or_default();
+    let (english, german) = match action.to_ascii_lowercase().as_str() {
+        "init" | "assign" => ("Sign-in method added", "Anmeldemethode hinzugefügt"),
+        "enroll" => ("Setup started", "Einrichtung gestartet"),
+        "invite" => ("Setup link created", "Einrichtungslink erzeugt"),
+        "link" => ("Setup link used", "Einrichtungslink verwendet"),
+        "delete" | "remove" | "unassign" => ("Sign-in method removed", "Anmeldemethode entfernt"),
+        "losttoken" => ("Sign-in method replaced", "Anmeldemethode ersetzt"),
+        "enable" => ("Sign-in method enabled", "Anmeldemethode aktiviert"),
+        "disable" => ("Sign-in method disabled", "Anmeldemethode deaktiviert"),
+        "reset" => ("Sign-in method unlocked", "Anmeldemethode entsperrt"),
+        "resync" => ("Sign-in method resynced", "Anmeldemethode synchronisiert"),
+        "setpin" => ("PIN set", "PIN gesetzt"),
+        _ => return kind.label(language),
+    };
+    let text = match (*success, action) {
+        (true, _) => language.say(english, german),
+        (false, "link") => language.say("Setup link rejected", "Einrichtungslink abgelehnt"),
+        (false, _) => language.say("Unsuccessful change", "Änderung fehlgeschlagen"),
+    };
+    match controller {
+        "admin" => format!("{text} {}", language.say("by an administrator", "(Administrator)")),
+        _ => text.to_owned(),
+    }
+}
 
 /// Renders the events, newest first. Each event's `serial` holds the token's display name.
 pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
@@ -14,7 +44,7 @@ pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
                 li {
                     (event.timestamp.render_with_day(language))
                     div {
-                        (event.kind.style().badge(&event.kind.text(language)))
+                        (event.kind.style().badge(&label(language, &event.kind)))
                         p.soft.small { (event.serial) @if !event.serial.is_empty() && !event.client.is_empty() { " · " } (event.client) }
                     }
                 }
