@@ -73,8 +73,9 @@ test("seed, PIN, password and session leave no trace in the portal", async () =>
   await user.fill("Choose a PIN", PIN);
   await user.enterCode(codeNow(fromBase32(key)));
   await user.expectText("Setup complete");
-  const session = (await page.context().cookies()).find(({ name }) => name === "user_selfservice");
+  const [session, ...others] = (await page.context().cookies()).filter(({ name }) => name !== "tessera_zone");
   assert.ok(session.httpOnly);
+  assert.deepEqual(others, []);
   await assertNoTrace(page, [key, fromBase32(key).toString("hex"), PIN, PASSWORD, session.value]);
   assert.deepEqual(errors, []);
 });
