@@ -11,6 +11,7 @@ use crate::message::Providers;
 use crate::policy::{PolicyChanges, PolicySet};
 use crate::radius_client::RadiusClientEntry;
 use crate::record::{Channel, IndexKey, Key, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1};
+use crate::resolver_name::ADMIN_REALM;
 use crate::settings::Settings;
 use crate::state::StateRead;
 use crate::time_zone::Zone;
@@ -90,6 +91,11 @@ impl Configuration {
     #[must_use]
     pub fn find_realm(&self, name: &str) -> Option<RealmName> {
         Some(self.canonical_realm(name)).filter(|realm| self.realms.contains_key(realm))
+    }
+
+    /// Returns the resolvers of the admin realm.
+    pub(crate) fn admin_resolvers(&self) -> &[ResolverSpec] {
+        self.realms.get(&RealmName::from(ADMIN_REALM)).map_or(&[], |realm| &realm.resolvers)
     }
 
     /// Returns a realm's aliases in alphabetical order.

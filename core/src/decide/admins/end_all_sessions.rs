@@ -10,10 +10,9 @@ use std::collections::BTreeSet;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::facts::AdminSession;
 use crate::record::{Key, Record, SignedOutV1};
-use crate::resolver_name::ADMIN_REALM;
 use crate::state::StateRead;
 use crate::time::UnixMillis;
-use crate::user::{Owner, RealmName, ResolverSpec};
+use crate::user::{Owner, ResolverSpec};
 
 /// The maximum configurable session lifetime. Sign-out records are kept for this long.
 pub const SESSION_SECONDS_MAX: u64 = 365 * 86_400;
@@ -75,8 +74,7 @@ pub(crate) fn next_timestamp(cx: &mut Context<'_>, owner: &Owner) -> UnixMillis 
 /// Returns true if a user's resolver belongs to the administrators' realm.
 pub(crate) fn may_be_administrator(cx: &mut Context<'_>, owner: &Owner) -> bool {
     let configuration = cx.view.configuration();
-    let realm = configuration.realms.get(&RealmName::from(ADMIN_REALM));
-    realm.is_some_and(|realm| realm.resolvers.contains(&owner.resolver))
+    configuration.admin_resolvers().contains(&owner.resolver)
 }
 
 /// Signs out any of `users` who could be administrators, except for the caller's own session.

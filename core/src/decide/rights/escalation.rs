@@ -21,7 +21,7 @@ use crate::policy::{Identity, Policy, PolicyChanges, Scope};
 use crate::record::{Key, RealmV1, Record};
 use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::settings::MODIFIED_KEY;
-use crate::user::{RealmName, ResolverSpec, UserEntry};
+use crate::user::UserEntry;
 
 /// `right` is the access to the configuration that the request needs.
 pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> Result<(), Stop> {
@@ -97,7 +97,7 @@ fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Resul
         return Err(Refusal::Other(problem).into());
     }
     // A role for one group or user has put the whole resolver into the admin realm.
-    for resolver in admin_resolvers(&configuration).iter().filter(|spec| !is_local_admin_resolver(spec)) {
+    for resolver in configuration.admin_resolvers().iter().filter(|spec| !is_local_admin_resolver(spec)) {
         let (resolver, entry) =
             (name_of(resolver), UserEntry::new("".into(), String::new(), BTreeMap::new()));
         let anyone = Identity { resolver: Some(resolver), entry: Some(&entry), ..local_identity("") };
@@ -135,12 +135,8 @@ fn check_local_admin(
     if limits.includes(&grants) { Ok(()) } else { Err(protected_account_error()) }
 }
 
-fn admin_resolvers(configuration: &Configuration) -> &[ResolverSpec] {
-    configuration.realms.get(&RealmName::from(ADMIN_REALM)).map_or(&[], |realm| &realm.resolvers)
-}
-
 fn contains_administrators(configuration: &Configuration, realm: &RealmV1) -> bool {
-    realm.resolvers.iter().any(|resolver| admin_resolvers(configuration).contains(resolver))
+    realm.resolvers.iter().any(|resolver| configuration.admin_resolvers().contains(resolver))
 }
 
 /// Returns true if a policy grants permissions, or governs the logins and tokens of administrators.
@@ -158,7 +154,7 @@ fn defines_administrators(configuration: &Configuration, key: &Key, after: Optio
         (Key::Resolver(name), _) => {
             // A user condition such as `*.staff:` also matches an administrator whose name exists in that resolver.
             let selector = format!("{name}:");
-            admin_resolvers(configuration).iter().any(|spec| name_of(spec) == name.as_str())
+            configuration.admin_resolvers().iter().any(|spec| name_of(spec) == name.as_str())
                 || configuration.policies.iter().any(|policy| {
                     policy.scope.is_some_and(Scope::applies_to_administrators)
                         && policy.fields.user.contains(&selector)

@@ -78,7 +78,7 @@ pub(crate) fn protected_owners(
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
     let realm = RealmName::from(ADMIN_REALM);
-    let resolvers = configuration.realms.get(&realm).map_or(&[][..], |realm| &realm.resolvers);
+    let resolvers = configuration.admin_resolvers();
     let mut protected = BTreeSet::new();
     for resolver in resolvers {
         // Admin sign-in also accepts the tokens that the same person has in other resolvers. A local account can be

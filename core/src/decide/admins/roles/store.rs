@@ -11,7 +11,7 @@ use crate::policy::catalogue::access::WRITE;
 use crate::policy::role::{Assignment, Holder, Role};
 use crate::policy::{PolicySet, Scope, Subject};
 use crate::record::{IndexKey, Key, PolicyV1, Record};
-use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
+use crate::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{PolicyName, RealmName};
 
 pub(super) fn assign(
@@ -109,9 +109,7 @@ fn keep_existing_permissions(cx: &mut Context<'_>, except: &Holder) {
             holders.push(Holder::ApiKey(name.to_string()));
         }
     }
-    let realm = configuration.realms.get(&RealmName::from(ADMIN_REALM));
-    let directories =
-        realm.into_iter().flat_map(|realm| &realm.resolvers).filter(|spec| !is_local_admin_resolver(spec));
+    let directories = configuration.admin_resolvers().iter().filter(|spec| !is_local_admin_resolver(spec));
     holders.extend(directories.map(|spec| Holder::Resolver(name_of(spec).to_owned())));
     let role = if configuration.policies.limits_administrators() { Role::Custom } else { Role::Owner };
     for holder in holders.into_iter().filter(|holder| holder != except) {

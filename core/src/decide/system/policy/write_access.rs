@@ -7,7 +7,7 @@ use crate::policy::catalogue::access::WRITE;
 use crate::policy::{Identity, Scope, Subject};
 use crate::record::{IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of};
-use crate::user::{AdminLogin, RealmName};
+use crate::user::AdminLogin;
 
 /// The administrators who can edit policies, ignoring time and client conditions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -58,9 +58,7 @@ pub(super) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     {
         writers.includes_caller = may_write(cx, login, folded.as_deref(), name_of(resolver))?;
     }
-    let realm = configuration.realms.get(&RealmName::from(ADMIN_REALM));
-    let has_others =
-        realm.is_some_and(|realm| realm.resolvers.iter().any(|spec| !is_local_admin_resolver(spec)));
+    let has_others = configuration.admin_resolvers().iter().any(|spec| !is_local_admin_resolver(spec));
     if has_others {
         let is_local = |name: &str| logins.iter().any(|login| login.as_str() == name.trim());
         let write_policies = configuration.policies.iter().filter(|policy| {
@@ -101,6 +99,7 @@ mod tests {
     use crate::record::{RealmV1, Record, ResolverKind};
     use crate::resolver_name::spec;
     use crate::test_state::TestState;
+    use crate::user::RealmName;
 
     struct GetPolicyWriters;
 
