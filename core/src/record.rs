@@ -7,6 +7,7 @@
 mod api_key;
 mod challenge;
 mod cluster;
+mod config_history;
 mod configuration;
 mod invitation_job;
 pub mod key_order;
@@ -33,6 +34,7 @@ pub use api_key::ApiKeyV1;
 pub(crate) use challenge::root_transaction_id as transaction_root;
 pub use challenge::{ChallengeAttributeV1, ChallengeV1, IssuedChallengeV1, ReplyV1, RevocationV1};
 pub use cluster::{HistoryAnchorV1, ReportFloorsV1, UpgradesV1};
+pub use config_history::{ConfigChangeV1, ConfigHistoryV1};
 pub use configuration::{
     AdminV1, ClusterSecretV1, Parameter, RealmV1, ResolverKind, ResolverV1, SettingV1, SettingValue,
 };
@@ -117,6 +119,10 @@ pub enum Key {
     InvitationJob(Arc<str>),
     /// A chunk of an invitation job's recipients, keyed by `<job>/<index>`. Requires format level 5.
     InvitationRecipients(Arc<str>),
+    /// The extent of the configuration history. Requires format level 5.
+    ConfigHistory,
+    /// A configuration change, keyed by the version that it created. Requires format level 5.
+    ConfigChange(Arc<str>),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -157,6 +163,8 @@ pub enum Record {
     LearnedLogins(Arc<LearnedLoginsV1>),
     InvitationJob(Arc<InvitationJobV1>),
     InvitationRecipients(Arc<RecipientsV1>),
+    ConfigHistory(ConfigHistoryV1),
+    ConfigChange(Arc<ConfigChangeV1>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -231,6 +239,8 @@ impl Record {
                 | Self::Nodes(_)
                 | Self::HistoryAnchor(_)
                 | Self::ReportFloors(_)
+                | Self::ConfigHistory(_)
+                | Self::ConfigChange(_)
                 | Self::FormatLevel(_)
                 | Self::CachedLogin(_)
                 | Self::ChallengeOrigin(_)
@@ -280,6 +290,8 @@ impl Record {
             | Self::Policy(_)
             | Self::Provider(_)
             | Self::ReportFloors(_)
+            | Self::ConfigHistory(_)
+            | Self::ConfigChange(_)
             | Self::RadiusClient(_)
             | Self::RadiusClientV2(_)
             | Self::LastBackup(_)

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
-    AdminV1, Channel, ClusterSecretV1, ForeignPin, InfoValue, InvitationJobV1, Key, MessageV1, Parameter,
-    Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusClientV2, RadiusCredential, Record, ResolverV1,
-    SettingV1, SettingValue, TokenV1,
+    AdminV1, Channel, ClusterSecretV1, ConfigChangeV1, ForeignPin, InfoValue, InvitationJobV1, Key,
+    MessageV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusClientV2, RadiusCredential,
+    Record, ResolverV1, SettingV1, SettingValue, TokenV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
@@ -36,6 +36,7 @@ impl Record {
                 let secret = visit(Purpose::Cluster, name, &secret.secret)?;
                 secret.map(|secret| Self::ClusterSecret(Arc::new(ClusterSecretV1 { secret })))
             }
+            (Self::ConfigChange(change), Key::ConfigChange(id)) => reseal_config_change(change, id, visit)?,
             (Self::Policy(policy), _) => reseal_policy(policy, visit)?.map(Arc::new).map(Self::Policy),
             (Self::Provider(provider), Key::Provider(channel, name)) => {
                 reseal_provider(provider, &provider_encryption_context(*channel, name), visit)?
@@ -69,6 +70,8 @@ impl Record {
                 | Self::Provider(_)
                 | Self::Message(_)
                 | Self::ReportFloors(_)
+                | Self::ConfigHistory(_)
+                | Self::ConfigChange(_)
                 | Self::ApiKey(_)
                 | Self::Session(_)
                 | Self::RadiusClient(_)
@@ -118,6 +121,8 @@ impl Record {
             | Self::Provider(_)
             | Self::Message(_)
             | Self::ReportFloors(_)
+            | Self::ConfigHistory(_)
+            | Self::ConfigChange(_)
             | Self::ApiKey(_)
             | Self::Session(_)
             | Self::RadiusClient(_)
@@ -241,6 +246,18 @@ fn reseal_message<E>(
 fn reseal_invitation_job<E>(job: &InvitationJobV1, visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
     let fresh = visit(Purpose::Message, &InvitationJobV1::seal_context(job.id), &job.link_key)?;
     Ok(fresh.map(|link_key| Record::InvitationJob(Arc::new(InvitationJobV1 { link_key, ..job.clone() }))))
+}
+
+fn reseal_config_change<E>(
+    change: &ConfigChangeV1,
+    version: &str,
+    visit: SealedVisitor<'_, E>,
+) -> Result<Option<Record>, E> {
+    let Some(details) = &change.details else { return Ok(None) };
+    let fresh = visit(Purpose::ConfigChange, version, details)?;
+    Ok(fresh.map(|fresh| {
+        Record::ConfigChange(Arc::new(ConfigChangeV1 { details: Some(fresh), ..change.clone() }))
+    }))
 }
 
 fn reseal_setting<E>(

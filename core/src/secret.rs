@@ -93,6 +93,8 @@ pub enum Purpose {
     Resolver,
     /// A secret system setting; bound to the setting's key.
     Setting,
+    /// The details of a configuration change, bound to its version.
+    ConfigChange,
     /// The password hash of a local administrator. The ciphertext is bound to the administrator's login name.
     Administrator,
     /// A cluster-wide secret, such as the session signing key; bound to its name.
@@ -116,6 +118,7 @@ impl Purpose {
             Self::UserPin => "user-pin",
             Self::Resolver => "resolver",
             Self::Setting => "setting",
+            Self::ConfigChange => "config-change",
             Self::Administrator => "administrator",
             Self::Cluster => "cluster",
             Self::Policy => "policy",

@@ -123,6 +123,8 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::FormatLevel(_)
         | Record::Nodes(_)
         | Record::ReportFloors(_)
+        | Record::ConfigHistory(_)
+        | Record::ConfigChange(_)
         | Record::Upgrades(_)
         | Record::Session(_)
         | Record::RadiusClientV2(_)

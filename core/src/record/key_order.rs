@@ -49,6 +49,8 @@ impl Key {
             Self::LearnedLogins(owner) => (30, &**owner),
             Self::InvitationJob(id) => (31, &**id),
             Self::InvitationRecipients(chunk) => (32, &**chunk),
+            Self::ConfigHistory => (33, ""),
+            Self::ConfigChange(version) => (34, &**version),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -97,6 +99,8 @@ impl Key {
             30 => Self::LearnedLogins(text.into()),
             31 => Self::InvitationJob(text.into()),
             32 => Self::InvitationRecipients(text.into()),
+            33 => Self::ConfigHistory,
+            34 => Self::ConfigChange(text.into()),
             _ => return None,
         })
     }
@@ -200,6 +204,8 @@ mod tests {
             Key::FormatLevel,
             Key::Nodes,
             Key::ReportFloors,
+            Key::ConfigHistory,
+            Key::ConfigChange("1".into()),
             Key::Upgrades,
             Key::LastBackup,
             Key::InvitationJob("1".into()),

@@ -137,6 +137,7 @@ const fn record_label(key: &Key) -> &'static str {
         Key::Realm(_) => "realms",
         Key::Resolver(_) => "resolvers",
         Key::Setting(_) => "settings",
+        Key::ConfigHistory | Key::ConfigChange(_) => "configuration history records",
         Key::Admin(_) => "administrators",
         Key::Revocation(_) => "revoked sessions",
         Key::ClusterSecret(_) => "cluster secrets",

@@ -95,6 +95,8 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::Realm(_)
         | Key::Resolver(_)
         | Key::Setting(_)
+        | Key::ConfigHistory
+        | Key::ConfigChange(_)
         | Key::Admin(_)
         | Key::ClusterSecret(_)
         | Key::FormatLevel
