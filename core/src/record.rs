@@ -16,6 +16,7 @@ mod message;
 mod migration;
 mod node;
 mod policy;
+mod protection;
 mod radius_client;
 mod session;
 mod token;
@@ -47,6 +48,9 @@ pub use message::{Channel, MessageV1, ProviderV1};
 pub use migration::{Fingerprint, LearnedLoginsV1, MigratedItemV1, MigratedTokenV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
 pub use policy::PolicyV1;
+pub use protection::{
+    FamiliarNetworksV1, LoginNetwork, SourceBlockV1, SourceFailuresV1, UnfamiliarFailuresV1, WatchedSourceV1,
+};
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1};
 pub use session::{SessionStage, SessionV1};
 pub use token::{
@@ -123,6 +127,16 @@ pub enum Key {
     ConfigHistory,
     /// A configuration change, keyed by the version that it created. Requires format level 5.
     ConfigChange(Arc<str>),
+    /// A user's familiar networks, keyed by [`Owner::key_text`]. Requires format level 5.
+    FamiliarNetworks(Arc<str>),
+    /// Requires format level 5.
+    UnfamiliarFailures(Serial),
+    /// Counts the attempts on a token while it was locked for unfamiliar networks. Requires format level 5.
+    LockedAttempts(Serial),
+    /// Sources with recent failures, keyed by bucket number. Requires format level 5.
+    SourceFailures(Arc<str>),
+    /// A blocked source, keyed by its address or IPv6 prefix. Requires format level 5.
+    SourceBlock(Arc<str>),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -165,6 +179,13 @@ pub enum Record {
     InvitationRecipients(Arc<RecipientsV1>),
     ConfigHistory(ConfigHistoryV1),
     ConfigChange(Arc<ConfigChangeV1>),
+    FamiliarNetworks(Arc<FamiliarNetworksV1>),
+    UnfamiliarFailures(Arc<UnfamiliarFailuresV1>),
+    SourceFailures(Arc<SourceFailuresV1>),
+    SourceBlock(SourceBlockV1),
+    Counter(u64),
+    /// Never stored: writing it adds one to a [`Self::Counter`]. It needs no read, so increments never conflict.
+    Increment,
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -187,6 +208,8 @@ pub enum IndexKey {
     TokensWithCredential(Arc<str>),
     /// The sessions and links of one user. Requires format level 4.
     SessionsOfOwner(Owner),
+    /// Requires format level 5.
+    SourceBlocks,
 }
 
 impl IndexKey {
@@ -228,6 +251,7 @@ impl Record {
             }
             (Self::Admin(_), _) => vec![IndexKey::Admins],
             (Self::Message(_), _) => vec![IndexKey::Outbox],
+            (Self::SourceBlock(_), _) => vec![IndexKey::SourceBlocks],
             (Self::ApiKey(_), _) => vec![IndexKey::ApiKeys],
             (Self::Session(session), _) => vec![IndexKey::SessionsOfOwner(session.owner.clone())],
             (
@@ -245,6 +269,11 @@ impl Record {
                 | Self::CachedLogin(_)
                 | Self::ChallengeOrigin(_)
                 | Self::Quota(_)
+                | Self::FamiliarNetworks(_)
+                | Self::UnfamiliarFailures(_)
+                | Self::SourceFailures(_)
+                | Self::Counter(_)
+                | Self::Increment
                 | Self::PasswordHint(_)
                 | Self::SignedOut(_)
                 | Self::LastBackup(_)
@@ -272,6 +301,10 @@ impl Record {
             Self::ChallengeOrigin(origin) => Some(origin.expires_at),
             Self::PasswordHint(hint) => Some(hint.expires_at),
             Self::Quota(quota) => Some(quota.expires_at),
+            Self::FamiliarNetworks(familiar) => familiar.networks.last().map(|(_, expiry)| *expiry),
+            Self::UnfamiliarFailures(failures) => failures.expires_at,
+            Self::SourceFailures(bucket) => Some(bucket.expires_at),
+            Self::SourceBlock(block) => Some(block.expires_at),
             Self::LearnedLogins(logins) => Some(logins.expires_at),
             Self::SignedOut(signed_out) => Some(signed_out.expires_at),
             Self::Session(session) => Some(session.expires_at),
@@ -279,6 +312,8 @@ impl Record {
             Self::InvitationRecipients(chunk) => chunk.expires_at,
             Self::Token(_)
             | Self::Usage(_)
+            | Self::Counter(_)
+            | Self::Increment
             | Self::Realm(_)
             | Self::Resolver(_)
             | Self::Setting(_)

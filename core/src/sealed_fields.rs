@@ -84,6 +84,12 @@ impl Record {
                 | Self::MigratedToken(_)
                 | Self::MigratedItem(_)
                 | Self::LearnedLogins(_)
+                | Self::FamiliarNetworks(_)
+                | Self::UnfamiliarFailures(_)
+                | Self::SourceFailures(_)
+                | Self::Counter(_)
+                | Self::Increment
+                | Self::SourceBlock(_)
                 | Self::PasswordHint(_)
                 | Self::SignedOut(_)
                 | Self::Upgrades(_),
@@ -136,6 +142,12 @@ impl Record {
             | Self::MigratedToken(_)
             | Self::MigratedItem(_)
             | Self::LearnedLogins(_)
+            | Self::FamiliarNetworks(_)
+            | Self::UnfamiliarFailures(_)
+            | Self::SourceFailures(_)
+            | Self::Counter(_)
+            | Self::Increment
+            | Self::SourceBlock(_)
             | Self::PasswordHint(_)
             | Self::SignedOut(_)
             | Self::Upgrades(_) => None,

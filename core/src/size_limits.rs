@@ -136,6 +136,12 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::MigratedToken(_)
         | Record::MigratedItem(_)
         | Record::LearnedLogins(_)
+        | Record::FamiliarNetworks(_)
+        | Record::UnfamiliarFailures(_)
+        | Record::SourceFailures(_)
+        | Record::Counter(_)
+        | Record::Increment
+        | Record::SourceBlock(_)
         | Record::PasswordHint(_)
         | Record::SignedOut(_) => {}
     }

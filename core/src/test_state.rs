@@ -485,6 +485,7 @@ impl TestState {
     fn store(&mut self, key: Key, record: Option<Record>) {
         let revision = Revision(self.revision);
         let before = self.slots.get(&key).cloned();
+        let record = record.map(|record| record.written_over(before.as_ref().map(|slot| &slot.record)));
         let indexes_of = |record: &Record| record.indexes(&key).into_iter().collect::<BTreeSet<_>>();
         let left = before.as_ref().map(|slot| indexes_of(&slot.record)).unwrap_or_default();
         let new_indexes = record.as_ref().map(indexes_of).unwrap_or_default();

@@ -174,6 +174,7 @@ impl State {
         }
         let old = self.records.get(key);
         let new = record.map(|record| {
+            let record = record.written_over(old.as_ref().map(|slot| &slot.record));
             let created = old.as_ref().map_or_else(
                 || {
                     self.counters.created = self.counters.created.saturating_add(1);

@@ -51,6 +51,11 @@ impl Key {
             Self::InvitationRecipients(chunk) => (32, &**chunk),
             Self::ConfigHistory => (33, ""),
             Self::ConfigChange(version) => (34, &**version),
+            Self::FamiliarNetworks(owner) => (35, &**owner),
+            Self::UnfamiliarFailures(serial) => (36, serial.as_str()),
+            Self::LockedAttempts(serial) => (37, serial.as_str()),
+            Self::SourceFailures(bucket) => (38, &**bucket),
+            Self::SourceBlock(source) => (39, &**source),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -101,6 +106,11 @@ impl Key {
             32 => Self::InvitationRecipients(text.into()),
             33 => Self::ConfigHistory,
             34 => Self::ConfigChange(text.into()),
+            35 => Self::FamiliarNetworks(text.into()),
+            36 => Self::UnfamiliarFailures(text.into()),
+            37 => Self::LockedAttempts(text.into()),
+            38 => Self::SourceFailures(text.into()),
+            39 => Self::SourceBlock(text.into()),
             _ => return None,
         })
     }
@@ -153,6 +163,7 @@ impl IndexKey {
                 write_zero_terminated(owner.resolver.as_str(), out);
                 write_zero_terminated(owner.user_id.as_str(), out);
             }
+            Self::SourceBlocks => out.push(11),
         }
     }
 }
@@ -214,6 +225,11 @@ mod tests {
             Key::MigratedAdmin("a".into()),
             Key::MigratedPolicy("a".into()),
             Key::LearnedLogins("a".into()),
+            Key::FamiliarNetworks("a".into()),
+            Key::UnfamiliarFailures("a".into()),
+            Key::LockedAttempts("a".into()),
+            Key::SourceFailures("a".into()),
+            Key::SourceBlock("a".into()),
         ]);
         all
     }

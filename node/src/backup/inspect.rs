@@ -133,6 +133,11 @@ const fn record_label(key: &Key) -> &'static str {
     match key {
         Key::Token(_) => "tokens",
         Key::Usage(_) => "token usages",
+        Key::FamiliarNetworks(_)
+        | Key::UnfamiliarFailures(_)
+        | Key::LockedAttempts(_)
+        | Key::SourceFailures(_)
+        | Key::SourceBlock(_) => "login protection records",
         Key::Challenge(_) => "challenges",
         Key::Realm(_) => "realms",
         Key::Resolver(_) => "resolvers",

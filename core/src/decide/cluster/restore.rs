@@ -92,6 +92,9 @@ const fn survives_restore(key: &Key) -> bool {
     match key {
         Key::Token(_)
         | Key::Usage(_)
+        | Key::FamiliarNetworks(_)
+        | Key::UnfamiliarFailures(_)
+        | Key::LockedAttempts(_)
         | Key::Realm(_)
         | Key::Resolver(_)
         | Key::Setting(_)
@@ -115,6 +118,8 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::CachedLogin(_)
         | Key::ChallengeOrigin(_)
         | Key::Quota(_)
+        | Key::SourceFailures(_)
+        | Key::SourceBlock(_)
         | Key::LastBackup
         | Key::InvitationJob(_)
         | Key::InvitationRecipients(_)
