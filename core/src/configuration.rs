@@ -10,13 +10,15 @@ use crate::facts::ResolverRef;
 use crate::message::Providers;
 use crate::policy::{PolicyChanges, PolicySet};
 use crate::radius_client::RadiusClientEntry;
-use crate::record::{Channel, IndexKey, Key, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1};
+use crate::record::{
+    Channel, IndexKey, Key, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1, SinkV1,
+};
 use crate::resolver_name::ADMIN_REALM;
 use crate::settings::Settings;
 use crate::state::StateRead;
 use crate::time_zone::Zone;
 use crate::txn::Revision;
-use crate::user::{ProviderName, RealmName, ResolverName, ResolverSpec};
+use crate::user::{ProviderName, RealmName, ResolverName, ResolverSpec, SinkName};
 
 /// Prefix of the entries that store realm aliases. The key ends with the alias, and the value is the realm.
 pub(crate) const ALIAS_PREFIX: &str = "useridresolver.alias.";
@@ -35,6 +37,7 @@ pub struct Configuration {
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
     pub radius_clients: Vec<RadiusClientEntry>,
+    pub sinks: BTreeMap<SinkName, Arc<SinkV1>>,
     pub policies: PolicySet,
     pub time_zone: Zone,
 }
@@ -137,6 +140,9 @@ impl Configuration {
             (Key::RadiusClient(name), Record::RadiusClientV2(record)) => {
                 let (base, options) = (record.base.clone(), record.options.clone());
                 self.radius_clients.push(RadiusClientEntry::new(name.clone(), base, options));
+            }
+            (Key::Sink(name), Record::Sink(sink)) => {
+                self.sinks.insert(name.clone(), sink);
             }
             (Key::Setting(name), Record::Setting(setting)) => self.settings.insert(name.clone(), setting),
             _ => {}

@@ -327,6 +327,9 @@ pub const RADIUS_OPTIONS_LEVEL: u32 = 5;
 /// Minimum format level required to store the time of the last backup verification.
 pub const VERIFIED_BACKUPS_LEVEL: u32 = 5;
 
+/// Minimum format level for event sinks.
+pub const SINKS_LEVEL: u32 = 5;
+
 /// Minimum format level for invitation jobs.
 pub const INVITATION_JOBS_LEVEL: u32 = 5;
 

@@ -19,6 +19,7 @@ mod policy;
 mod protection;
 mod radius_client;
 mod session;
+mod sink;
 mod token;
 mod token_view;
 
@@ -28,7 +29,7 @@ use std::sync::Arc;
 use crate::time::UnixMillis;
 use crate::user::{
     AdminLogin, Owner, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName, Serial,
-    SettingKey, TransactionId,
+    SettingKey, SinkName, TransactionId,
 };
 
 pub use api_key::ApiKeyV1;
@@ -53,6 +54,7 @@ pub use protection::{
 };
 pub use radius_client::{CachedLoginV1, RadiusClientV1, RadiusClientV2, RadiusCredential, RadiusOptionsV1};
 pub use session::{SessionStage, SessionV1};
+pub use sink::{SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
 pub use token::{
     AutoResync, CREDENTIAL_ID, ForeignPin, InfoValue, PAIRING_STATE_KEY, Pin, TokenInfo, TokenType, TokenV1,
     UNVERIFIED_KEY, UsageV1,
@@ -137,6 +139,10 @@ pub enum Key {
     SourceFailures(Arc<str>),
     /// A blocked source, keyed by its address or IPv6 prefix. Requires format level 5.
     SourceBlock(Arc<str>),
+    /// An event sink. Requires format level 5.
+    Sink(SinkName),
+    /// Requires format level 5.
+    SinkCursor(SinkName),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -186,6 +192,8 @@ pub enum Record {
     Counter(u64),
     /// Never stored: writing it adds one to a [`Self::Counter`]. It needs no read, so increments never conflict.
     Increment,
+    Sink(Arc<SinkV1>),
+    SinkCursor(Arc<SinkCursorV1>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -243,6 +251,7 @@ impl Record {
                 | Self::Setting(_)
                 | Self::Policy(_)
                 | Self::Provider(_)
+                | Self::Sink(_)
                 | Self::RadiusClient(_)
                 | Self::RadiusClientV2(_),
                 _,
@@ -263,6 +272,7 @@ impl Record {
                 | Self::Nodes(_)
                 | Self::HistoryAnchor(_)
                 | Self::ReportFloors(_)
+                | Self::SinkCursor(_)
                 | Self::ConfigHistory(_)
                 | Self::ConfigChange(_)
                 | Self::FormatLevel(_)
@@ -325,6 +335,8 @@ impl Record {
             | Self::Policy(_)
             | Self::Provider(_)
             | Self::ReportFloors(_)
+            | Self::Sink(_)
+            | Self::SinkCursor(_)
             | Self::ConfigHistory(_)
             | Self::ConfigChange(_)
             | Self::RadiusClient(_)

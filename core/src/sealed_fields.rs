@@ -6,11 +6,11 @@ use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
     AdminV1, Channel, ClusterSecretV1, ConfigChangeV1, ForeignPin, InfoValue, InvitationJobV1, Key,
     MessageV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusClientV2, RadiusCredential,
-    Record, ResolverV1, SettingV1, SettingValue, TokenV1,
+    Record, ResolverV1, SettingV1, SettingValue, SinkV1, TokenV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
-use crate::user::ProviderName;
+use crate::user::{ProviderName, SinkName};
 
 /// Receives a secret's purpose, associated data and ciphertext, and optionally returns a replacement.
 pub type SealedVisitor<'a, E> = &'a mut dyn FnMut(Purpose, &str, &Sealed) -> Result<Option<Sealed>, E>;
@@ -43,6 +43,7 @@ impl Record {
                     .map(|new| Self::Provider(Arc::new(new)))
             }
             (Self::Message(message), Key::Message(id)) => reseal_message(message, id.as_str(), visit)?,
+            (Self::Sink(sink), Key::Sink(name)) => reseal_sink(sink, name, visit)?,
             (Self::RadiusClient(client), Key::RadiusClient(name)) => {
                 reseal_radius_client(client, name.as_str(), visit)?.map(Self::RadiusClient)
             }
@@ -70,6 +71,8 @@ impl Record {
                 | Self::Provider(_)
                 | Self::Message(_)
                 | Self::ReportFloors(_)
+                | Self::Sink(_)
+                | Self::SinkCursor(_)
                 | Self::ConfigHistory(_)
                 | Self::ConfigChange(_)
                 | Self::ApiKey(_)
@@ -127,6 +130,8 @@ impl Record {
             | Self::Provider(_)
             | Self::Message(_)
             | Self::ReportFloors(_)
+            | Self::Sink(_)
+            | Self::SinkCursor(_)
             | Self::ConfigHistory(_)
             | Self::ConfigChange(_)
             | Self::ApiKey(_)
@@ -200,6 +205,16 @@ fn reseal_token<E>(token: &TokenV1, serial: &str, visit: SealedVisitor<'_, E>) -
     token.user_pin = user_pin.or(token.user_pin);
     token.pin = pin.unwrap_or(token.pin);
     Ok(Some(token))
+}
+
+fn reseal_sink<E>(sink: &SinkV1, name: &SinkName, visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
+    let mut changed = None;
+    for (kind, sealed) in &sink.secrets {
+        if let Some(fresh) = visit(Purpose::Sink, &kind.encryption_context(name), sealed)? {
+            changed.get_or_insert_with(|| sink.clone()).secrets.insert(*kind, fresh);
+        }
+    }
+    Ok(changed.map(Arc::new).map(Record::Sink))
 }
 
 fn reseal_resolver<E>(

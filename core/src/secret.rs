@@ -107,6 +107,8 @@ pub enum Purpose {
     Message,
     /// The secret shared with a RADIUS client, bound to the client's name.
     RadiusClient,
+    /// A secret of an event sink; bound to `name/parameter`.
+    Sink,
     /// A PIN hash that another server computed, bound to the serial.
     ForeignPin,
 }
@@ -125,6 +127,7 @@ impl Purpose {
             Self::Provider => "provider",
             Self::Message => "message",
             Self::RadiusClient => "gateway",
+            Self::Sink => "sink",
             Self::ForeignPin => "foreign-pin",
         }
     }

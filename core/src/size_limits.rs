@@ -123,6 +123,8 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::FormatLevel(_)
         | Record::Nodes(_)
         | Record::ReportFloors(_)
+        | Record::Sink(_)
+        | Record::SinkCursor(_)
         | Record::ConfigHistory(_)
         | Record::ConfigChange(_)
         | Record::Upgrades(_)

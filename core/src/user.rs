@@ -67,6 +67,8 @@ names! {
     ProviderName;
     /// Name of a RADIUS client: letters, digits, `_`, `-` and `.`.
     RadiusClientName;
+    /// Name of an event sink: letters, digits, `_`, `-` and `.`.
+    SinkName;
 }
 
 impl Borrow<str> for SettingKey {

@@ -56,6 +56,8 @@ impl Key {
             Self::LockedAttempts(serial) => (37, serial.as_str()),
             Self::SourceFailures(bucket) => (38, &**bucket),
             Self::SourceBlock(source) => (39, &**source),
+            Self::Sink(name) => (40, name.as_str()),
+            Self::SinkCursor(name) => (41, name.as_str()),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -111,6 +113,8 @@ impl Key {
             37 => Self::LockedAttempts(text.into()),
             38 => Self::SourceFailures(text.into()),
             39 => Self::SourceBlock(text.into()),
+            40 => Self::Sink(text.into()),
+            41 => Self::SinkCursor(text.into()),
             _ => return None,
         })
     }
@@ -215,6 +219,8 @@ mod tests {
             Key::FormatLevel,
             Key::Nodes,
             Key::ReportFloors,
+            Key::Sink("a".into()),
+            Key::SinkCursor("a".into()),
             Key::ConfigHistory,
             Key::ConfigChange("1".into()),
             Key::Upgrades,

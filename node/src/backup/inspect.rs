@@ -152,6 +152,8 @@ const fn record_label(key: &Key) -> &'static str {
         Key::Nodes => "lists of nodes",
         Key::Policy(_) => "policies",
         Key::Provider(..) => "message providers",
+        Key::Sink(_) => "event sinks",
+        Key::SinkCursor(_) => "event sink cursors",
         Key::Message(_) => "messages",
         Key::ReportFloors => "lists of deleted reports",
         Key::ApiKey(_) => "API keys",

@@ -61,8 +61,10 @@ impl Request for Restore {
             ControlFlow::Continue(())
         });
         for key in dropped {
-            restored.dropped +=
-                u64::from(!matches!(key, Key::Nodes | Key::HistoryAnchor | Key::ReportFloors));
+            restored.dropped += u64::from(!matches!(
+                key,
+                Key::Nodes | Key::HistoryAnchor | Key::ReportFloors | Key::SinkCursor(_)
+            ));
             cx.view.delete(key);
         }
         for (key, record) in api_keys {
@@ -105,6 +107,7 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::FormatLevel
         | Key::Policy(_)
         | Key::Provider(..)
+        | Key::Sink(_)
         | Key::ApiKey(_)
         | Key::RadiusClient(_)
         | Key::MigratedToken(_)
@@ -129,6 +132,7 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::Reply(_)
         | Key::Nodes
         | Key::HistoryAnchor
+        | Key::SinkCursor(_)
         | Key::Message(_)
         | Key::ReportFloors => false,
     }

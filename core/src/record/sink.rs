@@ -1,0 +1,89 @@
+//! Records for event sinks. Enum variants are stored by position, so only append new ones.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::secret::Sealed;
+use crate::time::UnixMillis;
+use crate::user::{RealmName, SinkName};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SinkV1 {
+    /// `tcp://` or `tls://` for syslog, `http://` or `https://` for a webhook.
+    pub url: Box<str>,
+    pub is_enabled: bool,
+    pub format: SinkFormat,
+    pub framing: SinkFraming,
+    /// The maximum number of events in one webhook request.
+    pub batch_size: u32,
+    pub filter: SinkFilterV1,
+    /// The only CA certificates to trust, in PEM format.
+    pub ca_certificate: Option<Box<str>>,
+    pub secrets: BTreeMap<SinkSecret, Sealed>,
+}
+
+/// Selects events. An empty list matches all events.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SinkFilterV1 {
+    /// Event types. A trailing `*` matches any suffix, and a leading `!` excludes.
+    pub types: Vec<Box<str>>,
+    pub realms: Vec<RealmName>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SinkFormat {
+    Json,
+    Cef,
+}
+
+/// How syslog messages are delimited (RFC 6587, section 3.4).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SinkFraming {
+    OctetCounting,
+    Newline,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum SinkSecret {
+    /// A webhook's signing secret, `whsec_…`.
+    Signing,
+    /// The value of a webhook's `Authorization` header.
+    Authorization,
+    /// A TLS client certificate and its private key, in PEM format.
+    ClientCertificate,
+}
+
+impl SinkSecret {
+    pub const ALL: [Self; 3] = [Self::Signing, Self::Authorization, Self::ClientCertificate];
+
+    /// Returns the name of the API parameter.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Signing => "secret",
+            Self::Authorization => "authorization",
+            Self::ClientCertificate => "client_certificate",
+        }
+    }
+
+    /// Returns the associated data for the encrypted secret.
+    #[must_use]
+    pub fn encryption_context(self, sink: &SinkName) -> String {
+        format!("{sink}/{}", self.name())
+    }
+}
+
+/// A sink's progress. It is not part of the configuration, so advancing it never conflicts with a login.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SinkCursorV1 {
+    /// Every audit row up to this number has been delivered, filtered out or reported as a gap.
+    pub position: u64,
+    pub failure: Option<SinkFailureV1>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SinkFailureV1 {
+    pub since: UnixMillis,
+    pub message: Box<str>,
+}
