@@ -2,6 +2,7 @@
 
 mod external;
 mod redact;
+mod sinks;
 mod store;
 
 use http::header::HeaderValue;
@@ -34,6 +35,7 @@ pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {
     store::write(&mut text, &call);
     let has_api_key = call.caller.administrator.is_some();
     external::write(&mut text, &call, has_api_key);
+    sinks::write(&mut text, &call.shared.node, has_api_key).await;
     if !has_api_key {
         text = redact::redact(&text, &call.shared.extension::<RandomRounding>());
     }

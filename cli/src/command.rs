@@ -29,6 +29,7 @@ mod self_enrollment;
 mod server;
 mod session_file;
 mod setup;
+mod sink;
 mod subscription;
 mod suggested_values;
 mod timestamp;
@@ -112,6 +113,9 @@ enum Command {
     /// Manage RADIUS clients, such as VPN gateways and firewalls.
     #[command(subcommand)]
     Radius(radius::Radius),
+    /// Send events to syslog servers and webhooks.
+    #[command(subcommand)]
+    Sink(sink::Sink),
     /// List and import users, and end their sessions.
     #[command(subcommand)]
     User(user::User),
@@ -162,6 +166,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Policy(policy) => connection.run(policy, policy::Policy::run),
         Command::Resolver(resolver) => connection.run(resolver, resolver::Resolver::run),
         Command::Radius(radius) => connection.run(radius, radius::Radius::run),
+        Command::Sink(sink) => connection.run(sink, sink::Sink::run),
         Command::Provider(provider) => connection.run(provider, provider::Provider::run),
         Command::User(user) => connection.run(user, user::User::run),
         Command::SelfEnrollment(command) => connection.run(command, self_enrollment::SelfEnrollment::run),
@@ -279,6 +284,11 @@ mod tests {
         "tessera radius client list",
         "tessera radius client test vpn alice",
         "tessera radius client remove vpn",
+        "tessera sink add siem --to tls://siem --format cef --sink-ca-file ca.pem --types login.*",
+        "tessera sink set siem --enabled=false --clear authorization",
+        "tessera sink list",
+        "tessera sink test siem",
+        "tessera sink remove siem",
         "tessera provider list --type sms",
         "tessera provider show gateway --json",
         "tessera provider add gateway --type sms --server https://a --number-key to --success ID --set MSISDN=true",

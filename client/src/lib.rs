@@ -60,6 +60,7 @@ mod rollout;
 mod secret;
 mod self_enrollment;
 mod session;
+mod sink;
 mod subscription;
 mod tls;
 mod token;
@@ -101,6 +102,7 @@ pub use rollout::{
 pub use secret::Secret;
 pub use self_enrollment::SelfEnrollment;
 pub use session::Session;
+pub use sink::{Sink, SinkChange, SinkTest};
 pub use tls::tls_config;
 pub use token::{InitRequest, InitResult, LostToken, TokenSelector};
 pub use token_import::{ImportLine, ImportRow};

@@ -21,6 +21,7 @@ mod push_signing_key;
 pub mod resolver;
 mod resolver_cache;
 mod roster_cache;
+pub mod sink;
 mod subscription_signature;
 mod upstream_health;
 #[cfg(test)]

@@ -139,6 +139,7 @@ pub fn decide_dyn(
     let allowed = meta.right.map_or(Ok(()), |right| rights::require_system_right(&mut cx, right));
     let result = allowed.and_then(|()| handler(&mut cx));
     let result = result.and_then(|()| check_sizes(&cx));
+    let result = result.map(|()| system::sinks::cursor::follow_sink_writes(&mut cx));
     let result = result.and_then(|()| rights::escalation::check_writes(&mut cx, meta.right));
     let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
     let reply = match result.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {

@@ -40,6 +40,11 @@ pub trait StateRead {
     /// Returns the replicated time, which is the latest timestamp of any transaction.
     fn time(&self) -> UnixMillis;
 
+    /// Returns the number of the newest history row, or 0 if the state keeps no history.
+    fn last_history_row(&self) -> u64 {
+        0
+    }
+
     /// Returns a record's revision, or 0 if it does not exist.
     fn record_revision(&self, key: &Key) -> Revision {
         self.record(key).map_or(Revision(0), |slot| slot.revision)

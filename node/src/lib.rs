@@ -40,6 +40,7 @@ mod peer_monitor;
 mod push_wait;
 mod run;
 pub mod setup_token;
+mod sinks;
 pub mod start_request;
 mod user_queue;
 /// Store types that the front ends need.

@@ -8,7 +8,7 @@ use crate::node::{Node, StartError};
 use crate::{
     audit, audit_retention, autopilot, certificate_renewal, data_migration, expiry_and_store_monitor,
     format_upgrade, invitation_mailer, join_or_create, key_check, key_rotation, outbox_poller, peer_ip_file,
-    peer_monitor, telemetry,
+    peer_monitor, sinks, telemetry,
 };
 
 impl Node {
@@ -40,6 +40,7 @@ impl Node {
         self.start_job("format level", format_upgrade::raise_format_level);
         self.start_job("audit log retention", audit_retention::enforce_retention);
         self.start_job("audit log signing", audit::signing::sign_periodically);
+        self.start_job("event sinks", sinks::deliver);
         self.start_job("upgrade", data_migration::upgrade);
         self.start_job("log levels", |node| {
             telemetry::watch_log_levels(node.config().log.level.clone(), move || node.configuration())

@@ -18,7 +18,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use sha2::{Digest, Sha256};
-use tessera_core::audit::HistoryRow;
+use tessera_core::audit::{GenericHistoryRow, HistoryRow};
 use thiserror::Error;
 
 use self::block::{key, read_block, row_number};
@@ -28,6 +28,7 @@ use self::search_index::Index;
 use self::writer::Writer;
 use crate::blocking::{lower_priority, run_blocking};
 use crate::codec;
+use crate::codec::zero_copy::Reader;
 use crate::disk::{FileError, io_error};
 use crate::mutex::locked;
 
@@ -83,6 +84,11 @@ impl fmt::Debug for ChainedRow {
 impl ChainedRow {
     pub fn decode(&self) -> Result<HistoryRow, HistoryError> {
         codec::decode_plain(&self.bytes).map_err(|_| HistoryError::CorruptRow(self.number))
+    }
+
+    /// Like [`Self::decode`], but does not copy the strings of an audit row.
+    pub fn decode_borrowed(&self) -> Result<GenericHistoryRow<&str>, HistoryError> {
+        Reader::new(&self.bytes).decode_exact().map_err(|_| HistoryError::CorruptRow(self.number))
     }
 }
 

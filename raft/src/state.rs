@@ -309,6 +309,10 @@ fn take_rows(txn: &mut Txn) -> Vec<Vec<u8>> {
 }
 
 impl StateRead for State {
+    fn last_history_row(&self) -> u64 {
+        self.history().number
+    }
+
     fn record(&self, key: &Key) -> Option<Slot> {
         self.records.get(key)
     }

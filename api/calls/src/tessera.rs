@@ -10,4 +10,5 @@ mod lost_rights;
 mod migration;
 pub(crate) mod routes;
 mod self_enrollment;
+mod sinks;
 mod user_status;

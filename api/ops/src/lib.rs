@@ -15,6 +15,7 @@ pub mod login_stats;
 pub mod radius_clients;
 pub mod reporting;
 pub mod role_params;
+pub mod sinks;
 pub mod token_import;
 pub mod user_paging;
 pub mod user_status;

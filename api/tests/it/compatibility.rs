@@ -25,7 +25,7 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 25] = [
+const EXTENSIONS: [&str; 29] = [
     "/admin/endsessions",
     "/admin/invite",
     "/admin/invitations/cancel",
@@ -47,6 +47,10 @@ const EXTENSIONS: [&str; 25] = [
     "/system/delRadiusClient",
     "/system/getRadiusClients",
     "/system/getSelfEnrollment",
+    "/system/getSinks",
+    "/system/setSink",
+    "/system/delSink",
+    "/system/testSink",
     "/system/setSelfEnrollment",
     "/system/setRadiusClient",
     "/system/testRadiusClient",

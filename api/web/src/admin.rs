@@ -26,6 +26,7 @@ pub(crate) mod reports;
 pub(crate) mod resolvers;
 pub(crate) mod self_enrollment;
 pub(crate) mod settings;
+pub(crate) mod sinks;
 pub(crate) mod subscription;
 pub(crate) mod token_import;
 pub(crate) mod tokens;

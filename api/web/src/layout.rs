@@ -23,6 +23,7 @@ pub(crate) enum Section {
     Radius,
     SelfService,
     Messages,
+    Sinks,
     Administrators,
     Settings,
     Cluster,
@@ -31,11 +32,12 @@ pub(crate) enum Section {
 impl Section {
     pub(crate) const PRIMARY: [Self; 6] =
         [Self::Dashboard, Self::Tokens, Self::Users, Self::Policies, Self::Audit, Self::Reports];
-    pub(crate) const CONFIGURATION: [Self; 7] = [
+    pub(crate) const CONFIGURATION: [Self; 8] = [
         Self::Resolvers,
         Self::Radius,
         Self::SelfService,
         Self::Messages,
+        Self::Sinks,
         Self::Administrators,
         Self::Settings,
         Self::Cluster,
@@ -53,6 +55,7 @@ impl Section {
             Self::Radius => Icon::Router,
             Self::SelfService => Icon::Phone,
             Self::Messages => Icon::Message,
+            Self::Sinks => Icon::Swap,
             Self::Administrators => Icon::Key,
             Self::Settings => Icon::Sliders,
             Self::Cluster => Icon::Cluster,
@@ -68,7 +71,9 @@ impl Section {
             Self::Audit => "in-audit",
             Self::Resolvers => "in-stores",
             Self::Messages => "in-messages",
-            Self::Settings | Self::Reports | Self::Radius | Self::Administrators => "in-settings",
+            Self::Settings | Self::Reports | Self::Radius | Self::Sinks | Self::Administrators => {
+                "in-settings"
+            }
             Self::Dashboard | Self::SelfService => "",
             Self::Cluster => "in-cluster",
         }
@@ -87,6 +92,7 @@ impl Section {
             Self::Radius => "r",
             Self::SelfService => "v",
             Self::Messages => "m",
+            Self::Sinks => "n",
             Self::Administrators => "i",
             Self::Settings => "e",
             Self::Cluster => "c",
@@ -105,6 +111,7 @@ impl Section {
             Self::Radius => "/manage/radius",
             Self::SelfService => "/manage/self-service",
             Self::Messages => "/manage/messages",
+            Self::Sinks => "/manage/sinks",
             Self::Administrators => "/manage/administrators",
             Self::Settings => "/manage/settings",
             Self::Cluster => "/manage/cluster",
@@ -123,6 +130,7 @@ impl Section {
             Self::Radius => "RADIUS",
             Self::SelfService => language.say("Self-service", "Self-Service"),
             Self::Messages => language.say("Messages", "Nachrichten"),
+            Self::Sinks => language.say("Event sinks", "Ereignisziele"),
             Self::Administrators => language.say("Administrators", "Administratoren"),
             Self::Settings => language.say("Settings", "Einstellungen"),
             Self::Cluster => language.say("Cluster", "Cluster"),

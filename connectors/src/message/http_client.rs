@@ -264,7 +264,7 @@ fn check_for_temporary_failure(status: u16, retry_after: Option<Duration>) -> Re
 }
 
 /// Parses `Retry-After`, which is a number of seconds or a date (RFC 9110, section 10.2.3).
-fn retry_after(headers: &HeaderMap) -> Option<Duration> {
+pub(crate) fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     let text = |name: HeaderName| headers.get(name)?.to_str().ok();
     if let Ok(seconds) = text(RETRY_AFTER)?.parse() {
         return Some(Duration::from_secs(seconds));
@@ -285,7 +285,7 @@ fn redirect_target(response: &Response) -> String {
 }
 
 /// Formats an error with its causes, omitting the URL because it may contain an OTP.
-fn error_chain(error: reqwest::Error) -> String {
+pub(crate) fn error_chain(error: reqwest::Error) -> String {
     let error = error.without_url();
     let messages = causes(&error)
         .map(|cause| cause.downcast_ref().and_then(describe_tls_error).unwrap_or_else(|| cause.to_string()));

@@ -4,6 +4,7 @@
 //! match no policy are denied. Permissions in scope `admin` are per realm; all others are [`system_wide`].
 
 pub(crate) mod escalation;
+mod event_sinks;
 pub(crate) mod grants;
 mod protected_accounts;
 mod system_wide;
@@ -25,6 +26,7 @@ use crate::record::{TokenHead, TokenType, TokenV1};
 use crate::resolver_name::name_of;
 use crate::user::{RealmName, Serial};
 
+pub(crate) use event_sinks::require_sink_rights;
 pub(crate) use protected_accounts::{
     has_all_rights, protected_owners, require_all_rights, require_unprotected_tokens,
 };

@@ -9,4 +9,5 @@ pub mod radius_clients;
 pub mod self_enrollment;
 pub mod settings;
 pub mod setup_checklist;
+pub mod sinks;
 pub mod subscription;

@@ -37,11 +37,41 @@ pub enum SinkFormat {
     Cef,
 }
 
+impl SinkFormat {
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Json => "json",
+            Self::Cef => "cef",
+        }
+    }
+
+    #[must_use]
+    pub fn from_name(name: &str) -> Option<Self> {
+        [Self::Json, Self::Cef].into_iter().find(|known| known.name().eq_ignore_ascii_case(name))
+    }
+}
+
 /// How syslog messages are delimited (RFC 6587, section 3.4).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SinkFraming {
     OctetCounting,
     Newline,
+}
+
+impl SinkFraming {
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::OctetCounting => "octet-counting",
+            Self::Newline => "newline",
+        }
+    }
+
+    #[must_use]
+    pub fn from_name(name: &str) -> Option<Self> {
+        [Self::OctetCounting, Self::Newline].into_iter().find(|known| known.name().eq_ignore_ascii_case(name))
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -9,7 +9,9 @@ use tessera_core::policy::catalogue::{access, cluster};
 use super::admins::{self, api_keys, roles};
 use super::cluster::{backup, join_token, remove, setup, snapshot, status, transfer_leader};
 use super::migration::{self, progress};
-use super::{consistency, doctor, invitations, login_stats, lost_rights, self_enrollment, user_status};
+use super::{
+    consistency, doctor, invitations, login_stats, lost_rights, self_enrollment, sinks, user_status,
+};
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
     let table = add_rollout_routes(add_admin_routes(add_cluster_routes(add_migration_routes(table))));
@@ -17,6 +19,10 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Any "/system/doctor", requires_action(&access::READ) => doctor::{doctor, DOCTOR};
         Get "/system/getSelfEnrollment", requires_action(&access::READ) => self_enrollment::{get, GET};
         Post "/system/setSelfEnrollment", requires_action(&access::WRITE) => self_enrollment::{set, SET};
+        Get "/system/getSinks", requires_action(&access::READ) => sinks::{list, LIST};
+        Post "/system/setSink", requires_action(&access::WRITE) => sinks::{set, SET};
+        Post "/system/delSink", requires_action(&access::WRITE) => sinks::{remove, REMOVE};
+        Post "/system/testSink", requires_action(&access::WRITE) => sinks::{send_test, TEST};
         Get "/admin/loginstats", ADMIN_CHECKED_IN_HANDLER => login_stats::{show, SHOW};
     }
 }

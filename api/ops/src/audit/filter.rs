@@ -52,7 +52,7 @@ pub const PARAMS: &[Param] = &[
 ];
 
 /// Actions that change nothing and reveal no secrets.
-const READ_ONLY_ACTIONS: [&str; 40] = [
+const READ_ONLY_ACTIONS: [&str; 41] = [
     "admin/userstatus",
     "admin/invitations/list",
     "admin/invitations/show",
@@ -77,6 +77,7 @@ const READ_ONLY_ACTIONS: [&str; 40] = [
     "system/getResolver*",
     "system/getReportedStatuses",
     "system/getSelfEnrollment",
+    "system/getSinks",
     "system/getSupportInfo",
     "system/isSupportValid",
     "system/policies_flexi",

@@ -33,6 +33,7 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     ("admin/assign", "Token assigned", "Token zugewiesen"),
     ("admin/unassign", "Token unassigned", "Token-Zuweisung aufgehoben"),
     ("admin/reset", "Token unlocked", "Token entsperrt"),
+    ("token/lock", "Token locked", "Token gesperrt"),
     ("admin/losttoken", "Lost token replaced", "Verlorenes Token ersetzt"),
     ("admin/set", "Token changed", "Token geändert"),
     ("admin/setvalidity", "Token validity changed", "Token-Gültigkeit geändert"),
@@ -166,6 +167,10 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     // Audit log and statistics.
     ("audit/retention", "Old audit log entries removed", "Alte Audit-Log-Einträge entfernt"),
     ("audit/seal", "Audit log signed", "Audit-Log signiert"),
+    ("system/setsink", "Event sink saved", "Ereignisziel gespeichert"),
+    ("system/delsink", "Event sink removed", "Ereignisziel entfernt"),
+    ("system/getsinks", "Event sinks viewed", "Ereignisziele angesehen"),
+    ("system/testsink", "Event sink tested", "Ereignisziel getestet"),
     ("audit/*", "Audit log viewed", "Audit-Log angesehen"),
     ("api/v2/auditlog/*", "Audit log viewed", "Audit-Log angesehen"),
     ("monitoring/*", "Statistics viewed", "Statistiken angesehen"),

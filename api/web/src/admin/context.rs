@@ -109,6 +109,7 @@ impl AdminContext {
             | Section::Radius
             | Section::SelfService
             | Section::Messages
+            | Section::Sinks
             | Section::Administrators
             | Section::Settings => self.has_right("system/read"),
             Section::Cluster => self.has_right("cluster/read"),

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::event_sinks::require_sink_rights;
 use super::grants::{Grants, local_identity};
 use super::protected_accounts::{
     limiting_grants, protected_account_error, require_all_rights, require_unprotected_tokens,
@@ -30,6 +31,9 @@ pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> 
     // exempt from these checks.
     if !cx.subjects.is_empty() || !cx.changes_state() {
         return Ok(());
+    }
+    if cx.view.written_keys().any(|key| matches!(key, Key::Sink(_))) {
+        require_sink_rights(cx)?;
     }
     let policies = pending_policies(cx);
     check_role_boundaries(cx, &policies)?;

@@ -1,0 +1,119 @@
+//! `/system/…Sink`: manages event sinks.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{
+    Doc, Flag, Number, OneOf, Param, Secret, Text, optional, required, value,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::sinks::{read, run_test};
+use tessera_core::decide::system::sinks::{ListSinks, RemoveSink, SinkStatus};
+use tessera_core::secret::SecretText;
+
+const NAME: &[Param] = &[required("name", Text, "name of the event sink")];
+
+#[derive(Serialize, JsonSchema)]
+struct EventSink {
+    name: String,
+    url: String,
+    enabled: bool,
+    format: &'static str,
+    framing: &'static str,
+    batch_size: u32,
+    types: Vec<String>,
+    realms: Vec<String>,
+    ca_certificate: Option<String>,
+    /// The names of the secret parameters that are set.
+    secrets: Vec<&'static str>,
+    /// The sequence number up to which delivery is confirmed.
+    position: u64,
+    /// The number of audit log entries after `position`.
+    lag: u64,
+    /// Why the last delivery failed.
+    error: Option<String>,
+    /// Unix timestamp in seconds.
+    failing_since: Option<u64>,
+}
+
+pub(crate) const LIST: Doc = Doc::new(
+    "Lists the event sinks and their progress, without their secrets.",
+    &[value::<Vec<EventSink>>()],
+);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let sinks =
+        call.run(ListSinks).await?.into_iter().map(|SinkStatus { name, sink, cursor, lag }| EventSink {
+            name: name.to_string(),
+            url: sink.url.to_string(),
+            enabled: sink.is_enabled,
+            format: sink.format.name(),
+            framing: sink.framing.name(),
+            batch_size: sink.batch_size,
+            types: sink.filter.types.iter().map(ToString::to_string).collect(),
+            realms: sink.filter.realms.iter().map(ToString::to_string).collect(),
+            ca_certificate: sink.ca_certificate.as_deref().map(str::to_owned),
+            secrets: sink.secrets.keys().map(|kind| kind.name()).collect(),
+            position: cursor.position,
+            lag,
+            error: cursor.failure.as_ref().map(|failure| failure.message.to_string()),
+            failing_since: cursor.failure.as_ref().map(|failure| failure.since.seconds()),
+        });
+    Ok(reply::value(sinks.collect::<Vec<_>>()))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SavedSink<'a> {
+    /// The generated signing secret, if any. It is shown only once.
+    secret: Option<&'a str>,
+}
+
+pub(crate) const SET: Doc = Doc::new("Adds or updates an event sink.", &[value::<SavedSink<'_>>()])
+    .notes("Omitted parameters keep their values. When `url` changes, send each stored secret again or clear it.")
+    .with_params(&[
+        NAME,
+        &[
+            optional("url", Text, "`tls://` or `tcp://` for syslog, `https://` or `http://` for a webhook"),
+            optional("enabled", Flag, "`false` pauses delivery"),
+            optional("types", Text, "comma-separated event types, such as `login.*,!login.success`; if empty, all"),
+            optional("realms", Text, "comma-separated realms; if empty, all events"),
+            optional("format", OneOf(&["json", "cef"]), "syslog: the message format"),
+            optional("framing", OneOf(&["octet-counting", "newline"]), "syslog: how messages are delimited"),
+            optional("batch_size", Number, "webhook: events per request, 1 to 1000"),
+            optional("secret", Secret, "webhook: the signing secret, `whsec_…`; if empty, one is generated"),
+            optional("authorization", Secret, "webhook: the `Authorization` header; if empty, none"),
+            optional("ca_certificate", Text, "the CA certificates to trust, as PEM; if empty, the system's"),
+            optional("client_certificate", Secret, "client certificate and private key, as PEM; if empty, none"),
+            optional("new", Flag, "`true` to create only, `false` to update only"),
+        ],
+    ]);
+
+pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
+    let request = read(&mut call.params)?;
+    Ok(reply::value(SavedSink { secret: call.run(request).await?.as_ref().map(SecretText::expose) }))
+}
+
+pub(crate) const REMOVE: Doc = Doc::new("Removes an event sink.", &[value::<bool>()]).with_params(&[NAME]);
+
+pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
+    call.run(RemoveSink(call.params.required("name")?.into())).await?;
+    Ok(reply::value(true))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SinkTest<'a> {
+    delivered: bool,
+    /// The node that sent the event.
+    node: &'a str,
+    error: Option<String>,
+}
+
+pub(crate) const TEST: Doc =
+    Doc::new("Sends a test event from this node to an event sink.", &[value::<SinkTest<'_>>()])
+        .with_params(&[NAME]);
+
+pub(crate) async fn send_test(call: Call) -> Result<Reply, Failure> {
+    let error = run_test(&call).await?;
+    Ok(reply::value(SinkTest { delivered: error.is_none(), node: call.shared.node.name(), error }))
+}

@@ -1,0 +1,45 @@
+//! Parses the settings of event sinks, and tests sinks.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid_param};
+use tessera_core::decide::system::sinks::{SetSink, TestSink};
+use tessera_core::decision::Refusal;
+use tessera_core::record::{SinkFormat, SinkFraming, SinkSecret};
+use tessera_core::user::SinkName;
+
+pub fn read(params: &mut Params) -> Result<SetSink, Refusal> {
+    let secrets = SinkSecret::ALL
+        .into_iter()
+        .filter_map(|kind| Some((kind, params.take_secret(kind.name())?)))
+        .collect();
+    let list = |name| {
+        Some(params.text(name)?.split(',').flat_map(str::split_whitespace).map(str::to_owned).collect())
+    };
+    let format =
+        |name| SinkFormat::from_name(name).ok_or_else(|| invalid_param("format", "must be json or cef"));
+    let framing = |name| {
+        SinkFraming::from_name(name)
+            .ok_or_else(|| invalid_param("framing", "must be octet-counting or newline"))
+    };
+    Ok(SetSink {
+        name: params.required("name")?.to_owned(),
+        is_new: params.flag("new")?,
+        url: params.text("url").map(str::to_owned),
+        is_enabled: params.flag("enabled")?,
+        format: params.non_empty("format").map(format).transpose()?,
+        framing: params.non_empty("framing").map(framing).transpose()?,
+        batch_size: params.number("batch_size")?,
+        types: list("types"),
+        realms: list("realms"),
+        ca_certificate: params.text("ca_certificate").map(str::to_owned),
+        secrets,
+    })
+}
+
+/// Sends a test event from this node. Returns the cause if it was not delivered.
+pub async fn run_test(call: &Call) -> Result<Option<String>, Failure> {
+    let name = SinkName::from(call.params.required("name")?);
+    let sink = call.run_as_action("system/testSink", TestSink(name.clone())).await?;
+    Ok(call.shared.node.send_test_event(name, sink).await.err().map(|error| error.to_string()))
+}

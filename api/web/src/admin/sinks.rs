@@ -1,0 +1,4 @@
+//! `/manage/sinks`: event sinks.
+
+pub(crate) mod handler;
+mod view;

@@ -1,0 +1,170 @@
+//! `tessera sink`: manage and test event sinks.
+
+use clap::{Args, Subcommand, ValueEnum};
+use serde_json::json;
+use tessera_client::{Client, Secret, SinkChange};
+
+use super::prompt::{self, Confirmation};
+use crate::output::{self, Format};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Sink {
+    /// Add a syslog server or webhook.
+    #[command(after_help = "A webhook's generated signing secret is printed only once.\n\n\
+        Examples:\n  tessera sink add siem --to tls://siem.example.com --format cef\n  \
+        tessera sink add soc --to https://soc.example.com/mfa --types 'token.*'",
+        mut_arg("to", |to| to.required(true)))]
+    Add(Box<SinkOptions>),
+    /// Update an event sink; omitted settings are kept.
+    Set(Box<SinkOptions>),
+    /// List event sinks with their lag and last error.
+    List,
+    /// Send a test event.
+    Test {
+        /// Event sink name
+        name: String,
+    },
+    /// Remove an event sink.
+    Remove {
+        /// Event sink name
+        name: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct SinkOptions {
+    /// Event sink name
+    name: String,
+    /// URL with scheme tls or tcp for syslog, https or http for a webhook
+    #[arg(long, value_name = "URL")]
+    to: Option<String>,
+    /// Event types, such as 'login.*,!login.success'; empty for all
+    #[arg(long, value_delimiter = ',')]
+    types: Option<Vec<String>>,
+    /// Send only events of these realms; empty for all events
+    #[arg(long, value_delimiter = ',')]
+    realms: Option<Vec<String>>,
+    /// Syslog message format [default: json]
+    #[arg(long, value_parser = ["json", "cef"])]
+    format: Option<String>,
+    /// How syslog messages are delimited [default: octet-counting]
+    #[arg(long, value_parser = ["octet-counting", "newline"])]
+    framing: Option<String>,
+    /// Events per webhook request, 1 to 1000 [default: 100]
+    #[arg(long, value_name = "COUNT")]
+    batch_size: Option<u32>,
+    /// File containing the webhook's signing secret; `-` reads standard input
+    #[arg(long, value_name = "FILE")]
+    secret_file: Option<String>,
+    /// File containing the value of the webhook's Authorization header
+    #[arg(long, value_name = "FILE")]
+    authorization_file: Option<String>,
+    /// PEM file with the CA of the sink's certificate [default: the system's CAs]
+    #[arg(long, value_name = "FILE")]
+    sink_ca_file: Option<String>,
+    /// PEM file with the certificate and private key to present to the sink
+    #[arg(long, value_name = "FILE")]
+    client_certificate_file: Option<String>,
+    /// Remove stored values; a cleared signing secret is generated again
+    #[arg(long, value_name = "SETTING", value_delimiter = ',')]
+    clear: Vec<Clearable>,
+    /// Resume or pause delivery
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    enabled: Option<bool>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Clearable {
+    Secret,
+    Authorization,
+    SinkCa,
+    ClientCertificate,
+}
+
+impl Sink {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::Add(options) => options.store(client, format, true).await,
+            Self::Set(options) => options.store(client, format, false).await,
+            Self::List => list(client, format).await,
+            Self::Test { name } => {
+                let result = client.test_sink(&name).await?;
+                if let Some(error) = &result.error {
+                    anyhow::bail!("{} failed to deliver a test event to {name}: {error}", result.node);
+                }
+                output::result(format, &format!("{} delivered a test event to {name}", result.node), &result)
+            }
+            Self::Remove { name, confirmation } => {
+                confirmation
+                    .confirm(&format!("Remove event sink {name}? Waiting events will not be delivered."))?;
+                client.remove_sink(&name).await?;
+                output::result(format, &format!("event sink {name} removed"), &json!({ "name": name }))
+            }
+        }
+    }
+}
+
+impl SinkOptions {
+    async fn store(self, client: &Client, format: Format, is_new: bool) -> anyhow::Result<()> {
+        let mut change = SinkChange::default();
+        change.secret = self.read(self.secret_file.as_deref(), Clearable::Secret)?;
+        change.authorization = self.read(self.authorization_file.as_deref(), Clearable::Authorization)?;
+        change.client_certificate =
+            self.read(self.client_certificate_file.as_deref(), Clearable::ClientCertificate)?;
+        change.ca_certificate =
+            self.read(self.sink_ca_file.as_deref(), Clearable::SinkCa)?.map(|pem| pem.expose().to_owned());
+        change.is_new = Some(is_new);
+        change.url = self.to;
+        change.enabled = self.enabled;
+        change.format = self.format;
+        change.framing = self.framing;
+        change.batch_size = self.batch_size;
+        change.types = self.types;
+        change.realms = self.realms;
+        let name = self.name;
+        let generated = client.set_sink(&name, &change).await?;
+        let generated = generated.as_ref().map(Secret::expose);
+        let message = format!("event sink {name} {}", if is_new { "added" } else { "changed" });
+        if generated.is_some() && format == Format::Text {
+            output::note(&format!("{message}; its signing secret is shown only once:"));
+        }
+        output::result(format, generated.unwrap_or(&message), &json!({ "name": name, "secret": generated }))
+    }
+
+    /// Returns the file's content, or an empty value if the setting is to be cleared.
+    fn read(&self, path: Option<&str>, setting: Clearable) -> anyhow::Result<Option<Secret>> {
+        let Some(path) = path else { return Ok(self.clear.contains(&setting).then(|| Secret::new(""))) };
+        let value = match (path, setting) {
+            ("-", Clearable::Secret) => prompt::secret_from_stdin("Signing secret")?,
+            ("-", Clearable::Authorization) => prompt::secret_from_stdin("Authorization header")?,
+            _ => Secret::new(prompt::read_text(path)?),
+        };
+        anyhow::ensure!(!value.expose().trim().is_empty(), "{path} is empty; use --clear to remove a value");
+        Ok(Some(value))
+    }
+}
+
+async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
+    let sinks = client.sinks().await?;
+    if format == Format::Json {
+        return output::json(&sinks);
+    }
+    let rows = sinks.iter().cloned().map(|sink| {
+        let status = match (sink.enabled, sink.error) {
+            (false, _) => "paused",
+            (true, Some(_)) => "failing",
+            (true, None) => "ok",
+        };
+        let (types, realms) = (sink.types.join(","), sink.realms.join(","));
+        vec![sink.name, status.to_owned(), sink.lag.to_string(), sink.url, sink.format, types, realms]
+    });
+    output::table(&["NAME", "STATUS", "LAG", "URL", "FORMAT", "TYPES", "REALMS"], rows);
+    for sink in sinks.iter().filter(|sink| sink.enabled) {
+        if let Some(error) = &sink.error {
+            output::note(&format!("{}: {error}", sink.name));
+        }
+    }
+    Ok(())
+}

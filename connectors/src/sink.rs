@@ -1,0 +1,161 @@
+//! Connections to event sinks.
+
+mod syslog;
+mod webhook;
+
+use std::io;
+use std::time::Duration;
+
+use tessera_core::event::Event;
+use tessera_core::event::destination::Destination;
+use tessera_core::event::syslog::frames;
+use tessera_core::event::webhook::{Payload, signing_key};
+use tessera_core::record::{SinkSecret, SinkV1};
+use tessera_core::secret::{Keyring, Purpose, SecretText};
+use tessera_core::time::UnixMillis;
+use tessera_core::user::SinkName;
+
+use self::syslog::Syslog;
+use self::webhook::Webhook;
+use crate::error::error_chain;
+use crate::tls::{Trust, client_config_with_identity, describe_tls_error};
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Debug, thiserror::Error)]
+pub enum SinkError {
+    #[error("invalid settings: {0}")]
+    Settings(String),
+    #[error("failed to connect: {}", describe(.0))]
+    Connect(io::Error),
+    #[error("the connection failed: {}", describe(.0))]
+    Connection(io::Error),
+    #[error("the server closed the connection; check whether it expects TLS or a client certificate")]
+    Closed,
+    #[error("timeout while {0}")]
+    Timeout(&'static str),
+    #[error("{0}")]
+    Request(String),
+    #[error("the server returned status {0}; redirects are not followed, so update the URL")]
+    Redirect(u16),
+    #[error("the server returned status {status}")]
+    Status { status: u16, retry_after: Option<Duration> },
+}
+
+impl SinkError {
+    fn settings(error: &(dyn std::error::Error + 'static)) -> Self {
+        Self::Settings(error_chain(error))
+    }
+}
+
+fn describe(error: &io::Error) -> String {
+    describe_tls_error(error).unwrap_or_else(|| error.to_string())
+}
+
+enum Transport {
+    Syslog(Syslog),
+    Webhook(Webhook),
+}
+
+/// Sends events to one sink and tracks which of them have arrived.
+///
+/// After an error, drop the client and continue from [`Self::confirmed`] with a new one.
+pub struct SinkClient {
+    sink: SinkV1,
+    transport: Transport,
+    confirmed: u64,
+}
+
+impl std::fmt::Debug for SinkClient {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "SinkClient(confirmed up to {})", self.confirmed)
+    }
+}
+
+impl SinkClient {
+    /// Prepares a client without connecting. It may read the system's trust store, so call it on a blocking thread.
+    pub fn new(name: &SinkName, sink: &SinkV1, keyring: &Keyring) -> Result<Self, SinkError> {
+        let open = |kind: SinkSecret| {
+            let Some(sealed) = sink.secrets.get(&kind) else { return Ok(None) };
+            match keyring.open(Purpose::Sink, &kind.encryption_context(name), sealed) {
+                Ok(bytes) => Ok(Some(SecretText::from(&*String::from_utf8_lossy(&bytes)))),
+                Err(error) => Err(SinkError::settings(&error)),
+            }
+        };
+        let destination = Destination::parse(&sink.url).map_err(|error| SinkError::settings(&error))?;
+        let trust = sink.ca_certificate.as_deref().map_or(Trust::System, Trust::CustomCaOnly);
+        let identity = open(SinkSecret::ClientCertificate)?;
+        let tls = client_config_with_identity(trust, identity.as_ref().map(SecretText::expose))
+            .map_err(|error| SinkError::settings(&error))?;
+        let transport = if destination.is_webhook {
+            let key = open(SinkSecret::Signing)?.and_then(|secret| signing_key(secret.expose()));
+            let key = key.ok_or_else(|| SinkError::Settings("the signing secret is missing".to_owned()))?;
+            Transport::Webhook(Webhook::new(&sink.url, tls, key, open(SinkSecret::Authorization)?.as_ref())?)
+        } else {
+            Transport::Syslog(Syslog::new(destination, tls))
+        };
+        Ok(Self { sink: sink.clone(), transport, confirmed: 0 })
+    }
+
+    /// Returns the most events that one call to [`Self::send`] should get.
+    #[must_use]
+    pub const fn batch_size(&self) -> usize {
+        match self.transport {
+            Transport::Webhook(_) if self.sink.batch_size > 0 => self.sink.batch_size as usize,
+            Transport::Syslog(_) | Transport::Webhook(_) => 250,
+        }
+    }
+
+    pub async fn send(&mut self, events: &[Event<'_>], now: UnixMillis) -> Result<(), SinkError> {
+        let Some(last) = events.last() else { return Ok(()) };
+        match &mut self.transport {
+            Transport::Syslog(syslog) => {
+                syslog.write(&frames(events, self.sink.format, self.sink.framing), last.sequence).await?;
+            }
+            Transport::Webhook(webhook) => {
+                let payload = match events {
+                    [event] if self.sink.batch_size == 1 => Some(Payload::single(event)),
+                    _ => Payload::batch(events),
+                };
+                if let Some(payload) = payload {
+                    webhook.post(payload, now).await?;
+                }
+                self.confirmed = last.sequence;
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the next step towards confirming what was sent, if one is due. Call it several times per second.
+    pub async fn poll(&mut self) -> Result<(), SinkError> {
+        if let Transport::Syslog(syslog) = &mut self.transport
+            && let Some(sequence) = syslog.poll().await?
+        {
+            self.confirmed = sequence;
+        }
+        Ok(())
+    }
+
+    /// Returns the sequence number of the last event that is known to have arrived, or 0.
+    #[must_use]
+    pub const fn confirmed(&self) -> u64 {
+        self.confirmed
+    }
+
+    /// Returns true if everything that was sent is confirmed.
+    #[must_use]
+    pub const fn is_idle(&self) -> bool {
+        match &self.transport {
+            Transport::Syslog(syslog) => syslog.is_idle(),
+            Transport::Webhook(_) => true,
+        }
+    }
+
+    /// Waits until the server has read everything.
+    pub async fn close(self) -> Result<(), SinkError> {
+        match self.transport {
+            Transport::Syslog(syslog) => syslog.close().await,
+            Transport::Webhook(_) => Ok(()),
+        }
+    }
+}

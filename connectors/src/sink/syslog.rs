@@ -1,0 +1,153 @@
+//! Syslog over TCP or TLS, with confirmed delivery.
+//!
+//! Syslog has no acknowledgements, and a successful write only means that the local kernel has the data. Delivery is
+//! therefore confirmed in two steps:
+//!
+//! 1. We close our half of the connection and wait for the server to close its half. It does so after reading
+//!    everything. If it dies with unread data, its kernel resets the connection instead.
+//! 2. We reconnect at once, and the new connection must stay open for [`SETTLE_TIME`]. This shows that the server did
+//!    not close the old one by dying, and gives it time to store what it has read.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use rustls::ClientConfig;
+use rustls::pki_types::ServerName;
+use tessera_core::event::destination::Destination;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio::task::coop::unconstrained;
+use tokio::time::{Instant, sleep_until, timeout};
+use tokio_rustls::TlsConnector;
+
+use super::{CONNECT_TIMEOUT, SinkError};
+
+const SETTLE_TIME: Duration = Duration::from_secs(1);
+/// How long one connection carries events. Longer means fewer handshakes, but more repeats after a failure.
+const CONNECTION_LIFETIME: Duration = Duration::from_secs(2);
+/// Long enough for a slow server to empty the socket buffers, which can hold thousands of events.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
+
+trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Stream for T {}
+
+pub(super) struct Syslog {
+    destination: Destination,
+    tls: TlsConnector,
+    /// Open only while events are unconfirmed, so that no firewall drops it for being idle.
+    connection: Option<Connection>,
+}
+
+struct Connection {
+    stream: Box<dyn Stream>,
+    opened_at: Instant,
+    /// The last event written to this connection.
+    written: Option<u64>,
+    /// The last event of the previous connection, until it is confirmed.
+    settling: Option<u64>,
+}
+
+impl Syslog {
+    pub(super) fn new(destination: Destination, mut tls: ClientConfig) -> Self {
+        // OpenSSL servers that verify client certificates abort a resumed handshake unless they are set up for it.
+        tls.resumption = rustls::client::Resumption::disabled();
+        Self { destination, tls: Arc::new(tls).into(), connection: None }
+    }
+
+    pub(super) const fn is_idle(&self) -> bool {
+        self.connection.is_none()
+    }
+
+    pub(super) async fn write(&mut self, frames: &[u8], last_sequence: u64) -> Result<(), SinkError> {
+        let mut connection = match self.connection.take() {
+            Some(connection) => connection,
+            None => self.connect().await?,
+        };
+        let write = async {
+            connection.stream.write_all(frames).await?;
+            connection.stream.flush().await
+        };
+        timeout(DRAIN_TIMEOUT, write)
+            .await
+            .map_err(|_| SinkError::Timeout("sending"))?
+            .map_err(SinkError::Connection)?;
+        self.connection = Some(Connection { written: Some(last_sequence), ..connection });
+        Ok(())
+    }
+
+    /// Returns the sequence number up to which delivery has just been confirmed.
+    pub(super) async fn poll(&mut self) -> Result<Option<u64>, SinkError> {
+        let Some(mut connection) = self.connection.take() else { return Ok(None) };
+        connection.check_open()?;
+        let age = connection.opened_at.elapsed();
+        let confirmed = connection.settling.take_if(|_| age >= SETTLE_TIME);
+        match (confirmed.or(connection.settling), connection.written) {
+            (None, None) => connection.close().await?,
+            (None, settling @ Some(_)) if age >= CONNECTION_LIFETIME => {
+                connection.close().await?;
+                self.connection = Some(Connection { settling, ..self.connect().await? });
+            }
+            _ => self.connection = Some(connection),
+        }
+        Ok(confirmed)
+    }
+
+    pub(super) async fn close(self) -> Result<(), SinkError> {
+        let Some(mut connection) = self.connection else { return Ok(()) };
+        // A server that rejects us just closes the connection, which must not pass for the answer to our close.
+        sleep_until(connection.opened_at + SETTLE_TIME).await;
+        connection.check_open()?;
+        connection.close().await
+    }
+
+    async fn connect(&self) -> Result<Connection, SinkError> {
+        let stream = timeout(CONNECT_TIMEOUT, self.open_stream()).await;
+        let stream = stream.map_err(|_| SinkError::Timeout("connecting"))?.map_err(SinkError::Connect)?;
+        Ok(Connection { stream, opened_at: Instant::now(), written: None, settling: None })
+    }
+
+    async fn open_stream(&self) -> io::Result<Box<dyn Stream>> {
+        let Destination { host, port, uses_tls, .. } = &self.destination;
+        let stream = TcpStream::connect((host.as_str(), *port)).await?;
+        if !uses_tls {
+            return Ok(Box::new(stream));
+        }
+        let name = ServerName::try_from(host.clone()).map_err(io::Error::other)?;
+        Ok(Box::new(self.tls.connect(name, stream).await?))
+    }
+}
+
+impl Connection {
+    fn check_open(&mut self) -> Result<(), SinkError> {
+        // Without `unconstrained`, a busy task would be told to yield, which looks like an open connection.
+        match unconstrained(self.wait_for_end()).now_or_never() {
+            None => Ok(()),
+            Some(result) => result.and(Err(SinkError::Closed)),
+        }
+    }
+
+    async fn close(mut self) -> Result<(), SinkError> {
+        let close = async {
+            self.stream.shutdown().await.map_err(SinkError::Connection)?;
+            self.wait_for_end().await
+        };
+        timeout(DRAIN_TIMEOUT, close)
+            .await
+            .map_err(|_| SinkError::Timeout("waiting for the server to read the events"))?
+    }
+
+    async fn wait_for_end(&mut self) -> Result<(), SinkError> {
+        match self.stream.read(&mut [0]).await {
+            Ok(0) => Ok(()),
+            Ok(_) => Err(SinkError::Connection(io::Error::other(
+                "the server sent data, so it expects another protocol",
+            ))),
+            // Many servers close without a TLS `close_notify`.
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(()),
+            Err(error) => Err(SinkError::Connection(error)),
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Management of event sinks.
+
+pub mod cursor;
+mod save;
+
+use std::sync::Arc;
+
+pub use self::save::{DEFAULT_BATCH_SIZE, SetSink};
+use crate::context::{Context, Request};
+use crate::decide::rights::require_sink_rights;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{Key, SinkCursorV1, SinkV1};
+use crate::user::SinkName;
+
+#[derive(Clone, Debug)]
+pub struct SinkStatus {
+    pub name: SinkName,
+    pub sink: Arc<SinkV1>,
+    pub cursor: Arc<SinkCursorV1>,
+    /// The number of audit rows after the cursor.
+    pub lag: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct ListSinks;
+
+impl Request for ListSinks {
+    type Reply = Vec<SinkStatus>;
+    const NEEDS_READ_BARRIER: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        cx.audit.success = true;
+        let state = cx.view.untracked_state();
+        let status = |(name, sink): (&SinkName, &Arc<SinkV1>)| {
+            let cursor = cursor::read(state, name);
+            let lag = state.last_history_row().saturating_sub(cursor.position);
+            SinkStatus { name: name.clone(), sink: sink.clone(), cursor, lag }
+        };
+        Ok(cx.view.configuration().sinks.iter().map(status).collect())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct RemoveSink(pub SinkName);
+
+impl Request for RemoveSink {
+    type Reply = ();
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        access(cx, &self.0)?;
+        cx.view.delete(Key::Sink(self.0.clone()));
+        Ok(())
+    }
+}
+
+/// Authorizes and audits a test. The node then sends a test event to the returned sink.
+#[derive(Clone, Debug)]
+pub struct TestSink(pub SinkName);
+
+impl Request for TestSink {
+    type Reply = Arc<SinkV1>;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        access(cx, &self.0)
+    }
+}
+
+/// Returns a sink that the caller may manage, and names it in the audit row.
+fn access(cx: &mut Context<'_>, name: &SinkName) -> Result<Arc<SinkV1>, Stop> {
+    require_sink_rights(cx)?;
+    let sink = cx.view.configuration().sinks.get(name).cloned().ok_or_else(|| not_found(name))?;
+    cx.audit.success = true;
+    cx.note(name.as_str());
+    Ok(sink)
+}
+
+fn not_found(name: &SinkName) -> Refusal {
+    Refusal::Other(format!("event sink {name} not found"))
+}

@@ -1,0 +1,71 @@
+//! The replicated cursors of event sinks.
+
+use std::sync::Arc;
+
+use crate::context::{Context, Request};
+use crate::decision::Stop;
+use crate::record::{Key, Record, SinkCursorV1, SinkFailureV1, SinkV1};
+use crate::state::StateRead;
+use crate::user::SinkName;
+
+const MESSAGE_CHARS_MAX: usize = 500;
+
+/// Returns a sink's cursor. A restored cluster has none, so its sinks start at the first row of the new audit log.
+#[must_use]
+pub fn read(state: &dyn StateRead, name: &SinkName) -> Arc<SinkCursorV1> {
+    match state.record(&Key::SinkCursor(name.clone())).map(|slot| slot.record) {
+        Some(Record::SinkCursor(cursor)) => cursor,
+        _ => Arc::default(),
+    }
+}
+
+/// Creates and deletes cursors along with their sinks, whichever request wrote the sinks.
+pub(crate) fn follow_sink_writes(cx: &mut Context<'_>) {
+    let sink_name = |key: &Key| if let Key::Sink(name) = key { Some(name.clone()) } else { None };
+    for name in cx.view.written_keys().filter_map(sink_name).collect::<Vec<_>>() {
+        let (sink, cursor) = (Key::Sink(name.clone()), Key::SinkCursor(name));
+        if cx.view.get(&sink).is_none() {
+            cx.view.delete(cursor);
+        } else if cx.view.read(&sink).is_none() {
+            let position = cx.view.untracked_state().last_history_row();
+            cx.view.put(cursor, Record::SinkCursor(Arc::new(SinkCursorV1 { position, failure: None })));
+        }
+    }
+}
+
+/// Stores a sink's progress. It writes no audit row, which would itself have to be delivered.
+#[derive(Clone, Debug)]
+pub struct AdvanceCursor {
+    pub name: SinkName,
+    /// The definition that was used. If it has changed since, the progress is discarded.
+    pub sink: Arc<SinkV1>,
+    pub position: u64,
+    /// Why the last delivery failed.
+    pub problem: Option<String>,
+}
+
+impl Request for AdvanceCursor {
+    type Reply = ();
+    const AUDITED: bool = false;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        cx.skip_commit();
+        if cx.view.configuration().sinks.get(&self.name) != Some(&self.sink) {
+            return Ok(());
+        }
+        let key = Key::SinkCursor(self.name.clone());
+        let stored = match cx.view.get(&key) {
+            Some(Record::SinkCursor(cursor)) => cursor,
+            _ => Arc::default(),
+        };
+        let failure = self.problem.as_ref().map(|problem| SinkFailureV1 {
+            since: stored.failure.as_ref().map_or(cx.facts.now, |failure| failure.since),
+            message: problem.chars().take(MESSAGE_CHARS_MAX).collect(),
+        });
+        let cursor = SinkCursorV1 { position: self.position.max(stored.position), failure };
+        if cursor != *stored {
+            cx.view.put(key, Record::SinkCursor(Arc::new(cursor)));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,259 @@
+//! Validates and stores an event sink.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::not_found;
+use crate::context::{Context, Request, SINKS_LEVEL, format_level};
+use crate::decide::rights::require_sink_rights;
+use crate::decision::{Refusal, Stop};
+use crate::event::destination::Destination;
+use crate::event::filter::is_known_pattern;
+use crate::event::webhook::{encode_secret, signing_key};
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{Key, Record, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1};
+use crate::secret::{Purpose, SecretText, constant_time_eq};
+use crate::user::SinkName;
+
+/// Each sink reads and formats the audit log separately, on the leader.
+const SINKS_MAX: usize = 16;
+const NAME_MAX: usize = 64;
+const FILTER_ENTRIES_MAX: usize = 100;
+const PEM_BYTES_MAX: usize = 32 * 1024;
+const HEADER_BYTES_MAX: usize = 4096;
+const BATCH_SIZE_MAX: u32 = 1000;
+/// About 50 kB of logins, which is within the default body limit of common web servers.
+pub const DEFAULT_BATCH_SIZE: u32 = 100;
+
+/// Adds or updates an event sink. Fields that are `None` are left unchanged.
+#[derive(Clone, Debug, Default)]
+pub struct SetSink {
+    pub name: String,
+    /// If `Some(true)`, the sink must not exist yet. If `Some(false)`, it must exist.
+    pub is_new: Option<bool>,
+    pub url: Option<String>,
+    pub is_enabled: Option<bool>,
+    pub format: Option<SinkFormat>,
+    pub framing: Option<SinkFraming>,
+    pub batch_size: Option<u32>,
+    pub types: Option<Vec<String>>,
+    pub realms: Option<Vec<String>>,
+    /// Empty for the system's trust store.
+    pub ca_certificate: Option<String>,
+    /// The secrets to change. An empty value removes one. A webhook without a signing secret gets a generated one.
+    pub secrets: BTreeMap<SinkSecret, SecretText>,
+}
+
+impl Request for SetSink {
+    /// The generated signing secret, if any. It cannot be retrieved later.
+    type Reply = Option<SecretText>;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        require_sink_rights(cx)?;
+        let (destination, generated) = self.save(cx)?;
+        cx.audit.success = true;
+        let suffix = if self.is_enabled == Some(false) { ", disabled" } else { "" };
+        cx.note(&format!("{} at {destination}{suffix}", self.name.trim()));
+        Ok(generated)
+    }
+}
+
+impl SetSink {
+    /// Validates the sink and writes it, unless nothing changes. Sees the pending writes of the request, and leaves its
+    /// audit row alone. Returns the destination and the signing secret, if one was generated.
+    pub(crate) fn save(&self, cx: &mut Context<'_>) -> Result<(Destination, Option<SecretText>), Stop> {
+        let name = SinkName::from(self.name.trim());
+        let stored = self.existing_sink(cx, &name)?;
+        let mut sink = stored.as_deref().cloned().unwrap_or_else(default_sink);
+        self.change_options(&mut sink);
+        self.change_filter(cx, &mut sink.filter)?;
+        let destination =
+            Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", error.to_string()))?;
+        if stored.as_ref().is_some_and(|stored| stored.url != sink.url) {
+            self.require_credentials_again(&sink)?;
+        }
+        for (kind, secret) in &self.secrets {
+            set_secret(cx, &name, &mut sink, *kind, secret.expose().trim())?;
+        }
+        let needs_secret = destination.is_webhook && !sink.secrets.contains_key(&SinkSecret::Signing);
+        let generated = needs_secret.then(|| encode_secret(&cx.random.bytes()));
+        if let Some(secret) = &generated {
+            set_secret(cx, &name, &mut sink, SinkSecret::Signing, secret.expose())?;
+        }
+        check_options(&sink, &destination)?;
+        if stored.as_deref() != Some(&sink) {
+            cx.view.put(Key::Sink(name), Record::Sink(Arc::new(sink)));
+        }
+        Ok((destination, generated))
+    }
+
+    fn existing_sink(&self, cx: &mut Context<'_>, name: &SinkName) -> Result<Option<Arc<SinkV1>>, Refusal> {
+        if format_level(cx) < SINKS_LEVEL {
+            return Err(Refusal::Other(
+                "event sinks can be added once all nodes run this version".to_owned(),
+            ));
+        }
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+        if !(1..=NAME_MAX).contains(&name.as_str().len()) || !name.as_str().bytes().all(is_plain) {
+            return Err(Refusal::invalid(
+                "name",
+                format!("must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.'"),
+            ));
+        }
+        match (cx.view.get(&Key::Sink(name.clone())), self.is_new) {
+            (Some(_), Some(true)) => {
+                Err(Refusal::invalid("name", format!("event sink {name} already exists")))
+            }
+            (Some(Record::Sink(sink)), _) => Ok(Some(sink)),
+            (_, Some(false)) => Err(not_found(name)),
+            _ if sink_count(cx) < SINKS_MAX => Ok(None),
+            _ => Err(Refusal::Other(format!("at most {SINKS_MAX} event sinks are allowed"))),
+        }
+    }
+
+    fn change_options(&self, sink: &mut SinkV1) {
+        if let Some(url) = &self.url {
+            sink.url = url.trim().into();
+        }
+        if let Some(pem) = self.ca_certificate.as_deref().map(str::trim) {
+            // Browsers submit line breaks as CRLF.
+            sink.ca_certificate = (!pem.is_empty()).then(|| pem.replace("\r\n", "\n").into());
+        }
+        sink.is_enabled = self.is_enabled.unwrap_or(sink.is_enabled);
+        sink.format = self.format.unwrap_or(sink.format);
+        sink.framing = self.framing.unwrap_or(sink.framing);
+        sink.batch_size = self.batch_size.unwrap_or(sink.batch_size);
+    }
+
+    fn change_filter(&self, cx: &mut Context<'_>, filter: &mut SinkFilterV1) -> Result<(), Refusal> {
+        for (parameter, list) in [("types", &self.types), ("realms", &self.realms)] {
+            if list.as_ref().is_some_and(|list| list.len() > FILTER_ENTRIES_MAX) {
+                return Err(Refusal::invalid(
+                    parameter,
+                    format!("must have at most {FILTER_ENTRIES_MAX} entries"),
+                ));
+            }
+        }
+        if let Some(types) = &self.types {
+            if let Some(unknown) = types.iter().find(|pattern| !is_known_pattern(pattern)) {
+                let problem =
+                    format!("'{unknown}' matches no event type; examples are login.failure and token.*");
+                return Err(Refusal::invalid("types", problem));
+            }
+            filter.types = types.iter().map(|pattern| pattern.to_ascii_lowercase().into()).collect();
+        }
+        if let Some(names) = &self.realms {
+            let configuration = cx.view.configuration();
+            let realms: Vec<_> = names.iter().map(|name| configuration.canonical_realm(name)).collect();
+            for added in realms.iter().filter(|realm| !filter.realms.contains(realm)) {
+                if cx.view.get(&Key::Realm(added.clone())).is_none() {
+                    return Err(Refusal::invalid("realms", format!("unknown realm '{added}'")));
+                }
+            }
+            filter.realms = realms;
+        }
+        Ok(())
+    }
+
+    /// Stored credentials are never sent to another URL, or changing the URL would be a way to read them. This
+    /// includes the signing secret, because the new receiver could replay signed requests to the old one.
+    fn require_credentials_again(&self, sink: &SinkV1) -> Result<(), Refusal> {
+        match sink.secrets.keys().find(|kind| !self.secrets.contains_key(kind)) {
+            Some(kind) => {
+                Err(Refusal::invalid(kind.name(), "must be entered again or cleared when the URL changes"))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+fn default_sink() -> SinkV1 {
+    SinkV1 {
+        url: Box::default(),
+        is_enabled: true,
+        format: SinkFormat::Json,
+        framing: SinkFraming::OctetCounting,
+        batch_size: DEFAULT_BATCH_SIZE,
+        filter: SinkFilterV1::default(),
+        ca_certificate: None,
+        secrets: BTreeMap::new(),
+    }
+}
+
+/// Counts the sinks, including pending writes.
+fn sink_count(cx: &mut Context<'_>) -> usize {
+    let mut keys: BTreeSet<Key> = cx.view.configuration().sinks.keys().cloned().map(Key::Sink).collect();
+    keys.extend(cx.view.written_keys().filter(|key| matches!(key, Key::Sink(_))).cloned());
+    keys.iter().filter(|key| cx.view.get(key).is_some()).count()
+}
+
+fn set_secret(
+    cx: &mut Context<'_>,
+    name: &SinkName,
+    sink: &mut SinkV1,
+    kind: SinkSecret,
+    text: &str,
+) -> Result<(), Stop> {
+    if text.is_empty() {
+        sink.secrets.remove(&kind);
+        return Ok(());
+    }
+    let (is_valid, expected) = match kind {
+        SinkSecret::Signing => (
+            text.len() <= HEADER_BYTES_MAX && signing_key(text).is_some(),
+            "must be whsec_ followed by 24 to 64 bytes in Base64",
+        ),
+        SinkSecret::Authorization => (
+            text.len() <= HEADER_BYTES_MAX && text.bytes().all(|byte| matches!(byte, b' '..=b'~')),
+            "must be one line of at most 4096 ASCII characters",
+        ),
+        SinkSecret::ClientCertificate => (
+            has_certificate(text) && has_private_key(text),
+            "must be a certificate and its private key in PEM format, at most 32 KiB",
+        ),
+    };
+    if !is_valid {
+        return Err(Refusal::invalid(kind.name(), expected).into());
+    }
+    let (keyring, context) = (cx.facts.keyring, kind.encryption_context(name));
+    let stored =
+        sink.secrets.get(&kind).map(|sealed| keyring.open(Purpose::Sink, &context, sealed)).transpose()?;
+    if !stored.is_some_and(|stored| constant_time_eq(&stored, text.as_bytes())) {
+        sink.secrets.insert(kind, keyring.seal(Purpose::Sink, &context, text.as_bytes(), cx.random.bytes())?);
+    }
+    Ok(())
+}
+
+fn has_certificate(pem: &str) -> bool {
+    pem.len() <= PEM_BYTES_MAX && pem.contains("-----BEGIN CERTIFICATE-----")
+}
+
+fn has_private_key(pem: &str) -> bool {
+    pem.contains("PRIVATE KEY-----")
+}
+
+/// Rejects invalid options, and those that the destination would silently ignore.
+fn check_options(sink: &SinkV1, destination: &Destination) -> Result<(), Refusal> {
+    const SYSLOG_ONLY: &str = "can be changed only for syslog";
+    const WEBHOOK_ONLY: &str = "applies only to webhooks";
+    const TLS_ONLY: &str = "needs a tls:// or https:// URL";
+    let &Destination { is_webhook, uses_tls, .. } = destination;
+    let has = |kind| sink.secrets.contains_key(&kind);
+    let is_ca_invalid =
+        sink.ca_certificate.as_deref().is_some_and(|pem| !has_certificate(pem) || has_private_key(pem));
+    let problems = [
+        ("format", is_webhook && sink.format != SinkFormat::Json, SYSLOG_ONLY),
+        ("framing", is_webhook && sink.framing != SinkFraming::OctetCounting, SYSLOG_ONLY),
+        ("batch_size", !(1..=BATCH_SIZE_MAX).contains(&sink.batch_size), "must be between 1 and 1000"),
+        ("secret", !is_webhook && has(SinkSecret::Signing), WEBHOOK_ONLY),
+        ("authorization", !is_webhook && has(SinkSecret::Authorization), WEBHOOK_ONLY),
+        ("client_certificate", !uses_tls && has(SinkSecret::ClientCertificate), TLS_ONLY),
+        ("ca_certificate", !uses_tls && sink.ca_certificate.is_some(), TLS_ONLY),
+        ("ca_certificate", is_ca_invalid, "must be in PEM format, at most 32 KiB, without a private key"),
+    ];
+    match problems.into_iter().find(|(_, applies, _)| *applies) {
+        Some((parameter, _, problem)) => Err(Refusal::invalid(parameter, problem)),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,119 @@
+//! Events: audit rows in the versioned schema that sinks receive. `docs/event-reference.md` documents it.
+
+pub mod catalogue;
+mod cef;
+pub mod destination;
+pub mod filter;
+mod json;
+pub mod syslog;
+pub mod webhook;
+
+use std::fmt;
+
+use self::catalogue::EventType;
+use crate::audit::GenericAuditRow;
+use crate::audit::reason::FailureReason;
+use crate::record::SinkFormat;
+use crate::time::{DateTime, UnixMillis};
+
+/// Raised only if a field is removed or changes its meaning.
+pub const SCHEMA_VERSION: u32 = 1;
+
+/// Leaves room for the syslog header within rsyslog's default limit of 8,096 bytes.
+pub const EVENT_BYTES_MAX: usize = 7500;
+/// Limits on the bytes per field, tried in turn. With the last one, an event fits even if every byte is escaped.
+const FIELD_LIMITS: [usize; 4] = [usize::MAX, 2000, 400, 100];
+
+/// An audit row that borrows its strings from the stored bytes.
+pub type EventRow<'a> = GenericAuditRow<&'a str>;
+
+#[derive(Clone, Debug)]
+pub struct Event<'a> {
+    /// The cluster's ID. A restored cluster has a new ID and numbers its rows from 1 again.
+    pub cluster: &'a str,
+    /// The number of the audit row; 0 for a test event.
+    pub sequence: u64,
+    pub kind: &'static EventType,
+    row: EventRow<'a>,
+    reason: Option<FailureReason>,
+    /// For a gap, the first missing row. `sequence` is the last one.
+    first_missing: Option<u64>,
+    is_truncated: bool,
+}
+
+impl<'a> Event<'a> {
+    #[must_use]
+    pub fn from_row(cluster: &'a str, sequence: u64, row: EventRow<'a>) -> Self {
+        let reason = if row.success { None } else { FailureReason::from_detail(row.action_detail) };
+        let kind = catalogue::classify(&row);
+        Self { cluster, sequence, kind, row, reason, first_missing: None, is_truncated: false }
+    }
+
+    /// Reports that retention removed the rows `first..=last` before their delivery was confirmed.
+    #[must_use]
+    pub fn gap(cluster: &'a str, server: &'a str, at: UnixMillis, (first, last): (u64, u64)) -> Self {
+        let event = Self::from_row(cluster, last, EventRow { at, server, ..EventRow::default() });
+        Self { kind: &catalogue::GAP, first_missing: Some(first), ..event }
+    }
+
+    #[must_use]
+    pub fn test(cluster: &'a str, server: &'a str, at: UnixMillis) -> Self {
+        let row = EventRow { at, server, success: true, ..EventRow::default() };
+        Self { kind: &catalogue::TEST, ..Self::from_row(cluster, 0, row) }
+    }
+
+    /// Appends the event as one line of at most [`EVENT_BYTES_MAX`] bytes.
+    pub fn write(&self, format: SinkFormat, out: &mut Vec<u8>) {
+        let start = out.len();
+        for limit in FIELD_LIMITS {
+            out.truncate(start);
+            let event = self.shortened(limit);
+            match format {
+                SinkFormat::Json => json::write(&event, out),
+                SinkFormat::Cef => cef::write(&event, out),
+            }
+            if out.len() - start <= EVENT_BYTES_MAX {
+                return;
+            }
+        }
+    }
+
+    fn shortened(&self, limit: usize) -> Self {
+        let mut event = self.clone();
+        let row = &mut event.row;
+        for text in [
+            &mut row.action,
+            &mut row.serial,
+            &mut row.token_type,
+            &mut row.user,
+            &mut row.realm,
+            &mut row.administrator,
+            &mut row.action_detail,
+            &mut row.info,
+            &mut row.server,
+            &mut row.client,
+            &mut row.request_id,
+        ] {
+            if text.len() > limit {
+                *text = text.get(..text.floor_char_boundary(limit)).unwrap_or_default();
+                event.is_truncated = true;
+            }
+        }
+        event
+    }
+}
+
+/// Displays a time as in RFC 3339, with milliseconds.
+struct Timestamp(UnixMillis);
+
+impl fmt::Display for Timestamp {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let DateTime { year, month, day, hour, minute, second } = DateTime::from_unix(self.0);
+        write!(f, "{year}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{:03}Z", self.0.0 % 1000)
+    }
+}
+
+fn append(out: &mut Vec<u8>, text: fmt::Arguments<'_>) {
+    // Writing to a `Vec` cannot fail.
+    let _ = std::io::Write::write_fmt(out, text);
+}

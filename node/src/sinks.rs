@@ -1,0 +1,80 @@
+//! On the leader, delivers the audit log to the event sinks.
+//!
+//! Each sink has its own task, which reads committed rows from the local audit log. Requests never wait for it.
+
+mod delivery;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_connectors::sink::{SinkClient, SinkError};
+use tessera_core::audit::HistoryRow;
+use tessera_core::event::Event;
+use tessera_core::record::SinkV1;
+use tessera_core::user::SinkName;
+use tokio::task::{AbortHandle, JoinSet, spawn_blocking};
+use tokio::time::{sleep, timeout};
+
+use self::delivery::Delivery;
+use crate::node::Node;
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// Shorter than a request's timeout, so that the caller learns the cause.
+const TEST_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Keeps one task running for each enabled sink while this node is the leader.
+pub(crate) async fn deliver(node: Node) {
+    // Dropping the set aborts the tasks.
+    let mut tasks = JoinSet::new();
+    let mut running: BTreeMap<SinkName, AbortHandle> = BTreeMap::new();
+    loop {
+        sleep(CHECK_INTERVAL).await;
+        while tasks.try_join_next().is_some() {}
+        running.retain(|_, task| !task.is_finished());
+        if !node.is_leader() {
+            tasks.abort_all();
+            continue;
+        }
+        for (name, sink) in node.configuration().sinks.iter().filter(|(_, sink)| sink.is_enabled) {
+            let start = || tasks.spawn(Delivery::new(node.clone(), name.clone(), sink.clone()).run());
+            running.entry(name.clone()).or_insert_with(start);
+        }
+    }
+}
+
+async fn open_client(node: &Node, name: SinkName, sink: Arc<SinkV1>) -> Result<SinkClient, SinkError> {
+    let keyring = node.keyring();
+    spawn_blocking(move || SinkClient::new(&name, &sink, &keyring))
+        .await
+        .map_err(|error| SinkError::Settings(error.to_string()))?
+}
+
+impl Node {
+    /// Sends a test event from this node. The caller must have been authorized.
+    pub async fn send_test_event(&self, name: SinkName, sink: Arc<SinkV1>) -> Result<(), SinkError> {
+        let send = async {
+            let (mut client, now) = (open_client(self, name, sink).await?, self.store().now());
+            client.send(&[Event::test(&self.config().cluster.id, self.name(), now)], now).await?;
+            client.close().await
+        };
+        timeout(TEST_TIMEOUT, send).await.map_err(|_| SinkError::Timeout("waiting for the server"))?
+    }
+
+    /// Returns the age in seconds of the oldest stored row after `position`, or 0 if there is none. Returns `None` if
+    /// the row cannot be read.
+    pub async fn sink_lag_seconds(&self, position: u64) -> Option<u64> {
+        let history = self.store().history();
+        let rows = spawn_blocking(move || history.range(position.saturating_add(1), u64::MAX, 1))
+            .await
+            .ok()?
+            .ok()?;
+        let Some(row) = rows.first() else { return Some(0) };
+        let at = match row.decode().ok()? {
+            HistoryRow::Audit(row) => row.at,
+            HistoryRow::Report(row) => row.at,
+            HistoryRow::Seal(row) => row.at,
+        };
+        Some(self.store().now().seconds().saturating_sub(at.seconds()))
+    }
+}

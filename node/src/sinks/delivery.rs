@@ -1,0 +1,193 @@
+//! Delivers the audit log to one sink: in order, and at least once.
+//!
+//! The replicated cursor only moves over confirmed rows, and every attempt starts at a confirmed row. The receiver may
+//! therefore see an event again, but never sees one before its predecessors.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_connectors::error_chain;
+use tessera_connectors::sink::SinkError;
+use tessera_core::audit::GenericHistoryRow;
+use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
+use tessera_core::event::Event;
+use tessera_core::record::SinkV1;
+use tessera_core::user::SinkName;
+use tessera_raft::history::{ChainedRow, HistoryError};
+use tokio::task::{spawn_blocking, yield_now};
+use tokio::time::{Instant, sleep};
+
+use super::open_client;
+use crate::node::Node;
+
+/// Rows are collected for this long, so that each read and write carries many events under load.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const READ_ROWS_MAX: usize = 2000;
+const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
+const RETRY_DELAY_MIN: Duration = Duration::from_millis(500);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(15);
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
+/// How long delivery continues after the sink has been changed, disabled or removed, so that the receiver learns who
+/// did it.
+const GRACE_PERIOD: Duration = Duration::from_secs(1);
+
+#[derive(Debug, thiserror::Error)]
+enum DeliveryError {
+    #[error(transparent)]
+    Sink(#[from] SinkError),
+    #[error(transparent)]
+    History(#[from] HistoryError),
+}
+
+pub(super) struct Delivery {
+    node: Node,
+    name: SinkName,
+    sink: Arc<SinkV1>,
+    /// The last row that need not be sent again. The replicated cursor follows it.
+    confirmed: u64,
+    /// The last row to send, once the sink's definition has changed.
+    end: Option<u64>,
+    committed_at: Instant,
+    problem: Option<String>,
+    retry_delay: Duration,
+}
+
+impl Delivery {
+    pub(super) fn new(node: Node, name: SinkName, sink: Arc<SinkV1>) -> Self {
+        let cursor = cursor::read(&*node.store().view(), &name);
+        Self {
+            node,
+            name,
+            sink,
+            confirmed: cursor.position,
+            end: None,
+            committed_at: Instant::now(),
+            problem: cursor.failure.as_ref().map(|failure| failure.message.to_string()),
+            retry_delay: RETRY_DELAY_MIN,
+        }
+    }
+
+    /// Delivers events until the sink's definition changes.
+    pub(super) async fn run(mut self) {
+        let (node, name, sink) = (self.node.clone(), self.name.clone(), self.sink.clone());
+        let changed = async {
+            while is_current(&node, &name, &sink) {
+                sleep(POLL_INTERVAL).await;
+            }
+            sleep(GRACE_PERIOD).await;
+        };
+        tokio::select! {
+            () = changed => {}
+            () = self.stream_with_retries() => {}
+        }
+    }
+
+    async fn stream_with_retries(&mut self) {
+        while let Err(error) = self.stream().await {
+            let problem = error_chain(&error);
+            if self.problem.as_ref() != Some(&problem) {
+                tracing::warn!(sink = %self.name, error = problem, "failed to deliver events, will retry");
+            }
+            self.problem = Some(problem);
+            self.commit().await;
+            let mut delay = self.retry_delay;
+            if let DeliveryError::Sink(SinkError::Status { retry_after: Some(requested), .. }) = error {
+                delay = requested.clamp(delay, RETRY_AFTER_MAX);
+            }
+            self.retry_delay = (self.retry_delay * 2).min(RETRY_DELAY_MAX);
+            sleep(delay).await;
+        }
+    }
+
+    async fn stream(&mut self) -> Result<(), DeliveryError> {
+        let node = self.node.clone();
+        let mut client = open_client(&node, self.name.clone(), self.sink.clone()).await?;
+        let mut sent = self.confirmed;
+        while self.end.is_none_or(|end| sent < end) {
+            let anchor = node.store().history().anchor().number;
+            if sent < anchor {
+                let now = node.store().now();
+                client
+                    .send(&[Event::gap(&node.config().cluster.id, node.name(), now, (sent + 1, anchor))], now)
+                    .await?;
+                tracing::warn!(sink = %self.name, first = sent + 1, last = anchor, "retention removed events before their delivery");
+                sent = anchor;
+            }
+            let rows = self.read_after(sent).await?;
+            for events in self.select_events(&node.config().cluster.id, &rows)?.chunks(client.batch_size()) {
+                client.send(events, node.store().now()).await?;
+                self.confirm(client.confirmed()).await;
+                // Formatting a backlog must not keep logins from this thread.
+                yield_now().await;
+            }
+            sent = rows.last().map_or(sent, |row| row.number);
+            client.poll().await?;
+            // With nothing in flight, the cursor also passes the rows that the filter has dropped.
+            self.confirm(if client.is_idle() { sent } else { client.confirmed() }).await;
+            if rows.len() < READ_ROWS_MAX {
+                sleep(POLL_INTERVAL).await;
+            }
+        }
+        Ok(client.close().await?)
+    }
+
+    /// Returns the consecutive rows after `position`. Stops at a row that this node has yet to fetch from a peer.
+    async fn read_after(&mut self, position: u64) -> Result<Vec<ChainedRow>, HistoryError> {
+        let store = self.node.store();
+        if self.end.is_none() && !is_current(&self.node, &self.name, &self.sink) {
+            self.end = Some(store.view().history().number);
+        }
+        let (history, last) = (store.history(), self.end.unwrap_or_else(|| store.view().history().number));
+        if position >= last {
+            return Ok(Vec::new());
+        }
+        let read = spawn_blocking(move || history.range(position + 1, last, READ_ROWS_MAX));
+        let mut rows = read.await.map_err(|_| HistoryError::Closed)??;
+        rows.truncate(
+            rows.iter().zip(position + 1..).take_while(|(row, number)| row.number == *number).count(),
+        );
+        Ok(rows)
+    }
+
+    fn select_events<'a>(
+        &self,
+        cluster: &'a str,
+        rows: &'a [ChainedRow],
+    ) -> Result<Vec<Event<'a>>, HistoryError> {
+        let mut events = Vec::with_capacity(rows.len());
+        for row in rows {
+            if let GenericHistoryRow::Audit(audit) = row.decode_borrowed()? {
+                let event = Event::from_row(cluster, row.number, audit);
+                events.extend(self.sink.filter.matches(&event).then_some(event));
+            }
+        }
+        Ok(events)
+    }
+
+    async fn confirm(&mut self, position: u64) {
+        if position > self.confirmed {
+            (self.confirmed, self.retry_delay) = (position, RETRY_DELAY_MIN);
+            if self.problem.take().is_some() {
+                tracing::info!(sink = %self.name, "event delivery has resumed");
+            }
+        }
+        if self.committed_at.elapsed() >= COMMIT_INTERVAL
+            && self.confirmed > cursor::read(&*self.node.store().view(), &self.name).position
+        {
+            self.commit().await;
+        }
+    }
+
+    async fn commit(&mut self) {
+        let (name, sink) = (self.name.clone(), self.sink.clone());
+        let request = AdvanceCursor { name, sink, position: self.confirmed, problem: self.problem.clone() };
+        if let Err(error) = self.node.run_internal("sinks", request).await {
+            tracing::debug!(sink = %self.name, %error, "failed to store the cursor, will retry");
+        }
+        self.committed_at = Instant::now();
+    }
+}
+
+fn is_current(node: &Node, name: &SinkName, sink: &Arc<SinkV1>) -> bool {
+    node.configuration().sinks.get(name) == Some(sink)
+}
