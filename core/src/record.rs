@@ -11,10 +11,12 @@ mod config_history;
 mod configuration;
 mod invitation_job;
 pub mod key_order;
+mod leavers;
 mod login_guard;
 mod message;
 mod migration;
 mod node;
+mod notice;
 mod policy;
 mod protection;
 mod radius_client;
@@ -44,10 +46,12 @@ pub use invitation_job::{
     InvitationFailure, InvitationJobV1, InvitationOptionsV1, JobPhase, JobProgressV1, RecipientV1,
     RecipientsV1,
 };
+pub use leavers::{DirectoryProblem, LeaverMarkV1, LeaverReason, LeaversRunV1, LeaversV1, PlanId};
 pub use login_guard::{ChallengeOriginV1, EntryPoint, PasswordHintV1, PasswordTag, QuotaV1, SignedOutV1};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use migration::{Fingerprint, LearnedLoginsV1, MigratedItemV1, MigratedTokenV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
+pub use notice::{NoticeV1, TokenEvent};
 pub use policy::PolicyV1;
 pub use protection::{
     FamiliarNetworksV1, LoginNetwork, SourceBlockV1, SourceFailuresV1, UnfamiliarFailuresV1, WatchedSourceV1,
@@ -143,6 +147,12 @@ pub enum Key {
     Sink(SinkName),
     /// Requires format level 5.
     SinkCursor(SinkName),
+    /// A queued notice, keyed by its priority and the time at which it is due. Requires format level 5.
+    Notice(Arc<str>),
+    /// The state of the leavers job. Requires format level 5.
+    Leavers,
+    /// Requires format level 5.
+    LeaverMark(Serial),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -194,6 +204,9 @@ pub enum Record {
     Increment,
     Sink(Arc<SinkV1>),
     SinkCursor(Arc<SinkCursorV1>),
+    Notice(Arc<NoticeV1>),
+    Leavers(Arc<LeaversV1>),
+    LeaverMark(LeaverMarkV1),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -218,6 +231,8 @@ pub enum IndexKey {
     SessionsOfOwner(Owner),
     /// Requires format level 5.
     SourceBlocks,
+    /// Queued notices. Requires format level 5.
+    Notices,
 }
 
 impl IndexKey {
@@ -260,6 +275,7 @@ impl Record {
             }
             (Self::Admin(_), _) => vec![IndexKey::Admins],
             (Self::Message(_), _) => vec![IndexKey::Outbox],
+            (Self::Notice(_), _) => vec![IndexKey::Notices],
             (Self::SourceBlock(_), _) => vec![IndexKey::SourceBlocks],
             (Self::ApiKey(_), _) => vec![IndexKey::ApiKeys],
             (Self::Session(session), _) => vec![IndexKey::SessionsOfOwner(session.owner.clone())],
@@ -271,6 +287,8 @@ impl Record {
                 | Self::Reply(_)
                 | Self::Nodes(_)
                 | Self::HistoryAnchor(_)
+                | Self::Leavers(_)
+                | Self::LeaverMark(_)
                 | Self::ReportFloors(_)
                 | Self::SinkCursor(_)
                 | Self::ConfigHistory(_)
@@ -333,7 +351,10 @@ impl Record {
             | Self::HistoryAnchor(_)
             | Self::FormatLevel(_)
             | Self::Policy(_)
+            | Self::Notice(_)
             | Self::Provider(_)
+            | Self::Leavers(_)
+            | Self::LeaverMark(_)
             | Self::ReportFloors(_)
             | Self::Sink(_)
             | Self::SinkCursor(_)

@@ -58,6 +58,9 @@ impl Key {
             Self::SourceBlock(source) => (39, &**source),
             Self::Sink(name) => (40, name.as_str()),
             Self::SinkCursor(name) => (41, name.as_str()),
+            Self::Notice(id) => (42, &**id),
+            Self::Leavers => (43, ""),
+            Self::LeaverMark(serial) => (44, serial.as_str()),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -115,6 +118,9 @@ impl Key {
             39 => Self::SourceBlock(text.into()),
             40 => Self::Sink(text.into()),
             41 => Self::SinkCursor(text.into()),
+            42 => Self::Notice(text.into()),
+            43 => Self::Leavers,
+            44 => Self::LeaverMark(text.into()),
             _ => return None,
         })
     }
@@ -168,6 +174,7 @@ impl IndexKey {
                 write_zero_terminated(owner.user_id.as_str(), out);
             }
             Self::SourceBlocks => out.push(11),
+            Self::Notices => out.push(12),
         }
     }
 }
@@ -224,6 +231,9 @@ mod tests {
             Key::ConfigHistory,
             Key::ConfigChange("1".into()),
             Key::Upgrades,
+            Key::Notice("a".into()),
+            Key::Leavers,
+            Key::LeaverMark("a".into()),
             Key::LastBackup,
             Key::InvitationJob("1".into()),
             Key::InvitationRecipients("1/0".into()),

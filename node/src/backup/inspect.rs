@@ -164,6 +164,8 @@ const fn record_label(key: &Key) -> &'static str {
         Key::ChallengeOrigin(_) => "origins of challenges",
         Key::Quota(_) => "message counters",
         Key::PasswordHint(_) => "password hints",
+        Key::Notice(_) => "queued notices",
+        Key::Leavers | Key::LeaverMark(_) => "records of the leavers job",
         Key::LastBackup => "backup timestamps",
         Key::InvitationJob(_) => "invitation jobs",
         Key::InvitationRecipients(_) => "recipient lists",

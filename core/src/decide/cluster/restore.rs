@@ -112,6 +112,7 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::RadiusClient(_)
         | Key::MigratedToken(_)
         | Key::MigratedAdmin(_)
+        | Key::LeaverMark(_)
         | Key::MigratedPolicy(_)
         | Key::LearnedLogins(_)
         | Key::Upgrades => true,
@@ -121,6 +122,8 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::CachedLogin(_)
         | Key::ChallengeOrigin(_)
         | Key::Quota(_)
+        | Key::Notice(_)
+        | Key::Leavers
         | Key::SourceFailures(_)
         | Key::SourceBlock(_)
         | Key::LastBackup
