@@ -58,6 +58,8 @@ def envelope(kind, body):
 
 
 SEALED = u(1) + bytes(range(12)) + octets(bytes.fromhex("c0ffee"))
+NETWORKS = [variant(0, bytes([192, 0, 2])), variant(1, bytes([6] * 7)), variant(2, text("pc"))]
+ADDRESSES = [variant(0, bytes([192, 0, 2, 1])), variant(1, bytes([6] * 16))]
 OWNER = text("useridresolver.PasswdIdResolver.IdResolver.staff") + text("1001")
 HASHED_PIN = variant(1, u(2) + bytes([3] * 16) + bytes([4] * 32))
 REVERSIBLE_PIN = variant(2, SEALED)
@@ -272,6 +274,11 @@ FILES = {
         "migrated_admin": variant(28, text("x")),
         "migrated_policy": variant(29, text("x")),
         "learned_logins": variant(30, text("x")),
+        "familiar_networks": variant(35, text("x")),
+        "unfamiliar_failures": variant(36, text("x")),
+        "locked_attempts": variant(37, text("x")),
+        "source_failures": variant(38, text("x")),
+        "source_block": variant(39, text("x")),
         "invitation_job": variant(31, text("7")),
         "invitation_recipients": variant(32, text("7/0")),
     },
@@ -324,6 +331,12 @@ FILES = {
         "migrated_token": variant(28, u(2), bytes([1] * 8), bytes([2] * 8), u(3), many([bytes([4] * 8)])),
         "migrated_item": variant(29, u(2), bytes([1] * 8), bytes([2] * 8)),
         "learned_logins": variant(30, text("alice@corp"), u(5), u(6), u(7), flag(True), u(300)),
+        "familiar_networks": variant(35, many(network + u(300) for network in NETWORKS)),
+        "unfamiliar_failures": variant(36, u(13), u(10), u(2), option(u(200)), many(NETWORKS[:1]), option(u(300))),
+        "source_failures": variant(37, many(address + many([bytes([7] * 4) + u(200)]) for address in ADDRESSES), u(300)),
+        "source_block": variant(38, u(20), u(200), u(300)),
+        "counter": variant(39, u(990)),
+        "increment": variant(40),
         "invitation_job": variant(
             31,
             u(7) + text("corp") + text("vpn"),
@@ -352,6 +365,7 @@ FILES = {
         "admins": variant(6),
         "outbox": variant(7),
         "api_keys": variant(8),
+        "source_blocks": variant(11),
         "tokens_with_credential": variant(9, text("AQI")),
         "sessions_of_owner": variant(10, OWNER),
     },

@@ -7,6 +7,7 @@
 mod commands;
 mod invitations;
 mod level_5;
+mod protection;
 
 use std::{collections::BTreeMap, fmt::Debug, path::Path, sync::Arc};
 
@@ -290,6 +291,11 @@ fn keys_match_golden_bytes() {
             ("migrated_admin", Key::MigratedAdmin("x".into())),
             ("migrated_policy", Key::MigratedPolicy("x".into())),
             ("learned_logins", Key::LearnedLogins("x".into())),
+            ("familiar_networks", Key::FamiliarNetworks("x".into())),
+            ("unfamiliar_failures", Key::UnfamiliarFailures("x".into())),
+            ("locked_attempts", Key::LockedAttempts("x".into())),
+            ("source_failures", Key::SourceFailures("x".into())),
+            ("source_block", Key::SourceBlock("x".into())),
             ("invitation_job", Key::InvitationJob("7".into())),
             ("invitation_recipients", Key::InvitationRecipients("7/0".into())),
         ],
@@ -306,6 +312,7 @@ fn keys_match_golden_bytes() {
             ("admins", IndexKey::Admins),
             ("outbox", IndexKey::Outbox),
             ("api_keys", IndexKey::ApiKeys),
+            ("source_blocks", IndexKey::SourceBlocks),
             ("tokens_with_credential", IndexKey::TokensWithCredential("AQI".into())),
             ("sessions_of_owner", IndexKey::SessionsOfOwner(owner())),
         ],
@@ -376,6 +383,12 @@ fn records_match_golden_bytes() {
             ("migrated_token", level_5::migrated_token()),
             ("migrated_item", level_5::migrated_item()),
             ("learned_logins", level_5::learned_logins()),
+            ("familiar_networks", protection::familiar_networks()),
+            ("unfamiliar_failures", protection::unfamiliar_failures()),
+            ("source_failures", protection::source_failures()),
+            ("source_block", protection::source_block()),
+            ("counter", Record::Counter(990)),
+            ("increment", Record::Increment),
             ("invitation_job", invitations::job()),
             ("invitation_recipients", invitations::recipients()),
         ],
