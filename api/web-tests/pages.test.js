@@ -54,6 +54,7 @@ const PAGES = {
   "role-group": "/manage/administrators?ask=directory",
   keys: "/manage/keys",
   radius: "/manage/radius?ask=create",
+  protection: "/manage/protection",
   subscription: "/manage/subscription",
   reports: "/manage/reports",
   doctor: "/manage/doctor",

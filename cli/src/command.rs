@@ -20,6 +20,7 @@ mod monitor;
 mod not_found;
 mod policy;
 mod prompt;
+mod protection;
 mod provider;
 mod radius;
 mod realm;
@@ -122,6 +123,9 @@ enum Command {
     /// Let users enroll their first token in the portal.
     #[command(subcommand)]
     SelfEnrollment(self_enrollment::SelfEnrollment),
+    /// List and unblock the sources of password spraying.
+    #[command(subcommand)]
+    Protection(protection::Protection),
     /// Read and change the system configuration.
     #[command(subcommand)]
     Config(config::Config),
@@ -170,6 +174,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Provider(provider) => connection.run(provider, provider::Provider::run),
         Command::User(user) => connection.run(user, user::User::run),
         Command::SelfEnrollment(command) => connection.run(command, self_enrollment::SelfEnrollment::run),
+        Command::Protection(command) => connection.run(command, protection::Protection::run),
         Command::Config(config) => connection.run(config, config::Config::run),
         Command::Support(support) => connection.run(support, subscription::Support::run),
     }
@@ -263,6 +268,8 @@ mod tests {
         "tessera monitor active-users",
         "tessera monitor logins --hours 168",
         "tessera self-enrollment enable --public-url https://otp.example.com",
+        "tessera protection list",
+        "tessera protection unblock 203.0.113.66",
         "tessera report list --since 2026-11-01",
         "tessera report period --from 2026-11-01 --to 2026-12-01 --status total",
         "tessera report maximum --realm demo",

@@ -50,6 +50,7 @@ mod lenient;
 pub mod migration;
 mod next_otps;
 mod policy;
+mod protection;
 mod provider;
 mod radius;
 mod realm;
@@ -88,6 +89,7 @@ pub use import_preview::{PoliciesPreview, PreviewedToken, UsersPreview};
 pub use invitation::{InviteRequest, TokenLink};
 pub use next_otps::DueOtp;
 pub use policy::{ExplainedPolicy, Policy, PolicyAnswer, PolicyFilter, PolicyQuestion};
+pub use protection::{BlockedSource, BlockedSources};
 pub use provider::{NewProvider, Provider, ProviderType};
 pub use radius::{
     DroppedPacket, RadiusClient, RadiusClientChange, RadiusClientOptions, RadiusClients, RadiusTrial,

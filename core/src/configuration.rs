@@ -15,6 +15,7 @@ use crate::record::{
 };
 use crate::resolver_name::ADMIN_REALM;
 use crate::settings::Settings;
+use crate::settings::protection::ProtectionSettings;
 use crate::state::StateRead;
 use crate::time_zone::Zone;
 use crate::txn::Revision;
@@ -29,6 +30,7 @@ pub struct Configuration {
     /// The revision of [`IndexKey::Configuration`] this was loaded at.
     pub revision: Revision,
     pub settings: Settings,
+    pub protection: ProtectionSettings,
     pub realms: BTreeMap<RealmName, Arc<RealmV1>>,
     /// Maps each alias to its realm.
     pub realm_aliases: BTreeMap<RealmName, RealmName>,
@@ -58,6 +60,7 @@ impl Configuration {
         }
         configuration.policies = PolicySet::compile(policies);
         configuration.realm_aliases = realm_aliases(&configuration.settings);
+        configuration.protection = ProtectionSettings::new(&configuration.settings);
         configuration.time_zone = configuration.settings.policy_time_zone();
         let max_age = configuration.settings.user_cache_seconds();
         let attributes = configuration.policies.attributes();

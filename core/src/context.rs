@@ -6,6 +6,7 @@ use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
 use crate::facts::{
     Answer, Facts, LongList, ProviderTest, Question, Random, RemoteReply, ResolverTest, SerialPage,
 };
+use crate::login_origin::LoginObservations;
 use crate::nas_identifier::NasKey;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, TokenV1};
@@ -73,6 +74,7 @@ pub struct Context<'a> {
     pub subjects: BTreeSet<LoginSubject>,
     /// The subject whose token or password was verified. Stays `None` if a policy waives authentication.
     pub verified_subject: Option<LoginSubject>,
+    pub login: LoginObservations,
     /// Whether the decision is committed; see [`Self::skip_commit`].
     pub(crate) commits: bool,
     /// Set if a resolver did not respond, in which case "unknown user" and "no token" results are unreliable.
@@ -105,6 +107,7 @@ impl Context<'_> {
 
     pub(crate) fn record_verified(&mut self, serial: &Serial) {
         self.verified_subject = self.subject_of(serial);
+        self.login.verified_token = Some(serial.clone());
     }
 
     fn subject_of(&mut self, serial: &Serial) -> Option<LoginSubject> {
@@ -221,6 +224,7 @@ impl Context<'_> {
 
     /// Like [`Self::record_failure_reason`], for a reason whose message has a placeholder.
     pub(crate) fn record_failure_with(&mut self, reason: FailureReason, value: &str) {
+        self.login.failure = Some(reason);
         self.audit.action_detail =
             format!("{}{}", self.audit.action_detail, reason.message_with_value(value)).into();
     }

@@ -18,6 +18,7 @@ pub mod migration;
 pub(crate) mod password;
 pub mod pin;
 pub(crate) mod policy_lookup;
+pub mod protection;
 pub mod rejected_request;
 pub mod reports;
 pub mod rights;
@@ -32,6 +33,7 @@ pub mod users;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
+use crate::login_origin::LoginObservations;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -129,6 +131,7 @@ pub fn decide_dyn(
         effects: Vec::new(),
         subjects: BTreeSet::new(),
         verified_subject: None,
+        login: LoginObservations::default(),
         commits: true,
         resolver_unavailable: false,
         simulated_client: None,
@@ -143,7 +146,10 @@ pub fn decide_dyn(
     let result = result.and_then(|()| rights::escalation::check_writes(&mut cx, meta.right));
     let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
     let reply = match result.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {
-        Ok(()) => Ok(()),
+        Ok(()) => {
+            protection::record_outcome(&mut cx);
+            Ok(())
+        }
         Err(Stop::Ask(question)) => {
             cx.concurrent_questions.push(question);
             return Step::Ask(cx.concurrent_questions);

@@ -38,11 +38,26 @@ pub struct AdminSession {
     pub started_at: UnixMillis,
 }
 
+/// How the client's address was determined.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ClientKind {
+    /// The other end of the connection.
+    #[default]
+    Peer,
+    /// A trusted proxy that did not name its client.
+    Proxy,
+    /// The client of a trusted proxy.
+    Forwarded,
+    /// An end user, whose address a trusted application sent in the `client` parameter.
+    Reported,
+}
+
 /// The origin of a request and the node that handles it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Caller {
     /// The client address, as determined by the API layer.
     pub client: String,
+    pub client_kind: ClientKind,
     /// Host name of this node.
     pub server: String,
     /// The request's label in the audit log, usually its URL path. Decision logic must not depend on it.

@@ -31,6 +31,7 @@ pub mod facts;
 pub mod fields;
 pub mod foreign_hash;
 pub mod import;
+pub mod login_origin;
 pub mod managed_users;
 pub mod message;
 pub mod nas_identifier;

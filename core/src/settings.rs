@@ -1,6 +1,7 @@
 //! System settings, with LinOTP's keys, types and defaults.
 
 mod duration;
+pub mod protection;
 pub mod security;
 mod validate;
 

@@ -145,10 +145,7 @@ impl TestState {
                 client: "192.0.2.7".to_owned(),
                 server: "node1".to_owned(),
                 action: "validate/check".to_owned(),
-                administrator: None,
-                session: None,
-                request_id: String::new(),
-                latin1: false,
+                ..Caller::default()
             },
             directory: Vec::new(),
             answers: Vec::new(),

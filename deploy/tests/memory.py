@@ -247,6 +247,8 @@ GET  /admin/why                       user=user1&realm=people
 GET  /system/doctor
 GET  /system/getSelfEnrollment
 POST /system/setSelfEnrollment        enabled=false
+GET  /system/getBlockedSources
+POST /system/unblockSource            source=203.0.113.66
 GET  /admin/loginstats                hours=744
 GET  /system/getRadiusClients
 POST /admin/invite                    user=user1&realm=people

@@ -4,6 +4,7 @@
 //! The loop is generic over the store and the connectors, so it can be tested without either. It never replies before
 //! the decision is committed.
 
+mod contention;
 mod job;
 mod slow_questions;
 
@@ -36,6 +37,7 @@ use tessera_raft::blocking::run_blocking;
 use tokio::time::{Instant, error::Elapsed, sleep, timeout_at};
 use tracing::Span;
 
+use self::contention::{HeldQueues, is_caused_by_guesses};
 use self::job::Job;
 use self::slow_questions::extra_time;
 use crate::entropy::{self, NoEntropy};
@@ -349,21 +351,15 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         lazy_timeout_at(deadline, pin!(self.store.wait_for_time()))
             .await
             .map_err(|_| RunError::Unavailable)?;
-        let _permit = match job.queue_key.take() {
-            Some(queue) => Some(
-                lazy_timeout_at(deadline, pin!(self.user_queues.enter(&queue)))
-                    .await
-                    .map_err(|_| RunError::Busy)?,
-            ),
-            None => None,
-        };
+        let mut queues = self.enter_queue(job.queue_key.take(), deadline).await?;
         let mut state = if job.needs_read_barrier {
             Box::pin(self.latest_state(deadline)).await?
         } else {
             self.store.view()
         };
         let mut is_newest = job.needs_read_barrier;
-        for _ in 0..ATTEMPTS_MAX {
+        let mut conflicts = 0;
+        while conflicts < ATTEMPTS_MAX {
             let Decision { reply, txn, commits, effects, subjects } =
                 self.decide(job, caller, &*state, &mut progress).await?;
             let deadline = progress.deadline;
@@ -377,6 +373,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 return Ok(CommittedDecision { reply, effects, subjects, state, permits: progress.permits });
             }
             let login = LoginLabels::from_history(&txn.history);
+            queues.release_unneeded(&txn);
             match self.store.commit(txn, deadline + COMMIT_GRACE).await?.unwrap_duplicate() {
                 Outcome::Committed(_) => {
                     self.metrics.count_login(login);
@@ -388,7 +385,9 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                         permits: progress.permits,
                     });
                 }
-                Outcome::Conflict(_, revision) => {
+                Outcome::Conflict(dependency, revision) => {
+                    conflicts += usize::from(!is_caused_by_guesses(&dependency, !subjects.is_empty()));
+                    Box::pin(queues.queue_after(&dependency, &self.user_queues, deadline)).await;
                     self.metrics.conflicts.inc();
                     state = Box::pin(self.state_after(revision, deadline)).await?;
                 }
@@ -400,6 +399,12 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             }
         }
         Err(RunError::Busy)
+    }
+
+    async fn enter_queue(&self, name: Option<String>, deadline: Instant) -> Result<HeldQueues<'_>, RunError> {
+        let Some(name) = name else { return Ok(HeldQueues::new(None)) };
+        let guard = lazy_timeout_at(deadline, pin!(self.user_queues.enter(&name))).await;
+        Ok(HeldQueues::new(Some(guard.map_err(|_| RunError::Busy)?)))
     }
 
     /// Answers a read-only request from local state. Works without a quorum and commits nothing.

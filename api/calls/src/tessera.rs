@@ -1,6 +1,7 @@
 //! Tessera's own API: the cluster, administrators, API keys and configuration checks.
 
 mod admins;
+mod blocked_sources;
 mod cluster;
 mod consistency;
 pub(crate) mod doctor;

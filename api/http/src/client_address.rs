@@ -6,6 +6,7 @@ use std::str::FromStr;
 use http::HeaderMap;
 use http::header::{FORWARDED, HeaderName};
 use ipnet::IpNet;
+use tessera_core::facts::ClientKind;
 use tessera_core::settings::Settings;
 
 static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
@@ -64,31 +65,46 @@ pub struct AddressSources<'a> {
 impl<'a> AddressSources<'a> {
     /// Returns the client's IP address, ignoring values that cannot be parsed.
     pub fn address(self) -> IpAddr {
-        let mut address = self.peer.to_canonical();
-        if self.trusted_networks.iter().any(|network| network.contains(address)) {
-            address = self.forwarded_for(self.trusted_networks).unwrap_or(address);
-        } else if let Some(networks) = self.settings.text("client.FORWARDED_PROXY") {
-            address = self.via_configured_proxies(networks).unwrap_or(address);
-        }
-        if let Some(parameter) = self.parameter
-            && self.may_override_address(address)
-        {
-            // privacyIDEA's Java client encodes parameters twice, including the colons of an IPv6 address.
-            address = parse_address(&parameter.replace("%3A", ":")).unwrap_or(address);
-        }
-        address
+        self.address_and_kind().0
     }
 
-    fn via_configured_proxies(self, networks: &str) -> Option<IpAddr> {
+    pub(crate) fn address_and_kind(self) -> (IpAddr, ClientKind) {
+        let (address, kind) = self.behind_proxies();
+        // privacyIDEA's Java client encodes parameters twice, including the colons of an IPv6 address.
+        let parameter = self.parameter.filter(|_| self.may_override_address(address));
+        match parameter.and_then(|parameter| parse_address(&parameter.replace("%3A", ":"))) {
+            Some(reported) if reported != address => (reported, ClientKind::Reported),
+            Some(_) | None => (address, kind),
+        }
+    }
+
+    fn behind_proxies(self) -> (IpAddr, ClientKind) {
+        let peer = self.peer.to_canonical();
+        let is_in = |proxies: &[Network], address| proxies.iter().any(|network| network.contains(address));
+        let classify = |proxies: &[Network], forwarded: Option<IpAddr>| {
+            let address = forwarded.unwrap_or(peer);
+            (address, if is_in(proxies, address) { ClientKind::Proxy } else { ClientKind::Forwarded })
+        };
+        if is_in(self.trusted_networks, peer) {
+            return classify(self.trusted_networks, self.forwarded_for(self.trusted_networks));
+        }
+        let Some(networks) = self.settings.text("client.FORWARDED_PROXY") else {
+            return (peer, ClientKind::Peer);
+        };
         let proxies =
             Network::with_ipv6_loopback(networks.split(',').filter_map(|text| text.parse().ok()).collect());
-        if !proxies.iter().any(|network| network.contains(self.peer)) {
-            return None;
+        if is_in(&proxies, peer) {
+            classify(&proxies, self.via_configured_proxies(&proxies))
+        } else {
+            (peer, ClientKind::Peer)
         }
+    }
+
+    fn via_configured_proxies(self, proxies: &[Network]) -> Option<IpAddr> {
         let x_forwarded_for = self.settings.trusts_x_forwarded_for();
         let from_forwarded =
-            if self.settings.trusts_forwarded_header() { self.forwarded_address(&proxies) } else { None };
-        from_forwarded.or_else(|| if x_forwarded_for { self.forwarded_for(&proxies) } else { None })
+            if self.settings.trusts_forwarded_header() { self.forwarded_address(proxies) } else { None };
+        from_forwarded.or_else(|| if x_forwarded_for { self.forwarded_for(proxies) } else { None })
     }
 
     fn header_values(self, name: &HeaderName) -> Vec<&'a str> {

@@ -33,7 +33,7 @@ use crate::reply::{Reply, ReplyOutcome, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::selfservice_cookie::UserCookie;
 use crate::state::SharedState;
-use crate::throttle::{self, RejectionDelay, client_address};
+use crate::throttle::{self, RejectionDelay, address_sources};
 use crate::timeout::RequestTimeout;
 
 /// The log target for requests and their spans. Operators refer to it in filters.
@@ -210,8 +210,11 @@ fn caller(
     id: RequestId,
 ) -> Caller {
     let parameter = params.control().client.as_deref().filter(|_| shared.settings.client_from_parameter);
+    let (client, client_kind) =
+        address_sources(shared, configuration, (peer, parts), parameter).address_and_kind();
     Caller {
-        client: format_address(client_address(shared, configuration, (peer, parts), parameter)),
+        client: format_address(client),
+        client_kind,
         server: shared.node.name().to_owned(),
         action: parts.uri.path().trim_start_matches('/').to_owned(),
         administrator: None,

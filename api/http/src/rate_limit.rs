@@ -6,6 +6,7 @@
 //! replicated token fail counters remain the main defence; this limit shields other users from a flood of guesses.
 //! Writes to the replicated log are limited separately, in [`writes`].
 
+mod attacked_names;
 mod refunds;
 pub(crate) mod writes;
 
@@ -23,6 +24,7 @@ use tessera_core::decision::LoginSubject;
 use tessera_core::user::RealmName;
 use tessera_core::user_input::to_nfc;
 
+use self::attacked_names::AttackedNames;
 use self::refunds::Refunds;
 use crate::client_address::Network;
 use crate::params::Params;
@@ -62,6 +64,21 @@ pub enum LimitKey {
     User([u8; 16]),
 }
 
+impl LimitKey {
+    pub(crate) const fn name(self) -> Option<[u8; 16]> {
+        if let Self::Name(hash) = self { Some(hash) } else { None }
+    }
+
+    /// Returns the key of the separate allowance that a user has in familiar networks.
+    pub(crate) fn for_familiar_networks(self) -> Self {
+        match self {
+            Self::Client(..) => self,
+            Self::Name(hash) => Self::Name(hash.map(|byte| !byte)),
+            Self::User(hash) => Self::User(hash.map(|byte| !byte)),
+        }
+    }
+}
+
 /// IPv6 prefix lengths and the factor by which each raises the limit. A single client can use any address in a /64,
 /// while a shorter prefix may cover a site with many clients.
 const IPV6_PREFIX_MULTIPLIERS: [(u8, u64); 3] = [(64, 1), (56, 4), (48, 16)];
@@ -75,6 +92,7 @@ pub struct FailureLimiter {
     /// Maps each submitted name to the throttled user that it resolved to.
     aliases: Mutex<BTreeMap<LimitKey, LimitKey>>,
     refunds: Refunds,
+    pub(crate) attacked_names: AttackedNames,
 }
 
 /// Returns true if a path can be used to guess credentials. Health probes are excluded, as their result is fixed.
@@ -168,7 +186,14 @@ pub(crate) fn subject_key(subject: &LoginSubject) -> LimitKey {
 impl FailureLimiter {
     pub fn new(limits: Limits) -> Self {
         let (free_at, aliases) = (Mutex::default(), Mutex::default());
-        Self { limits, started: Instant::now(), free_at, aliases, refunds: Refunds::default() }
+        Self {
+            limits,
+            started: Instant::now(),
+            free_at,
+            aliases,
+            refunds: Refunds::default(),
+            attacked_names: AttackedNames::default(),
+        }
     }
 
     /// Returns the keys for a client's address and networks, or none if the client is trusted.

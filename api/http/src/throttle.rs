@@ -10,8 +10,12 @@ use std::time::Duration;
 use http::Method;
 use http::request::Parts;
 use tessera_core::configuration::Configuration;
+use tessera_core::decide::auth_context::CallingStation;
+use tessera_core::decide::protection::familiar;
 use tessera_core::decision::LoginSubject;
 use tessera_core::facts::Caller;
+use tessera_core::login_origin::LoginOrigin;
+use tessera_core::record::EntryPoint;
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::user::{Owner, RealmName, UserId};
 use tokio::time::Instant;
@@ -48,6 +52,8 @@ struct GuardObservations {
     /// The subject whose credential was verified.
     verified_key: Option<LimitKey>,
     has_issued_challenge: bool,
+    /// The user, if the login came from a network that is unfamiliar to them.
+    unfamiliar_user: Option<Owner>,
     throttle_reason: Option<ThrottleReason>,
 }
 
@@ -90,13 +96,57 @@ pub(crate) fn begin(
     let is_guess = endpoint.is_rate_limited
         && (!endpoint.is_page || parts.method == Method::POST)
         && (!rate_limit::is_selfservice_credential_path(path) || has_guess());
-    let keys = match is_guess {
+    let mut keys = match is_guess {
         true => {
             shared.failure_limiter.request_keys(&networks, path, params, &user_params(params), configuration)
         }
         false => Vec::new(),
     };
-    (LimitState::new(networks, &keys), keys)
+    let limit_state = LimitState::new(networks, &keys);
+    if !keys.is_empty() {
+        use_familiar_limit(
+            shared,
+            &mut keys,
+            caller,
+            EntryPoint::Validate,
+            params.text("calling_station_id"),
+        );
+        // As with RADIUS, guesses that arrive through a gateway must not throttle its other users.
+        if caller.client.parse().is_ok_and(|client| configuration.protection.is_gateway(client))
+            && keys.iter().any(|key| key.name().is_some())
+        {
+            keys.retain(|key| !matches!(key, LimitKey::Client(..)));
+        }
+    }
+    (limit_state, keys)
+}
+
+/// Gives a login from a familiar network its own allowance, if its user is being guessed at from elsewhere.
+pub fn use_familiar_limit(
+    shared: &SharedState,
+    keys: &mut Vec<LimitKey>,
+    caller: &Caller,
+    entry: EntryPoint,
+    station: Option<&str>,
+) {
+    let Some(owner) = keys.iter().find_map(|key| shared.failure_limiter.attacked_names.owner(key.name()?))
+    else {
+        return;
+    };
+    let station = station.and_then(CallingStation::new);
+    let station = station.as_ref().map(CallingStation::as_str);
+    let Some(origin) = LoginOrigin::new(&shared.node.configuration(), caller, entry, station) else { return };
+    let store = shared.node.store();
+    if familiar::networks(&*store.view(), &owner, store.now())
+        .iter()
+        .any(|(known, _)| *known == origin.network)
+    {
+        // The limit for the resolved user is applied again once the request runs.
+        keys.retain(|key| !matches!(key, LimitKey::User(_)));
+        for key in keys {
+            *key = key.for_familiar_networks();
+        }
+    }
 }
 
 /// Returns a 429 reply if any of these keys is over its limit.
@@ -134,6 +184,11 @@ pub fn record_outcome(
     outcome: ReplyOutcome,
 ) -> Option<Reply> {
     let mut observed = limit_state.lock_observations();
+    if let Some(owner) = observed.unfamiliar_user.take().filter(|_| outcome != ReplyOutcome::Ok)
+        && let Some(name) = keys.iter().find_map(|key| key.name())
+    {
+        shared.failure_limiter.attacked_names.insert(name, owner);
+    }
     match observed.throttle_reason {
         Some(ThrottleReason::TooManyFailures(key, time)) => {
             shared.failure_limiter.record_alias(&keys, key);
@@ -233,12 +288,20 @@ pub(crate) fn client_address(
     (peer, parts): (IpAddr, &Parts),
     parameter: Option<&str>,
 ) -> IpAddr {
-    let sources = AddressSources {
+    address_sources(shared, configuration, (peer, parts), parameter).address()
+}
+
+pub(crate) fn address_sources<'a>(
+    shared: &'a SharedState,
+    configuration: &'a Configuration,
+    (peer, parts): (IpAddr, &'a Parts),
+    parameter: Option<&'a str>,
+) -> AddressSources<'a> {
+    AddressSources {
         peer,
         headers: &parts.headers,
         parameter,
         trusted_networks: &shared.settings.trusted_proxies,
         settings: &configuration.settings,
-    };
-    sources.address()
+    }
 }

@@ -21,6 +21,7 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
 use tessera_core::decide::login::validate::Verdict;
 use tessera_core::facts::Caller;
+use tessera_core::record::EntryPoint;
 use tessera_core::secret::{SecretText, hmac_sha256};
 use tessera_core::text_encoding::decode_utf8_or_windows_1252;
 use tessera_node::RunError;
@@ -106,19 +107,26 @@ impl AdmittedRequest {
         };
         let client = self.peer.ip().to_string();
         let networks = shared.failure_limiter.client_keys(&client);
-        let keys = shared.failure_limiter.radius_keys(&networks, &user, &shared.node.configuration());
-        if throttle::rate_limit_reply(shared, &keys).is_some() {
-            return Ok(RadiusAnswer::Reject);
-        }
-        let limit_state = LimitState::new(networks, &keys);
-        let rejection_delay =
-            RejectionDelay::for_user(login.password.as_ref().map_or(0, |submitted| submitted.expose().len()));
+        let mut keys = shared.failure_limiter.radius_keys(&networks, &user, &shared.node.configuration());
         let caller = Caller {
             client,
             action: ACTION.to_owned(),
             request_id: RequestId::generate().0,
             ..Caller::default()
         };
+        throttle::use_familiar_limit(
+            shared,
+            &mut keys,
+            &caller,
+            EntryPoint::Radius,
+            login.calling_station.as_deref(),
+        );
+        if throttle::rate_limit_reply(shared, &keys).is_some() {
+            return Ok(RadiusAnswer::Reject);
+        }
+        let limit_state = LimitState::new(networks, &keys);
+        let rejection_delay =
+            RejectionDelay::for_user(login.password.as_ref().map_or(0, |submitted| submitted.expose().len()));
         let answer = self.answer(login, &caller, &limit_state).await;
         throttle::record_outcome(shared, keys, &limit_state, outcome(&answer));
         rejection_delay.wait(shared, &limit_state, outcome(&answer)).await;

@@ -25,7 +25,7 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 29] = [
+const EXTENSIONS: [&str; 31] = [
     "/admin/endsessions",
     "/admin/invite",
     "/admin/invitations/cancel",
@@ -52,6 +52,8 @@ const EXTENSIONS: [&str; 29] = [
     "/system/delSink",
     "/system/testSink",
     "/system/setSelfEnrollment",
+    "/system/getBlockedSources",
+    "/system/unblockSource",
     "/system/setRadiusClient",
     "/system/testRadiusClient",
     "/validate/initialize",

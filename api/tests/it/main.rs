@@ -26,6 +26,7 @@ mod metrics;
 mod migration;
 mod monitoring;
 mod openapi;
+mod protection;
 mod radius;
 mod radius_chap;
 mod reference;

@@ -34,13 +34,25 @@ pub(crate) struct TestCluster {
 impl TestCluster {
     /// Starts a cluster and waits until all nodes are ready.
     pub(crate) async fn start() -> Self {
+        Self::start_with_timeout(None).await
+    }
+
+    /// Like [`Self::start`], with timeouts so long that a burst of requests cannot exceed them on a busy machine.
+    pub(crate) async fn start_with_long_timeouts() -> Self {
+        Self::start_with_timeout(Some(TEST_TIMEOUT)).await
+    }
+
+    async fn start_with_timeout(timeout: Option<Duration>) -> Self {
         let secrets = ClusterSecrets::new();
         let ports = [(); 3].map(|()| free_ports(1));
         let mut servers = Vec::new();
         for id in 1..=ports.len() {
             let dir = secrets.node_dir(u64::try_from(id).unwrap());
-            let config = config(&dir, id, ports);
-            servers.push(Server::spawn(dir, config, ApiSettings::default()).await);
+            let (mut config, mut settings) = (config(&dir, id, ports), ApiSettings::default());
+            if let Some(timeout) = timeout {
+                (config.cluster.commit_timeout, settings.request_timeout) = (timeout, timeout);
+            }
+            servers.push(Server::spawn(dir, config, settings).await);
         }
         for server in &servers {
             server.wait_until_ready().await;

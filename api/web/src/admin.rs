@@ -19,6 +19,7 @@ mod health_cache;
 pub(crate) mod invitations;
 pub(crate) mod login;
 pub(crate) mod policies;
+pub(crate) mod protection;
 pub(crate) mod providers;
 pub(crate) mod radius_clients;
 pub(crate) mod realms;

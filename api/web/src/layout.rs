@@ -21,6 +21,7 @@ pub(crate) enum Section {
     Reports,
     Resolvers,
     Radius,
+    Protection,
     SelfService,
     Messages,
     Sinks,
@@ -32,9 +33,10 @@ pub(crate) enum Section {
 impl Section {
     pub(crate) const PRIMARY: [Self; 6] =
         [Self::Dashboard, Self::Tokens, Self::Users, Self::Policies, Self::Audit, Self::Reports];
-    pub(crate) const CONFIGURATION: [Self; 8] = [
+    pub(crate) const CONFIGURATION: [Self; 9] = [
         Self::Resolvers,
         Self::Radius,
+        Self::Protection,
         Self::SelfService,
         Self::Messages,
         Self::Sinks,
@@ -53,6 +55,7 @@ impl Section {
             Self::Reports => Icon::Chart,
             Self::Resolvers => Icon::Database,
             Self::Radius => Icon::Router,
+            Self::Protection => Icon::Lock,
             Self::SelfService => Icon::Phone,
             Self::Messages => Icon::Message,
             Self::Sinks => Icon::Swap,
@@ -71,9 +74,12 @@ impl Section {
             Self::Audit => "in-audit",
             Self::Resolvers => "in-stores",
             Self::Messages => "in-messages",
-            Self::Settings | Self::Reports | Self::Radius | Self::Sinks | Self::Administrators => {
-                "in-settings"
-            }
+            Self::Settings
+            | Self::Reports
+            | Self::Radius
+            | Self::Protection
+            | Self::Sinks
+            | Self::Administrators => "in-settings",
             Self::Dashboard | Self::SelfService => "",
             Self::Cluster => "in-cluster",
         }
@@ -90,6 +96,7 @@ impl Section {
             Self::Reports => "o",
             Self::Resolvers => "s",
             Self::Radius => "r",
+            Self::Protection => "b",
             Self::SelfService => "v",
             Self::Messages => "m",
             Self::Sinks => "n",
@@ -109,6 +116,7 @@ impl Section {
             Self::Reports => "/manage/reports",
             Self::Resolvers => "/manage/stores",
             Self::Radius => "/manage/radius",
+            Self::Protection => "/manage/protection",
             Self::SelfService => "/manage/self-service",
             Self::Messages => "/manage/messages",
             Self::Sinks => "/manage/sinks",
@@ -128,6 +136,7 @@ impl Section {
             Self::Reports => language.say("Reports", "Berichte"),
             Self::Resolvers => language.say("Resolvers", "Resolver"),
             Self::Radius => "RADIUS",
+            Self::Protection => language.say("Protection", "Schutz"),
             Self::SelfService => language.say("Self-service", "Self-Service"),
             Self::Messages => language.say("Messages", "Nachrichten"),
             Self::Sinks => language.say("Event sinks", "Ereignisziele"),

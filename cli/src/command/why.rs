@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use clap::Args;
-use serde::Deserialize as _;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tessera_client::{Client, DiagnosedToken, Diagnosis, LastLogin, Method};
 use tessera_core::audit::reason::FailureReason;
@@ -27,6 +27,33 @@ pub(crate) struct WhyArgs {
     client: Option<String>,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Networks {
+    familiar_networks: Vec<String>,
+    unfamiliar_failures: Vec<UnfamiliarFailures>,
+}
+
+#[derive(Deserialize, Serialize)]
+struct UnfamiliarFailures {
+    serial: String,
+    attempts: u64,
+    checked: u32,
+    locked: bool,
+    locked_until: Option<String>,
+}
+
+impl UnfamiliarFailures {
+    fn describe(&self) -> String {
+        let count = format!("failed attempts on {} from other networks: {}", self.serial, self.attempts);
+        if !self.locked {
+            return count;
+        }
+        let until = self.locked_until.as_deref().map(|end| format!(" until {} UTC", format_seconds(end)));
+        format!("{count}; it is locked there{}; `tessera token reset` unlocks it", until.unwrap_or_default())
+    }
+}
+
 impl WhyArgs {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let mut parameters = vec![("user", self.owner.as_str())];
@@ -39,9 +66,10 @@ impl WhyArgs {
         let code = result.pointer("/last_login/reason").and_then(Value::as_str);
         let code = code.or_else(|| code_from_detail(&diagnosis));
         let password_problem = result.get("password_problem").and_then(Value::as_str);
+        let networks = Networks::deserialize(result).context("invalid reply to /admin/why")?;
         match format {
-            Format::Json => output::json(&value(&diagnosis, code, password_problem))?,
-            Format::Text => print(&diagnosis, code, password_problem),
+            Format::Json => output::json(&value(&diagnosis, code, password_problem, &networks))?,
+            Format::Text => print(&diagnosis, code, password_problem, &networks),
         }
         Ok(())
     }
@@ -53,7 +81,12 @@ fn code_from_detail(diagnosis: &Diagnosis) -> Option<&'static str> {
     FailureReason::from_detail(&login.detail).map(FailureReason::code)
 }
 
-fn value(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&str>) -> Value {
+fn value(
+    diagnosis: &Diagnosis,
+    code: Option<&str>,
+    password_problem: Option<&str>,
+    networks: &Networks,
+) -> Value {
     let token = |token: &DiagnosedToken| {
         json!({
             "serial": token.serial, "type": token.token_type, "description": token.description,
@@ -70,10 +103,11 @@ fn value(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&st
         "reason": diagnosis.reason, "user": diagnosis.user, "realm": diagnosis.realm, "rules": diagnosis.rules,
         "tokens": diagnosis.tokens.iter().map(token).collect::<Vec<_>>(),
         "last_login": diagnosis.last_login.as_ref().map(login), "password_problem": password_problem,
+        "familiar_networks": networks.familiar_networks, "unfamiliar_failures": networks.unfamiliar_failures,
     })
 }
 
-fn print(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&str>) {
+fn print(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&str>, networks: &Networks) {
     output::line(&summary(diagnosis, code));
     let unreported = password_problem.filter(|problem| *problem != diagnosis.reason);
     if let Some(problem) = unreported.and_then(FailureReason::from_code) {
@@ -84,6 +118,12 @@ fn print(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&st
     }
     if let Some(login) = &diagnosis.last_login {
         output::line(&describe_last_login(login));
+    }
+    if !networks.familiar_networks.is_empty() {
+        output::line(&format!("familiar networks: {}", networks.familiar_networks.join(", ")));
+    }
+    for failures in &networks.unfamiliar_failures {
+        output::line(&failures.describe());
     }
     if diagnosis.tokens.is_empty() {
         return;
@@ -131,6 +171,9 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
         Reason::UserForbidden => {
             "no policy with the 'authorize' action allows the user to log in from this client"
         }
+        Reason::SourceBlocked => {
+            "the address is blocked for password spraying; `tessera protection unblock` lifts the block"
+        }
         Reason::Forwarded => return format!("logins for {user_label} are forwarded to another server"),
         Reason::UnknownUser => "the user was not found in any of the realm's resolvers",
         Reason::AmbiguousUser => "several users in the realm have this username",
@@ -166,6 +209,8 @@ fn failure_hint(code: Option<&str>) -> &'static str {
         Some(FailureReason::WrongPassword) => {
             ": the OTP or the password was wrong; the token may need `tessera token resync`"
         }
+        Some(FailureReason::UnfamiliarNetwork) => ": the token was locked for unfamiliar networks",
+        Some(FailureReason::SourceBlocked) => ": its address was blocked; see `tessera protection list`",
         Some(FailureReason::AccountLocked) => ": the account was locked in Active Directory",
         Some(FailureReason::PasswordExpired) => ": the password had expired",
         Some(FailureReason::PasswordMustChange) => ": the password had to be changed",

@@ -34,6 +34,7 @@ mod partial_results;
 mod phones;
 mod policies;
 mod privacyidea;
+mod protection;
 mod providers;
 mod provision;
 mod realm_aliases;

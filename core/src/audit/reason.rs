@@ -109,6 +109,8 @@ reasons! {
     RadiusReplyInvalid = "radius_reply_invalid", "policy action radius_reply: {}";
     /// The User-Password attribute exceeds the limit of RFC 2865.
     RadiusPasswordTooLong = "radius_password_too_long", "the password is too long: RADIUS allows 128 bytes";
+    UnfamiliarNetwork = "unfamiliar_network", "the token is locked for unfamiliar networks";
+    SourceBlocked = "source_blocked", "the source is blocked for password spraying";
 }
 
 impl FailureReason {

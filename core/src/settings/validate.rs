@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use super::protection::{self, SECONDS_MAX, SPRAYING_USERS_MAX, SPRAYING_USERS_MIN};
 use super::{
     LOCK_DURATION_KEY, RETENTION_DAYS, RETENTION_ROWS, parse_auto, parse_duration, parse_retention,
     parse_switch, stored_key,
@@ -20,7 +21,9 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
             (is_number(|window| (1..=WINDOW_MAX).contains(&u64::from(window))), "a number from 1 to 100000")
         }
         "DefaultOtpLen" => (is_number(|digits| DIGITS.contains(&digits)), "a number from 4 to 10"),
-        "DefaultResetFailCount" => (is_empty || parse_switch(value).is_some(), "True or False"),
+        "DefaultResetFailCount" | protection::FAMILIAR_NETWORKS | protection::BLOCK_SPRAYING => {
+            (is_empty || parse_switch(value).is_some(), "True or False")
+        }
         "user_lookup_cache.expiration"
         | "resolver_lookup_cache.expiration"
         | "autopilot.promote_after"
@@ -28,7 +31,15 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
         | LOCK_DURATION_KEY => {
             (parse_duration(value).is_some(), "a duration such as '1d 3h', 'P1DT3H' or a number of seconds")
         }
-        "client.FORWARDED_PROXY" => (
+        protection::SPRAYING_USERS => (
+            is_number(|users| (SPRAYING_USERS_MIN..=SPRAYING_USERS_MAX).contains(&users)),
+            "a number from 2 to 100",
+        ),
+        protection::SPRAYING_WINDOW | protection::BLOCK_TIME => (
+            parse_duration(value).is_some_and(|seconds| (1..=SECONDS_MAX).contains(&seconds)),
+            "a duration from '1s' to '7d'",
+        ),
+        "client.FORWARDED_PROXY" | protection::GATEWAYS => (
             value.trim().is_empty() || value.split(',').all(|item| is_network(item.trim())),
             "a comma-separated list of addresses and networks",
         ),

@@ -7,6 +7,7 @@ use tessera_api_http::routes;
 use tessera_core::policy::catalogue::{access, cluster};
 
 use super::admins::{self, api_keys, roles};
+use super::blocked_sources;
 use super::cluster::{backup, join_token, remove, setup, snapshot, status, transfer_leader};
 use super::migration::{self, progress};
 use super::{
@@ -23,6 +24,8 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Post "/system/setSink", requires_action(&access::WRITE) => sinks::{set, SET};
         Post "/system/delSink", requires_action(&access::WRITE) => sinks::{remove, REMOVE};
         Post "/system/testSink", requires_action(&access::WRITE) => sinks::{send_test, TEST};
+        Get "/system/getBlockedSources", requires_action(&access::READ) => blocked_sources::{list, LIST};
+        Post "/system/unblockSource", requires_action(&access::WRITE) => blocked_sources::{unblock, UNBLOCK};
         Get "/admin/loginstats", ADMIN_CHECKED_IN_HANDLER => login_stats::{show, SHOW};
     }
 }

@@ -13,7 +13,7 @@ use tessera_core::context::{Context, Request};
 use tessera_core::decision::{Refusal, Stop};
 use tessera_core::facts::Caller;
 use tessera_core::policy::catalogue::access::SystemRight;
-use tessera_core::user::TransactionId;
+use tessera_core::user::{Owner, TransactionId};
 use tessera_node::RunError;
 
 use super::{LimitState, ThrottleReason};
@@ -36,6 +36,7 @@ pub async fn run<R: Request>(
     observed.subjects.append(&mut last.subjects);
     observed.verified_key = last.verified_subject.or(observed.verified_key);
     observed.has_issued_challenge |= last.issues_challenge;
+    observed.unfamiliar_user = last.unfamiliar_user.or(observed.unfamiliar_user.take());
     observed.throttle_reason = observed.throttle_reason.or(last.throttled);
     Ok(reply)
 }
@@ -56,6 +57,7 @@ struct Attempt {
     subjects: Vec<LimitKey>,
     verified_subject: Option<LimitKey>,
     issues_challenge: bool,
+    unfamiliar_user: Option<Owner>,
     throttled: Option<ThrottleReason>,
     /// The write that was counted, and whether it was within the limit. Each request is counted once.
     counted_write: Option<(WriteKind, bool)>,
@@ -124,6 +126,12 @@ impl Attempt {
             let entry = cx.subjects.iter().zip(&self.subjects).find(|(subject, _)| *subject == verified);
             entry.map_or_else(|| rate_limit::subject_key(verified), |(_, key)| *key)
         });
+        self.unfamiliar_user = cx.login.user_if_unfamiliar().cloned();
+        if cx.login.is_familiar() || cx.login.is_verified_phone() {
+            for key in self.subjects.iter_mut().chain(&mut self.verified_subject) {
+                *key = key.for_familiar_networks();
+            }
+        }
         // Throttle external queries too, because once an upstream server has checked a password or OTP, that attempt
         // cannot be undone.
         let retry_after =

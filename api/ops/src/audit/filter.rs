@@ -52,7 +52,7 @@ pub const PARAMS: &[Param] = &[
 ];
 
 /// Actions that change nothing and reveal no secrets.
-const READ_ONLY_ACTIONS: [&str; 41] = [
+const READ_ONLY_ACTIONS: [&str; 42] = [
     "admin/userstatus",
     "admin/invitations/list",
     "admin/invitations/show",
@@ -78,6 +78,7 @@ const READ_ONLY_ACTIONS: [&str; 41] = [
     "system/getReportedStatuses",
     "system/getSelfEnrollment",
     "system/getSinks",
+    "system/getBlockedSources",
     "system/getSupportInfo",
     "system/isSupportValid",
     "system/policies_flexi",

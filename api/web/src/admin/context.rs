@@ -107,6 +107,7 @@ impl AdminContext {
             Section::Policies
             | Section::Resolvers
             | Section::Radius
+            | Section::Protection
             | Section::SelfService
             | Section::Messages
             | Section::Sinks

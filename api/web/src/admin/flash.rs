@@ -81,6 +81,7 @@ pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Opti
         "unblock" => ("enabled", "aktiviert", ""),
         "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", ""),
         "sign-out" => ("was signed out everywhere", "wurde überall abgemeldet", ""),
+        "unblock-source" => ("is no longer blocked", "ist nicht mehr blockiert", ""),
         "remove" => ("deleted", "gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
         "edit" => ("changed", "geändert", ""),

@@ -2,4 +2,5 @@
 
 mod diagnosis;
 pub(crate) mod handler;
+mod networks;
 mod view;

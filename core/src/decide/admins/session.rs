@@ -7,18 +7,21 @@ use zeroize::Zeroizing;
 
 use super::end_all_sessions::next_timestamp;
 use super::local_accounts::{audit_name, put_admin};
+use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
+use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status::{BlockReason, reported_restriction};
 use crate::decide::directory::prefetch_login;
 use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
 use crate::decide::foreign_pin;
 use crate::decide::password::has_encoding_errors;
 use crate::decide::policy_lookup::PolicyTarget;
+use crate::decide::protection;
 use crate::decide::rights::grants::lacks_role;
 use crate::decision::{Defect, LoginSubject, Refusal, Stop};
 use crate::facts::{Administrator, Question};
 use crate::foreign_hash::ForeignHash;
-use crate::record::{Key, Record, ResolverKind, RevocationV1};
+use crate::record::{EntryPoint, Key, Record, ResolverKind, RevocationV1};
 use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, spec};
 use crate::secret::{Keyring, Purpose, SealError, SecretText, hmac_sha256};
 use crate::state::StateRead;
@@ -76,6 +79,11 @@ impl Request for AdminLogin {
     }
 }
 
+fn is_admitted(cx: &mut Context<'_>, owner: &Owner) -> bool {
+    let auth = AuthContext::direct(cx, EntryPoint::Admin, None);
+    protection::admit(cx, auth, Some(owner))
+}
+
 impl AdminLogin {
     fn authenticate(&self, cx: &mut Context<'_>) -> Result<Option<AuthenticatedAdmin>, Stop> {
         let realm = RealmName::from(crate::resolver_name::ADMIN_REALM);
@@ -110,6 +118,10 @@ impl AdminLogin {
                 cx.note(&format!("login typed as '{}'", self.login));
                 cx.audit.user = administrator.login.as_str().into();
             }
+            if cx.login.failure == Some(FailureReason::SourceBlocked) {
+                // The block applied to a namesake in an earlier resolver.
+                cx.audit.action_detail = "".into();
+            }
             cx.audit.administrator = audit_name(administrator).into();
             cx.audit.success = true;
             return Ok(Some(authenticated));
@@ -117,6 +129,8 @@ impl AdminLogin {
         if let Some(restriction) = reported_restriction(cx) {
             cx.record_failure_reason(restriction.reason());
         }
+        // The audit row has no reason for this case, but the failure counts as a guess.
+        cx.login.failure.get_or_insert(FailureReason::WrongPassword);
         Ok(None)
     }
 
@@ -134,7 +148,10 @@ impl AdminLogin {
             let user_id = UserId::from(self.login.as_str());
             let owner = Owner { resolver: spec.clone(), user_id: user_id.clone() };
             let at = next_timestamp(cx, &owner);
-            cx.subjects.insert(LoginSubject::User(owner));
+            cx.subjects.insert(LoginSubject::User(owner.clone()));
+            if !is_admitted(cx, &owner) {
+                return Ok(None);
+            }
             let administrator = Administrator {
                 login: self.login.clone(),
                 lowercase_login: None,
@@ -151,7 +168,8 @@ impl AdminLogin {
         let UserLookup::Entry(entry) = user_by_login(cx, spec, &self.login)? else { return Ok(None) };
         let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
         cx.subjects.insert(LoginSubject::User(owner.clone()));
-        if entry.account.guid.is_some_and(|guid| checked_accounts.contains(&guid)) {
+        if !is_admitted(cx, &owner) || entry.account.guid.is_some_and(|guid| checked_accounts.contains(&guid))
+        {
             return Ok(None);
         }
         checked_accounts.extend(entry.account.guid);

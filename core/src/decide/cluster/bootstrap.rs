@@ -1,6 +1,7 @@
 //! Initializes a new cluster.
 
 use crate::decide::admins::local_accounts::put_admin;
+use crate::settings::protection;
 use std::sync::Arc;
 
 use super::audit_signing::generate_signing_secret;
@@ -23,7 +24,7 @@ pub const KEY_CHECK: &str = "key-check";
 const KEY_CHECK_TEXT: &[u8] = b"tessera";
 
 /// Initial settings: LinOTP's defaults, `DefaultLockEnds`, the secure defaults and an audit log limit of about 3 GB.
-const INITIAL_SETTINGS: [(&str, &str); 37] = [
+const INITIAL_SETTINGS: [(&str, &str); 39] = [
     ("AutoResyncTimeout", "240"),
     ("DefaultBlockingTimeout", "0"),
     ("DefaultChallengeValidityTime", "120"),
@@ -50,6 +51,8 @@ const INITIAL_SETTINGS: [(&str, &str); 37] = [
     ("audit.retention_rows", "10000000"),
     ("certificates.use_system_certificates", "False"),
     ("policy_action_validation", "True"),
+    (protection::BLOCK_SPRAYING, "True"),
+    (protection::FAMILIAR_NETWORKS, "True"),
     ("resolver_lookup_cache.enabled", "False"),
     ("resolver_lookup_cache.expiration", "64800"),
     (security::ADMIN_TOKEN_PIN, "True"),

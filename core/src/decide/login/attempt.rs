@@ -50,6 +50,7 @@ use crate::decide::challenge::{StoredChallenge, TokenToChallenge};
 use crate::decide::directory::account_status;
 use crate::decide::password::has_encoding_errors;
 use crate::decide::pin::{PinCheck, PinOtpSplit};
+use crate::decide::protection;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, UsageLimits, find_unusable_reason};
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Refusal, Stop};
@@ -82,6 +83,10 @@ pub(crate) fn check_tokens(
 ) -> Result<Verdict, Stop> {
     if login.auth.user.is_none() {
         serials.iter().for_each(|serial| cx.record_login_token(serial));
+    }
+    cx.login.is_from_phone = login.is_from_phone();
+    if !protection::admit_tokens(cx, login.auth, serials) {
+        return Ok(Verdict::default());
     }
     let Some(serials) = account_status::allowed_tokens(cx, login.auth.user, serials)? else {
         return Ok(Verdict::default());
@@ -121,6 +126,9 @@ pub(crate) fn trigger_token_challenges(
     serials: &[Serial],
     options: &BTreeMap<String, String>,
 ) -> Result<Verdict, Stop> {
+    if !protection::admit_tokens(cx, auth, serials) {
+        return Ok(Verdict::default());
+    }
     let Some(serials) = account_status::allowed_tokens(cx, None, serials)? else {
         return Ok(Verdict::default());
     };
@@ -171,6 +179,10 @@ struct TokenChecker<'a> {
 impl<'a> TokenChecker<'a> {
     fn check_token(&mut self, cx: &mut Context<'_>, serial: &Serial) -> Result<(), Stop> {
         let Some(token) = cx.view.token(serial) else { return Ok(()) };
+        if lockout::reject_if_unfamiliar(cx, self.login.auth.user, (serial, &token))? {
+            self.skip_reason = Some(FailureReason::UnfamiliarNetwork);
+            return Ok(());
+        }
         let usage = lockout::effective_usage(&token, cx.view.usage(serial), cx.facts.now);
         let LoginInput { auth, is_second_step, .. } = self.login;
         let realm = auth.user.filter(|_| !is_second_step).map(|user| &user.realm);

@@ -2,6 +2,8 @@
 //!
 //! Follows the login path as far as possible without a PIN or OTP, and changes nothing.
 
+use std::net::IpAddr;
+
 use super::authorize::{LoginUser, may_log_in, policy_violation};
 use super::forward_server::is_forwarded;
 use super::token_ownership::Enrollment;
@@ -15,6 +17,7 @@ use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::parse_simulated_client;
+use crate::decide::protection::{self, status::ProtectionStatus};
 use crate::decide::rights::{granted_realms, require, user_access_denied};
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
@@ -64,6 +67,8 @@ pub enum DiagnosisReason {
     NoToken,
     /// A policy does not let the user log in.
     UserForbidden,
+    /// The given address is blocked for password spraying.
+    SourceBlocked,
     Forwarded,
     UnknownUser,
     AmbiguousUser,
@@ -107,6 +112,7 @@ reason_names! {
     Corrupt = "damaged",
     NoToken = "no_token",
     UserForbidden = "user_forbidden",
+    SourceBlocked = "source_blocked",
     Forwarded = "forwarded",
     UnknownUser = "unknown_user",
     AmbiguousUser = "ambiguous_user",
@@ -170,6 +176,7 @@ pub struct Diagnosis {
     pub can_view_audit_log: bool,
     /// False if a policy replaces or ignores the token PIN.
     pub uses_token_pin: bool,
+    pub protection: ProtectionStatus,
 }
 
 impl Request for Diagnose {
@@ -190,7 +197,8 @@ impl Request for Diagnose {
         if !granted.covers_user(cx, &self.user, &login_user.resolution) {
             return Err(user_access_denied(&admin::SHOW, &self.user));
         }
-        let diagnosis = Diagnosis { can_view_audit_log: can_view_audit, ..diagnose(cx, &login_user)? };
+        let diagnosis =
+            Diagnosis { can_view_audit_log: can_view_audit, ..diagnose(cx, &login_user, client.address)? };
         cx.audit.action_detail = diagnosis.reason.name().into();
         cx.audit.success = true;
         Ok(diagnosis)
@@ -209,7 +217,22 @@ fn can_view_audit_log(cx: &mut Context<'_>) -> Result<bool, Stop> {
     }
 }
 
-fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, Stop> {
+fn protection_status(
+    cx: &mut Context<'_>,
+    login_user: &LoginUser,
+    client: Option<IpAddr>,
+) -> ProtectionStatus {
+    let is_enabled = cx.view.configuration().protection.is_enabled() && protection::is_supported(cx);
+    let Some(user) = login_user.as_known_user().filter(|_| is_enabled) else {
+        return ProtectionStatus::default();
+    };
+    let serials = tokens_of(cx, user);
+    // Networks are learned for a token's owner, who may be the user's entry in another resolver.
+    let owner = serials.first().and_then(|serial| cx.view.token(serial)?.owner.clone());
+    ProtectionStatus::load(cx, owner.as_ref().unwrap_or(&user.owner), &serials, client)
+}
+
+fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser, client: Option<IpAddr>) -> Result<Diagnosis, Stop> {
     let (login, realm) = match &login_user.resolution {
         UserResolution::Known(user) => (user.login.clone(), Some(user.realm.clone())),
         UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => {
@@ -217,6 +240,7 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
         }
         UserResolution::NoUser => (String::new(), None),
     };
+    let protection = protection_status(cx, login_user, client);
     let mut rules = Vec::new();
     let mut tokens = Vec::new();
     let mut password_problem = None;
@@ -225,10 +249,12 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
         UserResolution::Known(user) => {
             password_problem = find_password_problem(user);
             pin_mode = find_pin_mode(cx, user)?;
-            tokens = diagnose_tokens(cx, login_user, user)?;
+            tokens = diagnose_tokens(cx, login_user, user, &protection)?;
             let best_reason = tokens.iter().map(|token| token.reason).min();
             if let Some(block_reason) = BlockReason::check_user(cx, user)? {
                 block_reason.into()
+            } else if protection.client_blocked_until.is_some() {
+                DiagnosisReason::SourceBlocked
             } else if !may_log_in(cx, login_user)? {
                 DiagnosisReason::UserForbidden
             } else if is_forwarded(cx, user)? {
@@ -271,6 +297,7 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser) -> Result<Diagnosis, S
         tokens,
         can_view_audit_log: false,
         uses_token_pin: pin_mode == OtpPinMode::TokenPin,
+        protection,
     })
 }
 
@@ -300,12 +327,14 @@ fn diagnose_tokens(
     cx: &mut Context<'_>,
     login_user: &LoginUser,
     user: &KnownUser,
+    protection: &ProtectionStatus,
 ) -> Result<Vec<DiagnosedToken>, Stop> {
     let now = cx.facts.now;
     let mut tokens = Vec::new();
     for serial in tokens_of(cx, user) {
         let Some(token) = cx.view.token(&serial) else { continue };
         let usage = cx.view.usage(&serial);
+        let network_lock = protection.lock_for_client(&serial);
         let used = UsedToken { serial, token_type: token.token_type };
         let usage_context = UsageContext { now, realm: Some(&user.realm), entry: EntryPoint::Validate };
         let reason = match find_unusable_reason(&token, &usage, usage_context) {
@@ -318,6 +347,7 @@ fn diagnose_tokens(
             Ok(Some(unusable)) => unusable.into(),
             Ok(None) if forward::find(cx, &token).is_err() => DiagnosisReason::Corrupt,
             Ok(None) if policy_violation(cx, login_user, &used)?.is_some() => DiagnosisReason::TokenForbidden,
+            Ok(None) if network_lock.is_some() => DiagnosisReason::Locked,
             Ok(None) => DiagnosisReason::Ready,
             Err(_) => DiagnosisReason::Corrupt,
         };
@@ -326,7 +356,9 @@ fn diagnose_tokens(
             token_type: used.token_type,
             description: token.description.clone(),
             reason,
-            locked_until: Lock::from_usage(token.fail_count_max, &usage, now).end(),
+            locked_until: Lock::from_usage(token.fail_count_max, &usage, now)
+                .end()
+                .max(network_lock.and_then(|lock| lock.locked_until)),
         });
     }
     Ok(tokens)

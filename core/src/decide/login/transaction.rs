@@ -6,6 +6,7 @@
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::account_status;
 use crate::decide::login::verdict::UsedToken;
+use crate::decide::protection;
 use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
 
@@ -218,6 +219,9 @@ impl CheckStatus {
         challenges.retain(|found| origin::may_poll(cx, &found.id, auth));
         let serials: Vec<Serial> = challenges.iter().map(|found| found.record.serial.clone()).collect();
         serials.iter().for_each(|serial| cx.record_login_token(serial));
+        if !protection::admit_tokens(cx, auth, &serials) {
+            return Ok(Vec::new());
+        }
         // Without a user, the token's own PIN is checked regardless of the `otppin` policy.
         let mode = if user.is_some() { otp_pin_mode(cx, auth, &serials)? } else { OtpPinMode::default() };
         let mut pins = PinCheck::new(mode, user);

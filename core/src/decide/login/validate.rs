@@ -9,6 +9,7 @@ use crate::decide::challenge::find_by_transaction;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserParams, UserResolution, non_empty, queue_key, tokens_of,
 };
+use crate::decide::protection;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
@@ -103,7 +104,8 @@ impl Check {
         )?;
         login_user.record_login(cx);
         let mut verdict = Verdict::default();
-        if may_log_in(cx, &login_user)?
+        if self.is_admitted(cx, &login_user)
+            && may_log_in(cx, &login_user)?
             && let Some(request) = credential::decode(cx, self, login_user.as_known_user())?
         {
             verdict = match CacheSlot::find(cx, &request, login_user.as_known_user())? {
@@ -114,6 +116,13 @@ impl Check {
             verdict.ms_chap = request.form.session().filter(|_| verdict.accepted);
         }
         Ok((verdict, login_user))
+    }
+
+    /// Returns false if the source is blocked. A login by serial alone is checked once its token has been found.
+    fn is_admitted(&self, cx: &mut Context<'_>, login_user: &LoginUser) -> bool {
+        let auth = AuthContext::new(cx, &self.source, login_user.as_known_user());
+        login_user.resolution == UserResolution::NoUser
+            || protection::admit(cx, auth, auth.user.map(|user| &user.owner))
     }
 
     /// Adds the RADIUS client and the Calling-Station-Id to the audit row.

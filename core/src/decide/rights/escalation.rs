@@ -48,7 +48,9 @@ pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> 
     let (mut serials, mut invited) = (BTreeSet::new(), BTreeSet::new());
     for key in cx.view.written_keys().cloned().collect::<Vec<_>>() {
         match (key.clone(), cx.view.get(&key)) {
-            (Key::Token(serial) | Key::Usage(serial), _) => serials.extend([serial]),
+            (Key::Token(serial) | Key::Usage(serial) | Key::UnfamiliarFailures(serial), _) => {
+                serials.extend([serial])
+            }
             (_, Some(Record::Session(link))) => invited.extend([link.owner.clone()]),
             (Key::Admin(login), _) => check_local_admin(cx, caller, &limits, login.as_str())?,
             (Key::ApiKey(_), _) => require_all_rights(cx, "manage API keys")?,

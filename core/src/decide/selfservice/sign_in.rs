@@ -14,6 +14,7 @@ use crate::decide::login::validate::Check;
 use crate::decide::login::without_pin;
 use crate::decide::password;
 use crate::decide::policy_lookup::PolicyTarget;
+use crate::decide::protection;
 use crate::decide::selfservice::rights::allows;
 use crate::decide::selfservice::session::{is_verified_upstream, second_factors};
 use crate::decide::stored::sessions;
@@ -119,7 +120,12 @@ impl SignInFields {
         entry: EntryPoint,
         single_step: bool,
     ) -> Result<Option<(KnownUser, AuthLevel)>, Stop> {
-        let Some(user) = self.user(cx)?.filter(is_regular_user) else {
+        let user = self.user(cx)?.filter(is_regular_user);
+        let auth = AuthContext::direct(cx, entry, None);
+        if !protection::admit(cx, auth, user.as_ref().map(|user| &user.owner)) {
+            return Ok(None);
+        }
+        let Some(user) = user else {
             cx.record_failure_reason(FailureReason::UnknownUser);
             return Ok(None);
         };

@@ -16,6 +16,7 @@ use crate::decide::login::forward_server::{is_forwarded, try_forward_without_tok
 use crate::decide::login::transaction::{ChallengeStatus, status};
 use crate::decide::login::validate::{Check, UsedToken, Verdict};
 use crate::decide::login::without_pin;
+use crate::decide::protection;
 use crate::decide::selfservice::account::unusable_reason;
 use crate::decide::selfservice::pin_rule::set_first_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session, is_verified_upstream, select_token};
@@ -120,6 +121,10 @@ impl SelfServiceAction for VerifyFactor {
             self.purpose == VerifyPurpose::SignIn && session.kind == SessionKind::Userservice;
         if is_userservice_login && session.record.stage == SessionStage::Complete {
             return Err(Refusal::Other("the session is already signed in".to_owned()).into());
+        }
+        let auth = session.auth_context(cx);
+        if !protection::admit(cx, auth, Some(&session.user.owner)) {
+            return Ok(VerifyOutcome::default());
         }
         let session_transaction = session.record.pending_challenge.as_ref().map(ToString::to_string);
         let transaction = match self.step {

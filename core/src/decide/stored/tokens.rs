@@ -1,6 +1,7 @@
 //! Changes and removes existing tokens.
 
 use crate::context::Context;
+use crate::decide::protection::unfamiliar;
 use crate::decide::usage::lockout;
 use crate::record::{IndexKey, Key, TokenV1};
 use crate::user::Serial;
@@ -13,6 +14,7 @@ pub(crate) fn remove_token(cx: &mut Context<'_>, serial: &Serial) {
     if cx.view.get(&Key::Usage(serial.clone())).is_some() {
         cx.view.delete(Key::Usage(serial.clone()));
     }
+    unfamiliar::clear(cx, serial);
     cx.view.delete(Key::Token(serial.clone()));
 }
 
@@ -28,6 +30,7 @@ pub(crate) fn change_token(cx: &mut Context<'_>, serial: &Serial, change: impl F
 
 /// Resets a token's fail counter and lockout history.
 pub(crate) fn clear_failures(cx: &mut Context<'_>, serial: &Serial) {
+    unfamiliar::clear(cx, serial);
     let stored = cx.view.usage(serial);
     if lockout::has_failures(&stored) {
         let mut usage = crate::record::UsageV1::clone(&stored);

@@ -1,5 +1,6 @@
 //! `admin/init`: enrolls or re-enrolls a token.
 
+use crate::decide::protection::unfamiliar;
 use crate::token::init::{EnrollmentDetail, Init};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -319,6 +320,7 @@ pub(crate) fn store(cx: &mut Context<'_>, draft: TokenDraft) -> Result<Arc<Token
         token.seed = Some(sealed);
         usage.next_counter = 0;
         lockout::clear_lockout(&mut usage);
+        unfamiliar::clear(cx, &serial);
         usage.auto_resync = None;
     }
     if let Some(pin) = device_pin {

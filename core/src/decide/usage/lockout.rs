@@ -7,6 +7,7 @@
 //!
 //! The lock state lives in the usage record's `info` map. Older nodes preserve these entries and keep the token locked.
 
+use crate::decide::protection::unfamiliar;
 use crate::policy::value::LockDuration;
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decision::Stop;
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::authentication::LOCK_ENDS;
-use crate::record::{InfoValue, TokenInfo, TokenV1, UsageV1};
+use crate::record::{InfoValue, TokenInfo, TokenV1, UnfamiliarFailuresV1, UsageV1};
 use crate::time::UnixMillis;
 use crate::user::{RealmName, Serial};
 
@@ -128,6 +129,9 @@ pub(crate) fn record_failure(
     (serial, token): (&Serial, &TokenV1),
     usage: &mut Arc<UsageV1>,
 ) -> Result<(), Stop> {
+    if unfamiliar::applies(cx, token) {
+        return record_unfamiliar_failure(cx, user, (serial, token));
+    }
     let limit = token.fail_count_max;
     *usage = effective_usage(token, usage.clone(), cx.facts.now);
     let failed = Arc::make_mut(usage);
@@ -149,6 +153,68 @@ pub(crate) fn record_failure(
     put_number(&mut failed.info, LOCK_COUNT_KEY, before.saturating_add(1));
     cx.note(&format!("token {serial} is locked until {}", format_time(until)));
     Ok(())
+}
+
+/// Like [`record_failure`], for the counter of unfamiliar networks.
+fn record_unfamiliar_failure(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    (serial, token): (&Serial, &TokenV1),
+) -> Result<(), Stop> {
+    let limit = token.fail_count_max;
+    let mut failures = unfamiliar::load(cx, serial).unwrap_or_default();
+    if failures.is_locked(limit, cx.facts.now) {
+        unfamiliar::count_locked_attempt(cx, serial);
+        return Ok(());
+    }
+    if failures.locked_until.take().is_some() && failures.fail_count >= limit {
+        failures.fail_count = limit.saturating_sub(TRIES_AFTER_LOCK);
+    }
+    failures.fail_count = failures.fail_count.saturating_add(1);
+    if failures.fail_count >= limit {
+        cx.note(&format!("token {serial} is locked for unfamiliar networks"));
+        set_lock_end(cx, user, (serial, token), &mut failures)?;
+    }
+    unfamiliar::store_failure(cx, serial, limit, failures);
+    Ok(())
+}
+
+/// Counts the attempt and returns true if the token is locked for this login's network. Does not read the token's usage,
+/// so the attempt cannot conflict with the owner's login.
+pub(crate) fn reject_if_unfamiliar(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    (serial, token): (&Serial, &TokenV1),
+) -> Result<bool, Stop> {
+    // A phone may be in any network, and its signature cannot be guessed.
+    if cx.login.is_from_phone || !token.is_usable() || !unfamiliar::applies(cx, token) {
+        return Ok(false);
+    }
+    let stored = unfamiliar::load(cx, serial);
+    let Some(mut failures) = stored.filter(|failures| failures.is_locked(token.fail_count_max, cx.facts.now))
+    else {
+        return Ok(false);
+    };
+    // The lock may be older than the policy that ends it.
+    if failures.locked_until.is_none() && set_lock_end(cx, user, (serial, token), &mut failures)? {
+        unfamiliar::store_lock(cx, serial, failures);
+    }
+    unfamiliar::count_locked_attempt(cx, serial);
+    Ok(true)
+}
+
+/// Returns false if the lock lasts until a reset.
+fn set_lock_end(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    token: (&Serial, &TokenV1),
+    failures: &mut UnfamiliarFailuresV1,
+) -> Result<bool, Stop> {
+    let Some(seconds) = initial_lock_seconds(cx, user, token)? else { return Ok(false) };
+    failures.locked_until =
+        Some(cx.facts.now.plus_seconds(lock_seconds(seconds, failures.lock_count.into())));
+    failures.lock_count = failures.lock_count.saturating_add(1);
+    Ok(true)
 }
 
 /// Returns the lock duration in seconds: `base_seconds * 2^prior_locks`, up to a maximum. `prior_locks` is the number

@@ -5,12 +5,14 @@ mod administrators;
 mod challenges;
 mod chap;
 mod directory_lockout;
+mod familiar_networks;
 mod guesses;
 mod limits;
 mod model;
 mod pairing;
 mod replay;
 mod separate_otp;
+mod spraying;
 mod waivers;
 
 use tessera_core::decide::auth_context::{CallingStation, LoginSource};

@@ -11,6 +11,7 @@ use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::timestamp;
 use tessera_core::audit::{HistoryRow, LoginLabels};
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, Diagnosis, DiagnosisReason};
+use tessera_core::decide::protection::status::UnfamiliarAttempts;
 use tessera_node::audit::AuditLogRow;
 
 #[derive(Serialize, JsonSchema)]
@@ -20,7 +21,7 @@ struct LoginDiagnosisResponse {
     ///
     /// `locked`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
     /// `unconnected`, `token_forbidden`, `out_of_scope`, `damaged`, `no_token`,
-    /// `user_forbidden`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
+    /// `user_forbidden`, `source_blocked`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
     /// `account_disabled`, `account_expired`, `account_locked`, `password_expired` or `password_must_change`.
     reason: &'static str,
     /// Why Active Directory rejects the user's password: `account_locked`, `password_expired` or
@@ -34,6 +35,24 @@ struct LoginDiagnosisResponse {
     tokens: Vec<Token>,
     /// The last login in the audit log; `null` if there is none or the caller may not view the log.
     last_login: Option<LastLogin>,
+    /// The networks from which the user has logged in with a second factor.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    familiar_networks: Vec<String>,
+    /// The tokens that have failures from other networks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unfamiliar_failures: Vec<UnfamiliarFailures>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct UnfamiliarFailures {
+    serial: String,
+    /// All failed attempts, including those during a lock.
+    attempts: u64,
+    /// The attempts whose credential was checked.
+    checked: u32,
+    /// Whether the token is locked for unfamiliar networks.
+    locked: bool,
+    locked_until: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -75,8 +94,17 @@ pub(crate) const WHY: Doc =
 
 pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
     let request = Diagnose { user: call.user(), client: call.params.get_owned("client") };
-    let Diagnosis { login, realm, reason, password_problem, rules, tokens, can_view_audit_log, .. } =
-        call.run(request).await?;
+    let Diagnosis {
+        login,
+        realm,
+        reason,
+        password_problem,
+        rules,
+        tokens,
+        can_view_audit_log,
+        protection,
+        ..
+    } = call.run(request).await?;
     let last_login = match &realm {
         Some(realm) if can_view_audit_log => last_login::find(&call, &login, realm).await?,
         Some(_) | None => None,
@@ -89,6 +117,8 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         rules,
         tokens: tokens.into_iter().map(Token::from).collect(),
         last_login: last_login.map(LastLogin::from),
+        familiar_networks: protection.familiar_networks.iter().map(ToString::to_string).collect(),
+        unfamiliar_failures: protection.tokens.into_iter().map(UnfamiliarFailures::from).collect(),
     }))
 }
 
@@ -99,6 +129,18 @@ impl From<DiagnosedToken> for Token {
             token_type: token.token_type.stored_name(),
             description: token.description.into(),
             reason: token.reason.name(),
+            locked_until: token.locked_until.map(timestamp),
+        }
+    }
+}
+
+impl From<UnfamiliarAttempts> for UnfamiliarFailures {
+    fn from(token: UnfamiliarAttempts) -> Self {
+        Self {
+            serial: token.serial.to_string(),
+            attempts: token.attempts,
+            checked: token.checked,
+            locked: token.is_locked,
             locked_until: token.locked_until.map(timestamp),
         }
     }

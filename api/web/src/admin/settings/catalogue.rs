@@ -4,6 +4,7 @@ mod authentication;
 mod challenges;
 mod integrations;
 mod linotp_compat;
+mod protection;
 mod security;
 mod system;
 pub(crate) mod table;

@@ -12,6 +12,31 @@ use crate::components::{Note, Tone, button};
 
 impl UserPage<'_> {
     pub(crate) fn diagnosis(&self, language: Language) -> Markup {
+        if self.reason != DiagnosisReason::Ready
+            || self.password_problem.is_some()
+            || !self.protection.tokens.iter().any(|token| token.is_locked)
+        {
+            return self.reason_banner(language);
+        }
+        let user_name = self.short_name;
+        let unlock = || self.action_button("main", "unlock", language.say("Unlock", "Entsperren"));
+        Note {
+            tone: Tone::Warn,
+            title: &say!(
+                language,
+                "{user_name} can log in from familiar networks",
+                "{user_name} kann sich aus vertrauten Netzen anmelden"
+            ),
+            text: language.say(
+                "Elsewhere, a token is locked after too many failed attempts.",
+                "Für andere Netze ist ein Token nach zu vielen Fehlversuchen gesperrt.",
+            ),
+            buttons: self.permissions.may_reset.then(unlock),
+        }
+        .banner()
+    }
+
+    fn reason_banner(&self, language: Language) -> Markup {
         let user_name = self.short_name;
         let (tone, title) = match self.reason {
             DiagnosisReason::Ready => {
@@ -57,6 +82,7 @@ impl UserPage<'_> {
             | DiagnosisReason::Corrupt
             | DiagnosisReason::NoToken
             | DiagnosisReason::UserForbidden
+            | DiagnosisReason::SourceBlocked
             | DiagnosisReason::UnknownUser
             | DiagnosisReason::AmbiguousUser
             | DiagnosisReason::AccountDisabled
@@ -154,6 +180,7 @@ impl UserPage<'_> {
             DiagnosisReason::ResolverUnavailable => {
                 ("A resolver is unreachable.", "Ein Resolver ist nicht erreichbar.")
             }
+            DiagnosisReason::SourceBlocked => ("The address is blocked.", "Die Adresse ist blockiert."),
             DiagnosisReason::AccountDisabled => {
                 ("The directory account is disabled.", "Das Verzeichniskonto ist deaktiviert.")
             }
@@ -238,7 +265,7 @@ impl UserPage<'_> {
                     @if self.rules.is_some() { (button("", "/manage/policies", None, language.say("Policies", "Richtlinien"))) }
                 }
                 DiagnosisReason::OutOfScope | DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser | DiagnosisReason::ResolverUnavailable => {}
-                DiagnosisReason::AccountDisabled | DiagnosisReason::AccountExpired => {}
+                DiagnosisReason::AccountDisabled | DiagnosisReason::AccountExpired | DiagnosisReason::SourceBlocked => {}
                 DiagnosisReason::AccountLocked | DiagnosisReason::PasswordExpired | DiagnosisReason::PasswordMustChange => {}
             }
         }

@@ -71,6 +71,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         contact_lines.iter().filter(|text| !is_redundant(text)).cloned().collect();
     let mut permissions = token_permissions(&ctx, Some(&[RealmName::normalized(&realm)]));
     permissions.set_pin &= diagnosis.uses_token_pin;
+    let lock_ends = diagnosis.protection.tokens.iter().map(|token| token.locked_until);
     let content = UserPage {
         name: &name,
         short_name: Some(field("givenname").trim()).filter(|given| !given.is_empty()).unwrap_or(&name),
@@ -80,6 +81,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         reason: diagnosis.reason,
         password_problem: diagnosis.password_problem,
         bypass_rules: &diagnosis.rules,
+        protection: &diagnosis.protection,
+        lock_ends: lock_ends.map(|end| Some(ctx.timestamp(&call, end?))).collect(),
         last_login: last_login(recent_events.as_deref()),
         tokens: &to_user_tokens(&ctx, &rows, &diagnosis),
         rules: rules.as_deref(),

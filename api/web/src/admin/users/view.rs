@@ -4,14 +4,16 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
+use tessera_core::decide::protection::status::ProtectionStatus;
 use tessera_core::import::DEFAULT_DESCRIPTION;
 
+use super::networks;
 use crate::admin::tokens::view::TokenPermissions;
 use crate::components::audit_event::{self, Event};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::url_encode;
 use crate::components::token::{State, TokenTypeLabel};
-use crate::components::{Form, Icon, button, hidden_input};
+use crate::components::{Form, Icon, Timestamp, button, hidden_input};
 use crate::layout::Section;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -57,6 +59,9 @@ pub(crate) struct UserPage<'a> {
     /// Settings and policies that allow logging in without a token.
     pub(crate) bypass_rules: &'a [&'static str],
     pub(crate) last_login: LastLogin,
+    pub(crate) protection: &'a ProtectionStatus,
+    /// When the lock on each of `protection.tokens` ends.
+    pub(crate) lock_ends: Vec<Option<Timestamp>>,
     pub(crate) tokens: &'a [UserToken],
     /// The effective policies; `None` if the caller may not view policies.
     pub(crate) rules: Option<&'a [Rule]>,
@@ -121,6 +126,7 @@ impl UserPage<'_> {
                     (self.tokens(language))
                     (self.render_rules(language))
                 }
+                (networks::render(language, self.protection, &self.lock_ends))
                 @if let Some(recent_events) = self.events {
                     section {
                         div.head {

@@ -1,13 +1,15 @@
 //! The groups of settings, in display order.
 
 use super::linotp_compat::LINOTP_COMPAT;
+use super::protection::PROTECTION;
 use super::security::SECURITY;
 use super::{Group, authentication, challenges, integrations, system, tokens};
 
-pub(crate) const GROUPS: [Group; 14] = [
+pub(crate) const GROUPS: [Group; 15] = [
     authentication::LOGINS,
     authentication::SELF_SERVICE,
     SECURITY,
+    PROTECTION,
     tokens::NEW_TOKENS,
     tokens::LOCKOUT,
     challenges::CHALLENGES,

@@ -1,0 +1,112 @@
+//! Familiar networks and the block on password spraying, under concurrency and together with the rate limits.
+
+use std::net::Ipv4Addr;
+
+use axum::body::Body;
+use futures::future::join_all;
+use http::StatusCode;
+use serde_json::{Value, json};
+use tessera_api::{ApiSettings, Limits};
+
+use crate::server::{Admin, OTPS, Server, TestResponse, form_request};
+use crate::test_cluster::TestCluster;
+
+const HOME: &str = "198.51.100.7";
+const ATTACKER: &str = "203.0.113.66";
+
+async fn log_in(server: &Server, user: &str, pass: &str, station: &str) -> TestResponse {
+    server.post("/validate/check", &format!("user={user}&pass={pass}&calling_station_id={station}")).await
+}
+
+/// Trusts the test as a gateway, and lets alice log in from home.
+async fn set_up(server: &Server) -> Admin<'_> {
+    let admin = server.admin_with_realm().await;
+    admin.enroll("H1", "user=alice").await;
+    admin.post("/system/setConfig", "protection.gateways=127.0.0.1").await.value();
+    assert_eq!(log_in(server, "alice", OTPS[0], HOME).await.value(), true);
+    admin
+}
+
+/// Sends a thousand wrong logins at once, spread over all nodes, while alice logs in at each node.
+async fn attack(cluster: &TestCluster, user_and_station: fn(usize) -> (String, String)) {
+    let guesses = cluster.servers.iter().cycle().zip(0..1000).map(async |(server, number)| {
+        let (user, station) = user_and_station(number);
+        let reply = log_in(server, &user, "000000", &station).await;
+        assert_eq!(reply.status, StatusCode::OK, "guess {number}");
+        assert_eq!(reply.value(), false);
+    });
+    let owner = async {
+        for (server, otp) in cluster.servers.iter().zip(&OTPS[1..]) {
+            assert_eq!(log_in(server, "alice", otp, HOME).await.value(), true);
+        }
+    };
+    tokio::join!(join_all(guesses), owner);
+}
+
+async fn audit_count(admin: &Admin<'_>, filter: &str) -> Value {
+    admin.get(&format!("/audit/search?rp=1&{filter}")).await.json()["total"].clone()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_thousand_simultaneous_guesses_count_as_a_thousand_while_the_owner_logs_in() {
+    let cluster = TestCluster::start_with_long_timeouts().await;
+    let admin = set_up(&cluster.servers[0]).await;
+    attack(&cluster, |number| ("alice".to_owned(), format!("2001:db8:{}::1", number % 100))).await;
+    for server in &cluster.servers {
+        let why = admin.on_node(server).get("/admin/why?user=alice").await.value();
+        let failures = &why["unfamiliar_failures"][0];
+        assert_eq!(
+            json!([why["reason"], failures["attempts"], failures["checked"]]),
+            json!(["ready", 1000, 10])
+        );
+    }
+    assert_eq!(audit_count(&admin, "action=validate/check&success=0").await, 1000);
+    assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn simultaneous_spraying_is_blocked_once_after_exactly_twenty_users() {
+    let cluster = TestCluster::start_with_long_timeouts().await;
+    let admin = set_up(&cluster.servers[0]).await;
+    attack(&cluster, |number| (format!("user{number}"), ATTACKER.to_owned())).await;
+    assert_eq!(audit_count(&admin, "action_detail=*spraying").await, 980);
+    assert_eq!(audit_count(&admin, "action=protection/block").await, 1);
+    assert_eq!(admin.get("/system/getBlockedSources").await.value()["sources"][0]["source"], ATTACKER);
+
+    admin.enroll("H2", "user=bob").await;
+    assert_eq!(log_in(&cluster.servers[1], "bob", OTPS[0], ATTACKER).await.value(), false);
+    assert_eq!(admin.post("/system/unblockSource", &format!("source={ATTACKER}")).await.value(), true);
+    assert_eq!(log_in(&cluster.servers[2], "bob", OTPS[0], ATTACKER).await.value(), true);
+    assert_eq!(audit_count(&admin, "action=protection/unblock").await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn throttling_the_attacker_throttles_neither_the_owner_nor_the_gateway() {
+    let limits = Limits { client_refusals: 1, refusals_per_user: 1, trusted_networks: Vec::new() };
+    let server = Server::start_with_settings(ApiSettings { limits, ..ApiSettings::default() }).await;
+    set_up(&server).await;
+    assert_eq!(log_in(&server, "alice", "000000", ATTACKER).await.value(), false);
+    for otp in &OTPS[1..] {
+        assert_eq!(log_in(&server, "alice", otp, ATTACKER).await.status, StatusCode::TOO_MANY_REQUESTS);
+        assert_eq!(log_in(&server, "alice", otp, HOME).await.value(), true);
+    }
+    assert_eq!(log_in(&server, "alice", "000000", HOME).await.value(), false);
+    assert_eq!(log_in(&server, "alice", "000000", HOME).await.status, StatusCode::TOO_MANY_REQUESTS);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_proxy_is_never_blocked_but_its_client_is() {
+    let proxy = Ipv4Addr::new(192, 0, 2, 1);
+    let trusted_proxies = vec![proxy.to_string().parse().unwrap()];
+    let server = Server::start_with_settings(ApiSettings { trusted_proxies, ..ApiSettings::default() }).await;
+    let admin = server.admin().await;
+    admin.post("/system/setConfig", "protection.spraying_users=2").await.value();
+    for (user, client) in [("a", "unknown"), ("b", "unknown"), ("a", "10.0.0.1"), ("b", "10.0.0.1")] {
+        let request = form_request("/admin/login").header("x-forwarded-for", client);
+        server
+            .send_from(proxy, request.body(Body::from(format!("username={user}&password=wrong"))).unwrap())
+            .await;
+    }
+    let list = admin.get("/system/getBlockedSources").await.value();
+    assert_eq!(json!([list["sources"][0]["source"], list["sources"][1]]), json!(["10.0.0.1", null]));
+}

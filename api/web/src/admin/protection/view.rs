@@ -1,0 +1,89 @@
+//! Renders the blocked sources.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+
+use crate::components::{Form, Icon, Note, Timestamp, Tone, button, hidden_input};
+use crate::layout::Section;
+
+pub(super) struct BlockRow<'a> {
+    pub(super) source: &'a str,
+    pub(super) users: u32,
+    pub(super) until: Timestamp,
+}
+
+pub(super) struct ProtectionPage<'a> {
+    pub(super) is_enabled: bool,
+    pub(super) rows: Vec<BlockRow<'a>>,
+    /// The number of blocks that match `query`.
+    pub(super) total: usize,
+    pub(super) query: &'a str,
+    pub(super) may_write: bool,
+    pub(super) csrf: &'a str,
+}
+
+impl ProtectionPage<'_> {
+    pub(super) fn render(&self, language: Language) -> Markup {
+        html! {
+            div.work.person.settings {
+                div.head {
+                    h1 { (Section::Protection.name(language)) }
+                    (button("", "/manage/settings#protection", None, language.say("Protection settings", "Schutzeinstellungen")))
+                }
+                p.soft { (language.say(
+                    "An address whose logins fail for many users is blocked for a while. Users who have logged in from its network before are not affected.",
+                    "Eine Adresse, deren Anmeldungen für viele Benutzer fehlschlagen, wird vorübergehend blockiert. Wer sich schon aus ihrem Netz angemeldet hat, ist nicht betroffen.",
+                )) }
+                @if !self.is_enabled {
+                    (Note {
+                        tone: Tone::Warn,
+                        title: language.say("Blocking is off", "Das Blockieren ist ausgeschaltet"),
+                        text: language.say("Turn it on in the protection settings.", "Schalten Sie es in den Schutzeinstellungen ein."),
+                        buttons: None,
+                    }.inline())
+                } @else {
+                    @if self.total > self.rows.len() || !self.query.is_empty() { (self.search(language)) }
+                    @if self.rows.is_empty() {
+                        div.empty { h2 { (language.say("No blocked addresses", "Keine blockierten Adressen")) } }
+                    } @else {
+                        h2 { (language.say("Blocked addresses", "Blockierte Adressen")) }
+                        ul.card.items.lines { @for row in &self.rows { (self.row(language, row)) } }
+                    }
+                }
+            }
+        }
+    }
+
+    fn search(&self, language: Language) -> Markup {
+        let (shown, total) = (self.rows.len(), self.total);
+        html! {
+            form.buttons method="get" {
+                input.input type="search" name="q" value=(self.query) aria-label=(language.say("Address", "Adresse"));
+                button.button { (language.say("Search", "Suchen")) }
+                span.soft { (say!(language, "{shown} of {total}", "{shown} von {total}")) }
+            }
+        }
+    }
+
+    fn row(&self, language: Language, row: &BlockRow<'_>) -> Markup {
+        let users = row.users;
+        let unblock = html! {
+            (hidden_input("source", row.source))
+            button.button name="action" value="unblock" { (language.say("Unblock", "Freigeben")) }
+        };
+        html! {
+            li {
+                (Icon::Lock)
+                div {
+                    h3 { (row.source) }
+                    p.soft {
+                        (say!(language, "Logins failed for {users} users. Blocked until ", "Fehlversuche für {users} Benutzer. Blockiert bis "))
+                        (row.until.render_inline(language)) "."
+                    }
+                }
+                @if self.may_write { (Form { action: Section::Protection.url(), csrf: self.csrf }.wrap("buttons", &unblock)) }
+            }
+        }
+    }
+}

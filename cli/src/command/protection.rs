@@ -1,0 +1,58 @@
+//! `tessera protection`: list and unblock the sources of password spraying.
+
+use anyhow::ensure;
+use clap::Subcommand;
+use serde_json::json;
+use tessera_client::{BlockedSources, Client};
+use tessera_core::settings::protection::BLOCK_SPRAYING;
+
+use super::timestamp::format_seconds;
+use crate::output::{self, Format};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Protection {
+    /// List the blocked sources.
+    List,
+    /// Lift the block on a source.
+    #[command(after_help = "Example:\n  tessera protection unblock 203.0.113.66")]
+    Unblock {
+        /// Source as listed, or any address in it
+        source: String,
+    },
+}
+
+impl Protection {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::List => {
+                let list = client.blocked_sources().await?;
+                match format {
+                    Format::Json => output::json(&list)?,
+                    Format::Text => print(&list),
+                }
+            }
+            Self::Unblock { source } => {
+                ensure!(client.unblock_source(&source).await?, "{source} is not blocked");
+                match format {
+                    Format::Json => output::json(&json!({ "unblocked": source }))?,
+                    Format::Text => output::line(&format!("unblocked {source}")),
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn print(list: &BlockedSources) {
+    if !list.enabled {
+        output::line(&format!("blocking is off; set {BLOCK_SPRAYING} to True to turn it on"));
+    } else if list.sources.is_empty() {
+        output::line("no source is blocked");
+    } else {
+        let rows = list.sources.iter().map(|block| {
+            let (since, until) = (format_seconds(&block.blocked_at), format_seconds(&block.blocked_until));
+            vec![block.source.clone(), block.users.to_string(), since, until]
+        });
+        output::table(&["SOURCE", "USERS", "SINCE (UTC)", "UNTIL (UTC)"], rows);
+    }
+}

@@ -1,0 +1,69 @@
+//! Locks out the attacker instead of the user.
+//!
+//! Every credential check starts with [`admit`], and every decision ends with [`record_outcome`]. A login from a
+//! familiar network reads none of the records that an attacker's requests write here.
+
+pub mod familiar;
+pub mod spraying;
+pub mod status;
+pub(crate) mod unfamiliar;
+
+use crate::audit::reason::FailureReason;
+use crate::context::{Context, GUARDS_LEVEL};
+use crate::decide::auth_context::AuthContext;
+use crate::login_origin::{LoginOrigin, Source};
+use crate::record::{Key, Record};
+use crate::user::{Owner, Serial};
+
+/// Determines the login's origin. Returns false if its source is blocked, in which case no credential may be checked.
+///
+/// A block does not apply to users who are familiar with the network, because they may share an address with the
+/// attacker.
+pub(crate) fn admit(cx: &mut Context<'_>, auth: AuthContext<'_>, owner: Option<&Owner>) -> bool {
+    // A simulated login comes from the administrator's address, not from the user's.
+    if cx.login.origin.is_none() && cx.simulated_client.is_none() {
+        let origin =
+            LoginOrigin::new(&cx.view.configuration(), cx.facts.caller, auth.entry, auth.calling_station);
+        cx.login.origin = origin.filter(|_| is_supported(cx));
+    }
+    if let Some(owner) = owner {
+        familiar::look_up(cx, owner);
+    }
+    let Some(address) = spraying::watched_address(cx) else { return true };
+    if spraying::active_block(cx, Source::new(address)).is_none() {
+        return true;
+    }
+    if cx.login.failure != Some(FailureReason::SourceBlocked) {
+        cx.record_failure_reason(FailureReason::SourceBlocked);
+    }
+    false
+}
+
+/// Like [`admit`], for the owner of these tokens.
+pub(crate) fn admit_tokens(cx: &mut Context<'_>, auth: AuthContext<'_>, serials: &[Serial]) -> bool {
+    let token = serials.first().and_then(|serial| cx.view.token(serial));
+    admit(cx, auth, token.as_ref().and_then(|token| token.owner.as_ref()))
+}
+
+/// The format level never falls, so it need not be a precondition of every login.
+pub(crate) fn is_supported(cx: &Context<'_>) -> bool {
+    let level = cx.view.untracked_state().record(&Key::FormatLevel).map(|slot| slot.record);
+    matches!(level, Some(Record::FormatLevel(GUARDS_LEVEL..)))
+}
+
+/// Learns from a finished login. This runs last, because a policy can still reject a correct OTP.
+pub(super) fn record_outcome(cx: &mut Context<'_>) {
+    // A request that has exceeded the limit on audit rows must not cause a write either.
+    let is_committed = cx.commits || cx.changes_state();
+    if cx.login.origin.is_none() || cx.login.is_from_phone || !is_committed {
+        return;
+    }
+    if !cx.audit.success {
+        spraying::record_failure(cx);
+    } else if cx.verified_subject.is_some() {
+        spraying::record_success(cx);
+        if let Some((owner, network)) = familiar::learn(cx) {
+            unfamiliar::refund(cx, &owner, &network);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! Lists and lifts the blocks that password spraying has caused.
+
+use std::cmp::Reverse;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use crate::context::{Context, Request};
+use crate::decide::protection::{self, spraying};
+use crate::decision::{Refusal, Stop, required};
+use crate::login_origin::Source;
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{Key, Record, SourceBlockV1};
+
+#[derive(Clone, Copy, Debug)]
+pub struct ListBlockedSources;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BlockedSources {
+    /// If false, no block has any effect.
+    pub is_enabled: bool,
+    /// Each source with its block, newest first.
+    pub blocks: Vec<(Arc<str>, SourceBlockV1)>,
+}
+
+impl Request for ListBlockedSources {
+    type Reply = BlockedSources;
+    const NEEDS_READ_BARRIER: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<BlockedSources, Stop> {
+        let mut blocks = Vec::new();
+        cx.view.untracked_state().scan(&Key::SourceBlock("".into()), &mut |key, slot| {
+            let (Key::SourceBlock(source), Record::SourceBlock(block)) = (key, &slot.record) else {
+                return ControlFlow::Break(());
+            };
+            if cx.facts.now < block.expires_at {
+                blocks.push((source.clone(), *block));
+            }
+            ControlFlow::Continue(())
+        });
+        blocks.sort_by_key(|(_, block)| Reverse(block.blocked_at));
+        cx.audit.success = true;
+        let is_enabled = cx.view.configuration().protection.blocks_spraying && protection::is_supported(cx);
+        Ok(BlockedSources { is_enabled, blocks })
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct UnblockSource {
+    /// A source as listed, or any address in it.
+    pub source: Option<String>,
+}
+
+impl Request for UnblockSource {
+    /// False if the source was not blocked.
+    type Reply = bool;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
+        let source = Source::parse(required(self.source.as_deref(), "source")?.trim())
+            .ok_or_else(|| Refusal::invalid("source", "must be an IP address or an IPv6 /64"))?;
+        cx.audit.action_detail = source.to_string().into();
+        cx.audit.success = protection::is_supported(cx) && spraying::active_block(cx, source).is_some();
+        if cx.audit.success {
+            cx.view.delete(spraying::block_key(source));
+        } else {
+            cx.note("the source is not blocked");
+        }
+        Ok(cx.audit.success)
+    }
+}

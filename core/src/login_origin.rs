@@ -1,0 +1,191 @@
+//! Where a login comes from: its network, which may be familiar to the user, and its source, which may be blocked.
+
+use std::fmt;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+
+use crate::audit::reason::FailureReason;
+use crate::configuration::Configuration;
+use crate::facts::{Caller, ClientKind};
+use crate::record::{EntryPoint, LoginNetwork};
+use crate::user::{Owner, Serial};
+
+/// Maximum stored length of a host name or MAC address, in bytes.
+const NAME_BYTES_MAX: usize = 64;
+/// A RADIUS client's range identifies gateways only up to this size. A range such as 0.0.0.0/0 includes users too.
+const GATEWAY_HOST_BITS_MAX: u8 = 8;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LoginOrigin {
+    pub network: LoginNetwork,
+    /// The end user's address. `None` if the only known address may be a gateway's, which must never be blocked.
+    pub(crate) end_user: Option<IpAddr>,
+}
+
+impl LoginOrigin {
+    /// `station` is the client's claim about its user. Returns `None` if the protections are off or the request has no
+    /// client address.
+    #[must_use]
+    pub fn new(
+        configuration: &Configuration,
+        caller: &Caller,
+        entry: EntryPoint,
+        station: Option<&str>,
+    ) -> Option<Self> {
+        if !configuration.protection.is_enabled() {
+            return None;
+        }
+        let client = caller.client.parse::<IpAddr>().ok()?.to_canonical();
+        let is_trusted = entry == EntryPoint::Radius || configuration.protection.is_gateway(client);
+        let (address, is_end_user) = match station
+            .filter(|_| is_trusted)
+            .map(|text| (text, parse_station(text)))
+        {
+            // A name is never blocked, because some gateways send the same one for all users.
+            Some((name, None)) => return Some(Self { network: LoginNetwork::named(name), end_user: None }),
+            Some((_, Some(address))) if !address.is_unspecified() => (address, address != client),
+            Some(_) | None => (client, is_end_user(client, caller.client_kind, entry)),
+        };
+        let may_block = is_end_user && !is_gateway(configuration, address);
+        Some(Self { network: address.into(), end_user: may_block.then_some(address) })
+    }
+}
+
+fn is_end_user(client: IpAddr, kind: ClientKind, entry: EntryPoint) -> bool {
+    let is_sign_in = matches!(entry, EntryPoint::Portal | EntryPoint::Userservice | EntryPoint::Admin);
+    match kind {
+        ClientKind::Reported => true,
+        ClientKind::Forwarded => is_sign_in,
+        // A peer in a private network may be a load balancer that the node has not been told about.
+        ClientKind::Peer => is_sign_in && !is_private(client),
+        ClientKind::Proxy => false,
+    }
+}
+
+const fn is_private(address: IpAddr) -> bool {
+    match address {
+        // 100.64.0.0/10 (RFC 6598) is common in Kubernetes clusters.
+        IpAddr::V4(address) => {
+            address.is_private() || address.is_link_local() || matches!(address.octets(), [100, 64..128, ..])
+        }
+        IpAddr::V6(address) => address.is_unique_local() || address.is_unicast_link_local(),
+    }
+}
+
+pub(crate) fn is_gateway(configuration: &Configuration, address: IpAddr) -> bool {
+    let mut radius = configuration.radius_clients.iter().flat_map(|client| &client.networks);
+    address.is_loopback()
+        || configuration.protection.is_gateway(address)
+        || radius.any(|range| {
+            range.contains(&address) && range.max_prefix_len() - range.prefix_len() <= GATEWAY_HOST_BITS_MAX
+        })
+}
+
+/// Parses an address as gateways write it: alone, with a zone, or with a port as in `:4500`, `[4500]` or `=5B4500=5D`.
+fn parse_station(text: &str) -> Option<IpAddr> {
+    let text = text.strip_prefix("ip:source-ip=").unwrap_or(text);
+    let bare = text.trim_start_matches('[').split(['[', ']', '=', '%']).next()?;
+    let address: IpAddr =
+        bare.parse().or_else(|_| bare.parse().map(|socket: SocketAddr| socket.ip())).ok()?;
+    Some(address.to_canonical())
+}
+
+impl LoginNetwork {
+    fn named(name: &str) -> Self {
+        let mut name = name.to_ascii_lowercase();
+        name.truncate(name.floor_char_boundary(NAME_BYTES_MAX));
+        Self::Name(name.into())
+    }
+}
+
+impl From<IpAddr> for LoginNetwork {
+    fn from(address: IpAddr) -> Self {
+        match address.to_canonical() {
+            IpAddr::V4(address) => Self::V4(address.octets().first_chunk().copied().unwrap_or_default()),
+            IpAddr::V6(address) => Self::V6(address.octets().first_chunk().copied().unwrap_or_default()),
+        }
+    }
+}
+
+impl fmt::Display for LoginNetwork {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::V4([first, second, third]) => write!(f, "{first}.{second}.{third}.0/24"),
+            Self::V6(prefix) => {
+                let octets: [u8; 16] = std::array::from_fn(|at| prefix.get(at).copied().unwrap_or(0));
+                write!(f, "{}/56", Ipv6Addr::from(octets))
+            }
+            Self::Name(name) => f.write_str(name),
+        }
+    }
+}
+
+/// The unit of blocking: an IPv4 address or an IPv6 /64, in which one host can use any address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Source(IpAddr);
+
+impl Source {
+    pub(crate) const fn new(address: IpAddr) -> Self {
+        Self(match address.to_canonical() {
+            IpAddr::V6(address) => IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() >> 64 << 64)),
+            address @ IpAddr::V4(_) => address,
+        })
+    }
+
+    /// Parses an address, or a source as it is displayed.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        text.strip_suffix("/64").unwrap_or(text).parse().ok().map(Self::new)
+    }
+
+    pub(crate) const fn first_address(self) -> IpAddr {
+        self.0
+    }
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.0, if self.0.is_ipv6() { "/64" } else { "" })
+    }
+}
+
+/// What a user's earlier logins say about a network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Familiarity {
+    Familiar {
+        needs_renewal: bool,
+    },
+    Unfamiliar,
+    /// The user has no familiar network, so the owner cannot be told from an attacker.
+    NoHistory,
+}
+
+/// What a decision has found out about a login so far.
+#[derive(Debug, Default)]
+pub struct LoginObservations {
+    /// `None` if the request checks no credential or the protections are off.
+    pub(crate) origin: Option<LoginOrigin>,
+    /// The user who was looked up last.
+    pub(crate) user: Option<(Owner, Familiarity)>,
+    pub(crate) failure: Option<FailureReason>,
+    pub(crate) verified_token: Option<Serial>,
+    /// Whether the request is a phone's signed answer. The phone is not where the user logs in.
+    pub(crate) is_from_phone: bool,
+}
+
+impl LoginObservations {
+    #[must_use]
+    pub const fn is_familiar(&self) -> bool {
+        matches!(self.user, Some((_, Familiarity::Familiar { .. })))
+    }
+
+    /// Returns true if the user's own phone has signed this request.
+    #[must_use]
+    pub const fn is_verified_phone(&self) -> bool {
+        self.origin.is_some() && self.is_from_phone && self.verified_token.is_some()
+    }
+
+    /// Returns the user, if the user has familiar networks and this login comes from another one.
+    #[must_use]
+    pub const fn user_if_unfamiliar(&self) -> Option<&Owner> {
+        if let Some((owner, Familiarity::Unfamiliar)) = &self.user { Some(owner) } else { None }
+    }
+}
