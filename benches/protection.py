@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""Measure the login rate with one syslog sink and the protections, relative to the rate without them.
+
+Both configurations alternate on one three-node cluster, and their order changes in each round. The receiver only counts
+lines. Takes about two minutes. Requires `cargo build --release -p tessera -p tessera-benches`.
+"""
+
+import argparse
+import json
+import socket
+import tempfile
+import threading
+from contextlib import suppress
+from pathlib import Path
+from statistics import median
+
+from servers import RELEASE, Cluster, cluster, wait_for
+
+CLIENTS = 64
+SWITCHES = ("protection.familiar_networks", "protection.block_spraying")
+
+
+class Receiver:
+    """A syslog server that counts newline-delimited messages."""
+
+    def __init__(self) -> None:
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.url = f"tcp://127.0.0.1:{self.listener.getsockname()[1]}"
+        self.messages = 0
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self) -> None:
+        while True:
+            connection, _ = self.listener.accept()
+            with connection, suppress(ConnectionError):
+                while data := connection.recv(1 << 20):
+                    self.messages += data.count(b"\n")
+
+
+def measure(nodes: Cluster, receiver: Receiver, seconds: int, protected: bool) -> float:
+    """Return the accepted logins per second. Fails if the sink or the protections were not in effect."""
+    for switch in SWITCHES:
+        nodes.run("config", "set", switch, protected)
+    if protected:
+        nodes.run("sink", "add", "bench", f"--to={receiver.url}", "--framing=newline")
+    before = receiver.messages
+    logins: int = nodes.load(CLIENTS, seconds)["good"]
+    if protected:
+        # A sink that falls behind would do its work outside the measurement.
+        if receiver.messages - before < logins:
+            print(f"warning: the sink had received only {receiver.messages - before:,} events for {logins:,} logins")
+        wait_for("the sink", lambda: receiver.messages - before >= logins)
+        nodes.run("sink", "remove", "bench", "--yes")
+        if not json.loads(nodes.run("why", "bench000000", "--realm=bench", "--json"))["familiar_networks"]:
+            raise RuntimeError("no network became familiar")
+    return logins / seconds
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--rounds", type=int, default=10)
+    parser.add_argument("--seconds", type=int, default=4, help="duration of each measurement")
+    parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
+    parser.add_argument("--port", type=int, default=28760, help="first port of a range of 20")
+    args = parser.parse_args()
+    receiver, ratios = Receiver(), []
+    with tempfile.TemporaryDirectory() as directory, cluster(args.program, Path(directory), args.port) as nodes:
+        nodes.load(CLIENTS, 1)
+        print("| round | logins/s without | logins/s with | ratio |\n|---|---|---|---|")
+        for number in range(1, args.rounds + 1):
+            order = (False, True) if number % 2 else (True, False)
+            rates = {protected: measure(nodes, receiver, args.seconds, protected) for protected in order}
+            ratios.append(rates[True] / rates[False])
+            print(f"| {number} | {rates[False]:,.0f} | {rates[True]:,.0f} | {ratios[-1]:.3f} |", flush=True)
+    print(f"\nmedian ratio {median(ratios):.3f}, range {min(ratios):.3f} to {max(ratios):.3f}")
+
+
+if __name__ == "__main__":
+    main()
