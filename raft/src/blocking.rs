@@ -3,8 +3,6 @@
 //! The Raft runtime has one thread by default, because moving its short tasks between threads costs more than running
 //! them. That thread also handles heartbeats, so all slow work must go through this module.
 
-use rustix::process::setpriority_process;
-use rustix::thread::gettid;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::block_in_place;
 
@@ -24,14 +22,20 @@ pub(crate) fn run_blocking_if_large<T>(bytes: usize, work: impl FnOnce() -> T) -
 }
 
 /// Nice value for background threads, between 0 (default) and 19 (lowest priority).
+#[cfg(target_os = "linux")]
 const NICENESS: i32 = 10;
 
 /// Lowers the calling thread's priority, so that it does not compete with requests.
+#[cfg(target_os = "linux")]
 pub(crate) fn lower_priority() {
-    if let Err(error) = setpriority_process(Some(gettid()), NICENESS) {
+    if let Err(error) = rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICENESS) {
         tracing::debug!(%error, "failed to lower the thread priority");
     }
 }
+
+/// Other systems have one nice value for the whole process, so the priority stays as it is.
+#[cfg(not(target_os = "linux"))]
+pub(crate) const fn lower_priority() {}
 
 #[cfg(test)]
 mod tests {

@@ -121,7 +121,11 @@ pub(crate) fn wall_clock() -> u64 {
 
 /// Returns the milliseconds since boot, including time spent suspended.
 pub(crate) fn monotonic_ms() -> i64 {
+    #[cfg(target_os = "linux")]
     let time = clock_gettime(ClockId::Boottime);
+    // On macOS, this clock keeps running during sleep.
+    #[cfg(not(target_os = "linux"))]
+    let time = clock_gettime(ClockId::Monotonic);
     time.tv_sec.saturating_mul(1000).saturating_add(time.tv_nsec / 1_000_000)
 }
 

@@ -28,6 +28,8 @@ use crate::{exit, output};
 
 /// The lowest open file limit that leaves room for the log, snapshots and peer connections.
 const OPEN_FILES_MIN: u64 = 256;
+/// macOS reports no hard limit on open files, but rejects an unlimited soft limit.
+const MACOS_OPEN_MAX: u64 = 10_240;
 /// On shutdown, in-flight requests get the commit timeout plus this margin to finish.
 ///
 /// Slow requests such as large imports may take up to [`REQUEST_TIMEOUT_FACTOR`] times the commit timeout. They are
@@ -98,7 +100,8 @@ pub(super) fn restrict_umask() {
 /// shells usually default to 1024.
 fn raise_open_file_limit() -> anyhow::Result<()> {
     let limit = getrlimit(Resource::Nofile);
-    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }) {
+    let current = limit.maximum.or(limit.current.map(|files| files.max(MACOS_OPEN_MAX)));
+    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current, ..limit }) {
         tracing::warn!(%error, "failed to raise the open file limit");
     }
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
