@@ -23,7 +23,6 @@ pub use tessera_api_http::dispatch::Routes;
 pub use tessera_api_http::rate_limit::Limits;
 pub use tessera_api_http::server::{Pem, ServerState, Tls, TlsError, serve, serve_with_proxies};
 pub use tessera_api_http::settings::{ApiSettings, BODY_BYTES_MAX};
-pub use tessera_api_http::upload_budget::FILE_BYTES_MAX;
 pub use tessera_api_radius::Radius;
 
 /// The inputs for building the HTTP API.

@@ -2,19 +2,24 @@
 
 mod admin;
 mod audit;
+#[cfg(feature = "server")]
 mod backup;
+#[cfg(feature = "server")]
 mod cert;
 mod cluster;
 mod completion;
 mod config;
 mod connection;
+#[cfg(feature = "server")]
 mod dev;
 mod doctor;
+#[cfg(feature = "server")]
 mod doctor_file;
 mod help;
 mod key;
 mod login;
 mod man_pages;
+#[cfg(feature = "server")]
 mod migrate;
 mod monitor;
 mod not_found;
@@ -27,8 +32,12 @@ mod realm;
 mod report;
 mod resolver;
 mod self_enrollment;
+#[cfg(feature = "server")]
 mod server;
+#[cfg(not(feature = "server"))]
+mod server_only;
 mod session_file;
+#[cfg(feature = "server")]
 mod setup;
 mod sink;
 mod subscription;
@@ -56,19 +65,24 @@ pub(crate) struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Set up this machine as a node: keys, certificates, configuration and service.
+    #[cfg(feature = "server")]
     Setup(Box<setup::Setup>),
     /// Run a cluster node.
+    #[cfg(feature = "server")]
     Server(server::Server),
     /// Run a local development cluster with demo users.
+    #[cfg(feature = "server")]
     Dev(dev::Dev),
     /// Generate certificates for mutual TLS between nodes.
     #[command(subcommand)]
+    #[cfg(feature = "server")]
     Cert(cert::Cert),
     /// Generate and rotate the cluster's encryption key.
     #[command(subcommand)]
     Key(key::Key),
     /// Create, verify and restore backups.
     #[command(subcommand)]
+    #[cfg(feature = "server")]
     Backup(backup::Backup),
     /// Log in and save the session for later commands.
     Login(login::Login),
@@ -98,6 +112,7 @@ enum Command {
     Token(token::Token),
     /// Migrate from LinOTP, privacyIDEA or eduMFA.
     #[command(subcommand)]
+    #[cfg(feature = "server")]
     Migrate(migrate::Migrate),
     /// Manage realms.
     #[command(subcommand)]
@@ -140,18 +155,27 @@ enum Command {
 
 /// Parses the command line. Exits the process on `--help` and on usage errors.
 pub(crate) fn parse_args() -> Cli {
-    let matches = help::hide_global_options(Cli::command()).get_matches();
+    let command = help::hide_global_options(Cli::command());
+    #[cfg(feature = "server")]
+    let matches = command.get_matches();
+    #[cfg(not(feature = "server"))]
+    let matches = server_only::get_matches(command);
     Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
 }
 
 pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
     let Cli { command, connection } = cli;
     match command {
+        #[cfg(feature = "server")]
         Command::Setup(setup) => setup.run(&connection),
+        #[cfg(feature = "server")]
         Command::Server(server) => server.run(),
+        #[cfg(feature = "server")]
         Command::Dev(dev) => dev.run(),
+        #[cfg(feature = "server")]
         Command::Cert(cert) => cert.run(connection.ca),
         Command::Key(key) => key.run(connection),
+        #[cfg(feature = "server")]
         Command::Backup(backup) => backup.run(connection),
         Command::Completion(completion) => connection::block_on(completion.run(Cli::command(), connection)),
         Command::Manual(manual) => manual.run(Cli::command()),
@@ -165,6 +189,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Doctor(doctor) => connection::block_on(doctor.run(connection)),
         Command::Why(why) => connection.run(why, why::WhyArgs::run),
         Command::Token(token) => connection::block_on(token.run(connection)),
+        #[cfg(feature = "server")]
         Command::Migrate(migrate) => migrate.run(&connection),
         Command::Realm(realm) => connection.run(realm, realm::Realm::run),
         Command::Policy(policy) => connection.run(policy, policy::Policy::run),

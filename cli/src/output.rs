@@ -2,13 +2,14 @@
 
 mod table;
 
-use std::io::{IsTerminal, Write as _};
-use std::os::fd::AsFd;
+use std::io::{IsTerminal as _, Write as _};
 
 use serde::Serialize;
 use serde_json::Value;
+use tessera_core::ascii_json::escape_non_ascii;
 
 use self::table::Table;
+use crate::terminal::{self, width};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
@@ -68,7 +69,12 @@ pub(crate) fn stderr_is_terminal() -> bool {
 /// Shows the progress of a long operation on one line of standard error, overwriting it each time.
 pub(crate) fn print_progress(text: &str) {
     let mut stream = std::io::stderr().lock();
-    let _ = write!(stream, "\r\x1b[K{}", sanitize(text));
+    let _ = if terminal::enable_escape_sequences(&std::io::stderr()) {
+        write!(stream, "\r\x1b[K{}", sanitize(text))
+    } else {
+        let blank = " ".repeat(width(&std::io::stderr()).unwrap_or(0).saturating_sub(1));
+        write!(stream, "\r{blank}\r{}", sanitize(text))
+    };
     let _ = stream.flush();
 }
 
@@ -114,23 +120,16 @@ fn wrap_for_stderr(text: &str) -> String {
 
 /// Prints a value as indented JSON, without the escaping applied to text output.
 pub(crate) fn json(value: &impl Serialize) -> anyhow::Result<()> {
-    print_raw(format!("{}\n", serde_json::to_string_pretty(value)?).as_bytes());
+    let text = format!("{}\n", serde_json::to_string_pretty(value)?);
+    // PowerShell decodes a program's output in the console's code page, which is rarely UTF-8.
+    let text = if cfg!(windows) { escape_non_ascii(&text) } else { text.as_str().into() };
+    print_raw(text.as_bytes());
     Ok(())
 }
 
 /// Returns the terminal width, or `None` if standard output is not a terminal.
 pub(crate) fn terminal_width() -> Option<usize> {
     width(&std::io::stdout())
-}
-
-/// Returns the terminal width, or `None` if `stream` is not a terminal.
-fn width(stream: &(impl IsTerminal + AsFd)) -> Option<usize> {
-    if !stream.is_terminal() {
-        return None;
-    }
-    // Assume 80 columns if the terminal does not report its width.
-    let columns = rustix::termios::tcgetwinsize(stream).map_or(0, |size| size.ws_col);
-    Some(if columns == 0 { 80 } else { columns.into() })
 }
 
 /// Returns true if tables should show all columns: on a wide terminal, or when output is redirected.

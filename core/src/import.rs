@@ -32,6 +32,8 @@ pub use device::{Device, DeviceAssignment};
 pub use normalize::normalize_seed;
 pub use problem::ImportProblem;
 
+/// Maximum size of an uploaded file in bytes.
+pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// Maximum number of tokens per file.
 pub const TOKENS_MAX: usize = 1_000_000;
 /// Maximum line length in bytes.

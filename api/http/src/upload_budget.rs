@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tessera_core::import::FILE_BYTES_MAX;
 use tessera_node::run_blocking;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
@@ -159,9 +160,6 @@ fn machine_memory() -> Option<usize> {
     let total = text.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
     total.trim().trim_end_matches(" kB").parse::<usize>().ok()?.checked_mul(1024)
 }
-
-/// The maximum upload size in bytes.
-pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 #[cfg(test)]
 mod tests {

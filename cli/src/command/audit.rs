@@ -1,6 +1,7 @@
 //! `tessera audit`: search and export the audit log, and verify its integrity on every node.
 
 mod search;
+#[cfg(feature = "server")]
 mod verify_export;
 
 use std::path::PathBuf;
@@ -82,8 +83,13 @@ struct Report {
 
 impl Audit {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
+        #[cfg(feature = "server")]
         if let Self::Verify(Verify { file: Some(file), key: Some(key) }) = &self {
             return verify_export::verify(file, key, connection.format());
+        }
+        #[cfg(not(feature = "server"))]
+        if let Self::Verify(Verify { file: Some(_), key: Some(_) }) = &self {
+            return Err(super::server_only::unavailable("audit verify --file").into());
         }
         let admin = connection.connect().await?;
         match self {

@@ -4,11 +4,14 @@
 //! of `/cluster`. A command that changes the membership waits for the change to complete and reports progress
 //! on standard error. Interrupting the command does not cancel the change.
 
+#[cfg(feature = "server")]
 mod bootstrap_marker;
 mod compare;
+#[cfg(feature = "server")]
 mod init_and_join;
 mod join_token;
 mod progress;
+#[cfg(feature = "server")]
 mod provision;
 mod remove_and_transfer;
 mod shrink;
@@ -25,6 +28,7 @@ pub(crate) enum Cluster {
     #[command(after_help = "Example:\n  tessera cluster init --config /etc/tessera/node.toml\n\n\
         Run this on the node's machine while its data directory is empty. You can start the server before \
         or afterwards. With `bootstrap = true` in its configuration, a node bootstraps automatically.")]
+    #[cfg(feature = "server")]
     Init(init_and_join::Init),
     /// Reserve a node ID and create a one-time join token.
     #[command(
@@ -41,6 +45,7 @@ pub(crate) enum Cluster {
         or afterwards. The cluster's addresses come from --peer, from the configuration, or from a server \
         (--url or the saved session)."
     )]
+    #[cfg(feature = "server")]
     Join(init_and_join::Join),
     /// Provision this machine unattended with a node ID, certificate and join token.
     #[command(after_help = "Example:\n  tessera cluster provision --config /etc/tessera/node.toml \\\n    \
@@ -49,6 +54,7 @@ pub(crate) enum Cluster {
         a member's data keeps its node ID. Any other machine joins as a new node and replaces the node that \
         had its address. The first machine in `cluster.join` bootstraps the cluster once all the others \
         have confirmed that they have no data either.")]
+    #[cfg(feature = "server")]
     Provision(provision::Provision),
     /// Remove all nodes except those at the given addresses, one at a time.
     #[command(after_help = "Example:\n  tessera cluster shrink --keep otp1:7580,otp2:7580,otp3:7580\n\n\
@@ -87,9 +93,12 @@ pub(crate) enum Cluster {
 impl Cluster {
     pub(super) async fn run(self, connection: Connection) -> anyhow::Result<()> {
         match self {
+            #[cfg(feature = "server")]
             Self::Init(init) => init.run(&connection).await,
             Self::Token(token) => token.run(&connection).await,
+            #[cfg(feature = "server")]
             Self::Join(join) => join.run(&connection).await,
+            #[cfg(feature = "server")]
             Self::Provision(provision) => provision.run(&connection).await,
             Self::Shrink(shrink) => shrink.run(&connection).await,
             Self::Remove(remove) => remove.run(&connection).await,

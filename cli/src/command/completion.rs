@@ -14,7 +14,8 @@ const TIMEOUT_SECONDS: u64 = 2;
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:\n  tessera completion bash > /etc/bash_completion.d/tessera\n  \
-    tessera completion zsh > ~/.zfunc/_tessera\n\n\
+    tessera completion zsh > ~/.zfunc/_tessera\n  \
+    tessera completion powershell | Out-String | Invoke-Expression\n\n\
     Realms, resolvers and serial numbers are completed while you are logged in.")]
 pub(crate) struct Completion {
     /// Shell to generate the script for
@@ -74,7 +75,7 @@ impl Completion {
 }
 
 /// Extends clap's static script to complete names fetched from the server. Arguments are matched by option name in
-/// `bash` and `fish`, and by value name in `zsh`.
+/// `bash`, `fish` and PowerShell, and by value name in `zsh`.
 fn add_name_completion(shell: Shell, script: &str) -> String {
     match shell {
         Shell::Bash => {
@@ -87,6 +88,15 @@ fn add_name_completion(shell: Shell, script: &str) -> String {
             .replace(":RESOLVER:_default", ":RESOLVER:_tessera_resolvers")
             .replace(":SERIAL:_default", ":SERIAL:_tessera_tokens")
             .replacen("_tessera() {", &format!("{}\n_tessera() {{", include_str!("completion/names.zsh")), 1),
-        Shell::Elvish | Shell::PowerShell | _ => script.to_owned(),
+        Shell::PowerShell => {
+            const FIRST_STATEMENT: &str = "    $commandElements = ";
+            let names = format!("{}\n{FIRST_STATEMENT}", include_str!("completion/names.ps1"));
+            script.replacen("-CommandName 'tessera'", "-CommandName 'tessera', 'tessera.exe'", 1).replacen(
+                FIRST_STATEMENT,
+                &names,
+                1,
+            )
+        }
+        Shell::Elvish | _ => script.to_owned(),
     }
 }

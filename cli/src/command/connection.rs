@@ -64,6 +64,7 @@ pub(super) struct AdminClient {
 
 impl Connection {
     /// Returns options for one server, with no credentials and a short timeout.
+    #[cfg(feature = "server")]
     pub(super) fn for_url(url: &str, ca: Option<PathBuf>) -> Self {
         Self {
             url: vec![url.to_owned()],
@@ -181,6 +182,7 @@ impl Connection {
     }
 
     /// Builds a client for `urls` without a session.
+    #[cfg(feature = "server")]
     pub(super) fn anonymous_client(&self, urls: &[String]) -> anyhow::Result<Client> {
         Ok(self.builder(urls, self.trusted_ca()?)?.build()?)
     }

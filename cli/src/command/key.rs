@@ -1,14 +1,18 @@
 //! `tessera key`: manage the cluster key file and rotate the cluster key.
 
+#[cfg(feature = "server")]
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+#[cfg(feature = "server")]
 use data_encoding::HEXLOWER;
 use serde_json::json;
 use tessera_client::{Client, ClientError, KeyState, KeyStatus};
+#[cfg(feature = "server")]
 use tessera_core::secret::KeyId;
+#[cfg(feature = "server")]
 use tessera_node::keys::ClusterKeys;
 
 use super::connection::{self, Connection};
@@ -28,14 +32,18 @@ pub(crate) enum Key {
     #[command(after_help = "Example:\n  tessera key new /etc/tessera/cluster.key\n\n\
         Keep a copy in a safe place: the seeds in a data directory or backup cannot be decrypted without \
         this file.")]
+    #[cfg(feature = "server")]
     New(KeyFile),
     /// Add a random key to a key file; copy the file to every node before `tessera key rotate`.
     #[command(after_help = "Example:\n  tessera key add cluster.key")]
+    #[cfg(feature = "server")]
     Add(KeyFile),
     /// Remove a key from a key file once `tessera key status` shows that it is not needed.
     #[command(after_help = "Example:\n  tessera key remove cluster.key 1")]
+    #[cfg(feature = "server")]
     Remove(Remove),
     /// List the key IDs and key check values in a key file, without revealing the keys.
+    #[cfg(feature = "server")]
     Show(KeyFile),
     /// Show which nodes hold each key, and how many secrets it encrypts.
     Status(Status),
@@ -49,12 +57,14 @@ pub(crate) enum Key {
 }
 
 #[derive(Args, Debug)]
+#[cfg(feature = "server")]
 pub(crate) struct KeyFile {
     /// Cluster key file
     file: PathBuf,
 }
 
 #[derive(Args, Debug)]
+#[cfg(feature = "server")]
 pub(crate) struct Remove {
     /// Cluster key file
     file: PathBuf,
@@ -75,11 +85,13 @@ pub(crate) struct Rotate {
 impl Key {
     pub(super) fn run(self, connection: Connection) -> anyhow::Result<()> {
         match self {
+            #[cfg(feature = "server")]
             Self::New(KeyFile { file }) => {
                 ClusterKeys::generate()?.create(&file)?;
                 output::line(&format!("cluster key file: {}", file.display()));
                 Ok(())
             }
+            #[cfg(feature = "server")]
             Self::Add(KeyFile { file }) => {
                 let mut keys = ClusterKeys::load(&file)?;
                 let id = keys.add()?;
@@ -91,6 +103,7 @@ impl Key {
                 ));
                 Ok(())
             }
+            #[cfg(feature = "server")]
             Self::Remove(Remove { file, id }) => {
                 let mut keys = ClusterKeys::load(&file)?;
                 keys.remove(KeyId(id))
@@ -99,6 +112,7 @@ impl Key {
                 output::line(&format!("key {id} removed from {}", file.display()));
                 Ok(())
             }
+            #[cfg(feature = "server")]
             Self::Show(KeyFile { file }) => {
                 let ring = ClusterKeys::load(&file)?.keyring();
                 let rows = ring

@@ -24,7 +24,8 @@ const OTP_REQUIRED_PREFIX: &str = "The OTP of your token is needed";
     tessera login --user admin --password - < password.txt\n  tessera login --list\n  \
     tessera login --use https://otp1:7480\n\n\
     Prompts for missing credentials. One session per cluster is saved in \
-    $XDG_STATE_HOME/tessera/session.json or ~/.local/state/tessera/session.json. Later commands use the \
+    $XDG_STATE_HOME/tessera/session.json or ~/.local/state/tessera/session.json, and on Windows in \
+    %LOCALAPPDATA%\\tessera\\session.json. Later commands use the \
     most recent login, unless --url selects another cluster.")]
 pub(crate) struct Login {
     /// List saved sessions
@@ -51,8 +52,7 @@ impl Login {
                 "without a terminal, login requires --user and --password (`-` reads it from standard input)";
             return Err(UsageError(text.to_owned()).into());
         }
-        let path = session_file::path()
-            .context("cannot save the session: neither HOME nor XDG_STATE_HOME is set")?;
+        let path = session_file::path().context(session_file::NO_PATH)?;
         // Check that a server is specified before prompting for a password.
         let client = connection.anonymous()?;
         let (user, password) = credentials(&connection)?;
@@ -101,8 +101,7 @@ async fn nodes(client: &Client) -> Vec<String> {
 
 /// Makes the saved session for `url` the default for commands that specify no URL.
 fn select_session(url: &str, connection: &Connection) -> anyhow::Result<()> {
-    let path = session_file::path()
-        .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;
+    let path = session_file::path().context(session_file::NO_PATH)?;
     if !session_file::set_default(&path, &[url.to_owned()])? {
         return Err(Connection { url: vec![url.to_owned()], ..connection.clone() }.not_logged_in().into());
     }
@@ -137,8 +136,7 @@ impl Logout {
         // If there is only one session, end it regardless of TESSERA_URL.
         let saved = sessions.for_urls(&connection.url).or_else(|| sessions.sole_session()).cloned();
         let saved = saved.ok_or_else(|| connection.not_logged_in())?;
-        let path = session_file::path()
-            .context("cannot find the session file: neither HOME nor XDG_STATE_HOME is set")?;
+        let path = session_file::path().context(session_file::NO_PATH)?;
         // Authenticate with the session even if an API key is set.
         let connection = Connection { url: saved.urls.clone(), api_key: None, ..connection };
         let client = connection.with_session(&saved.urls, Some(saved.session))?;

@@ -1,18 +1,17 @@
 //! Interactive prompts: questions, confirmations and hidden input.
 
-use std::io::{BufRead as _, ErrorKind, IsTerminal as _, stdin};
+use std::io::{BufRead as _, IsTerminal as _, stdin};
 use std::path::Path;
 
 use anyhow::Context as _;
 use clap::Args;
-use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
 use tessera_client::Secret;
 use tessera_core::fields::{Field, FieldType};
+use tessera_core::text_encoding::decode_text;
 use tessera_core::user_input::trim_secret_line;
-use zeroize::Zeroizing;
 
-use crate::exit::{Interrupted, UsageError};
-use crate::output;
+use crate::exit::UsageError;
+use crate::{output, terminal};
 
 /// Returns true if standard input and standard error are both terminals.
 pub(super) fn is_interactive() -> bool {
@@ -77,9 +76,16 @@ pub(super) fn warn_about_whitespace(secret: &str) {
     }
 }
 
-/// Reads a user-specified text file.
+/// Reads a user-specified text file in UTF-8 or UTF-16, which is what `>` writes in Windows PowerShell.
 pub(super) fn read_text(path: impl AsRef<Path>) -> anyhow::Result<String> {
-    std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.as_ref().display()))
+    let name = path.as_ref().display();
+    let bytes = std::fs::read(&path).with_context(|| format!("cannot read {name}"))?;
+    let text = decode_text(bytes, "").ok();
+    let mut text = text.with_context(|| format!("cannot read {name}: it is not valid UTF-8 or UTF-16"))?;
+    if text.starts_with('\u{feff}') {
+        text.remove(0);
+    }
+    Ok(text)
 }
 
 /// Reads a secret from one line of standard input. On a terminal, prompts and hides the input.
@@ -91,7 +97,7 @@ pub(super) fn secret_from_stdin(description: &str) -> anyhow::Result<Secret> {
     stdin()
         .read_line(&mut line)
         .with_context(|| format!("cannot read the {} from standard input", description.to_lowercase()))?;
-    Ok(Secret::new(line.trim_end_matches(['\r', '\n'])))
+    Ok(Secret::new(trim_secret_line(&line)))
 }
 
 /// Like [`secret_from_stdin`], but asks twice on a terminal to catch typos in a new secret.
@@ -164,51 +170,11 @@ pub(super) fn ask(question: &str, suggestion: &str) -> anyhow::Result<String> {
 /// Prompts for a secret with echo disabled. The secret may be empty.
 ///
 /// # Errors
-/// Returns [`Interrupted`] on Ctrl-C, or another error if reading fails.
+/// Returns [`crate::exit::Interrupted`] on Ctrl-C, or another error if reading fails.
 pub(super) fn prompt_secret(question: &str) -> anyhow::Result<Secret> {
-    let original_mode = tcgetattr(stdin()).context("cannot disable terminal echo")?;
-    let code = |index| original_mode.special_codes[index];
-    let interrupt_chars = [code(SpecialCodeIndex::VINTR), code(SpecialCodeIndex::VQUIT)];
-    let mut hidden = original_mode.clone();
-    // A signal would kill the process before it can restore echo, so Ctrl-C is delivered as a line terminator
-    // instead.
-    hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
-    [hidden.special_codes[SpecialCodeIndex::VEOL], hidden.special_codes[SpecialCodeIndex::VEOL2]] =
-        interrupt_chars;
-    tcsetattr(stdin(), OptionalActions::Flush, &hidden).context("cannot disable terminal echo")?;
-    // Disable echo before prompting; otherwise, input typed right away would be displayed and then discarded.
-    output::print_prompt(&format!("{question}: "));
-    let answer = read_hidden_line(interrupt_chars, code(SpecialCodeIndex::VSUSP));
-    let restored = tcsetattr(stdin(), OptionalActions::Now, &original_mode);
+    let answer = terminal::read_hidden(|| output::print_prompt(&format!("{question}: ")));
     output::note("");
-    restored.context("cannot restore terminal echo; run `stty echo`")?;
     answer
-}
-
-/// Reads a line without its terminator, dropping any suspend characters.
-fn read_hidden_line(interrupts: [u8; 2], suspend_char: u8) -> anyhow::Result<Secret> {
-    let mut input = stdin().lock();
-    let mut line = Zeroizing::new(Vec::new());
-    // A value of 0 means that the control character is disabled.
-    let interrupts = |byte: u8| byte != 0 && interrupts.contains(&byte);
-    loop {
-        let chunk = match input.fill_buf() {
-            Err(error) if error.kind() == ErrorKind::Interrupted => continue,
-            chunk => chunk.context("cannot read the input")?,
-        };
-        let end = chunk.iter().position(|byte| *byte == b'\n' || interrupts(*byte));
-        let length = end.map_or(chunk.len(), |end| end + 1);
-        anyhow::ensure!(length > 0 || !line.is_empty(), "unexpected end of input");
-        line.extend(chunk.iter().take(length).filter(|byte| suspend_char == 0 || **byte != suspend_char));
-        input.consume(length);
-        if line.last().is_some_and(|last| interrupts(*last)) {
-            return Err(Interrupted.into());
-        }
-        if end.is_some() || length == 0 {
-            let text = std::str::from_utf8(&line).context("the input is not valid UTF-8")?;
-            return Ok(Secret::new(text.trim_end_matches(['\r', '\n'])));
-        }
-    }
 }
 
 fn line() -> anyhow::Result<String> {

@@ -1,19 +1,17 @@
 //! The sessions saved by `tessera login`, one per cluster, in a file that only its owner can read.
 
-use std::fs::{File, OpenOptions, Permissions};
-use std::io::{self, ErrorKind};
-use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
+use std::fs::File;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use tessera_client::Session;
-use tessera_node::file::{self, FileError};
+
+use crate::private_file;
 
 /// A separate lock file, because the session file gets replaced and cannot be locked itself.
 const LOCK_FILE: &str = "session.lock";
-/// Only the owner may open the lock file. Otherwise another user could hold the lock and block every command.
-const LOCK_FILE_MODE: u32 = 0o600;
 /// Size limit for the session file. It may embed a system CA bundle of a few hundred kilobytes.
 const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
@@ -125,8 +123,20 @@ impl Sessions {
     }
 }
 
+/// The error if [`path`] returns `None`.
+pub(super) const NO_PATH: &str = if cfg!(windows) {
+    "cannot locate the session file: LOCALAPPDATA is not set"
+} else {
+    "cannot locate the session file: neither HOME nor XDG_STATE_HOME is set"
+};
+
 /// Returns `$XDG_STATE_HOME/tessera/session.json`. The state directory defaults to `~/.local/state`.
+///
+/// On Windows it is `%LOCALAPPDATA%`, which a roaming profile does not copy to other machines.
 pub(super) fn path() -> Option<PathBuf> {
+    if cfg!(windows) {
+        return resolve_path(std::env::var_os("LOCALAPPDATA").map(PathBuf::from), None);
+    }
     resolve_path(
         std::env::var_os("XDG_STATE_HOME").map(PathBuf::from),
         std::env::var_os("HOME").map(PathBuf::from),
@@ -137,15 +147,15 @@ fn resolve_path(state: Option<PathBuf>, home: Option<PathBuf>) -> Option<PathBuf
     // The XDG specification says that relative paths are invalid and ignored.
     let state = state.filter(|path| path.is_absolute());
     let directory = state.or_else(|| home.map(|home| home.join(".local/state")))?;
-    Some(directory.join("tessera/session.json"))
+    Some(directory.join("tessera").join("session.json"))
 }
 
 /// Loads the saved sessions. A missing or corrupt file counts as empty.
 pub(super) fn load(path: &Path) -> anyhow::Result<Sessions> {
-    match file::read_secret(path, FILE_BYTES_MAX) {
+    match private_file::read(path, FILE_BYTES_MAX) {
         Ok(content) => Ok(serde_json::from_slice(&content).unwrap_or_default()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Sessions::default()),
-        Err(error) => Err(error).context("cannot read the session file"),
+        Err(error) => Err(error).with_context(|| format!("cannot read the session file {}", path.display())),
     }
 }
 
@@ -189,43 +199,26 @@ fn update_session_file(path: &Path, change: impl FnOnce(&mut Sessions) -> bool) 
 
 fn store(path: &Path, sessions: &Sessions) -> anyhow::Result<()> {
     if sessions.all().next().is_none() {
-        remove(path)?;
+        private_file::remove(path).with_context(|| format!("cannot remove {}", path.display()))
     } else {
-        file::replace_secret(path, &serde_json::to_vec(sessions)?)?;
+        private_file::replace(path, &serde_json::to_vec(sessions)?)
+            .with_context(|| format!("cannot write {}", path.display()))
     }
-    Ok(())
 }
 
 /// Locks the session file until the returned handle is dropped. Returns `None` if locking is not possible.
 fn lock(path: &Path) -> anyhow::Result<Option<File>> {
     let directory = path.parent().context("the session file has no parent directory")?;
     std::fs::create_dir_all(directory).with_context(|| format!("cannot create {}", directory.display()))?;
-    let acquire = || -> io::Result<File> {
-        let lock = OpenOptions::new()
-            .write(true)
-            .create(true)
-            .truncate(false)
-            .mode(LOCK_FILE_MODE)
-            .open(directory.join(LOCK_FILE))?;
-        // Reset the permissions, because they may have changed if the lock file was copied along with its directory.
-        lock.set_permissions(Permissions::from_mode(LOCK_FILE_MODE))?;
-        lock.lock()?;
-        Ok(lock)
-    };
-    Ok(acquire().ok())
-}
-
-fn remove(path: &Path) -> Result<(), FileError> {
-    match std::fs::remove_file(path) {
-        Err(error) if error.kind() != ErrorKind::NotFound => {
-            Err(FileError::Io { action: "remove", path: path.to_owned(), source: error })
-        }
-        _ => Ok(()),
-    }
+    // Only the owner may open the lock file. Otherwise another user could hold the lock and block every command.
+    Ok(private_file::open_or_create(&directory.join(LOCK_FILE)).ok().filter(|lock| lock.lock().is_ok()))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs::Permissions;
+    use std::os::unix::fs::PermissionsExt as _;
+
     use super::*;
 
     fn urls(list: &str) -> Vec<String> {
@@ -382,7 +375,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("session.json");
         let text = r#"{"urls":["http://a"],"session":{"user":"admin","url":"http://a","access_token":"t","csrf_token":"c"}}"#;
-        file::create_secret_file(&path, text.as_bytes()).unwrap();
+        private_file::replace(&path, text.as_bytes()).unwrap();
         assert_eq!(token(&path, "").as_deref(), Some("t"));
         assert_eq!(token(&path, "http://a").as_deref(), Some("t"));
     }

@@ -7,7 +7,6 @@ use anyhow::ensure;
 use clap::Args;
 use serde_json::json;
 use tessera_client::{ClusterStatus, NodeStatus};
-use tessera_node::NodeConfig;
 use tokio::time::{Instant, sleep};
 
 use super::progress::quorum_summary;
@@ -138,7 +137,7 @@ impl Shrink {
     fn handle_unreachable(&self, connection: &Connection, error: anyhow::Error) -> anyhow::Result<()> {
         let Some(file) = &self.until_now else { return Err(error) };
         let dropped_nodes: Vec<String> =
-            NodeConfig::addresses(file)?.into_iter().filter(|node| !self.keep.contains(node)).collect();
+            configured_addresses(file)?.into_iter().filter(|node| !self.keep.contains(node)).collect();
         if !dropped_nodes.is_empty() {
             return Err(error.context(format!(
                 "no nodes removed: the cluster is unreachable, and {} would still count towards the \
@@ -151,6 +150,17 @@ impl Shrink {
             "the cluster is unreachable, but all previously configured nodes are kept; no nodes removed",
         )
     }
+}
+
+#[cfg(feature = "server")]
+fn configured_addresses(file: &Path) -> anyhow::Result<Vec<String>> {
+    Ok(tessera_node::NodeConfig::addresses(file)?)
+}
+
+#[cfg(not(feature = "server"))]
+fn configured_addresses(_: &Path) -> anyhow::Result<Vec<String>> {
+    let error = crate::command::server_only::unavailable("cluster shrink --until-now");
+    Err(anyhow::Error::new(error).context("no nodes removed: the cluster is unreachable"))
 }
 
 fn describe_result(removed: &[u64], deferred: &[u64]) -> String {

@@ -8,8 +8,8 @@ use anyhow::Context as _;
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use serde_json::json;
-use tessera_api::FILE_BYTES_MAX;
 use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken};
+use tessera_core::import::FILE_BYTES_MAX;
 
 use self::file_format::FileFormat;
 use super::export::line;

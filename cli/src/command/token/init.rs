@@ -11,6 +11,7 @@ use super::list::show_request_for_serial;
 use super::{OwnerOptions, TYPES, terminal_qr};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
+use crate::terminal;
 
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token init --type totp --owner alice --realm demo --pin 1234
@@ -260,6 +261,7 @@ impl Init {
                 let code = url
                     .as_deref()
                     .zip(output::terminal_width())
+                    .filter(|_| terminal::enable_escape_sequences(&std::io::stdout()))
                     .and_then(|(url, width)| terminal_qr::render_lines(url, width));
                 for line in code.into_iter().flatten() {
                     output::print_raw(format!("{line}\n").as_bytes());
