@@ -328,6 +328,9 @@ pub const ALIASES_LEVEL: u32 = 5;
 /// Minimum format level for NAS-Identifiers, recorded accounting and the full syntax of `radius_reply`.
 pub const RADIUS_OPTIONS_LEVEL: u32 = 5;
 
+/// Minimum format level for undoing token changes.
+pub const UNDO_LEVEL: u32 = 5;
+
 /// Minimum format level required to store the time of the last backup verification.
 pub const VERIFIED_BACKUPS_LEVEL: u32 = 5;
 

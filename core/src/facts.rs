@@ -68,6 +68,8 @@ pub struct Caller {
     pub session: Option<AdminSession>,
     /// Identifies the request in logs, the reply and the audit log. Empty for internal requests.
     pub request_id: String,
+    /// Groups the token changes of several requests so that they are undone together. Defaults to the request ID.
+    pub operation: Option<String>,
     /// True if the request was invalid UTF-8 and was decoded as Latin-1 instead, so its text may be garbled.
     pub latin1: bool,
 }

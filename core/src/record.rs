@@ -24,6 +24,7 @@ mod session;
 mod sink;
 mod token;
 mod token_view;
+mod undo;
 
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -64,6 +65,7 @@ pub use token::{
     UNVERIFIED_KEY, UsageV1,
 };
 pub use token_view::{InfoHead, NameList, OwnerHead, RawStr, TokenHead, TokenRecord, UsageRecord};
+pub use undo::{OperationV1, UndoAction, UndoEntryV1, UndoStatus};
 
 /// A record's key. Keys are ordered, so that listings and snapshots are identical on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -153,6 +155,8 @@ pub enum Key {
     Leavers,
     /// Requires format level 5.
     LeaverMark(Serial),
+    /// A token change that can be undone, keyed by serial and sequence number. Requires format level 5.
+    Undo(Arc<str>),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -207,6 +211,7 @@ pub enum Record {
     Notice(Arc<NoticeV1>),
     Leavers(Arc<LeaversV1>),
     LeaverMark(LeaverMarkV1),
+    Undo(Arc<UndoEntryV1>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -233,6 +238,10 @@ pub enum IndexKey {
     SourceBlocks,
     /// Queued notices. Requires format level 5.
     Notices,
+    /// All undo entries. Requires format level 5.
+    Undo,
+    /// Undo entries by the token's former owner. Requires format level 5.
+    UndoOfOwner(Owner),
 }
 
 impl IndexKey {
@@ -273,6 +282,14 @@ impl Record {
             ) => {
                 vec![IndexKey::Configuration]
             }
+            (Self::Undo(entry), _) => entry
+                .token
+                .owner
+                .clone()
+                .map(IndexKey::UndoOfOwner)
+                .into_iter()
+                .chain([IndexKey::Undo])
+                .collect(),
             (Self::Admin(_), _) => vec![IndexKey::Admins],
             (Self::Message(_), _) => vec![IndexKey::Outbox],
             (Self::Notice(_), _) => vec![IndexKey::Notices],
@@ -322,6 +339,7 @@ impl Record {
         match self {
             Self::Challenge(challenge) => Some(challenge.expires_at),
             Self::Revocation(revocation) => Some(revocation.expires_at),
+            Self::Undo(entry) => Some(entry.expires_at),
             Self::Reply(reply) => Some(reply.expires_at),
             Self::Message(message) => Some(message.expires_at),
             Self::ApiKey(key) => key.expires_at,

@@ -6,7 +6,7 @@ use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, replace_sealed};
 use crate::record::{
     AdminV1, Channel, ClusterSecretV1, ConfigChangeV1, ForeignPin, InfoValue, InvitationJobV1, Key,
     MessageV1, Parameter, Pin, PolicyV1, ProviderV1, RadiusClientV1, RadiusClientV2, RadiusCredential,
-    Record, ResolverV1, SettingV1, SettingValue, SinkV1, TokenV1,
+    Record, ResolverV1, SettingV1, SettingValue, SinkV1, TokenV1, UndoEntryV1,
 };
 use crate::secret::{PinHash, Purpose, Sealed};
 use crate::token::{SHARED_SECRET, shared_secret_context};
@@ -22,6 +22,7 @@ impl Record {
             (Self::Token(token), Key::Token(serial)) => {
                 reseal_token(token, serial.as_str(), visit)?.map(|token| Self::Token(Arc::new(token)))
             }
+            (Self::Undo(entry), _) => reseal_undo_entry(entry, visit)?,
             (Self::Resolver(resolver), Key::Resolver(name)) => {
                 reseal_resolver(resolver, name.as_str(), visit)?.map(|new| Self::Resolver(Arc::new(new)))
             }
@@ -115,6 +116,10 @@ impl Record {
     pub fn pin_hash(&self) -> Option<&PinHash> {
         match self {
             Self::Token(token) => match &token.pin {
+                Pin::Hashed(hash) => Some(hash),
+                Pin::Unset | Pin::Reversible(_) | Pin::Foreign(_) => None,
+            },
+            Self::Undo(entry) => match &entry.token.pin {
                 Pin::Hashed(hash) => Some(hash),
                 Pin::Unset | Pin::Reversible(_) | Pin::Foreign(_) => None,
             },
@@ -221,6 +226,11 @@ fn reseal_sink<E>(sink: &SinkV1, name: &SinkName, visit: SealedVisitor<'_, E>) -
         }
     }
     Ok(changed.map(Arc::new).map(Record::Sink))
+}
+
+fn reseal_undo_entry<E>(entry: &UndoEntryV1, visit: SealedVisitor<'_, E>) -> Result<Option<Record>, E> {
+    let fresh = reseal_token(&entry.token, entry.serial.as_str(), visit)?;
+    Ok(fresh.map(|token| Record::Undo(Arc::new(UndoEntryV1 { token, ..entry.clone() }))))
 }
 
 fn reseal_resolver<E>(

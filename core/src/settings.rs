@@ -3,6 +3,7 @@
 mod duration;
 pub mod protection;
 pub mod security;
+pub mod undo;
 mod validate;
 
 use std::borrow::Cow;

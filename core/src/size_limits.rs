@@ -119,6 +119,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::Revocation(_)
         | Record::ClusterSecret(_)
         | Record::Reply(_)
+        | Record::Undo(_)
         | Record::HistoryAnchor(_)
         | Record::FormatLevel(_)
         | Record::Nodes(_)

@@ -219,6 +219,7 @@ fn caller(
         action: parts.uri.path().trim_start_matches('/').to_owned(),
         administrator: None,
         request_id: id.0,
+        operation: None,
         session: None,
         latin1: params.is_latin1(),
     }

@@ -61,6 +61,7 @@ impl Key {
             Self::Notice(id) => (42, &**id),
             Self::Leavers => (43, ""),
             Self::LeaverMark(serial) => (44, serial.as_str()),
+            Self::Undo(entry) => (45, &**entry),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -121,6 +122,7 @@ impl Key {
             42 => Self::Notice(text.into()),
             43 => Self::Leavers,
             44 => Self::LeaverMark(text.into()),
+            45 => Self::Undo(text.into()),
             _ => return None,
         })
     }
@@ -175,6 +177,12 @@ impl IndexKey {
             }
             Self::SourceBlocks => out.push(11),
             Self::Notices => out.push(12),
+            Self::Undo => out.push(13),
+            Self::UndoOfOwner(owner) => {
+                out.push(14);
+                write_zero_terminated(owner.resolver.as_str(), out);
+                write_zero_terminated(owner.user_id.as_str(), out);
+            }
         }
     }
 }
@@ -234,6 +242,7 @@ mod tests {
             Key::Notice("a".into()),
             Key::Leavers,
             Key::LeaverMark("a".into()),
+            Key::Undo("a".into()),
             Key::LastBackup,
             Key::InvitationJob("1".into()),
             Key::InvitationRecipients("1/0".into()),

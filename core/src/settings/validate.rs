@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use super::protection::{self, SECONDS_MAX, SPRAYING_USERS_MAX, SPRAYING_USERS_MIN};
 use super::{
     LOCK_DURATION_KEY, RETENTION_DAYS, RETENTION_ROWS, parse_auto, parse_duration, parse_retention,
-    parse_switch, stored_key,
+    parse_switch, stored_key, undo,
 };
 use crate::algo::hotp::{DIGITS, WINDOW_MAX};
 use crate::time_zone::Zone;
@@ -24,6 +24,8 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
         "DefaultResetFailCount" | protection::FAMILIAR_NETWORKS | protection::BLOCK_SPRAYING => {
             (is_empty || parse_switch(value).is_some(), "True or False")
         }
+        undo::RETENTION_DAYS => (is_number(|days| days <= undo::DAYS_MAX), "a number from 0 to 365"),
+        undo::MAX_CHANGES => (is_number(|count| count <= undo::CHANGES_MAX), "a number from 0 to 2000000"),
         "user_lookup_cache.expiration"
         | "resolver_lookup_cache.expiration"
         | "autopilot.promote_after"

@@ -138,6 +138,7 @@ const fn record_label(key: &Key) -> &'static str {
         | Key::LockedAttempts(_)
         | Key::SourceFailures(_)
         | Key::SourceBlock(_) => "login protection records",
+        Key::Undo(_) => "undoable token changes",
         Key::Challenge(_) => "challenges",
         Key::Realm(_) => "realms",
         Key::Resolver(_) => "resolvers",

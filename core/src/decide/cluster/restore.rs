@@ -97,6 +97,7 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::FamiliarNetworks(_)
         | Key::UnfamiliarFailures(_)
         | Key::LockedAttempts(_)
+        | Key::Undo(_)
         | Key::Realm(_)
         | Key::Resolver(_)
         | Key::Setting(_)

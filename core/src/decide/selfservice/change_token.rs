@@ -14,6 +14,7 @@ use crate::decide::tokens::enroll::truncate_description;
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_realm_limits};
 use crate::decide::tokens::lifecycle::hashed_pin;
 use crate::decide::tokens::resync::Resync;
+use crate::decide::tokens::undo_journal;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::{
@@ -111,6 +112,12 @@ impl SelfServiceAction for ChangeToken {
     }
 }
 
+fn disable(cx: &mut Context<'_>, serial: &Serial) {
+    change_token(cx, serial, |token| token.active = false);
+    // An administrator may already have disabled the token. Undoing that must not enable it now.
+    undo_journal::supersede(cx, serial);
+}
+
 impl ChangeToken {
     fn apply(
         &self,
@@ -121,13 +128,16 @@ impl ChangeToken {
     ) -> Result<bool, Stop> {
         match &self.change {
             Change::Enable => enable(cx, session, serial, token)?,
-            Change::Disable => change_token(cx, serial, |token| token.active = false),
+            Change::Disable => disable(cx, serial),
             Change::Block => {
-                change_token(cx, serial, |token| token.active = false);
+                disable(cx, serial);
                 session.end_other_sessions(cx);
                 cx.note("reported as lost");
             }
-            Change::Delete => remove_token(cx, serial),
+            Change::Delete => {
+                remove_token(cx, serial);
+                undo_journal::record_removal_by_owner(cx, token);
+            }
             Change::Reset => clear_failures(cx, serial),
             Change::Unassign(pin) => {
                 let pin = pin.as_ref().map(|pin| hashed_pin(cx, pin)).transpose()?;

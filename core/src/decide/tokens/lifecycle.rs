@@ -11,6 +11,7 @@ use super::enrollment_policies::{
 };
 use super::revocation::user::block;
 use super::revocation::{allow_pairing, revoke_inactive};
+use super::undo_journal;
 use super::verify_enrollment::activate;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
@@ -21,7 +22,7 @@ use crate::decide::rights::{
     require_smart_card_access, require_user,
 };
 use crate::policy::catalogue::{Action, admin};
-use crate::record::{Pin, TokenType, TokenV1};
+use crate::record::{Pin, TokenType, TokenV1, UndoAction};
 use crate::secret::SecretText;
 use crate::token::init::CardPins;
 use crate::user::{RealmName, Serial};
@@ -104,6 +105,7 @@ impl Request for Remove {
         for serial in &serials {
             remove_token(cx, serial);
         }
+        undo_journal::record(cx, UndoAction::Remove);
         cx.audit.success = !serials.is_empty();
         if let Some(user) = &user {
             block(cx, user)?;
@@ -174,11 +176,13 @@ impl Request for SetActive {
         if self.active {
             check_enable_limits(cx, &serials)?;
         } else {
+            undo_journal::record_repeated_disable(cx, &serials);
             revoke_inactive(cx, &serials)?;
         }
         for serial in &serials {
             change_token(cx, serial, if self.active { enable } else { disable });
         }
+        undo_journal::record(cx, UndoAction::Disable);
         cx.audit.success = !serials.is_empty();
         if let UserResolution::Known(user) = &selected.user
             && !self.active
@@ -247,6 +251,7 @@ impl Request for Assign {
             });
             clear_failures(cx, serial);
         }
+        undo_journal::record(cx, UndoAction::Reassign);
         cx.audit.success = true;
         Ok(u32::try_from(serials.len()).unwrap_or(u32::MAX))
     }
@@ -287,6 +292,7 @@ impl Request for Unassign {
             token.pin = pin.unwrap_or_else(|| token.pin.clone());
         });
         clear_failures(cx, &serial);
+        undo_journal::record(cx, UndoAction::Unassign);
         cx.audit.success = true;
         Ok(())
     }

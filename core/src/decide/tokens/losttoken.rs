@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::enroll::store;
 use super::enrollment_policies::EnrollmentScope;
 use super::revocation::revoke_inactive;
+use super::undo_journal;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, user_by_id};
 use crate::decide::rights::token_selection::audit_tokens;
@@ -113,6 +114,7 @@ impl Request for LostToken {
             token.pin = pin.unwrap_or_default();
             token.info.insert("validity_period_end".into(), InfoValue::Text(end_date.as_str().into()));
         })?;
+        undo_journal::supersede(cx, &lost_serial);
         revoke_inactive(cx, std::slice::from_ref(&lost_serial))?;
         change_token(cx, &lost_serial, |token| token.active = false);
         cx.audit.success = true;

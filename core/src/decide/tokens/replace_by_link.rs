@@ -3,6 +3,7 @@
 use super::enrollment_link::{Invitation, Invite};
 use super::losttoken::copy_pin;
 use super::revocation::revoke_inactive;
+use super::undo_journal;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
 use crate::decide::policy_lookup::resolve_owner;
@@ -33,6 +34,7 @@ impl Request for ReplaceByLink {
         let lost = cx.existing_token(serial)?;
         let owner = resolve_owner(cx, &lost)?
             .ok_or_else(|| Refusal::Other(format!("failed to look up the owner of token {serial}")))?;
+        undo_journal::supersede(cx, serial);
         revoke_inactive(cx, std::slice::from_ref(serial))?;
         change_token(cx, serial, |token| token.active = false);
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::enrollment_policies::{EnrollmentScope, check_realm_limits};
+use super::undo_journal;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, queue_key};
 use crate::decide::rights::token_selection::audit_tokens;
@@ -10,6 +11,7 @@ use crate::decide::rights::{granted_realms, permission_denied, require_permissio
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::admin;
+use crate::record::UndoAction;
 use crate::user::{RealmName, Serial};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -54,6 +56,7 @@ impl Request for SetTokenRealms {
             check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &added_realms)?;
         }
         change_token(cx, &serial, |token| token.realms = realms);
+        undo_journal::record(cx, UndoAction::SetRealms);
         cx.audit.success = true;
         Ok(())
     }

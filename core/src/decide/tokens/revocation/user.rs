@@ -9,6 +9,7 @@ use crate::context::{Context, GUARDS_LEVEL, Request, format_level};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, queue_key};
 use crate::decide::rights::require_user;
 use crate::decide::tokens::pending::{EnrollmentOrigin, discard};
+use crate::decide::tokens::undo_journal;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key};
@@ -55,6 +56,9 @@ impl Request for EndSessions {
 pub(crate) fn block(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
     let SignOutSummary { sessions, links, administrator } = end_all_user_sessions(cx, user, LinkScope::All)?;
     cx.audit.success |= sessions > 0 || links > 0 || administrator;
+    for owner in user.owners() {
+        undo_journal::block_former_tokens(cx, owner);
+    }
     discard(cx, user, &[EnrollmentOrigin::Administrator, EnrollmentOrigin::Portal, EnrollmentOrigin::Login])
 }
 

@@ -1,0 +1,81 @@
+//! What is kept of a token so that a change to it can be undone.
+
+use serde::{Deserialize, Serialize};
+
+use super::token::{TokenV1, UsageV1};
+use crate::time::UnixMillis;
+use crate::user::{ResolverSpec, Serial};
+
+/// A kind of change that can be undone. Variants are stored by position, so only append new ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum UndoAction {
+    Remove,
+    Disable,
+    Unassign,
+    /// `admin/assign` on a token that already had an owner.
+    Reassign,
+    SetRealms,
+}
+
+impl UndoAction {
+    pub const ALL: [Self; 5] = [Self::Remove, Self::Disable, Self::Unassign, Self::Reassign, Self::SetRealms];
+
+    /// Returns the name used in the API.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Remove => "remove",
+            Self::Disable => "disable",
+            Self::Unassign => "unassign",
+            Self::Reassign => "reassign",
+            Self::SetRealms => "set-realms",
+        }
+    }
+
+    #[must_use]
+    pub fn find(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|action| action.name() == name)
+    }
+
+    #[must_use]
+    pub const fn changes_owner(self) -> bool {
+        matches!(self, Self::Unassign | Self::Reassign)
+    }
+}
+
+/// Variants are stored by position, so only append new ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum UndoStatus {
+    Restorable,
+    /// All of the former owner's tokens were disabled or removed afterwards, so this one may only come back disabled.
+    OwnerBlocked,
+    /// The token was changed afterwards in a way that cannot be undone. This also blocks the token's earlier entries.
+    Superseded,
+}
+
+/// A group of changes that are undone together.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct OperationV1 {
+    pub id: Box<str>,
+    /// The administrator's login, or the name of the job or service that made the changes.
+    pub actor: Box<str>,
+    /// The administrator's resolver; `None` for other actors.
+    pub resolver: Option<ResolverSpec>,
+}
+
+/// One change to one token. A token's entries form a stack: only the newest can be undone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UndoEntryV1 {
+    pub serial: Serial,
+    /// Orders the entries of one serial.
+    pub sequence: u32,
+    pub operation: OperationV1,
+    pub action: UndoAction,
+    pub status: UndoStatus,
+    pub at: UnixMillis,
+    pub expires_at: UnixMillis,
+    /// The token before the change. Only a removal keeps the seed, description and info.
+    pub token: TokenV1,
+    /// The usage before a removal, or just the failures before a change of owner.
+    pub usage: UsageV1,
+}
