@@ -45,6 +45,7 @@ mod suggested_values;
 mod timestamp;
 mod token;
 mod token_search;
+mod undo;
 mod user;
 mod why;
 
@@ -110,6 +111,9 @@ enum Command {
     /// Enroll and manage tokens.
     #[command(subcommand)]
     Token(token::Token),
+    /// Restore deleted tokens and undo token changes.
+    #[command(subcommand)]
+    Undo(undo::Undo),
     /// Migrate from LinOTP, privacyIDEA or eduMFA.
     #[command(subcommand)]
     #[cfg(feature = "server")]
@@ -188,6 +192,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Report(report) => connection::block_on(report.run(connection)),
         Command::Doctor(doctor) => connection::block_on(doctor.run(connection)),
         Command::Why(why) => connection.run(why, why::WhyArgs::run),
+        Command::Undo(undo) => connection.run(undo, undo::Undo::run),
         Command::Token(token) => connection::block_on(token.run(connection)),
         #[cfg(feature = "server")]
         Command::Migrate(migrate) => migrate.run(&connection),

@@ -36,6 +36,7 @@ const READ_ONLY_PREFIXES: [&str; 9] = [
 #[derive(Clone)]
 pub struct Client {
     transport: Arc<Transport>,
+    operation: Option<Arc<str>>,
 }
 
 impl fmt::Debug for Client {
@@ -47,7 +48,14 @@ impl fmt::Debug for Client {
 
 impl Client {
     pub(crate) fn new(transport: Transport) -> Self {
-        Self { transport: Arc::new(transport) }
+        Self { transport: Arc::new(transport), operation: None }
+    }
+
+    /// Returns a client whose token changes form one operation, which [`Self::restore_tokens`] can undo. `id` has 1 to
+    /// 64 letters, digits or `-_.:`.
+    #[must_use]
+    pub fn in_operation(&self, id: &str) -> Self {
+        Self { operation: Some(id.into()), ..self.clone() }
     }
 
     /// Logs in as an administrator (`/admin/login`). All later calls use the session.
@@ -162,6 +170,17 @@ impl Client {
     pub(crate) async fn post(&self, path: &str, parameters: &Parameters<'_>) -> Result<Reply, ClientError> {
         let raw = self.send_raw(path, parameters, Access::Session, reqwest::Method::POST).await?;
         Reply::parse(path, &raw)?.ensure_ok()
+    }
+
+    /// Sends a token change that can be undone.
+    pub(crate) async fn post_undoable(
+        &self,
+        path: &str,
+        parameters: &Parameters<'_>,
+    ) -> Result<Reply, ClientError> {
+        let mut parameters = parameters.to_vec();
+        parameters.extend(self.operation.as_deref().map(|id| ("undo_id", id)));
+        self.post(path, &parameters).await
     }
 
     /// Sends a request with an extended timeout, for calls that may make a resolver list all its users. Fails

@@ -185,7 +185,7 @@ impl Client {
     /// # Errors
     /// Transport and API errors; 1102 for an unknown serial.
     pub async fn remove_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
-        self.post("/admin/remove", &selector.parameters()).await?.count()
+        self.post_undoable("/admin/remove", &selector.parameters()).await?.count()
     }
 
     /// Enables tokens (`/admin/enable`); returns the number of tokens affected.
@@ -195,7 +195,7 @@ impl Client {
 
     /// Disables tokens (`/admin/disable`); returns the number of tokens affected.
     pub async fn disable_tokens(&self, selector: &TokenSelector) -> Result<u64, ClientError> {
-        self.post("/admin/disable", &selector.parameters()).await?.count()
+        self.post_undoable("/admin/disable", &selector.parameters()).await?.count()
     }
 
     /// Resets fail counters to 0 (`/admin/reset`); returns the number of tokens.
@@ -216,7 +216,7 @@ impl Client {
         let mut parameters = vec![("serial", serial)];
         parameters.extend(user.parameters());
         parameters.extend(pin.map(|pin| ("pin", pin)));
-        self.post("/admin/assign", &parameters).await?.expect_true()
+        self.post_undoable("/admin/assign", &parameters).await?.expect_true()
     }
 
     /// Unassigns a token from its owner (`/admin/unassign`).
@@ -224,7 +224,7 @@ impl Client {
     /// # Errors
     /// Transport and API errors; 1102 for an unknown serial.
     pub async fn unassign_token(&self, serial: &str) -> Result<(), ClientError> {
-        self.post("/admin/unassign", &[("serial", serial)]).await?.expect_true()
+        self.post_undoable("/admin/unassign", &[("serial", serial)]).await?.expect_true()
     }
 
     /// Changes token settings such as `pin` (the OTP PIN), `MaxFailCount` or `description` (`/admin/set`).
@@ -279,6 +279,6 @@ impl Client {
     /// Transport and API errors; 1102 for an unknown serial.
     pub async fn set_token_realms(&self, serial: &str, realms: &[&str]) -> Result<(), ClientError> {
         let realms = realms.join(",");
-        self.post("/admin/tokenrealm", &[("serial", serial), ("realms", &realms)]).await.map(|_| ())
+        self.post_undoable("/admin/tokenrealm", &[("serial", serial), ("realms", &realms)]).await.map(|_| ())
     }
 }

@@ -27,6 +27,7 @@ pub mod selfservice;
 pub mod stored;
 pub mod system;
 pub mod tokens;
+pub mod undo;
 pub mod usage;
 pub mod users;
 
@@ -145,6 +146,7 @@ pub fn decide_dyn(
     let result = result.map(|()| system::sinks::cursor::follow_sink_writes(&mut cx));
     let result = result.and_then(|()| rights::escalation::check_writes(&mut cx, meta.right));
     let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
+    let result = result.map(|()| undo::later_changes::supersede_entries(&mut cx));
     let reply = match result.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {
         Ok(()) => {
             protection::record_outcome(&mut cx);

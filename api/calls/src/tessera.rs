@@ -12,4 +12,5 @@ mod migration;
 pub(crate) mod routes;
 mod self_enrollment;
 mod sinks;
+mod undo;
 mod user_status;

@@ -39,7 +39,7 @@ impl RequestId {
     }
 }
 
-fn is_safe_to_log(text: &str) -> bool {
+pub fn is_safe_to_log(text: &str) -> bool {
     let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':');
     !text.is_empty() && text.len() <= LENGTH_MAX && text.bytes().all(is_safe)
 }

@@ -17,5 +17,6 @@ pub mod reporting;
 pub mod role_params;
 pub mod sinks;
 pub mod token_import;
+pub mod undo;
 pub mod user_paging;
 pub mod user_status;

@@ -31,5 +31,6 @@ pub(crate) mod sinks;
 pub(crate) mod subscription;
 pub(crate) mod token_import;
 pub(crate) mod tokens;
+pub(crate) mod undo;
 pub(crate) mod user_list;
 pub(crate) mod users;

@@ -16,6 +16,7 @@ pub fn routes(table: RouteTable) -> RouteTable {
         add_configuration_routes,
         add_cluster_and_policy_routes,
         add_rollout_routes,
+        add_undo_routes,
         add_selfservice_routes,
     ];
     groups.into_iter().fold(table, |table, add_routes| add_routes(table))
@@ -176,6 +177,14 @@ fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
             ADMIN_CHECKED_IN_HANDLER,
             admin::policies::handler::detail_page,
         )
+}
+
+fn add_undo_routes(table: RouteTable) -> RouteTable {
+    use admin::undo::handler;
+    table
+        .add_page("/manage/undo", Methods::Get, ADMIN_CHECKED_IN_HANDLER, handler::list)
+        .add_page("/manage/undo/review", Methods::Any, ADMIN_CHECKED_IN_HANDLER, handler::review)
+        .add_page("/manage/undo/purge", Methods::Any, ADMIN_CHECKED_IN_HANDLER, handler::purge)
 }
 
 fn add_rollout_routes(table: RouteTable) -> RouteTable {

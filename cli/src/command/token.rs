@@ -1,7 +1,7 @@
 //! `tessera token`: enroll and manage tokens.
 
 mod assign;
-mod batch_runner;
+pub(super) mod batch_runner;
 mod export;
 mod import;
 mod init;
@@ -12,11 +12,13 @@ mod lookup;
 mod next_otps;
 mod program;
 mod properties;
+mod purge;
 mod terminal_qr;
+mod undo_hint;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{CheckRequest, Client, TokenSelector, UserRef, Verdict};
+use tessera_client::{CheckRequest, Client, ClientError, TokenSelector, UserRef, Verdict};
 use tessera_core::record::TokenType;
 
 use self::lifecycle::{Change, Selection};
@@ -57,9 +59,12 @@ pub(crate) enum Token {
     /// Disable tokens so that they cannot be used to log in.
     #[command(after_help = lifecycle::examples("disable"))]
     Disable(Selection),
-    /// Delete tokens permanently.
+    /// Delete tokens; `tessera undo` can restore them for a limited time.
     #[command(after_help = lifecycle::examples("remove"))]
     Remove(Selection),
+    /// Delete tokens and their kept copies, so that they cannot be restored.
+    #[command(after_help = purge::EXAMPLES)]
+    Purge(purge::Purge),
     /// Reset fail counters, unlocking locked tokens.
     #[command(after_help = lifecycle::examples("reset"))]
     Reset(Selection),
@@ -195,7 +200,19 @@ impl Token {
             return check.run(&connection.anonymous()?, format).await;
         }
         let admin = connection.connect().await?;
-        self.run_as_administrator(&admin.client, format).await?;
+        let is_undoable = matches!(
+            self,
+            Self::Remove(_) | Self::Disable(_) | Self::Unassign(_) | Self::Assign(_) | Self::SetRealms(_)
+        );
+        let operation = undo_hint::new_operation_id()?;
+        let result = self.run_as_administrator(&admin.client.in_operation(&operation), format).await;
+        // A bulk command that reports failures may still have changed other tokens.
+        let may_have_changed =
+            !result.as_ref().is_err_and(|error| error.is::<ClientError>() || error.is::<UsageError>());
+        if is_undoable && may_have_changed && format == Format::Text {
+            undo_hint::print(&admin.client, &operation).await;
+        }
+        result?;
         admin.finish()
     }
 
@@ -212,6 +229,7 @@ impl Token {
             Self::Enable(selection) => selection.run(client, format, Change::Enable).await,
             Self::Disable(selection) => selection.run(client, format, Change::Disable).await,
             Self::Remove(selection) => selection.run(client, format, Change::Remove).await,
+            Self::Purge(purge) => purge.run(client, format).await,
             Self::Reset(selection) => selection.run(client, format, Change::Reset).await,
             Self::Unassign(selection) => selection.run(client, format, Change::Unassign).await,
             Self::Otp(otp) => otp.run(client, format).await,

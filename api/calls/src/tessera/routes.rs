@@ -11,7 +11,7 @@ use super::blocked_sources;
 use super::cluster::{backup, join_token, remove, setup, snapshot, status, transfer_leader};
 use super::migration::{self, progress};
 use super::{
-    consistency, doctor, invitations, login_stats, lost_rights, self_enrollment, sinks, user_status,
+    consistency, doctor, invitations, login_stats, lost_rights, self_enrollment, sinks, undo, user_status,
 };
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
@@ -26,6 +26,9 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
         Post "/system/testSink", requires_action(&access::WRITE) => sinks::{send_test, TEST};
         Get "/system/getBlockedSources", requires_action(&access::READ) => blocked_sources::{list, LIST};
         Post "/system/unblockSource", requires_action(&access::WRITE) => blocked_sources::{unblock, UNBLOCK};
+        Get "/admin/undo/list", ADMIN_CHECKED_IN_HANDLER => undo::{list, LIST};
+        Post "/admin/undo/restore", ADMIN_CHECKED_IN_HANDLER => undo::{restore, RESTORE};
+        Post "/admin/purge", ADMIN_CHECKED_IN_HANDLER => undo::{purge, PURGE};
         Get "/admin/loginstats", ADMIN_CHECKED_IN_HANDLER => login_stats::{show, SHOW};
     }
 }

@@ -139,6 +139,7 @@ impl AdminContext {
     pub(crate) fn page_with_flash(&self, call: &Call, title: &str, content: &Markup) -> Reply {
         match Flash::read(call).and_then(|flash| flash::message(self.language, &self.csrf, &flash)) {
             Some((text, undo)) => {
+                let undo = undo.or_else(|| flash::undo_link(self.language, call));
                 self.page(title, content, Some(Notice { tone: Tone::Success, text: &text, undo }))
             }
             None => self.page(title, content, None),

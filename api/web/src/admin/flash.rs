@@ -10,9 +10,9 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
 
-use crate::components::Form;
 use crate::components::form::url_encode;
 use crate::components::token::token_url;
+use crate::components::{Form, button};
 
 pub(crate) struct Flash<'a> {
     pub(crate) action: &'a str,
@@ -48,12 +48,30 @@ impl<'a> Flash<'a> {
         self.redirect_in_session(session_csrf(call), page)
     }
 
+    /// Like [`Self::redirect_to`], after an action on tokens. The message links to undoing it, if that is possible.
+    pub(crate) fn redirect_with_undo(&self, call: &Call, page: &str) -> Reply {
+        let is_kept = matches!(self.action, "remove" | "disable" | "block" | "unassign")
+            && call.shared.node.configuration().settings.undo_days() > 0;
+        let undo = if is_kept {
+            format!("&operation={}", url_encode(&call.caller.request_id))
+        } else {
+            String::new()
+        };
+        see_other(&(self.address(session_csrf(call), page) + &undo))
+    }
+
     /// Like [`Self::redirect_to`], for the session with this CSRF token.
     pub(crate) fn redirect_in_session(&self, csrf: &str, page: &str) -> Reply {
+        see_other(&self.address(csrf, page))
+    }
+
+    fn address(&self, csrf: &str, page: &str) -> String {
         let (page, old_query) = page.split_once('?').unwrap_or((page, ""));
         let retained_params = old_query.split('&').filter(|pair| {
             !pair.is_empty()
-                && !["did=", "about=", "count=", "sig=", "ask="].iter().any(|name| pair.starts_with(name))
+                && !["did=", "about=", "count=", "sig=", "ask=", "operation="]
+                    .iter()
+                    .any(|name| pair.starts_with(name))
         });
         let mut pairs: Vec<String> = retained_params.map(str::to_owned).collect();
         pairs.push(format!("did={}", url_encode(self.action)));
@@ -64,8 +82,15 @@ impl<'a> Flash<'a> {
             pairs.push(format!("count={}", self.count));
         }
         pairs.push(format!("sig={}", self.signature(csrf)));
-        see_other(&format!("{page}?{}", pairs.join("&")))
+        format!("{page}?{}", pairs.join("&"))
     }
+}
+
+/// Returns the link that [`Flash::redirect_with_undo`] asks for. It needs no signature, because it only opens a preview.
+pub(crate) fn undo_link(language: Language, call: &Call) -> Option<Markup> {
+    let address =
+        format!("/manage/undo/review?operation={}", url_encode(call.params.non_empty("operation")?));
+    Some(button("bare", &address, None, language.say("Undo…", "Rückgängig…")))
 }
 
 /// Returns the message and, for reversible actions, an undo button.
@@ -77,12 +102,13 @@ pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Opti
         "disable" => ("disabled", "deaktiviert", "enable"),
         "unassign" => ("unassigned", "nicht mehr zugewiesen", ""),
         "assign" => ("assigned", "zugewiesen", ""),
-        // No undo: these actions affect all of a user's tokens, whose previous states may have differed.
+        // No opposite: these actions affect all of a user's tokens, whose previous states may have differed.
         "unblock" => ("enabled", "aktiviert", ""),
         "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", ""),
         "sign-out" => ("was signed out everywhere", "wurde überall abgemeldet", ""),
         "unblock-source" => ("is no longer blocked", "ist nicht mehr blockiert", ""),
         "remove" => ("deleted", "gelöscht", ""),
+        "purge" => ("purged", "endgültig gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
         "edit" => ("changed", "geändert", ""),
         "resync" => ("resynced", "synchronisiert", ""),

@@ -142,6 +142,21 @@ pub(crate) fn token_url(serial: &str) -> String {
     format!("/manage/tokens/{}", url_encode(serial))
 }
 
+/// Says for how long the deletion of a token can be undone.
+pub(crate) fn undo_notice(language: Language, days: u32) -> String {
+    match days {
+        0 => language.say("This cannot be undone.", "Das lässt sich nicht rückgängig machen.").to_owned(),
+        1 => language
+            .say("You can undo this for one day.", "Das lässt sich einen Tag lang rückgängig machen.")
+            .to_owned(),
+        _ => say!(
+            language,
+            "You can undo this for {days} days.",
+            "Das lässt sich {days} Tage lang rückgängig machen."
+        ),
+    }
+}
+
 /// Renders hidden error messages. The script reveals the one that matches the browser's error.
 pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: &str) -> Markup {
     let cancelled_text = language.say(

@@ -18,9 +18,9 @@ pub(super) const LISTED_ITEMS_MAX: usize = 10;
 
 /// Sends an idempotent request, retrying while the cluster is unreachable. `request` receives the attempt
 /// number.
-pub(super) async fn with_retries<F>(mut request: impl FnMut(u32) -> F) -> Result<(), ClientError>
+pub(crate) async fn with_retries<T, F>(mut request: impl FnMut(u32) -> F) -> Result<T, ClientError>
 where
-    F: Future<Output = Result<(), ClientError>>,
+    F: Future<Output = Result<T, ClientError>>,
 {
     let mut attempt = 1;
     loop {
@@ -94,7 +94,7 @@ pub(super) fn report(format: Format, done: &str, total: usize, failed: &Failures
     Ok(())
 }
 
-pub(super) fn format_count(number: usize) -> String {
+pub(crate) fn format_count(number: usize) -> String {
     if number == 1 { "1 token".to_owned() } else { format!("{number} tokens") }
 }
 

@@ -16,7 +16,7 @@ use crate::exit::UsageError;
 use crate::output::{self, Format};
 
 /// The API error code for an unknown serial.
-const UNKNOWN_SERIAL: i64 = 1102;
+pub(super) const UNKNOWN_SERIAL: i64 = 1102;
 
 /// Returns the examples for a command's help.
 pub(super) fn examples(command: &str) -> String {
@@ -103,7 +103,7 @@ pub(crate) struct Selection {
 impl Selection {
     /// Returns true if the matching tokens must be fetched before they are changed.
     fn needs_listing(&self, change: Change) -> bool {
-        // Removal is irreversible, so list the owner's tokens first when running interactively.
+        // Undo may be turned off, so list the owner's tokens first when running interactively.
         let needs_confirmation =
             change == Change::Remove && self.owner.owner.is_some() && !self.yes && prompt::is_interactive();
         needs_confirmation || self.dry_run || self.is_filter(change)

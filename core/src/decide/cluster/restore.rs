@@ -13,7 +13,7 @@ use crate::context::{Context, Request};
 use crate::decide::admins::session::SIGNING_KEY_NAME;
 use crate::decide::stored::secrets::put_cluster_secret;
 use crate::decision::{Refusal, Stop};
-use crate::record::{ApiKeyV1, Key, Record, TokenV1, UsageV1};
+use crate::record::{ApiKeyV1, Key, Record, TokenV1, UndoAction, UndoEntryV1, UsageV1};
 use crate::token::RestoreWindow;
 use crate::user::Serial;
 
@@ -77,6 +77,7 @@ impl Request for Restore {
             for (serial, token) in tokens {
                 advance_counter(cx, &serial, &token, counters, &mut restored);
             }
+            advance_removed_tokens(cx, counters);
         }
         let signing_key: [u8; 32] = cx.random.bytes();
         put_cluster_secret(cx, SIGNING_KEY_NAME, &signing_key)?;
@@ -140,6 +141,27 @@ const fn survives_restore(key: &Key) -> bool {
         | Key::Message(_)
         | Key::ReportFloors => false,
     }
+}
+
+/// A token that was removed before the backup may have been restored and used after it.
+fn advance_removed_tokens(cx: &mut Context<'_>, counters: u64) {
+    let configuration = cx.view.configuration();
+    let window = RestoreWindow { counters, now: cx.facts.now, settings: &configuration.settings };
+    cx.view.untracked_state().scan(&Key::Undo("".into()), &mut |key, slot| {
+        let Record::Undo(entry) = &slot.record else { return ControlFlow::Break(()) };
+        if entry.action == UndoAction::Remove {
+            let mut entry = UndoEntryV1::clone(entry);
+            match entry.token.token_type.rules().invalidate_after_restore(
+                &entry.token,
+                &mut entry.usage,
+                window,
+            ) {
+                Ok(()) => cx.view.put(key.clone(), Record::Undo(Arc::new(entry))),
+                Err(_) => cx.view.delete(key.clone()),
+            }
+        }
+        ControlFlow::Continue(())
+    });
 }
 
 fn advance_counter(

@@ -13,6 +13,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use self::sessions::LinkScope;
+pub(crate) use self::triggers::has_new_credential;
 use self::triggers::{RevocationKind, revocation_kind};
 use super::pending::is_pending;
 use super::verify_enrollment;
@@ -76,7 +77,7 @@ pub(crate) fn revoke_inactive(cx: &mut Context<'_>, serials: &[Serial]) -> Resul
 }
 
 /// Returns true if the token's enrollment is complete.
-fn is_enrolled(token: &TokenV1) -> bool {
+pub(crate) fn is_enrolled(token: &TokenV1) -> bool {
     !verify_enrollment::is_unverified(&token.info)
         && token.token_type.rules().pending_state(&token.info).is_none()
 }
@@ -106,7 +107,7 @@ fn cancel_enrollment(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
 }
 
 /// Allows the token to be paired again after permission to pair it was withdrawn.
-pub(super) fn allow_pairing(token: &mut TokenV1) {
+pub(crate) fn allow_pairing(token: &mut TokenV1) {
     if token_info::text(&token.info, PAIRING_STATE_KEY) == Some(PAIRING_WITHDRAWN)
         && let Some(unpaired) = token.token_type.rules().unpair(token)
     {

@@ -127,8 +127,22 @@ pub(crate) fn key_of(entry: &UndoEntryV1) -> Key {
     Key::Undo(format!("{}\0{:08x}", entry.serial, entry.sequence).into())
 }
 
-pub(crate) fn put(cx: &mut Context<'_>, entry: UndoEntryV1) {
-    cx.view.put(key_of(&entry), Record::Undo(Arc::new(entry)));
+fn put(cx: &mut Context<'_>, entry: UndoEntryV1) {
+    put_with_current_key(cx, key_of(&entry), Record::Undo(Arc::new(entry)));
+}
+
+/// Stores a record whose secrets come from another record. A key rotation in progress visits each record once, and
+/// would miss a secret that moves to a record that it has already passed.
+pub(crate) fn put_with_current_key(cx: &mut Context<'_>, key: Key, record: Record) {
+    let keyring = cx.facts.keyring;
+    let resealed = record.reseal(&key, &mut |purpose, identity, sealed| {
+        if sealed.key == keyring.active() {
+            return Ok(None);
+        }
+        cx.seal(purpose, identity, &keyring.open(purpose, identity, sealed)?).map(Some)
+    });
+    // A corrupt secret must not prevent the removal of its token.
+    cx.view.put(key, resealed.ok().flatten().unwrap_or(record));
 }
 
 /// Estimates the encoded size of an entry that keeps `token`.

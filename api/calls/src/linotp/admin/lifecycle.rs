@@ -6,6 +6,7 @@ use tessera_api_http::endpoint_doc::{
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, NO_DETAIL, Reply};
+use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::rights::token_selection::{ChangeCount, UnmatchedSelector};
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
 
@@ -24,10 +25,14 @@ fn count_reply(count: ChangeCount) -> Reply {
 const COUNT_REPLY: Content = value_with_detail::<u64, Message>();
 const NEW_PIN: Param = optional("pin", Secret, "a new PIN");
 
-pub(crate) const REMOVE: Doc = Doc::new("Removes tokens.", &[COUNT_REPLY])
-    .with_params(&[&[optional("serial", List, "serial numbers")], USER]);
+pub(crate) const REMOVE: Doc = Doc::new("Removes tokens.", &[COUNT_REPLY]).with_params(&[
+    &[optional("serial", List, "serial numbers")],
+    USER,
+    OPERATION,
+]);
 
-pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn remove(mut call: Call) -> Result<Reply, Failure> {
+    join_operation(&mut call)?;
     let request = Remove { serials: call.params.list("serial"), user: call.user() };
     Ok(count_reply(call.run(request).await?))
 }
@@ -40,9 +45,10 @@ pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DISABLE: Doc =
-    Doc::new("Disables tokens.", &[COUNT_REPLY]).with_params(&[SERIAL, USER]).listing();
+    Doc::new("Disables tokens.", &[COUNT_REPLY]).with_params(&[SERIAL, USER, OPERATION]).listing();
 
-pub(crate) async fn disable(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn disable(mut call: Call) -> Result<Reply, Failure> {
+    join_operation(&mut call)?;
     set_active(call, false).await
 }
 
@@ -55,10 +61,11 @@ pub(crate) const ASSIGN: Doc = Doc::new("Assigns tokens to a user.", &[value::<b
     .notes(
         "The tokens are added to all of the user's realms. If no user is given, the tokens are unassigned.",
     )
-    .with_params(&[&[required("serial", List, "serial numbers")], USER, &[NEW_PIN]]);
+    .with_params(&[&[required("serial", List, "serial numbers")], USER, &[NEW_PIN], OPERATION]);
 
 /// Sets the reply's `id` to the number of serials, or to 0 on error.
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
+    join_operation(&mut call)?;
     let pin = call.params.take_secret("pin");
     let request = Assign { serials: call.params.list("serial"), user: call.user(), pin };
     let serials = call.run(request).await.map_err(Failure::with_zero_id)?;
@@ -66,9 +73,10 @@ pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const UNASSIGN: Doc =
-    Doc::new("Unassigns a token.", &[value::<bool>()]).with_params(&[ONE_SERIAL, &[NEW_PIN]]);
+    Doc::new("Unassigns a token.", &[value::<bool>()]).with_params(&[ONE_SERIAL, &[NEW_PIN], OPERATION]);
 
 pub(crate) async fn unassign(mut call: Call) -> Result<Reply, Failure> {
+    join_operation(&mut call)?;
     let pin = call.params.take_secret("pin");
     call.run(Unassign { serial: call.params.get_owned("serial"), pin }).await?;
     Ok(reply::value(true))

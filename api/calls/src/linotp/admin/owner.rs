@@ -6,6 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, List, ONE_SERIAL, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::tokens::get_owner::TokenOwner;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 
@@ -26,9 +27,11 @@ pub(crate) const TOKEN_REALM: Doc = Doc::new("Replaces the realms of a token.", 
             List,
             "realms, as a list or comma-separated; an empty string removes the token from all realms",
         )],
+        OPERATION,
     ]);
 
-pub(crate) async fn token_realm(call: Call) -> Result<Reply, Failure> {
+pub(crate) async fn token_realm(mut call: Call) -> Result<Reply, Failure> {
+    join_operation(&mut call)?;
     // Accepts a comma-separated string or `realms[]`.
     let realms = call.params.has("realms").then(|| call.params.list("realms").join(","));
     call.run(SetTokenRealms { serial: call.params.get_owned("serial"), realms }).await?;

@@ -7,7 +7,7 @@ use tessera_api_http::say;
 use super::view::{Owner, TokenPermissions};
 use crate::components::audit_event::{self, Event};
 use crate::components::form::{checkbox, dropdown, text, url_encode};
-use crate::components::token::{State, TokenTypeLabel};
+use crate::components::token::{State, TokenTypeLabel, undo_notice};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -69,6 +69,7 @@ pub(crate) struct TokenDetail<'a> {
     pub(crate) state: State,
     pub(crate) active: bool,
     pub(crate) locked_until: Option<Timestamp>,
+    pub(crate) undo_days: u32,
     pub(crate) fail_count: u32,
     pub(crate) created: Timestamp,
     /// How many days of the audit log were searched for each key's last use, or `None` if the caller may not view the
@@ -353,14 +354,21 @@ impl TokenDetail<'_> {
             ),
             Dialog::Remove => dialog_form(
                 &say!(language, "Delete {0}?", "{0} löschen?", self.serial),
-                match self.owner {
-                    Some(_) => language.say("The owner will no longer be able to log in with it. This cannot be undone.", "Der Besitzer kann sich dann nicht mehr damit anmelden. Das lässt sich nicht rückgängig machen."),
-                    None => language.say("This cannot be undone.", "Das lässt sich nicht rückgängig machen."),
-                },
+                &self.removal_warning(language),
                 &html! {},
                 ("stop", "remove", language.say("Delete", "Löschen")),
             ),
         }
+    }
+
+    fn removal_warning(&self, language: Language) -> String {
+        let effect = self.owner.map_or("", |_| {
+            language.say(
+                "The owner will no longer be able to log in with it. ",
+                "Der Besitzer kann sich dann nicht mehr damit anmelden. ",
+            )
+        });
+        format!("{effect}{}", undo_notice(language, self.undo_days))
     }
 
     fn realm_options(&self) -> Vec<(&str, &str)> {

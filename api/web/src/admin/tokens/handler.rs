@@ -95,7 +95,7 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
         _ => actions::apply(call, action, serial).await?,
     }
     let page = if action == "remove" && back.is_empty() { "/manage/tokens" } else { page };
-    Ok(Flash { action, subject: serial, count: 1 }.redirect_to(call, page))
+    Ok(Flash { action, subject: serial, count: 1 }.redirect_with_undo(call, page))
 }
 
 async fn token(call: &Call, serial: &str) -> Result<TokenRow, Failure> {
@@ -141,6 +141,7 @@ async fn render_page(
         problem: problem.as_deref(),
         realms: &realms,
         permissions: token_permissions(&ctx, Some(&token.realms)),
+        undo_days: call.shared.node.configuration().settings.undo_days(),
         return_url: back,
         has_public_url: call.shared.node.configuration().settings.selfservice_base_url().is_some(),
         csrf: &ctx.csrf,

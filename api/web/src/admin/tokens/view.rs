@@ -135,6 +135,7 @@ impl TokensPage<'_> {
                     div.head {
                         h1 { (language.say("Tokens", "Token")) }
                         div.buttons {
+                            (button("", "/manage/undo", None, language.say("Recent changes", "Letzte Änderungen")))
                             @if self.permissions.import {
                                 (button("", "/manage/tokens/import", Some(Icon::Import), language.say("Import", "Importieren")))
                             }

@@ -114,7 +114,7 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
         _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
     }
     let action = if action == "enable" { "unblock" } else { action };
-    Ok(Flash { action, subject: &user.user, count: 1 }.redirect_to(call, page))
+    Ok(Flash { action, subject: &user.user, count: 1 }.redirect_with_undo(call, page))
 }
 
 async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure> {

@@ -43,16 +43,24 @@ pub(super) fn revocation_kind(
         return None;
     }
     let Some(after) = after else { return Some(RevocationKind::Device) };
-    let is_replaced = |key: &str| before.info.get(key).is_some_and(|old| after.info.get(key) != Some(old));
     // Ignore tokens that are still being enrolled, because enrollment steps also change secrets.
-    let has_new_secret = is_enrolled(before)
-        && (!is_enrolled(after)
-            || CREDENTIAL_KEYS.into_iter().any(is_replaced)
-            || has_new_seed(cx, serial, before, after));
+    let has_new_secret =
+        is_enrolled(before) && (!is_enrolled(after) || has_new_credential(cx, serial, before, after));
     if has_new_secret || (before.active && !after.active) {
         return Some(RevocationKind::Device);
     }
     (before.owner != after.owner || leaves_realm(cx, before, after)).then_some(RevocationKind::Ownership)
+}
+
+/// Returns true if the token now refers to another device, address or account.
+pub(crate) fn has_new_credential(
+    cx: &Context<'_>,
+    serial: &Serial,
+    before: &TokenV1,
+    after: &TokenV1,
+) -> bool {
+    let is_replaced = |key: &str| before.info.get(key).is_some_and(|old| after.info.get(key) != Some(old));
+    CREDENTIAL_KEYS.into_iter().any(is_replaced) || has_new_seed(cx, serial, before, after)
 }
 
 /// Compares the decrypted seeds, because key rotation changes the ciphertext. Replacing the foreign hash of a

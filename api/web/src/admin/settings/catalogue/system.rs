@@ -27,6 +27,31 @@ pub(super) const AUDIT_LOG: Group = Group {
     ],
 };
 
+pub(super) const UNDO: Group = Group {
+    id: "token-changes",
+    names: ["Restoring tokens", "Token wiederherstellen"],
+    description: ["", ""],
+    settings: &[
+        setting(
+            "undo.retention_days",
+            SettingType::Number(0, 365),
+            "7",
+            ["Days to keep token changes", "Token-Änderungen aufbewahren (Tage)"],
+            [
+                "Applies to new changes. Use 0 to keep nothing.",
+                "Gilt für neue Änderungen. Bei 0 wird nichts aufbewahrt.",
+            ],
+        ),
+        setting(
+            "undo.max_changes",
+            SettingType::Number(0, 2_000_000),
+            "200000",
+            ["Maximum number of kept changes", "Maximale Anzahl aufbewahrter Änderungen"],
+            ["Further changes are permanent.", "Weitere Änderungen sind endgültig."],
+        ),
+    ],
+};
+
 pub(super) const TIME: Group = Group {
     id: "time",
     names: ["Time and language", "Zeit und Sprache"],

@@ -5,7 +5,7 @@ use super::protection::PROTECTION;
 use super::security::SECURITY;
 use super::{Group, authentication, challenges, integrations, system, tokens};
 
-pub(crate) const GROUPS: [Group; 15] = [
+pub(crate) const GROUPS: [Group; 16] = [
     authentication::LOGINS,
     authentication::SELF_SERVICE,
     SECURITY,
@@ -13,6 +13,7 @@ pub(crate) const GROUPS: [Group; 15] = [
     tokens::NEW_TOKENS,
     tokens::LOCKOUT,
     challenges::CHALLENGES,
+    system::UNDO,
     system::AUDIT_LOG,
     integrations::CLIENT_ADDRESSES,
     system::TIME,

@@ -40,6 +40,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
             serials: &serials,
             search: all.then(|| ["q", "show"].map(|name| call.params.text(name).unwrap_or_default())),
             count_mismatch: action == "remove",
+            undo_days: call.shared.node.configuration().settings.undo_days(),
             return_url: &back,
             csrf: &ctx.csrf,
         };
@@ -48,7 +49,7 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     }
     let count = serials.len();
     let (call, action) = (Arc::new(call), Arc::<str>::from(action));
-    let redirect = Flash { action: &action, subject: "", count }.redirect_to(&call, &back);
+    let redirect = Flash { action: &action, subject: "", count }.redirect_with_undo(&call, &back);
     // Run in a separate task so that the action continues if the client disconnects.
     let task = async move {
         let apply_one = |serial: String| {

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
+use crate::components::token::undo_notice;
 use crate::components::{Form, field, hidden_input};
 
 /// Deleting this many tokens or more requires typing the count, to prevent accidents.
@@ -16,6 +17,7 @@ pub(crate) struct DeleteDialog<'a> {
     /// The query and filter, if all search results are selected.
     pub(crate) search: Option<[&'a str; 2]>,
     pub(crate) count_mismatch: bool,
+    pub(crate) undo_days: u32,
     pub(crate) return_url: &'a str,
     pub(crate) csrf: &'a str,
 }
@@ -29,8 +31,8 @@ impl DeleteDialog<'_> {
             html! { input.input name="number" id="number" inputmode="numeric" autocomplete="off" autofocus; };
         let content = html! {
             p {
-                (language.say("These tokens will stop working. This cannot be undone.",
-                    "Diese Token funktionieren danach nicht mehr. Das lässt sich nicht rückgängig machen."))
+                (language.say("These tokens will stop working. ", "Diese Token funktionieren danach nicht mehr. "))
+                (undo_notice(language, self.undo_days))
             }
             p.soft.code {
                 (self.serials.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", "))

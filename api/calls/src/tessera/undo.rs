@@ -1,0 +1,134 @@
+//! `/admin/undo` and `/admin/purge`.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, Flag, Number, ONE_SERIAL, Text, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::undo::{FILTER, LIST_ACTION, RESTORE_ACTION, read_filter};
+use tessera_core::audit::search::timestamp;
+use tessera_core::decide::undo::list::ListOperations;
+use tessera_core::decide::undo::purge::Purge;
+use tessera_core::decide::undo::restore::RestoreTokens;
+use tessera_core::user::Serial;
+
+#[derive(Serialize, JsonSchema)]
+struct UndoOperations<'a> {
+    operations: Vec<UndoOperation<'a>>,
+    /// The number of selected changes, including those of operations beyond `limit`.
+    changes: u64,
+    retention_days: u32,
+    /// True if new changes are not being kept, because `undo.max_changes` has been reached.
+    full: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct UndoOperation<'a> {
+    id: &'a str,
+    administrator: &'a str,
+    /// `remove`, `disable`, `unassign`, `reassign` or `set-realms`.
+    change: &'static str,
+    tokens: u64,
+    /// The first three serials.
+    serials: Vec<&'a str>,
+    /// The time of the last change.
+    time: String,
+    expires: String,
+}
+
+#[derive(Default, Serialize, JsonSchema)]
+struct UndoBatch<'a> {
+    restored: Vec<RestoredToken<'a>>,
+    skipped: Vec<SkippedToken<'a>>,
+    /// If there are more tokens, the value of `after` for the next call.
+    next: Option<&'a str>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RestoredToken<'a> {
+    serial: &'a str,
+    /// The owner's login; empty if there is none or it is unknown.
+    owner: &'a str,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SkippedToken<'a> {
+    serial: &'a str,
+    /// A stable code, such as `changed` or `token_limit`.
+    code: &'static str,
+    reason: String,
+}
+
+pub(crate) const LIST: Doc = Doc::new(
+    "Lists the token changes that are kept for undo, newest first.",
+    &[value::<UndoOperations<'_>>()],
+)
+.with_params(&[FILTER, &[optional("limit", Number, "number of operations (default: 50, at most 1,000)")]])
+.listing();
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let limit = call.params.number("limit")?.unwrap_or(50);
+    let list =
+        call.run_as_action(LIST_ACTION, ListOperations { filter: read_filter(&call.params)?, limit }).await?;
+    let operations = list.operations.iter().map(|summary| UndoOperation {
+        id: &summary.operation.id,
+        administrator: &summary.operation.actor,
+        change: summary.action.name(),
+        tokens: summary.changes,
+        serials: summary.serials.iter().map(Serial::as_str).collect(),
+        time: timestamp(summary.at),
+        expires: timestamp(summary.expires_at),
+    });
+    Ok(reply::value(UndoOperations {
+        operations: operations.collect(),
+        changes: list.changes,
+        retention_days: list.retention_days,
+        full: list.is_full,
+    }))
+}
+
+pub(crate) const RESTORE: Doc = Doc::new(
+    "Undoes the changes to up to 100 tokens.",
+    &[value::<UndoBatch<'_>>()],
+)
+.notes(
+    "Requires `operation`, `serial`, or `administrator` and `since`. Repeat the call until `next` is null.",
+)
+.with_params(&[
+    FILTER,
+    &[
+        optional("after", Text, "`next` from the previous reply"),
+        optional("dry_run", Flag, "report the result without changing anything"),
+    ],
+])
+.listing();
+
+pub(crate) async fn restore(call: Call) -> Result<Reply, Failure> {
+    let request = RestoreTokens {
+        filter: read_filter(&call.params)?,
+        after: call.params.non_empty("after").map(Serial::from),
+        dry_run: call.params.flag("dry_run")?.unwrap_or(false),
+    };
+    let batch = call.run_as_action(RESTORE_ACTION, request).await?;
+    let mut value = UndoBatch { next: batch.next.as_ref().map(Serial::as_str), ..UndoBatch::default() };
+    for token in &batch.tokens {
+        let serial = token.serial.as_str();
+        match token.skipped {
+            None => value.restored.push(RestoredToken { serial, owner: &token.owner }),
+            Some(reason) => {
+                value.skipped.push(SkippedToken { serial, code: reason.code(), reason: reason.to_string() })
+            }
+        }
+    }
+    Ok(reply::value(value))
+}
+
+pub(crate) const PURGE: Doc =
+    Doc::new("Removes a token and its kept copies, so that it cannot be restored.", &[value::<bool>()])
+        .with_params(&[ONE_SERIAL]);
+
+pub(crate) async fn purge(call: Call) -> Result<Reply, Failure> {
+    call.run(Purge { serial: call.params.get_owned("serial") }).await?;
+    Ok(reply::value(true))
+}

@@ -1,0 +1,104 @@
+//! Handles the pages that list, preview and undo token changes.
+
+use std::time::Duration;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::{Params, invalid_param};
+use tessera_api_http::reply::Reply;
+use tessera_api_ops::undo::{self, LIST_ACTION, RESTORE_ACTION};
+use tessera_core::decide::undo::filter::UndoFilter;
+use tessera_core::decide::undo::list::ListOperations;
+use tessera_core::decide::undo::purge::Purge;
+use tessera_core::decide::undo::restore::RestoreTokens;
+use tessera_core::decision::Refusal;
+use tessera_core::time::UnixMillis;
+use tessera_node::RunError;
+use tessera_node::telemetry::request_span;
+use tracing::Instrument as _;
+
+use super::list::{ListPage, title};
+use super::review::{PreviewPage, Report, purge_dialog};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::layout::Section;
+use crate::local_time::utc_seconds;
+
+const LISTED_OPERATIONS_MAX: usize = 50;
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Reads the API's parameters, and the form's times.
+fn read_filter(params: &Params) -> Result<UndoFilter, Refusal> {
+    let time = |name| {
+        let parse = |text| utc_seconds(text).ok_or_else(|| invalid_param(name, "expected a date and time"));
+        Ok::<_, Refusal>(params.non_empty(name).map(parse).transpose()?.map(UnixMillis::from_seconds))
+    };
+    let filter = undo::read_filter(params)?;
+    Ok(UndoFilter { since: filter.since.or(time("from")?), before: filter.before.or(time("to")?), ..filter })
+}
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Tokens).await?;
+    let filter = read_filter(&call.params)?;
+    let request = ListOperations { filter: filter.clone(), limit: LISTED_OPERATIONS_MAX };
+    let list = call.run_as_action(LIST_ACTION, request).await?;
+    let rights = ["admin/remove", "admin/disable", "admin/unassign", "admin/assign", "admin/manageToken"];
+    let page = ListPage {
+        filter: &filter,
+        list: &list,
+        may_undo: rights.into_iter().any(|right| ctx.has_right(right)),
+        may_purge: ctx.has_right("admin/remove"),
+    };
+    Ok(ctx.page_with_flash(&call, title(ctx.language), &page.render(ctx.language)))
+}
+
+/// `ANY /manage/undo/review`.
+pub(crate) async fn review(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Tokens).await?;
+    let mut filter = read_filter(&call.params)?;
+    let heading = ctx.language.say("Undo changes", "Änderungen rückgängig machen");
+    if call.params.has("action") {
+        call.extend_timeout(RESTORE_TIMEOUT);
+        // Run in a separate task so that the restore continues if the client disconnects.
+        let task = tokio::spawn(restore_all(call, filter).instrument(request_span()));
+        let report = task.await.map_err(|_| Failure::Run(RunError::Unavailable))??;
+        return Ok(ctx.page(heading, &report.render(ctx.language, heading), None));
+    }
+    let list = call.run_as_action(LIST_ACTION, ListOperations { filter: filter.clone(), limit: 1 }).await?;
+    // Pin the selection, so that neither later changes nor a reload of the result undo more than the page shows.
+    if let Some(newest) = list.operations.first().filter(|_| filter.is_specific()) {
+        filter.before = Some(UnixMillis::from_seconds(newest.at.seconds()).plus_seconds(1));
+        if filter.since.is_none() {
+            filter.operation = Some(newest.operation.id.to_string());
+        }
+    }
+    let request = RestoreTokens { filter: filter.clone(), after: None, dry_run: true };
+    let batch = call.run_as_action(RESTORE_ACTION, request).await?;
+    let page = PreviewPage { filter: &filter, list: &list, batch: &batch, csrf: &ctx.csrf };
+    Ok(ctx.page(heading, &page.render(ctx.language, heading), None))
+}
+
+async fn restore_all(call: Call, filter: UndoFilter) -> Result<Report, Failure> {
+    let (mut report, mut after) = (Report::default(), None);
+    loop {
+        let request = RestoreTokens { filter: filter.clone(), after, dry_run: false };
+        let batch = call.run_as_action(RESTORE_ACTION, request).await?;
+        report.add(batch.tokens);
+        after = batch.next;
+        if after.is_none() {
+            return Ok(report);
+        }
+    }
+}
+
+/// `ANY /manage/undo/purge`.
+pub(crate) async fn purge(call: Call) -> Result<Reply, Failure> {
+    let serial = call.params.required("serial")?;
+    if call.params.has("action") {
+        call.run_as_action("admin/purge", Purge { serial: Some(serial.to_owned()) }).await?;
+        return Ok(Flash { action: "purge", subject: serial, count: 1 }.redirect_to(&call, "/manage/undo"));
+    }
+    let ctx = AdminContext::open(&call, Section::Tokens).await?;
+    ctx.require_permission("admin/remove")?;
+    Ok(ctx.page(title(ctx.language), &purge_dialog(ctx.language, serial, &ctx.csrf), None))
+}

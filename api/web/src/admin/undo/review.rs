@@ -1,0 +1,165 @@
+//! Renders the preview and the result of a restore, and the confirmation of a purge.
+
+use maud::{Markup, html};
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::undo::filter::UndoFilter;
+use tessera_core::decide::undo::list::OperationList;
+use tessera_core::decide::undo::outcome::{SkipReason, TokenOutcome};
+use tessera_core::decide::undo::restore::RestoredBatch;
+
+use super::list::{describe, parameters, title, token_count};
+use crate::components::breadcrumbs::breadcrumbs;
+use crate::components::{Form, Note, Tone, button, hidden_input};
+use crate::layout::Section;
+
+const LISTED_TOKENS_MAX: usize = 100;
+
+fn page(language: Language, heading: &str, content: &Markup) -> Markup {
+    let parents = [("/manage/tokens", Section::Tokens.name(language)), ("/manage/undo", title(language))];
+    html! { div.work.undo { div { (breadcrumbs(&parents, "")) h1 { (heading) } } (content) } }
+}
+
+fn cancel_button(language: Language) -> Markup {
+    button("", "/manage/undo", None, language.say("Cancel", "Abbrechen"))
+}
+
+pub(super) struct PreviewPage<'a> {
+    pub(super) filter: &'a UndoFilter,
+    pub(super) list: &'a OperationList,
+    /// The result of a dry run of the first batch.
+    pub(super) batch: &'a RestoredBatch,
+    pub(super) csrf: &'a str,
+}
+
+impl PreviewPage<'_> {
+    pub(super) fn render(&self, language: Language, heading: &str) -> Markup {
+        if self.batch.tokens.is_empty() {
+            let title = language.say("Nothing to undo", "Nichts rückgängig zu machen");
+            let text = language.say(
+                "These changes have expired, have already been undone, or were not kept.",
+                "Diese Änderungen sind abgelaufen, wurden schon rückgängig gemacht oder nicht aufbewahrt.",
+            );
+            return page(language, heading, &Note { tone: Tone::Info, title, text, buttons: None }.inline());
+        }
+        let (total, shown) = (language.number(self.list.changes), self.batch.tokens.len());
+        let form = html! {
+            @match self.list.operations.first().filter(|only| only.changes == self.list.changes) {
+                Some(only) => { (describe(language, only)) }
+                None => { p { strong { (say!(language, "{total} changes", "{total} Änderungen")) } } }
+            }
+            p { (language.say("The tokens return to their earlier state. Used codes stay used. Tokens that have changed since are skipped.",
+                "Die Token erhalten ihren früheren Zustand. Verwendete Codes bleiben ungültig. Seither geänderte Token werden übersprungen.")) }
+            @for (name, value) in parameters(self.filter) { (hidden_input(name, &value)) }
+            div.buttons {
+                button.button.main name="action" value="restore" { (language.say("Restore", "Wiederherstellen")) }
+                (cancel_button(language))
+            }
+        };
+        let content = html! {
+            (Form { action: "/manage/undo/review", csrf: self.csrf }.wrap("card stack", &form))
+            @if self.batch.next.is_some() { h2 { (say!(language, "The first {shown} tokens", "Die ersten {shown} Token")) } }
+            (token_list(language, &self.batch.tokens))
+        };
+        page(language, heading, &content)
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Report {
+    restored: u64,
+    skipped: u64,
+    first_skipped: Vec<TokenOutcome>,
+}
+
+impl Report {
+    pub(super) fn add(&mut self, tokens: Vec<TokenOutcome>) {
+        for token in tokens {
+            if token.skipped.is_none() {
+                self.restored += 1;
+            } else {
+                self.skipped += 1;
+                self.first_skipped.push(token);
+            }
+        }
+        self.first_skipped.truncate(LISTED_TOKENS_MAX);
+    }
+
+    pub(super) fn render(&self, language: Language, heading: &str) -> Markup {
+        let [restored, skipped] = [self.restored, self.skipped].map(|count| token_count(language, count));
+        let note = Note {
+            tone: if self.skipped == 0 { Tone::Success } else { Tone::Warn },
+            title: &say!(language, "{restored} restored", "{restored} wiederhergestellt"),
+            text: "",
+            buttons: Some(button("", "/manage/tokens", None, language.say("View tokens", "Token anzeigen"))),
+        };
+        let content = html! {
+            (note.inline())
+            @if self.skipped > 0 {
+                h2 { (say!(language, "{skipped} skipped", "{skipped} übersprungen")) }
+                (token_list(language, &self.first_skipped))
+                p.soft { (language.say("The audit log lists every token.", "Das Audit-Log führt jedes Token auf.")) }
+            }
+        };
+        page(language, heading, &content)
+    }
+}
+
+pub(super) fn purge_dialog(language: Language, serial: &str, csrf: &str) -> Markup {
+    let form = html! {
+        p { (language.say("The token with this serial and all kept copies are deleted. This cannot be undone. Existing backups still contain it.",
+            "Das Token mit dieser Seriennummer und alle Kopien werden gelöscht. Das lässt sich nicht rückgängig machen. Vorhandene Backups enthalten es weiterhin.")) }
+        (hidden_input("serial", serial))
+        div.buttons {
+            button.button.stop name="action" value="purge" { (language.say("Purge", "Endgültig löschen")) }
+            (cancel_button(language))
+        }
+    };
+    let heading = say!(language, "Purge {serial}?", "{serial} endgültig löschen?");
+    page(language, &heading, &Form { action: "/manage/undo/purge", csrf }.wrap("card stack", &form))
+}
+
+fn token_list(language: Language, tokens: &[TokenOutcome]) -> Markup {
+    html! {
+        ul.card.lines {
+            @for token in tokens {
+                li.toolbar {
+                    span { span.code { (token.serial.as_str()) } @if !token.owner.is_empty() { " · " (token.owner) } }
+                    @if let Some(reason) = token.skipped { strong { (reason_text(language, reason)) } }
+                }
+            }
+        }
+    }
+}
+
+fn reason_text(language: Language, reason: SkipReason) -> &'static str {
+    let (english, german) = match reason {
+        SkipReason::Changed => {
+            ("Changed or reported as lost since", "Seither geändert oder als verloren gemeldet")
+        }
+        SkipReason::LaterChange => {
+            ("Undo the later change first", "Zuerst die spätere Änderung rückgängig machen")
+        }
+        SkipReason::NotAllowed => ("You lack the permission", "Ihnen fehlt die Berechtigung"),
+        SkipReason::ProtectedAccount => (
+            "Belongs to an administrator with more permissions",
+            "Gehört einem Administrator mit mehr Rechten",
+        ),
+        SkipReason::TokenLimit => ("Token limit reached", "Token-Limit erreicht"),
+        SkipReason::RealmMissing => {
+            ("The realm or resolver no longer exists", "Realm oder Resolver existiert nicht mehr")
+        }
+        SkipReason::ResolverUnavailable => {
+            ("The resolver is unavailable", "Der Resolver ist nicht erreichbar")
+        }
+        SkipReason::DuplicatePasskey => {
+            ("The passkey is registered to another token", "Der Passkey gehört zu einem anderen Token")
+        }
+        SkipReason::OwnerBlocked => (
+            "Comes back disabled: the owner was blocked",
+            "Kommt deaktiviert zurück: Der Besitzer wurde gesperrt",
+        ),
+        SkipReason::AlreadyDisabled => ("Was already disabled", "War bereits deaktiviert"),
+    };
+    language.say(english, german)
+}

@@ -1,0 +1,50 @@
+//! `tessera token purge`: delete tokens so that they cannot be restored.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use tessera_client::{Client, ClientError};
+
+use super::batch_runner::{self, format_count};
+use super::lifecycle::UNKNOWN_SERIAL;
+use crate::command::prompt::Confirmation;
+use crate::output::Format;
+
+pub(super) const EXAMPLES: &str = "Example:
+  tessera token purge OATH0001 OATH0002
+
+The encrypted seeds remain in existing backups, and for a time in the nodes' logs and snapshots.";
+
+#[derive(Args, Debug)]
+pub(crate) struct Purge {
+    /// Serial numbers of existing or removed tokens, without wildcards
+    #[arg(value_name = "SERIAL", required = true)]
+    serials: Vec<String>,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+impl Purge {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let serials = BTreeSet::from_iter(self.serials);
+        let total = serials.len();
+        self.confirmation.confirm(&format!("Purge {}? This cannot be undone.", format_count(total)))?;
+        let purge_one = |serial: String| {
+            let client = client.clone();
+            async move { purge(&client, &serial).await }
+        };
+        let failed = batch_runner::run_all(Vec::from_iter(serials), String::clone, purge_one).await;
+        batch_runner::report(format, "purged", total, &failed)
+    }
+}
+
+async fn purge(client: &Client, serial: &str) -> Result<(), ClientError> {
+    batch_runner::with_retries(|attempt| async move {
+        match client.purge_token(serial).await {
+            // The reply to an earlier attempt was lost.
+            Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if attempt > 1 => Ok(()),
+            result => result,
+        }
+    })
+    .await
+}

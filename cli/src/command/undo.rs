@@ -1,0 +1,224 @@
+//! `tessera undo`: list and undo recent token changes.
+
+use anyhow::Context as _;
+use clap::builder::NonEmptyStringValueParser;
+use clap::{Args, Subcommand};
+use serde_json::json;
+use tessera_client::{Client, RestoredToken, SkippedToken, UndoFilter};
+use tessera_core::record::UndoAction;
+use tessera_core::settings::parse_duration;
+
+use super::prompt;
+use super::timestamp::{self, Timestamp, format_seconds, format_to_the_minute};
+use super::token::batch_runner::{format_count, with_retries};
+use crate::exit::UsageError;
+use crate::output::{self, Format};
+
+const RESTORE_EXAMPLES: &str = "Examples:
+  tessera undo restore 5f0c2a9be41d7733
+  tessera undo restore --serial OATH0001
+  tessera undo restore --by sync --since 2h --change unassign --dry-run
+  tessera undo restore --by sync --since 2026-12-01 --before 2026-12-02 --yes";
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Undo {
+    /// List recent removals and changes of tokens, newest first.
+    #[command(after_help = "Examples:\n  tessera undo list\n  tessera undo list --by admin --since 2h")]
+    List {
+        #[command(flatten)]
+        filter: Filter,
+        /// Maximum number of operations
+        #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=1000))]
+        limit: u32,
+    },
+    /// Undo an operation, a token's last change, or an administrator's changes in a time range.
+    #[command(after_help = RESTORE_EXAMPLES)]
+    Restore(Restore),
+}
+
+// The server ignores empty parameters, so an unset shell variable would widen the selection.
+#[derive(Args, Debug)]
+pub(crate) struct Filter {
+    /// Operation ID, as printed by the command that made the changes
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    operation: Option<String>,
+    /// Select changes made by this administrator or API key
+    #[arg(long, value_name = "LOGIN", value_parser = NonEmptyStringValueParser::new())]
+    by: Option<String>,
+    /// Select changes of this kind
+    #[arg(long, value_name = "KIND", value_parser = UndoAction::ALL.map(UndoAction::name))]
+    change: Option<String>,
+    /// Select changes to this token
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    serial: Option<String>,
+    /// Start of the time range: a time in UTC such as '2026-12-01 14:30', or an age such as 2h
+    #[arg(long, value_name = "TIME")]
+    since: Option<String>,
+    /// End of the time range, not included
+    #[arg(long, value_name = "TIME")]
+    before: Option<String>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Restore {
+    #[command(flatten)]
+    filter: Filter,
+    /// List the tokens without changing them
+    #[arg(long)]
+    dry_run: bool,
+    /// Skip the confirmation prompt for a time range
+    #[arg(long, short)]
+    yes: bool,
+}
+
+impl Undo {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::List { filter, limit } => list(client, format, &filter.parse()?, limit).await,
+            Self::Restore(restore) => restore.run(client, format).await,
+        }
+    }
+}
+
+impl Filter {
+    fn parse(self) -> Result<UndoFilter, UsageError> {
+        Ok(UndoFilter {
+            operation: self.operation,
+            administrator: self.by,
+            change: self.change,
+            serial: self.serial,
+            since: self.since.as_deref().map(unix_seconds).transpose()?,
+            before: self.before.as_deref().map(unix_seconds).transpose()?,
+        })
+    }
+}
+
+fn unix_seconds(text: &str) -> Result<u64, UsageError> {
+    Timestamp::parse(text).map(|time| time.seconds()).or_else(|UsageError(problem)| {
+        // Require a unit: a Unix timestamp read as an age would select everything.
+        let age = parse_duration(text).filter(|_| text.ends_with(char::is_alphabetic));
+        let age = age.ok_or_else(|| UsageError(format!("{problem}, nor an age such as 2h")))?;
+        Ok(timestamp::now().seconds().saturating_sub(age))
+    })
+}
+
+async fn list(client: &Client, format: Format, filter: &UndoFilter, limit: u32) -> anyhow::Result<()> {
+    let list = client.undo_operations(filter, limit).await?;
+    if format == Format::Json {
+        return output::json(&list);
+    }
+    let rows = list.operations.iter().map(|operation| {
+        let is_complete = u64::try_from(operation.serials.len()) == Ok(operation.tokens);
+        vec![
+            operation.id.clone(),
+            format_seconds(&operation.time),
+            operation.administrator.clone(),
+            operation.change.clone(),
+            operation.tokens.to_string(),
+            format_to_the_minute(&operation.expires),
+            operation.serials.join(" ") + if is_complete { "" } else { " …" },
+        ]
+    });
+    output::table_with_long_text(
+        &["OPERATION", "TIME (UTC)", "BY", "CHANGE", "TOKENS", "EXPIRES", "SERIALS"],
+        rows,
+    );
+    let listed: u64 = list.operations.iter().map(|operation| operation.tokens).sum();
+    if listed < list.changes {
+        output::note(&format!("showing {listed} of {} changes; use --limit or a filter", list.changes));
+    }
+    if list.retention_days == 0 {
+        output::note("new changes are not kept: undo.retention_days is 0");
+    } else if list.full {
+        output::note("new changes are not kept: undo.max_changes has been reached");
+    }
+    Ok(())
+}
+
+impl Restore {
+    async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let mut filter = self.filter.parse()?;
+        let is_range = filter.operation.is_none() && filter.serial.is_none();
+        if is_range && (filter.administrator.is_none() || filter.since.is_none()) {
+            let text = "specify an operation, --serial, or --by and --since; see `tessera undo list`";
+            return Err(UsageError(text.to_owned()).into());
+        }
+        let list = client.undo_operations(&filter, 1).await?;
+        let newest = list.operations.first().context(
+            "nothing to undo: no kept change matches; it may have expired, or been undone or purged",
+        )?;
+        // Pin the selection, so that neither a retry nor the wait for a confirmation adds other changes.
+        if filter.since.is_none() {
+            filter.operation = Some(newest.id.clone());
+        }
+        filter.before = Some(Timestamp::parse(&newest.time)?.seconds().saturating_add(1));
+        if is_range && !self.yes && !self.dry_run {
+            confirm(list.changes)?;
+        }
+        let (mut restored, mut skipped, mut after) = (Vec::new(), Vec::new(), None::<String>);
+        let show_progress = output::stderr_is_terminal();
+        let result = loop {
+            let batch = match with_retries(|_| client.restore_tokens(&filter, after.as_deref(), self.dry_run))
+                .await
+            {
+                Ok(batch) => batch,
+                Err(problem) => break Err(problem),
+            };
+            restored.extend(batch.restored);
+            skipped.extend(batch.skipped);
+            let Some(next) = batch.next else { break Ok(()) };
+            after = Some(next);
+            if show_progress {
+                let done = u64::try_from(restored.len() + skipped.len())?;
+                output::print_progress(&output::progress_bar(done, list.changes));
+            }
+        };
+        if show_progress && after.is_some() {
+            output::note("");
+        }
+        if result.is_err() && after.is_none() {
+            return Ok(result?);
+        }
+        report(format, self.dry_run, &restored, &skipped)?;
+        result.context("the restore was interrupted; run the command again to continue")?;
+        anyhow::ensure!(self.dry_run || skipped.is_empty(), "{} skipped", format_count(skipped.len()));
+        Ok(())
+    }
+}
+
+fn confirm(changes: u64) -> anyhow::Result<()> {
+    let changes = if changes == 1 { "1 change".to_owned() } else { format!("{changes} changes") };
+    if !prompt::is_interactive() {
+        let text =
+            format!("{changes} would be undone; confirm with --yes, or list the tokens with --dry-run");
+        return Err(UsageError(text).into());
+    }
+    let is_confirmed = prompt::ask_yes_no(&format!("{changes} will be undone. Continue?"))?;
+    anyhow::ensure!(is_confirmed, "cancelled; nothing was changed");
+    Ok(())
+}
+
+fn report(
+    format: Format,
+    dry_run: bool,
+    restored: &[RestoredToken],
+    skipped: &[SkippedToken],
+) -> anyhow::Result<()> {
+    if format == Format::Json {
+        return output::json(&json!({ "dry_run": dry_run, "restored": restored, "skipped": skipped }));
+    }
+    let count = format_count(restored.len());
+    if dry_run {
+        output::table(
+            &["SERIAL", "OWNER"],
+            restored.iter().map(|token| vec![token.serial.clone(), token.owner.clone()]),
+        );
+        output::note(&format!("{count} would be restored"));
+    } else {
+        output::line(&format!("{count} restored"));
+    }
+    for token in skipped {
+        output::note(&format!("{}: {}", token.serial, token.reason));
+    }
+    Ok(())
+}

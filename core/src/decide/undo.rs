@@ -1,0 +1,14 @@
+//! Undoing token changes, and purging tokens so that they cannot be restored.
+//!
+//! Requests record their changes through `tokens::undo_journal`. A token's entries are undone newest first, and only
+//! while nothing else has changed the token.
+
+mod eligibility;
+pub mod filter;
+pub(crate) mod later_changes;
+mod limits;
+pub mod list;
+pub mod outcome;
+mod permissions;
+pub mod purge;
+pub mod restore;

@@ -1,0 +1,63 @@
+//! Notices changes after which a token's earlier changes must no longer be undone.
+//!
+//! The check looks at the writes of every decision, so that it also covers requests added later.
+
+use std::collections::BTreeSet;
+
+use crate::context::Context;
+use crate::decide::tokens::revocation::has_new_credential;
+use crate::decide::tokens::undo_journal::{entries_of, supersede};
+use crate::record::{Key, Pin, Record, TokenV1};
+use crate::secret::{Purpose, constant_time_eq};
+use crate::user::Serial;
+use crate::view::TokenChange;
+
+pub(crate) fn supersede_entries(cx: &mut Context<'_>) {
+    let changes = cx.view.token_changes();
+    if changes.is_empty() {
+        return;
+    }
+    let journaled = journaled_serials(cx);
+    for TokenChange { serial, before, after } in changes {
+        if journaled.contains(&serial) {
+            continue;
+        }
+        let entries = entries_of(cx, &serial);
+        if entries.is_empty() {
+            continue;
+        }
+        let keeps_pin = entries.iter().any(|entry| entry.action.changes_owner());
+        let is_relevant = before.zip(after).is_none_or(|(before, after)| {
+            (&before.owner, &before.realms, before.active) != (&after.owner, &after.realms, after.active)
+                || has_new_credential(cx, &serial, &before, &after)
+                || (keeps_pin && has_new_pin(cx, &serial, &before, &after))
+        });
+        if is_relevant {
+            supersede(cx, &serial);
+        }
+    }
+}
+
+/// Returns the tokens whose change the request has already accounted for, by adding or removing an entry.
+fn journaled_serials(cx: &mut Context<'_>) -> BTreeSet<Serial> {
+    let keys: Vec<Key> = cx.view.written_keys().filter(|key| matches!(key, Key::Undo(_))).cloned().collect();
+    let state = cx.view.untracked_state();
+    let serial_of = |key: &Key| match (state.record(key).map(|slot| slot.record), cx.view.get(key)) {
+        (None, Some(Record::Undo(entry))) | (Some(Record::Undo(entry)), None) => Some(entry.serial.clone()),
+        _ => None,
+    };
+    keys.iter().filter_map(serial_of).collect()
+}
+
+/// Neither a key rotation nor the replacement of a foreign hash counts as a new PIN.
+fn has_new_pin(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &TokenV1) -> bool {
+    match (&before.pin, &after.pin) {
+        (Pin::Foreign(old), Pin::Foreign(new)) => old.salt != new.salt,
+        (Pin::Foreign(old), Pin::Hashed(new)) => old.salt != new.salt,
+        (Pin::Reversible(old), Pin::Reversible(new)) => {
+            let open = |sealed| cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed).ok();
+            !open(old).zip(open(new)).is_some_and(|(old, new)| constant_time_eq(&old, &new))
+        }
+        (old, new) => old != new,
+    }
+}

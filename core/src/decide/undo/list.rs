@@ -1,0 +1,137 @@
+//! `undo/list`: the recent operations on tokens.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+
+use super::filter::UndoFilter;
+use super::permissions::Permissions;
+use crate::context::{Context, Request};
+use crate::decide::rights::permission_denied;
+use crate::decision::Stop;
+use crate::policy::catalogue::admin;
+use crate::record::{IndexKey, OperationV1, UndoAction, UndoEntryV1};
+use crate::time::UnixMillis;
+use crate::user::Serial;
+
+const OPERATIONS_MAX: usize = 1000;
+const SAMPLE_SERIALS_MAX: usize = 3;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListOperations {
+    pub filter: UndoFilter,
+    pub limit: usize,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct OperationList {
+    /// The newest operations first.
+    pub operations: Vec<OperationSummary>,
+    /// The number of selected changes, including those of operations beyond the limit.
+    pub changes: u64,
+    pub retention_days: u32,
+    /// True if new changes are not being kept, because `undo.max_changes` has been reached.
+    pub is_full: bool,
+}
+
+/// The changes of one kind within an operation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OperationSummary {
+    pub operation: OperationV1,
+    pub action: UndoAction,
+    pub changes: u64,
+    /// The first few serials.
+    pub serials: Vec<Serial>,
+    /// The time of the last change.
+    pub at: UnixMillis,
+    /// When the first change expires.
+    pub expires_at: UnixMillis,
+}
+
+type Group = (OperationV1, UndoAction);
+
+fn group_of(entry: &UndoEntryV1) -> Group {
+    (entry.operation.clone(), entry.action)
+}
+
+impl Request for ListOperations {
+    type Reply = OperationList;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<OperationList, Stop> {
+        let permissions = Permissions::load(cx)?;
+        if permissions.show.is_empty() && !permissions.may_undo_anything() {
+            return Err(permission_denied(admin::SHOW.name, "any realm"));
+        }
+        let newest = self.newest_groups(cx, &permissions)?;
+        let (mut summaries, mut changes) = (BTreeMap::new(), 0);
+        self.visit(cx, &permissions, &mut |entry| {
+            changes += 1;
+            let group = group_of(entry);
+            let Some(&at) = newest.get(&group) else { return };
+            let summary = summaries.entry(group).or_insert_with(|| OperationSummary {
+                operation: entry.operation.clone(),
+                action: entry.action,
+                changes: 0,
+                serials: Vec::new(),
+                at,
+                expires_at: entry.expires_at,
+            });
+            summary.changes += 1;
+            summary.expires_at = summary.expires_at.min(entry.expires_at);
+            if summary.serials.len() < SAMPLE_SERIALS_MAX {
+                summary.serials.push(entry.serial.clone());
+            }
+        })?;
+        let mut operations: Vec<OperationSummary> = summaries.into_values().collect();
+        operations.sort_by_key(|summary| Reverse(summary.at));
+        let configuration = cx.view.configuration();
+        let settings = &configuration.settings;
+        let is_full = cx.view.untracked_state().index_len(&IndexKey::Undo) >= settings.undo_changes_max();
+        // The CLI asks after every change, which would double the audit rows. A refusal is still audited.
+        cx.skip_commit();
+        Ok(OperationList { operations, changes, retention_days: settings.undo_days(), is_full })
+    }
+}
+
+impl ListOperations {
+    fn visit(
+        &self,
+        cx: &Context<'_>,
+        permissions: &Permissions,
+        visit: &mut dyn FnMut(&UndoEntryV1),
+    ) -> Result<(), Stop> {
+        self.filter.scan(cx, None, &mut |entry| {
+            if permissions.may_see(entry) {
+                visit(entry);
+            }
+            ControlFlow::Continue(())
+        })
+    }
+
+    /// Finds the groups to list. This separate pass bounds the memory when every change is an operation of its own.
+    fn newest_groups(
+        &self,
+        cx: &Context<'_>,
+        permissions: &Permissions,
+    ) -> Result<BTreeMap<Group, UnixMillis>, Stop> {
+        let mut times: BTreeMap<Group, UnixMillis> = BTreeMap::new();
+        let mut by_time = BTreeSet::new();
+        self.visit(cx, permissions, &mut |entry| {
+            let group = group_of(entry);
+            if times.get(&group).is_some_and(|known| *known >= entry.at) {
+                return;
+            }
+            if let Some(earlier) = times.insert(group.clone(), entry.at) {
+                by_time.remove(&(earlier, group.clone()));
+            }
+            by_time.insert((entry.at, group));
+            if by_time.len() > self.limit.min(OPERATIONS_MAX)
+                && let Some((_, oldest)) = by_time.pop_first()
+            {
+                times.remove(&oldest);
+            }
+        })?;
+        Ok(times)
+    }
+}

@@ -1,0 +1,56 @@
+//! `admin/purge`: removes a token and every kept copy of it.
+
+use std::collections::BTreeSet;
+
+use super::eligibility::protected_serials;
+use crate::context::{Context, Request};
+use crate::decide::rights::token_selection::{audit_realms, audit_tokens};
+use crate::decide::rights::{granted_realms, permission_denied, require_permission_for_tokens};
+use crate::decide::stored::tokens::remove_token;
+use crate::decide::tokens::undo_journal::{entries_of, key_of};
+use crate::decision::{Stop, required};
+use crate::policy::catalogue::admin;
+use crate::record::UndoAction;
+use crate::user::Serial;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Purge {
+    /// The serial of an existing or removed token, without wildcards.
+    pub serial: Option<String>,
+}
+
+impl Request for Purge {
+    type Reply = ();
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
+        let serials = std::slice::from_ref(&serial);
+        cx.audit.serial = serial.as_str().into();
+        let exists = cx.view.token(&serial).is_some();
+        let entries = entries_of(cx, &serial);
+        if exists || entries.is_empty() {
+            require_permission_for_tokens(cx, &admin::REMOVE, serials)?;
+            cx.existing_token(&serial)?;
+        }
+        // A removed token with this serial may have been in other realms than the existing one.
+        let granted = granted_realms(cx, &[admin::REMOVE.name])?;
+        let removed = entries.iter().filter(|entry| entry.action == UndoAction::Remove);
+        let last_state = entries.last().filter(|_| !exists);
+        if !removed.chain(last_state).all(|entry| granted.covers_token(&entry.token))
+            || !protected_serials(cx, &BTreeSet::from([serial.clone()]))?.is_empty()
+        {
+            return Err(permission_denied(admin::REMOVE.name, &format!("token {serial}")));
+        }
+        audit_tokens(cx, serials)?;
+        match last_state {
+            Some(entry) => audit_realms(&mut cx.audit, &entry.token),
+            None => remove_token(cx, &serial),
+        }
+        for entry in &entries {
+            cx.view.delete(key_of(entry));
+        }
+        cx.audit.success = true;
+        Ok(())
+    }
+}
