@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
@@ -199,6 +201,36 @@ test("add, edit, test and remove a RADIUS client", async () => {
   }
   await openAndPress("/manage/radius", "Remove", "Remove$");
   await admin.expectText("No RADIUS clients yet");
+});
+
+test("add, test, pause and remove an event sink", async (context) => {
+  const receiver = createServer((request, reply) => reply.writeHead(request.headers.authorization === "Bearer x" ? 204 : 401).end());
+  await once(receiver.listen(0, "127.0.0.1"), "listening");
+  context.after(() => receiver.close());
+  await openAndPress("/manage/sinks", "New event sink");
+  await admin.fill(/^Name$/, "siem");
+  await admin.fill(/^URL$/, `http://127.0.0.1:${receiver.address().port}/`);
+  await admin.fill("Event types", "<b>login</b>");
+  await admin.press("Save");
+  await admin.expectText("'<b>login</b>' matches no event type");
+  await admin.fill("Event types", "login.*");
+  await admin.fill("Authorization header", "Bearer x");
+  await admin.press("Save");
+  assert.match(await page.locator(".secret").innerText(), /^whsec_/);
+  await openAndPress("/manage/sinks", "Edit");
+  await page.getByLabel("Deliver events").uncheck();
+  await admin.press("Save");
+  await admin.expectText("Paused");
+  await admin.press("Test");
+  await admin.expectText("delivered a test event to siem");
+  await admin.press("Edit");
+  await page.getByText("Webhook options").click();
+  await page.getByLabel("Clear the stored header").check();
+  await admin.press("Save");
+  await admin.press("Test");
+  await admin.expectText("status 401");
+  await openAndPress("/manage/sinks", "Remove", "Remove$");
+  await admin.expectText("No event sinks yet");
 });
 
 test("disable, re-enable and delete a policy", async () => {

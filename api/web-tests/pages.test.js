@@ -55,6 +55,7 @@ const PAGES = {
   keys: "/manage/keys",
   radius: "/manage/radius?ask=create",
   protection: "/manage/protection",
+  sinks: "/manage/sinks?ask=create",
   subscription: "/manage/subscription",
   reports: "/manage/reports",
   doctor: "/manage/doctor",

@@ -157,6 +157,14 @@ groups:
         annotations:
           summary: "A certificate on {{ $labels.instance }} expires in {{ $value }} days"
           description: "Issue a new certificate with tessera cert node."
+      - alert: TesseraSinkBehind
+        expr: min by (job, cluster, namespace, service, sink) (tessera_sink_lag_seconds) > 300 or min by (job, cluster, namespace, service, sink) (tessera_sink_failing) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Event sink {{ $labels.sink }} is failing or more than five minutes behind"
+          description: "tessera sink list shows the cause. Events wait until retention removes them from the audit log."
       - alert: TesseraBackupTooOld
         expr: time() - max by (job, cluster, namespace, service) (tessera_backup_verified_timestamp_seconds > 0) > 36 * 3600
         for: 10m

@@ -60,6 +60,8 @@ HEALTHY = {
     'tessera_otp_results_total{result="rejected",type="any"}': "0+100x{count}",
     "tessera_node_disk_free_bytes": "6000000000x{count}",
     "tessera_node_disk_bytes": "8000000000x{count}",
+    'tessera_sink_lag_seconds{sink="siem"}': "3x{count}",
+    'tessera_sink_failing{sink="siem"}': ZERO,
     "tessera_backup_verified_timestamp_seconds": "1+240x{count}",
     "tessera_cluster_time_ahead_seconds": ZERO,
 }
@@ -96,6 +98,8 @@ CASES = [
     ("a clock is slow", (1,), {"tessera_node_clock_offset_seconds": "3x{count}"}, {"TesseraClockOff"}),
     ("a clock is fast", (1,), {"tessera_node_clock_offset_seconds": "-3x{count}"}, {"TesseraClockOff"}),
     ("a node is behind", (1,), {"tessera_raft_applied_index": "5x{count}"}, {"TesseraNodeBehind"}),
+    ("an event sink is slow", ALL, {"tessera_sink_lag": "400x{count}"}, {"TesseraSinkBehind"}),
+    ("an event sink is down", ALL, {"tessera_sink_failing": "1x{count}"}, {"TesseraSinkBehind"}),
     ("a new cluster has no backup yet", ALL, {"tessera_backup": ZERO}, set()),
     ("a slow disk", (1,), {'tessera_raft_sync_seconds_bucket{le="0.1"}': "0+900x{count}"}, {"TesseraSlowDisk"}),
     ("a certificate expires soon", (1,), {"tessera_node_certificate_days": "20x{count}"}, {"TesseraCertificateEnds"}),

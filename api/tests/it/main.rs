@@ -33,6 +33,7 @@ mod reference;
 mod reporting;
 mod rights;
 mod server;
+mod sinks;
 mod sizes;
 mod structure;
 mod system;

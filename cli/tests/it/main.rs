@@ -42,6 +42,7 @@ mod resolvers;
 mod restarts;
 mod roles;
 mod sessions;
+mod sinks;
 mod sms_and_email;
 mod soak;
 mod support;

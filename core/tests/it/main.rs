@@ -12,6 +12,7 @@
 mod authenticator;
 mod challenge;
 mod enroll;
+mod events;
 mod idempotency;
 mod import;
 mod import_batch;

@@ -8,6 +8,7 @@ mod commands;
 mod invitations;
 mod level_5;
 mod protection;
+mod sinks;
 
 use std::{collections::BTreeMap, fmt::Debug, path::Path, sync::Arc};
 
@@ -289,6 +290,8 @@ fn keys_match_golden_bytes() {
             ("last_backup", Key::LastBackup),
             ("migrated_token", Key::MigratedToken("x".into())),
             ("migrated_admin", Key::MigratedAdmin("x".into())),
+            ("sink", Key::Sink("x".into())),
+            ("sink_cursor", Key::SinkCursor("x".into())),
             ("migrated_policy", Key::MigratedPolicy("x".into())),
             ("learned_logins", Key::LearnedLogins("x".into())),
             ("familiar_networks", Key::FamiliarNetworks("x".into())),
@@ -382,6 +385,8 @@ fn records_match_golden_bytes() {
             ("last_backup", Record::LastBackup(UnixMillis(300))),
             ("migrated_token", level_5::migrated_token()),
             ("migrated_item", level_5::migrated_item()),
+            ("sink", sinks::sink()),
+            ("sink_cursor", sinks::cursor()),
             ("learned_logins", level_5::learned_logins()),
             ("familiar_networks", protection::familiar_networks()),
             ("unfamiliar_failures", protection::unfamiliar_failures()),

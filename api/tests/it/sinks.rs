@@ -1,0 +1,142 @@
+//! Event sinks: delivery to small receivers that misbehave on request, and permissions.
+
+use axum::body::Body;
+use http::header::AUTHORIZATION;
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::timeout;
+
+use crate::server::{Admin, Server, TEST_TIMEOUT, form_request, wait_until};
+
+const OK: &str = "204 No Content";
+
+struct Receiver(TcpListener);
+
+impl Receiver {
+    /// Adds a sink named `siem` that points to a new receiver.
+    async fn add(admin: &Admin<'_>, scheme: &str, options: &str) -> Self {
+        let receiver = Self(TcpListener::bind("127.0.0.1:0").await.unwrap());
+        let address = receiver.0.local_addr().unwrap();
+        admin.post("/system/setSink", &format!("name=siem&url={scheme}://{address}&{options}")).await.value();
+        receiver
+    }
+
+    async fn accept(&self) -> TcpStream {
+        timeout(TEST_TIMEOUT, self.0.accept()).await.unwrap().unwrap().0
+    }
+
+    /// Answers the next webhook request and returns its payload.
+    async fn answer(&self, status: &str) -> Value {
+        let (mut stream, mut head) = (BufReader::new(self.accept().await), String::new());
+        while stream.read_line(&mut head).await.unwrap() > 2 {}
+        assert!(head.starts_with("POST / "), "{head}");
+        let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")).unwrap();
+        let mut body = vec![0; length.parse().unwrap()];
+        stream.read_exact(&mut body).await.unwrap();
+        stream.write_all(format!("HTTP/1.1 {status}\r\nconnection: close\r\n\r\n").as_bytes()).await.unwrap();
+        serde_json::from_slice(&body).unwrap()
+    }
+
+    async fn read_connection(&self) -> String {
+        let mut text = String::new();
+        timeout(TEST_TIMEOUT, self.accept().await.read_to_string(&mut text)).await.unwrap().unwrap();
+        text
+    }
+}
+
+async fn status(admin: &Admin<'_>) -> Value {
+    admin.get("/system/getSinks").await.value()[0].clone()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_webhook_is_reported_and_retried() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    server.post("/validate/check", "user=earlier&pass=1").await;
+    let receiver = Receiver::add(&admin, "http", "types=login.*&batch_size=1").await;
+    server.post("/validate/check", "user=first&pass=1").await;
+    let event = receiver.answer("307 Temporary Redirect\r\nlocation: /elsewhere").await;
+    assert_eq!(
+        [&event["type"], &event["data"]["user"], &event["data"]["reason"]],
+        ["login.failure", "first", "unknown_user"]
+    );
+    wait_until(async || status(&admin).await["error"].to_string().contains("redirects"), "no error").await;
+    let is_lagging = async || {
+        let metrics = server.get("/metrics").await.text();
+        let lag = metrics.lines().find_map(|line| line.strip_prefix("tessera_sink_lag_seconds{sink=\"1\"} "));
+        lag.unwrap() != "0" && metrics.contains("tessera_sink_failing{sink=\"1\"} 1")
+    };
+    wait_until(is_lagging, "the metrics show no lag").await;
+    server.post("/validate/check", "user=second&pass=1").await;
+    assert_eq!(receiver.answer(OK).await, event);
+    assert_eq!(receiver.answer(OK).await["data"]["user"], "second");
+    wait_until(async || status(&admin).await["error"].is_null(), "the error stays").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sink_that_retention_overtakes_gets_a_gap_event() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    let receiver = Receiver::add(&admin, "http", "types=login.*&enabled=false").await;
+    let position = status(&admin).await["position"].as_u64().unwrap();
+    admin.post("/system/setConfig", "key=audit.retention_rows&value=10").await.value();
+    for _ in 0..20 {
+        server.post("/validate/check", "user=nobody&pass=1").await;
+    }
+    let removed = server.node.trim_audit().await.unwrap();
+    wait_until(async || server.node.store().history().anchor().number == removed, "not trimmed").await;
+    admin.post("/system/setSink", "name=siem&enabled=true").await.value();
+    let gap = receiver.answer(OK).await["data"][0].clone();
+    assert_eq!(
+        json!([gap["type"], gap["data"]["first_missing"], gap["sequence"]]),
+        json!(["sink.gap", position + 1, removed])
+    );
+    assert_eq!(receiver.answer(OK).await["data"][0]["sequence"], removed + 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn syslog_is_repeated_until_the_server_outlives_reading_it() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    let receiver = Receiver::add(&admin, "tcp", "types=config.sink&framing=newline").await;
+    // The server dies with the event in its socket buffer.
+    receiver.accept().await.peek(&mut [0]).await.unwrap();
+    // It dies right after reading the event.
+    let message = receiver.read_connection().await;
+    drop(receiver.accept().await);
+    assert!(message.contains(" config.sink - {") && message.ends_with("}\n"), "{message}");
+    assert_eq!(receiver.read_connection().await, message);
+    assert_eq!(receiver.read_connection().await, "");
+    wait_until(async || status(&admin).await["error"].is_null(), "not confirmed").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sink_is_told_who_removed_it() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    let receiver = Receiver::add(&admin, "http", "types=config.sink&batch_size=1").await;
+    assert_eq!(receiver.answer(OK).await["data"]["action"], "system/setSink");
+    admin.post("/system/delSink", "name=siem").await.value();
+    let event = receiver.answer(OK).await;
+    assert_eq!(event["data"]["action"], "system/delSink");
+    assert!(event["data"]["administrator"].as_str().unwrap().starts_with("admin@"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn api_key_needs_the_audit_scope_and_never_sees_secrets() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    let _receiver = Receiver::add(&admin, "http", "enabled=false&authorization=hunter2").await;
+    for (name, scopes, is_allowed) in [("a", "system", false), ("b", "system,audit:read", true)] {
+        let key = admin.post("/admins/keys/create", &format!("name={name}&scope={scopes}")).await.value();
+        let request = form_request("/system/setSink")
+            .header(AUTHORIZATION, format!("Bearer {}", key["key"].as_str().unwrap()));
+        let reply = server.send(request.body(Body::from("name=siem&types=token.*")).unwrap()).await;
+        assert_eq!(reply.json()["result"]["status"], is_allowed, "{}", reply.text());
+    }
+    for path in ["/system/getSinks", "/audit/search", "/manage/sinks?ask=edit&about=siem"] {
+        let text = admin.get(path).await.text();
+        assert!(text.contains("siem") && !text.contains("hunter2") && !text.contains("whsec_"), "{path}");
+    }
+}

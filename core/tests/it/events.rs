@@ -1,0 +1,240 @@
+//! The event schema, its formats, and the rules for saving sinks.
+
+use std::fmt::Write as _;
+
+use serde_json::Value;
+use tessera_core::audit::reason::FailureReason;
+use tessera_core::configuration::Configuration;
+use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
+use tessera_core::decide::system::sinks::{RemoveSink, SetSink};
+use tessera_core::decision::Refusal;
+use tessera_core::event::destination::{Destination, UrlError};
+use tessera_core::event::webhook::{Payload, signing_key};
+use tessera_core::event::{Event, EventRow, catalogue, syslog};
+use tessera_core::record::{Key, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret};
+use tessera_core::state::StateRead as _;
+use tessera_core::time::UnixMillis;
+
+use crate::state::TestState;
+
+const REFERENCE: &str = include_str!("../../../docs/event-reference.md");
+
+/// The example in the reference.
+fn row() -> EventRow<'static> {
+    EventRow {
+        at: UnixMillis(1_795_293_000_007),
+        action: "validate/check",
+        serial: "TOTP1",
+        token_type: "TOTP",
+        user: "alice",
+        realm: "office",
+        action_detail: "wrong otp value",
+        server: "otp1",
+        client: "192.0.2.7",
+        request_id: "5f1c",
+        ..EventRow::default()
+    }
+}
+
+fn event(row: EventRow<'_>) -> Event<'_> {
+    Event::from_row("0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10", 42, row)
+}
+
+fn syslog_line(row: EventRow<'_>, format: SinkFormat) -> String {
+    String::from_utf8(syslog::frames(&[event(row)], format, SinkFraming::Newline)).unwrap()
+}
+
+#[test]
+fn events_match_the_documented_examples() {
+    let example = |start| REFERENCE.split_once(start).unwrap().1.split_once("```").unwrap().0;
+    let sent: Value = serde_json::from_slice(&Payload::single(&event(row())).body).unwrap();
+    assert_eq!(sent, serde_json::from_str::<Value>(example("```json\n")).unwrap());
+    assert_eq!(syslog_line(row(), SinkFormat::Cef), example("```text\n"));
+}
+
+#[test]
+fn the_reference_lists_every_type_and_reason() {
+    const MARKER: &str = "<!-- generated from here on -->\n";
+    let mut tables =
+        "\n## Types\n\n| type | severity | meaning | audit actions |\n|---|---|---|---|\n".to_owned();
+    for kind in catalogue::all() {
+        assert!(kind.code.len() <= 32 && !kind.title.contains(['|', '\\']), "{kind:?}");
+        let actions: Vec<_> = kind.actions.iter().map(|action| format!("`{action}`")).collect();
+        writeln!(
+            tables,
+            "| `{}` | {} | {} | {} |",
+            kind.code,
+            kind.severity.name(),
+            kind.title,
+            actions.join(", ")
+        )
+        .unwrap();
+    }
+    tables.push_str("\n## Reasons\n\n| reason | detail |\n|---|---|\n");
+    for reason in FailureReason::ALL {
+        writeln!(tables, "| `{}` | {} |", reason.code(), reason.sentence().replace("{}", "…")).unwrap();
+    }
+    let path = "../docs/event-reference.md";
+    let page = std::fs::read_to_string(path).unwrap();
+    let (introduction, listed) = page.split_once(MARKER).unwrap();
+    for code in listed.lines().filter_map(|line| line.split('`').nth(1)) {
+        assert!(
+            tables.contains(&format!("\n| `{code}` |")),
+            "the code {code} must not be renamed or removed"
+        );
+    }
+    #[expect(clippy::disallowed_methods, reason = "lets a developer regenerate the tables")]
+    if std::env::var("UPDATE_DOCS").is_ok() {
+        return std::fs::write(path, format!("{introduction}{MARKER}{tables}")).unwrap();
+    }
+    assert_eq!(listed, tables, "run the test once with UPDATE_DOCS=1");
+}
+
+#[test]
+fn type_follows_action_and_outcome() {
+    for (action, success, action_detail, expected) in [
+        ("validate/radius", true, "", "login.success"),
+        ("validate/check", false, "challenge created", "login.challenge"),
+        ("admin/login", false, "", "admin.login.failure"),
+        ("userservice/login", true, "second factor needed", "selfservice.login.challenge"),
+        ("admin/setpin", false, "", "token.pin"),
+        ("gettoken/getotp", true, "", "token.read_otp"),
+        ("validate/check_status", true, "", "other"),
+    ] {
+        assert_eq!(event(EventRow { action, success, action_detail, ..row() }).kind.code, expected);
+    }
+}
+
+#[test]
+fn hostile_text_yields_one_line_within_the_limit_of_rsyslog() {
+    for unit in ["\0", "\n", "=", "\u{20ac}"] {
+        let text = &*unit.repeat(4000);
+        let row = EventRow {
+            action: text,
+            serial: text,
+            token_type: text,
+            user: text,
+            realm: text,
+            administrator: text,
+            action_detail: text,
+            info: text,
+            server: text,
+            client: text,
+            request_id: text,
+            ..row()
+        };
+        for format in [SinkFormat::Json, SinkFormat::Cef] {
+            let line = syslog_line(row.clone(), format);
+            assert!(line.len() <= 8096 && line.contains("truncated"), "{line}");
+            assert_eq!(line.find(char::is_control), Some(line.len() - 1));
+        }
+    }
+}
+
+/// The test vector of the Standard Webhooks libraries.
+#[test]
+fn signature_matches_the_reference() {
+    let payload =
+        Payload { id: "msg_p5jXN8AQM9LWM0D4loKWxJek".to_owned(), body: br#"{"test": 2432232314}"#.to_vec() };
+    let key = signing_key("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").unwrap();
+    assert_eq!(payload.signature(&key, 1_614_265_330), "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
+}
+
+#[test]
+fn filter_selects_by_type_and_realm() {
+    for (types, realms, expected) in [
+        ("", "", true),
+        ("token.* login.*", "lab office", true),
+        ("!other", "", true),
+        ("token.*", "", false),
+        ("login.* !login.failure", "", false),
+        ("", "off", false),
+    ] {
+        let filter = SinkFilterV1 {
+            types: types.split_whitespace().map(Into::into).collect(),
+            realms: realms.split_whitespace().map(Into::into).collect(),
+        };
+        assert_eq!(filter.matches(&event(row())), expected, "{filter:?}");
+    }
+}
+
+#[test]
+fn urls_are_parsed_or_rejected_with_the_cause() {
+    for (url, expected) in [
+        ("TLS://Siem.example", Ok("siem.example:6514")),
+        ("tcp://[2001:db8::1]", Ok("[2001:db8::1]:514")),
+        ("https://siem.example:8443/a@b?c", Ok("siem.example:8443")),
+        ("udp://siem.example", Err(UrlError::Scheme)),
+        ("https://a:b@siem.example", Err(UrlError::Credentials)),
+        ("tcp://2001:db8::1", Err(UrlError::Host)),
+        ("tcp://siem.example:65536", Err(UrlError::Port)),
+        ("tcp://siem.example/a", Err(UrlError::Path)),
+        ("http://siem.example/\r\n", Err(UrlError::Characters)),
+    ] {
+        assert_eq!(Destination::parse(url).map(|parsed| parsed.to_string()), expected.map(str::to_owned));
+    }
+}
+
+fn set(url: &str, secrets: &[(SinkSecret, &str)]) -> SetSink {
+    let secrets = secrets.iter().map(|&(kind, text)| (kind, text.into())).collect();
+    SetSink { name: "siem".to_owned(), url: Some(url.to_owned()), secrets, ..SetSink::default() }
+}
+
+fn state_with_webhook() -> TestState {
+    let mut state = TestState::with_users();
+    let request = set("https://a.example", &[(SinkSecret::Authorization, "Bearer x")]);
+    state.set_format_level(4);
+    assert!(state.run(&request).is_err());
+    state.set_format_level(5);
+    assert!(state.run(&request).unwrap().is_some());
+    assert!(state.decide(&request).txn.writes.is_empty(), "saving again changes nothing");
+    state
+}
+
+#[test]
+fn invalid_changes_name_their_parameter() {
+    let mut state = state_with_webhook();
+    let same = || set("https://a.example", &[]);
+    for (request, parameter) in [
+        (set("https://b.example", &[]), "secret"),
+        (set("https://a.example/b", &[(SinkSecret::Signing, "")]), "authorization"),
+        (set("https://a.example", &[(SinkSecret::Signing, "whsec_c2hvcnQ=")]), "secret"),
+        (set("https://a.example", &[(SinkSecret::Authorization, "a\r\nHost: b")]), "authorization"),
+        (SetSink { types: Some(vec!["login.failed".to_owned()]), ..same() }, "types"),
+        (SetSink { realms: Some(vec!["nowhere".to_owned()]), ..same() }, "realms"),
+        (SetSink { format: Some(SinkFormat::Cef), ..same() }, "format"),
+        (SetSink { batch_size: Some(0), ..same() }, "batch_size"),
+        (SetSink { is_new: Some(true), ..same() }, "name"),
+    ] {
+        let refusal = state.run(&request).unwrap_err();
+        assert!(matches!(&refusal, Refusal::InvalidParameter { name, .. } if name == parameter), "{refusal}");
+    }
+    let moved = set("https://b.example", &[(SinkSecret::Signing, ""), (SinkSecret::Authorization, "")]);
+    assert!(state.run(&moved).unwrap().is_some());
+}
+
+#[test]
+fn key_rotation_finds_every_secret() {
+    let (state, key, mut count) = (state_with_webhook(), Key::Sink("siem".into()), 0);
+    let result = state.record(&key).unwrap().record.reseal(&key, &mut |purpose, context, sealed| {
+        count += 1;
+        state.keyring.open(purpose, context, sealed).map(|_| None)
+    });
+    assert_eq!((result, count), (Ok(None), 2));
+}
+
+#[test]
+fn cursor_only_advances_and_is_removed_with_its_sink() {
+    let mut state = state_with_webhook();
+    let (configuration, rows) = (Configuration::load(&state), state.audit.len());
+    let (name, sink) = configuration.sinks.first_key_value().unwrap();
+    let advance =
+        |position| AdvanceCursor { name: name.clone(), sink: sink.clone(), position, problem: None };
+    state.run(&advance(9)).unwrap();
+    state.run(&advance(5)).unwrap();
+    assert_eq!(cursor::read(&state, name).position, 9);
+    assert_eq!((Configuration::load(&state).revision, state.audit.len()), (configuration.revision, rows));
+    state.run(&RemoveSink(name.clone())).unwrap();
+    state.run(&advance(12)).unwrap();
+    assert_eq!(state.record(&Key::SinkCursor(name.clone())), None);
+}

@@ -1,0 +1,28 @@
+//! Examples of the records for event sinks.
+
+use std::sync::Arc;
+
+use tessera_core::record::{
+    Record, SinkCursorV1, SinkFailureV1, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret, SinkV1,
+};
+use tessera_core::time::UnixMillis;
+
+use super::sealed;
+
+pub(super) fn sink() -> Record {
+    Record::Sink(Arc::new(SinkV1 {
+        url: "tls://x".into(),
+        is_enabled: true,
+        format: SinkFormat::Cef,
+        framing: SinkFraming::OctetCounting,
+        batch_size: 100,
+        filter: SinkFilterV1 { types: vec!["login.*".into()], realms: vec!["corp".into()] },
+        ca_certificate: Some("ca".into()),
+        secrets: SinkSecret::ALL.map(|kind| (kind, sealed())).into(),
+    }))
+}
+
+pub(super) fn cursor() -> Record {
+    let failure = Some(SinkFailureV1 { since: UnixMillis(300), message: "x".into() });
+    Record::SinkCursor(Arc::new(SinkCursorV1 { position: 900, failure }))
+}
