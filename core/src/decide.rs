@@ -208,7 +208,9 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
 fn complete_audit_row(mut audit: AuditRowV1, facts: Facts<'_>) -> AuditRowV1 {
     let caller = facts.caller;
     audit.at = facts.now;
-    audit.action = caller.action.as_str().into();
+    if audit.action.is_empty() {
+        audit.action = caller.action.as_str().into();
+    }
     audit.client = caller.client.as_str().into();
     audit.server = caller.server.as_str().into();
     audit.request_id = caller.request_id.as_str().into();

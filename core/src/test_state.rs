@@ -290,7 +290,9 @@ impl TestState {
 
     #[track_caller]
     pub(crate) fn last_audit(&self) -> &AuditRowV1 {
-        self.audit.last().expect("the audit log should not be empty")
+        // The row of a lock follows that of its request.
+        let row = self.audit.iter().rfind(|row| !row.action.starts_with("token/lock"));
+        row.expect("the audit log should not be empty")
     }
 
     /// Decides a request and commits it.

@@ -112,6 +112,22 @@ async fn syslog_is_repeated_until_the_server_outlives_reading_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn token_lock_is_reported_once() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.enroll("H1", "").await;
+    let receiver = Receiver::add(&admin, "http", "types=token.lock*,token.unlock&batch_size=1").await;
+    for _ in 0..12 {
+        server.post("/validate/check_s", "serial=H1&pass=000000").await;
+    }
+    admin.post("/admin/reset", "serial=H1").await.value();
+    for expected in ["token.lock", "token.unlock"] {
+        let event = receiver.answer(OK).await;
+        assert_eq!([&event["type"], &event["data"]["serial"]], [expected, "H1"]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn sink_is_told_who_removed_it() {
     let server = Server::start().await;
     let admin = server.admin().await;

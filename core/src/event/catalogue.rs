@@ -59,6 +59,7 @@ macro_rules! event_types {
 
 /// The audit action of the row that records a token's lock.
 pub const TOKEN_LOCK_ACTION: &str = "token/lock";
+pub const UNFAMILIAR_LOCK_ACTION: &str = "token/lock_unfamiliar";
 
 const ADMIN_LOGINS: [&str; 1] = ["admin/login"];
 const PORTAL_LOGINS: [&str; 2] = ["userservice/login", "userservice/auth"];
@@ -94,6 +95,7 @@ event_types! {
     "token.enable", Notice, "Enable a token", ["admin/enable", "userservice/enable"];
     "token.disable", Notice, "Disable a token", ["admin/disable", "userservice/disable"];
     "token.lock", Warning, "Token locked after too many failures", [TOKEN_LOCK_ACTION];
+    "token.lock_unfamiliar", Warning, "Token locked for unfamiliar networks", [UNFAMILIAR_LOCK_ACTION];
     "token.unlock", Notice, "Reset a fail counter", ["admin/reset", "userservice/reset"];
     "token.pin", Notice, "Set a PIN", ["admin/setPin", "admin/copyTokenPin", "userservice/setpin", "userservice/setmpin"];
     "token.change", Notice, "Change a token's properties, which may include its PIN", [

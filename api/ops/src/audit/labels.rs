@@ -38,6 +38,7 @@ const ACTIONS: &[(&str, &str, &str)] = &[
     ("admin/unassign", "Token unassigned", "Token-Zuweisung aufgehoben"),
     ("admin/reset", "Token unlocked", "Token entsperrt"),
     ("token/lock", "Token locked", "Token gesperrt"),
+    ("token/lock_unfamiliar", "Token locked for unfamiliar networks", "Token für fremde Netze gesperrt"),
     ("admin/losttoken", "Lost token replaced", "Verlorenes Token ersetzt"),
     ("admin/set", "Token changed", "Token geändert"),
     ("admin/setvalidity", "Token validity changed", "Token-Gültigkeit geändert"),

@@ -11,11 +11,13 @@ use crate::decide::protection::unfamiliar;
 use crate::policy::value::LockDuration;
 use std::sync::Arc;
 
+use crate::audit::AuditRowV1;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::policy_realms;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decision::Stop;
+use crate::event::catalogue::{TOKEN_LOCK_ACTION, UNFAMILIAR_LOCK_ACTION};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::authentication::LOCK_ENDS;
 use crate::record::{InfoValue, TokenInfo, TokenV1, UnfamiliarFailuresV1, UsageV1};
@@ -140,6 +142,9 @@ pub(crate) fn record_failure(
         failed.info.remove(EXPIRY_KEY);
     }
     failed.fail_count = failed.fail_count.saturating_add(1);
+    if failed.fail_count == limit {
+        audit_lock(cx, TOKEN_LOCK_ACTION, (serial, token));
+    }
     if failed.fail_count < limit || limit == 0 {
         return Ok(());
     }
@@ -153,6 +158,19 @@ pub(crate) fn record_failure(
     put_number(&mut failed.info, LOCK_COUNT_KEY, before.saturating_add(1));
     cx.note(&format!("token {serial} is locked until {}", format_time(until)));
     Ok(())
+}
+
+/// Gives a lock its own audit row, so that event sinks can report it without parsing the login's notes.
+fn audit_lock(cx: &mut Context<'_>, action: &str, (serial, token): (&Serial, &TokenV1)) {
+    cx.rows.push(AuditRowV1 {
+        action: action.into(),
+        success: true,
+        serial: serial.as_str().into(),
+        token_type: token.token_type.stored_name().into(),
+        user: cx.audit.user.clone(),
+        realm: cx.audit.realm.clone(),
+        ..AuditRowV1::default()
+    });
 }
 
 /// Like [`record_failure`], for the counter of unfamiliar networks.
@@ -173,6 +191,7 @@ fn record_unfamiliar_failure(
     failures.fail_count = failures.fail_count.saturating_add(1);
     if failures.fail_count >= limit {
         cx.note(&format!("token {serial} is locked for unfamiliar networks"));
+        audit_lock(cx, UNFAMILIAR_LOCK_ACTION, (serial, token));
         set_lock_end(cx, user, (serial, token), &mut failures)?;
     }
     unfamiliar::store_failure(cx, serial, limit, failures);
