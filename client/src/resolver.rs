@@ -16,7 +16,7 @@ pub struct Resolver {
     /// The resolver's unique name.
     #[serde(rename = "resolvername", deserialize_with = "lenient::string")]
     pub name: String,
-    /// The resolver type: `passwdresolver`, `ldapresolver` or `sqlresolver`.
+    /// The resolver type: `passwdresolver`, `ldapresolver`, `sqlresolver`, `scimresolver` or `entraresolver`.
     #[serde(rename = "type", deserialize_with = "lenient::string")]
     pub kind: String,
     /// The full specification that realms use to refer to the resolver.

@@ -25,8 +25,8 @@ use crate::message::{DeliveryError, Messenger};
 use crate::password::PasswordVerdict;
 use crate::push_signing_key;
 use crate::resolver::{
-    Definition, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver, ResolverError, SqlResolver,
-    UserIdResolver,
+    Definition, Entra, HttpResolver, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver,
+    ResolverError, Scim, SqlResolver, UserIdResolver,
 };
 use crate::resolver_cache::{PendingLoad, ResolverCache};
 use crate::roster_cache::RosterCache;
@@ -339,6 +339,8 @@ impl Connectors {
                 Arc::new(pending.finish(&requested.definition, read).await??)
             }
             ResolverKind::Ldap => Arc::new(LdapResolver::new(&definition, Arc::clone(&self.backoff)).await?),
+            ResolverKind::Scim => Arc::new(HttpResolver::open(&definition, Scim::new).await?),
+            ResolverKind::Entra => Arc::new(HttpResolver::open(&definition, Entra::new).await?),
             ResolverKind::Sql if requested.definition.readonly => {
                 Arc::new(ManagedResolver::new(&definition)?)
             }

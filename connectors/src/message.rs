@@ -6,7 +6,7 @@
 mod device;
 mod digest_auth;
 mod http;
-pub(crate) mod http_client;
+mod http_client;
 pub(crate) mod last_delivery;
 mod mail;
 mod mail_template;

@@ -1,4 +1,4 @@
-//! Resolvers, which look up users in LDAP directories, SQL databases and passwd files.
+//! Resolvers, which look up users in LDAP directories, SQL databases, web APIs and passwd files.
 //!
 //! Every resolver implements [`UserIdResolver`] and knows only its own users. Realms, resolver order and caching are
 //! handled elsewhere. "Not found" and "wrong password" are ordinary results; an error always means that the resolver
@@ -7,6 +7,7 @@
 mod definition;
 mod failure_cause;
 mod hedge;
+mod http;
 mod ldap;
 mod managed;
 mod passwd;
@@ -19,6 +20,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 pub(crate) use definition::Definition;
+pub(crate) use http::{Entra, HttpResolver, Scim};
 pub(crate) use ldap::LdapResolver;
 pub(crate) use managed::ManagedResolver;
 pub use passwd::{FILE_BYTES_MAX, FILE_CHECK_INTERVAL, LoadError, PasswdConfig, PasswdResolver};
@@ -29,11 +31,22 @@ use tessera_core::resolver_failure::FailureCause;
 use tessera_core::roster::Roster;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
+use tessera_core::wildcard::matches_ignore_case;
 
 use crate::password::PasswordVerdict;
 
 /// The [`SearchTerm`] field name that matches any searchable field.
 pub const ANY_FIELD: &str = "searchTerm";
+
+/// Evaluates a search term, for resolvers that filter their users locally.
+fn matches_term(entry: &UserEntry, term: &SearchTerm) -> bool {
+    if term.field == ANY_FIELD {
+        return entry.attributes.values().any(|text| matches_ignore_case(&term.pattern, text));
+    }
+    // Unknown fields do not restrict the search.
+    let text = entry.attributes.get(&term.field.to_lowercase());
+    text.is_none_or(|text| matches_ignore_case(&term.pattern, text))
+}
 
 /// A resolver failure. Never means "not found" or "wrong password".
 #[derive(Debug, Clone, thiserror::Error)]

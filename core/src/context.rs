@@ -325,6 +325,9 @@ pub const GUARDS_LEVEL: u32 = 5;
 /// name.
 pub const ALIASES_LEVEL: u32 = 5;
 
+/// Minimum format level for SCIM and Entra ID resolvers.
+pub const HTTP_RESOLVERS_LEVEL: u32 = 5;
+
 /// Minimum format level for NAS-Identifiers, recorded accounting and the full syntax of `radius_reply`.
 pub const RADIUS_OPTIONS_LEVEL: u32 = 5;
 

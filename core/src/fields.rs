@@ -139,11 +139,11 @@ mod tests {
     use super::*;
     use crate::fields::secret_masking::is_secret;
     use crate::message::provider_class::ProviderClass;
-    use crate::record::ResolverKind;
+    use crate::resolver_name::KINDS;
 
     #[test]
     fn keys_and_roles_are_unique_and_credential_fields_are_paired() {
-        let resolvers = [ResolverKind::Passwd, ResolverKind::Ldap, ResolverKind::Sql].map(resolver::fields);
+        let resolvers = KINDS.map(|(kind, ..)| resolver::fields(kind));
         for fields in ProviderClass::all().map(provider::fields).chain(resolvers) {
             for field in fields {
                 assert_eq!(by_key(fields, field.key), Some(field));

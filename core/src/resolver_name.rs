@@ -10,25 +10,27 @@ pub const LOCAL_ADMIN_RESOLVER: &str = "LinOTP_local_admins";
 pub(crate) const PASSWD_PARAMETER: &str = "fileName";
 
 /// Each resolver kind with its API `type`, its class name and aliases for that class.
-pub(crate) const KINDS: [(ResolverKind, &str, &str, [&str; 3]); 3] = [
+pub(crate) const KINDS: [(ResolverKind, &str, &str, &[&str]); 5] = [
     (
         ResolverKind::Passwd,
         "passwdresolver",
         "useridresolver.PasswdIdResolver.IdResolver",
-        ["useridresolveree.PasswdIdResolver.IdResolver", "useridresolver.passwdresolver", "passwdresolver"],
+        &["useridresolveree.PasswdIdResolver.IdResolver", "useridresolver.passwdresolver", "passwdresolver"],
     ),
     (
         ResolverKind::Ldap,
         "ldapresolver",
         "useridresolver.LDAPIdResolver.IdResolver",
-        ["useridresolveree.LDAPIdResolver.IdResolver", "useridresolver.ldapresolver", "ldapresolver"],
+        &["useridresolveree.LDAPIdResolver.IdResolver", "useridresolver.ldapresolver", "ldapresolver"],
     ),
     (
         ResolverKind::Sql,
         "sqlresolver",
         "useridresolver.SQLIdResolver.IdResolver",
-        ["useridresolveree.SQLIdResolver.IdResolver", "useridresolver.sqlresolver", "sqlresolver"],
+        &["useridresolveree.SQLIdResolver.IdResolver", "useridresolver.sqlresolver", "sqlresolver"],
     ),
+    (ResolverKind::Scim, "scimresolver", "useridresolver.SCIMIdResolver.IdResolver", &["scimresolver"]),
+    (ResolverKind::Entra, "entraresolver", "useridresolver.EntraIdResolver.IdResolver", &["entraresolver"]),
 ];
 
 /// Returns the `type` used in the API and in configuration keys.
@@ -38,6 +40,8 @@ pub const fn type_name(kind: ResolverKind) -> &'static str {
         ResolverKind::Passwd => "passwdresolver",
         ResolverKind::Ldap => "ldapresolver",
         ResolverKind::Sql => "sqlresolver",
+        ResolverKind::Scim => "scimresolver",
+        ResolverKind::Entra => "entraresolver",
     }
 }
 
@@ -85,6 +89,8 @@ pub fn resolver_id(resolver: &ResolverRef) -> String {
         },
         ResolverKind::Ldap => format!("LDAPIdResolver.IdResolver.{name}"),
         ResolverKind::Sql => format!("SQLIdResolver.IdResolver.{name}"),
+        ResolverKind::Scim => format!("SCIMIdResolver.IdResolver.{name}"),
+        ResolverKind::Entra => format!("EntraIdResolver.IdResolver.{name}"),
     }
 }
 

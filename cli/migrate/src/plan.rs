@@ -103,7 +103,7 @@ impl Plan {
             );
             self.report
                 .entry(Kind::Resolver, name)
-                .mark_left_out(format!("Tessera has no resolver type {old_kind}"))
+                .mark_left_out(format!("resolvers of type {old_kind} are not migrated"))
                 .note(advice);
             return;
         };

@@ -1,12 +1,10 @@
 //! HTTP requests to providers: TLS, proxies, authentication, redirects and status codes.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use percent_encoding::percent_decode_str;
-use reqwest::header::{
-    AUTHORIZATION, DATE, HeaderMap, HeaderName, HeaderValue, LOCATION, RETRY_AFTER, WWW_AUTHENTICATE,
-};
+use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderName, HeaderValue, LOCATION, WWW_AUTHENTICATE};
 use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Proxy, Request, RequestBuilder, Response, StatusCode, Url};
 use serde_json::Value;
@@ -14,8 +12,8 @@ use tessera_core::secret::SecretText;
 
 use super::settings::{Settings, as_text};
 use super::{ProviderError, digest_auth, refused_error};
-use crate::error::causes;
-use crate::tls::{client_config_with_identity, describe_tls_error};
+use crate::http::{base_client, describe_error, retry_after};
+use crate::tls::client_config_with_identity;
 
 /// Maximum reply size in bytes.
 const REPLY_BYTES_MAX: usize = 64 * 1024;
@@ -61,13 +59,9 @@ pub(super) async fn client_builder(
 ) -> Result<ClientBuilder, ProviderError> {
     let trusted = settings.trust_setting().await?;
     let tls = client_config_with_identity(trusted.as_trust(), identity.as_ref().map(SecretText::expose));
-    let mut builder = Client::builder()
-        .use_preconfigured_tls(tls.map_err(refused_error)?)
+    let mut builder = base_client(tls.map_err(refused_error)?)
         .connect_timeout(settings.connect_timeout)
-        .timeout(settings.total_timeout)
-        .redirect(Policy::none())
-        .no_proxy()
-        .user_agent(concat!("tessera/", env!("CARGO_PKG_VERSION")));
+        .timeout(settings.total_timeout);
     let unusable = |_: reqwest::Error| refused_error("the proxy is not a valid URL");
     match proxy {
         Some(Value::String(url)) if !url.trim().is_empty() => {
@@ -139,7 +133,7 @@ pub(super) fn parse_target(
 }
 
 async fn execute(client: &Client, request: Request) -> Result<Response, ProviderError> {
-    client.execute(request).await.map_err(|error| ProviderError::Unavailable(error_chain(error)))
+    client.execute(request).await.map_err(|error| ProviderError::Unavailable(describe_error(error)))
 }
 
 /// Adds the `Authorization` header. For digest authentication, first fetches the challenge with a request that
@@ -263,17 +257,6 @@ fn check_for_temporary_failure(status: u16, retry_after: Option<Duration>) -> Re
     Ok(())
 }
 
-/// Parses `Retry-After`, which is a number of seconds or a date (RFC 9110, section 10.2.3).
-pub(crate) fn retry_after(headers: &HeaderMap) -> Option<Duration> {
-    let text = |name: HeaderName| headers.get(name)?.to_str().ok();
-    if let Ok(seconds) = text(RETRY_AFTER)?.parse() {
-        return Some(Duration::from_secs(seconds));
-    }
-    let date = |name| httpdate::parse_http_date(text(name)?).ok();
-    // Compute the delay from the server's `Date` header if possible, because the server's clock may differ from ours.
-    date(RETRY_AFTER)?.duration_since(date(DATE).unwrap_or_else(SystemTime::now)).ok()
-}
-
 fn redirect_target(response: &Response) -> String {
     let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
     let Some(mut url) = location.and_then(|location| response.url().join(location).ok()) else {
@@ -282,12 +265,4 @@ fn redirect_target(response: &Response) -> String {
     url.set_query(None);
     let _ = (url.set_username(""), url.set_password(None));
     url.to_string()
-}
-
-/// Formats an error with its causes, omitting the URL because it may contain an OTP.
-pub(crate) fn error_chain(error: reqwest::Error) -> String {
-    let error = error.without_url();
-    let messages = causes(&error)
-        .map(|cause| cause.downcast_ref().and_then(describe_tls_error).unwrap_or_else(|| cause.to_string()));
-    messages.collect::<Vec<_>>().join(": ")
 }

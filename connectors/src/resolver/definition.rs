@@ -1,5 +1,6 @@
 //! Reads a resolver definition. Parameters use LinOTP's names, and secret ones are decrypted.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -98,6 +99,19 @@ impl<'a> Definition<'a> {
         text.parse::<i32>()
             .map(|number| number.max(0))
             .map_err(|_| DefinitionError::invalid(parameter, format!("'{text}' is not a whole number")))
+    }
+
+    /// Reads a JSON object of strings, which may be absent.
+    pub(super) fn mapping(
+        &self,
+        parameter: &'static str,
+    ) -> Result<BTreeMap<String, String>, DefinitionError> {
+        match self.text(parameter) {
+            "" => Ok(BTreeMap::new()),
+            text => serde_json::from_str(text).map_err(|_| {
+                DefinitionError::invalid(parameter, "expected a JSON object whose values are strings")
+            }),
+        }
     }
 
     /// Decrypts a secret parameter. Returns an empty secret if it is absent.

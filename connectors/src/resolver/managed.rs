@@ -7,10 +7,9 @@ use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::managed_users::{ManagedUser, USERS};
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
-use tessera_core::wildcard::matches_ignore_case;
 
 use super::definition::{Definition, DefinitionError};
-use super::{ANY_FIELD, ResolverError, ResolverFuture, UserIdResolver};
+use super::{ResolverError, ResolverFuture, UserIdResolver, matches_term};
 use crate::password::{PasswordVerdict, UnusableHash, check_database_password};
 
 pub(crate) struct ManagedResolver {
@@ -51,15 +50,6 @@ impl ManagedResolver {
     }
 }
 
-fn matches(entry: &UserEntry, term: &SearchTerm) -> bool {
-    if term.field == ANY_FIELD {
-        return entry.attributes.values().any(|text| matches_ignore_case(&term.pattern, text));
-    }
-    // Unknown fields do not restrict the search.
-    let text = entry.attributes.get(&term.field.to_lowercase());
-    text.is_none_or(|text| matches_ignore_case(&term.pattern, text))
-}
-
 impl UserIdResolver for ManagedResolver {
     fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move { Ok(self.entry(self.by_login.get(login)).into_iter().collect()) })
@@ -98,7 +88,8 @@ impl UserIdResolver for ManagedResolver {
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
         Box::pin(async move {
-            let found = self.entries.iter().filter(|entry| terms.iter().all(|term| matches(entry, term)));
+            let found =
+                self.entries.iter().filter(|entry| terms.iter().all(|term| matches_term(entry, term)));
             Ok(found.cloned().collect())
         })
     }

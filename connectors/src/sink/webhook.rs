@@ -12,7 +12,7 @@ use tessera_core::time::UnixMillis;
 use zeroize::Zeroizing;
 
 use super::{CONNECT_TIMEOUT, SinkError};
-use crate::message::http_client::{error_chain, retry_after};
+use crate::http::{describe_error, retry_after};
 
 /// Standard Webhooks recommends 15 to 30 seconds.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
@@ -60,7 +60,7 @@ impl Webhook {
             .header("webhook-signature", payload.signature(&self.key, now.seconds()))
             .header("webhook-id", payload.id)
             .body(payload.body);
-        let mut response = request.send().await.map_err(|error| SinkError::Request(error_chain(error)))?;
+        let mut response = request.send().await.map_err(|error| SinkError::Request(describe_error(error)))?;
         match response.status().as_u16() {
             200..300 => {}
             status @ 300..400 => return Err(SinkError::Redirect(status)),

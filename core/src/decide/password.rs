@@ -1,6 +1,6 @@
 //! Checks resolver passwords without locking the user's directory account.
 //!
-//! Directories count failed binds, so a request sends at most one password per LDAP user. Callers therefore try the
+//! Directories count failed binds, so a request sends at most one password per directory user. Callers therefore try the
 //! most likely candidate first: a valid OTP shows where the password ends. Without a valid OTP, the input may be either
 //! a password alone or a password plus a mistyped OTP, and [`verify_whole_input`] uses [`hints`] to choose between the
 //! two.
@@ -17,7 +17,8 @@ use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decision::Stop;
 use crate::facts::{Answer, Question};
-use crate::record::ResolverKind;
+use crate::fields::resolver::CHECK_PASSWORDS;
+use crate::record::Parameter;
 use crate::secret::SecretText;
 use crate::user::Owner;
 use crate::user_input::is_garbled;
@@ -26,6 +27,7 @@ use crate::user_input::is_garbled;
 /// password.
 const EXTRA_CHARS_MIN: usize = 3;
 
+const CHECKS_OFF_MESSAGE: &str = "password not checked: CHECK_PASSWORDS is off for the resolver";
 const ENCODING_ERROR_MESSAGE: &str = "password not checked: it contains undecodable characters (U+FFFD); the client must send UTF-8 or Latin-1";
 
 /// Returns true if an encoding error corrupted the input, and notes that in the audit row.
@@ -196,7 +198,7 @@ fn verify_longer_password(
 
 /// Returns true if the user's resolver may lock accounts after wrong passwords.
 pub(crate) fn resolver_may_lock_accounts(cx: &mut Context<'_>, owner: &Owner) -> bool {
-    resolver_ref(cx, &owner.resolver).is_some_and(|resolver| resolver.definition.kind == ResolverKind::Ldap)
+    resolver_ref(cx, &owner.resolver).is_some_and(|resolver| resolver.definition.kind.may_lock_accounts())
 }
 
 fn load_hints<'a>(cx: &mut Context<'a>, user: &KnownUser) -> Option<Hints<'a>> {
@@ -243,6 +245,13 @@ fn question(cx: &mut Context<'_>, owner: &Owner, password: &str) -> Option<Quest
         return None;
     }
     let (resolver, password) = (resolver_ref(cx, &owner.resolver)?, SecretText::from(password));
+    if matches!(resolver.definition.parameters.get(CHECK_PASSWORDS.key), Some(Parameter::Plain(text)) if &**text == "False")
+    {
+        if !cx.audit.info.contains(CHECKS_OFF_MESSAGE) {
+            cx.note(CHECKS_OFF_MESSAGE);
+        }
+        return None;
+    }
     let mut is_settled = false;
     // Resolver answers are kept across a commit conflict, so the limit on password checks also applies when the request
     // is retried.
@@ -254,7 +263,7 @@ fn question(cx: &mut Context<'_>, owner: &Owner, password: &str) -> Option<Quest
             if *sent == password {
                 return Some(asked.clone());
             }
-            is_settled |= resolver.definition.kind == ResolverKind::Ldap || *answer == Answer::Verdict(true);
+            is_settled |= resolver.definition.kind.may_lock_accounts() || *answer == Answer::Verdict(true);
         }
     }
     (!is_settled).then(|| Question::CheckPassword { resolver, user_id: owner.user_id.clone(), password })

@@ -12,8 +12,14 @@ pub const fn fields(kind: ResolverKind) -> &'static [Field] {
         ResolverKind::Passwd => PASSWD,
         ResolverKind::Ldap => LDAP,
         ResolverKind::Sql => SQL,
+        ResolverKind::Scim => SCIM,
+        ResolverKind::Entra => ENTRA,
     }
 }
+
+const CA_CERTIFICATE: Field = Field::new("CACERTIFICATE", Multiline, "CA certificate")
+    .role(Role::CaCertificate)
+    .help("PEM format. If empty, each node uses its system trust store.");
 
 const PASSWD: &[Field] = &[
     Field::new("fileName", Text, "File")
@@ -54,9 +60,7 @@ const LDAP: &[Field] = &[
         .help("An attribute that never changes, such as entryUUID or objectGUID."),
     Field::new("EnforceTLS", Switch, "Use STARTTLS").with_default("True").role(Role::StartTls),
     Field::new("only_trusted_certs", Switch, "Verify the server certificate").with_default("True"),
-    Field::new("CACERTIFICATE", Multiline, "CA certificate")
-        .role(Role::CaCertificate)
-        .help("PEM format. If empty, each node uses its system trust store."),
+    CA_CERTIFICATE,
     Field::new("NOREFERRALS", Switch, "Do not follow referrals").with_default("False").advanced(),
     Field::new("PROXY", Switch, "The server is an Active Directory proxy").with_default("False").advanced(),
     Field::new("TIMEOUT", Text, "Timeout").with_default("-1").advanced().help("In seconds."),
@@ -93,4 +97,60 @@ const SQL: &[Field] = &[
         .advanced()
         .role(Role::CaCertificate)
         .help("PEM."),
+];
+
+pub const CHECK_PASSWORDS: Field =
+    Field::new("CHECK_PASSWORDS", Switch, "Check users’ passwords").with_default("False").help(
+        "The server must support this. Without it, users enroll through links and log in with a token PIN.",
+    );
+const GROUP_NAMES: Field = Field::new("GROUP_NAMES", Mapping, "Group names")
+    .advanced()
+    .help("Maps names for policies to group IDs: vpn = ID. Display names are then ignored.");
+const ATTRIBUTES: Field = Field::new("ATTRIBUTES", Mapping, "Attribute mapping")
+    .advanced()
+    .help("Adds or replaces user fields, such as description = displayName");
+const PROXY_URL: Field =
+    Field::new("PROXY_URL", Text, "Proxy").advanced().help("For example http://proxy.example.com:3128");
+
+const SCIM: &[Field] = &[
+    Field::new("URL", Text, "Base URL")
+        .required()
+        .role(Role::Server)
+        .help("For example https://id.example.com/scim/v2"),
+    Field::new("USERNAME", Text, "Username")
+        .role(Role::Account)
+        .help("For HTTP Basic authentication. Leave empty for a bearer token."),
+    Field::new("SECRET", Secret, "Bearer token or password").may_be_empty().role(Role::Password),
+    CHECK_PASSWORDS,
+    Field::new("GROUP_LOOKUP", Choice(&["nested", "direct", "attribute"]), "Group lookup")
+        .with_default("nested")
+        .advanced(),
+    GROUP_NAMES,
+    ATTRIBUTES,
+    CA_CERTIFICATE,
+    PROXY_URL,
+];
+
+/// The endpoints of Microsoft's global cloud, which the admin UI and the CLI fill in. The API has no defaults for them,
+/// so that an omitted parameter cannot send a secret to the wrong cloud.
+pub const ENTRA_GLOBAL_CLOUD: [(&str, &str); 2] =
+    [("GRAPH_URL", "https://graph.microsoft.com"), ("LOGIN_URL", "https://login.microsoftonline.com")];
+
+const ENTRA: &[Field] = &[
+    Field::new("TENANT", Text, "Directory (tenant) ID")
+        .required()
+        .help("Shown on the overview page of the app registration."),
+    Field::new("DOMAIN", Text, "Default domain").help("Optional. Lets anna@example.com log in as anna."),
+    Field::new("CLIENT_ID", Text, "Application (client) ID")
+        .required()
+        .role(Role::Account)
+        .help("Needs the application permissions User.Read.All and GroupMember.Read.All."),
+    Field::new("CLIENT_SECRET", Secret, "Client secret").required().role(Role::Password),
+    CHECK_PASSWORDS,
+    GROUP_NAMES.help("Maps names for policies to group IDs: vpn = ID. Display names are never used."),
+    ATTRIBUTES,
+    Field::new("GRAPH_URL", Text, "Microsoft Graph URL").required().advanced(),
+    Field::new("LOGIN_URL", Text, "Sign-in URL").required().advanced(),
+    CA_CERTIFICATE,
+    PROXY_URL,
 ];

@@ -21,6 +21,23 @@ pub enum ResolverKind {
     Ldap,
     /// A table of an SQL database, or a managed (imported) user list.
     Sql,
+    /// A SCIM 2.0 server.
+    Scim,
+    /// Microsoft Entra ID, read through Microsoft Graph.
+    Entra,
+}
+
+impl ResolverKind {
+    /// Returns true if the users are read from a web API.
+    #[must_use]
+    pub const fn is_http(self) -> bool {
+        matches!(self, Self::Scim | Self::Entra)
+    }
+
+    /// Returns true if the server may lock an account after wrong passwords.
+    pub(crate) const fn may_lock_accounts(self) -> bool {
+        matches!(self, Self::Ldap | Self::Scim | Self::Entra)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -423,7 +423,7 @@ FILES = {
         "integer": variant(1, i(-5)),
         "json": variant(2, text("[1]")),
     },
-    "resolver_kind": {"passwd": variant(0), "ldap": variant(1), "sql": variant(2)},
+    "resolver_kind": {"passwd": variant(0), "ldap": variant(1), "sql": variant(2), "scim": variant(3), "entra": variant(4)},
     "parameter": {"plain": variant(0, text("x")), "secret": variant(1, SEALED)},
     "setting_value": {"plain": variant(0, text("x")), "secret": variant(1, SEALED)},
     "dependency": {"record": RECORD_DEPENDENCY, "index": INDEX_DEPENDENCY},

@@ -507,7 +507,13 @@ fn record_fields_match_golden_bytes() {
     );
     check_enum(
         "resolver_kind",
-        vec![("passwd", ResolverKind::Passwd), ("ldap", ResolverKind::Ldap), ("sql", ResolverKind::Sql)],
+        vec![
+            ("passwd", ResolverKind::Passwd),
+            ("ldap", ResolverKind::Ldap),
+            ("sql", ResolverKind::Sql),
+            ("scim", ResolverKind::Scim),
+            ("entra", ResolverKind::Entra),
+        ],
     );
     check_enum(
         "parameter",

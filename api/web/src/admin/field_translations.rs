@@ -40,6 +40,28 @@ const RESOLVER_TRANSLATIONS: &[Translation] = &[
     (&["Map"], "Spalten-Zuordnung", "Ordnet Benutzerfeldern Spalten zu; userid und username sind Pflicht."),
     (&["Where"], "WHERE-Bedingung", "Eine SQL-Bedingung wie active = 1"),
     (&["Encoding"], "Zeichenkodierung", ""),
+    (&["URL"], "Basis-URL", "Zum Beispiel https://id.example.com/scim/v2"),
+    (&["USERNAME"], "Benutzername", "Für HTTP Basic. Bei einem Bearer-Token leer lassen."),
+    (&["SECRET"], "Bearer-Token oder Passwort", ""),
+    (
+        &["CHECK_PASSWORDS"],
+        "Passwörter der Benutzer prüfen",
+        "Der Server muss das unterstützen. Andernfalls nutzen Benutzer Einladungslinks und eine Token-PIN.",
+    ),
+    (&["GROUP_LOOKUP"], "Gruppensuche", ""),
+    (&["GROUP_NAMES"], "Gruppennamen", "Namen für Richtlinien anstelle der Anzeigenamen: vpn = Gruppen-ID"),
+    (&["ATTRIBUTES"], "Attribut-Zuordnung", "Ergänzt oder ersetzt Felder, etwa description = displayName"),
+    (&["PROXY_URL"], "Proxy", "Zum Beispiel http://proxy.example.com:3128"),
+    (&["TENANT"], "Verzeichnis-ID (Mandant)", "Steht in der Übersicht der App-Registrierung."),
+    (&["DOMAIN"], "Standarddomäne", "Optional. Damit kann sich anna@example.com als anna anmelden."),
+    (
+        &["CLIENT_ID"],
+        "Anwendungs-ID (Client)",
+        "Benötigt die Anwendungsberechtigungen User.Read.All und GroupMember.Read.All.",
+    ),
+    (&["CLIENT_SECRET"], "Geheimer Clientschlüssel", ""),
+    (&["GRAPH_URL"], "URL von Microsoft Graph", ""),
+    (&["LOGIN_URL"], "Anmelde-URL", ""),
 ];
 
 const PROVIDER: &[Translation] = &[
@@ -161,13 +183,13 @@ fn translate(language: Language, field: &Field, german: Option<Translation>) -> 
 #[cfg(test)]
 mod tests {
     use tessera_core::fields::{self, Role};
-    use tessera_core::record::ResolverKind::{Ldap, Passwd, Sql};
+    use tessera_core::record::ResolverKind::{Entra, Ldap, Passwd, Scim, Sql};
 
     use super::*;
 
     #[test]
     fn every_field_is_translated() {
-        for field in [Passwd, Ldap, Sql].into_iter().flat_map(fields::resolver::fields) {
+        for field in [Passwd, Ldap, Sql, Scim, Entra].into_iter().flat_map(fields::resolver::fields) {
             assert!(find(RESOLVER_TRANSLATIONS, field).is_some(), "{}", field.key);
         }
         for field in ProviderClass::all().flat_map(fields::provider::fields) {

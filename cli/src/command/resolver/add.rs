@@ -24,10 +24,15 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera resolver add portal --type sql --driver postgresql \\
       --server db.example --database portal --account otp \\
       --table users --map email=mail
+  tessera resolver add people --type scim \\
+      --server https://id.example/scim/v2 --secret-file scim.token
+  tessera resolver add cloud --type entra --tenant TENANT_ID \\
+      --account CLIENT_ID --secret-file client.secret --group vpn=GROUP_ID
   tessera resolver add files --type passwd --file /etc/tessera/users
   tessera resolver add files --type passwd --file users --in-cluster
 
-Use --set to pass any other parameter by its API name.";
+Use --set to pass any other parameter by its API name.
+Existing SCIM and Entra ID resolvers keep the settings that you omit.";
 
 /// The values of `--type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -40,6 +45,10 @@ enum ResolverType {
     Ad,
     /// A PostgreSQL, MySQL, MariaDB or SQLite table
     Sql,
+    /// A SCIM 2.0 server
+    Scim,
+    /// Microsoft Entra ID
+    Entra,
 }
 
 #[derive(Args, Debug)]
@@ -55,19 +64,19 @@ pub(crate) struct Add {
     /// For passwd resolvers, store the file's contents in the cluster so that all nodes share them
     #[arg(long, requires = "file")]
     in_cluster: bool,
-    /// LDAP: server URLs in order of preference, separated by commas; SQL: database host
+    /// LDAP: server URLs in order of preference, separated by commas; SQL: database host; SCIM: base URL
     #[arg(long, value_name = "SERVER")]
     server: Option<String>,
     /// LDAP: base DN for user searches
     #[arg(long, value_name = "DN")]
     base: Option<String>,
-    /// LDAP bind DN or database user; empty for none
+    /// LDAP bind DN, database user, SCIM username or Entra client ID; empty for none
     #[arg(long, value_name = "ACCOUNT")]
     account: Option<String>,
-    /// File containing the account password; `-` reads it from standard input [default: prompt]
+    /// File containing the password, bearer token or client secret; `-` reads it from standard input [default: prompt]
     #[arg(long, value_name = "FILE")]
     secret_file: Option<String>,
-    /// PEM file with CA certificates; replaces each node's trust store for LDAP, and extends it for SQL
+    /// PEM file with CA certificates; replaces each node's trust store, but only extends it for SQL
     #[arg(long, value_name = "FILE")]
     ca_certificate: Option<PathBuf>,
     /// SQL: database driver
@@ -79,6 +88,15 @@ pub(crate) struct Add {
     /// SQL: table or view that holds the users
     #[arg(long, value_name = "TABLE")]
     table: Option<String>,
+    /// Entra: directory (tenant) ID
+    #[arg(long, value_name = "ID")]
+    tenant: Option<String>,
+    /// SCIM, Entra: name a group for policies; may be repeated
+    #[arg(long, value_name = "NAME=ID", value_parser = parse_key_value)]
+    group: Vec<(String, String)>,
+    /// SCIM, Entra: check users' passwords with the server
+    #[arg(long)]
+    check_passwords: bool,
     /// Map a user field to an attribute or column, such as `email=mail`; may be repeated
     #[arg(long, value_name = "FIELD=NAME", value_parser = parse_key_value)]
     map: Vec<(String, String)>,
@@ -122,7 +140,11 @@ impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let kind = self.kind()?;
         let name = value_or_prompt(self.name.clone(), "NAME", "Resolver name", "")?;
-        let exists = client.resolver(&name).await?.is_some();
+        let stored = client.resolver(&name).await?;
+        let exists = stored.is_some();
+        let stored = stored.iter().flat_map(|resolver| &resolver.parameters);
+        let stored: Parameters =
+            stored.map(|(key, value)| (key.clone(), value.as_str().unwrap_or_default().to_owned())).collect();
         let (type_name, kind, preset) = match kind {
             ResolverType::Passwd => ("passwdresolver", ResolverKind::Passwd, Parameters::new()),
             ResolverType::Ldap => {
@@ -137,9 +159,24 @@ impl Add {
                 ResolverKind::Sql,
                 to_params(&[("Map", &self.mapping(&COLUMNS)), ("Limit", "0")]),
             ),
+            ResolverType::Scim => (
+                "scimresolver",
+                ResolverKind::Scim,
+                self.http_preset(ResolverKind::Scim, &[("USERNAME", "")], &stored),
+            ),
+            ResolverType::Entra if self.server.is_some() => {
+                let problem =
+                    "--server does not apply to Entra ID; use --set GRAPH_URL=URL and --set LOGIN_URL=URL";
+                return Err(UsageError(problem.to_owned()).into());
+            }
+            ResolverType::Entra => (
+                "entraresolver",
+                ResolverKind::Entra,
+                self.http_preset(ResolverKind::Entra, &resolver::ENTRA_GLOBAL_CLOUD, &stored),
+            ),
         };
         let parameters = self.parameters(kind, preset)?;
-        let secret = self.password(resolver::fields(kind), &parameters, exists)?;
+        let secret = self.password(kind, &parameters, exists)?;
         let mut params: Vec<(&str, &str)> =
             parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         if let Some((parameter, secret)) = &secret {
@@ -161,9 +198,10 @@ impl Add {
         if let Some(kind) = self.kind {
             return Ok(kind);
         }
-        let answer = value_or_prompt(None, "--type", "Type (passwd, ldap, ad, sql)", "ldap")?;
+        let answer = value_or_prompt(None, "--type", "Type (passwd, ldap, ad, sql, scim, entra)", "ldap")?;
         ResolverType::from_str(&answer, true).map_err(|_| {
-            UsageError(format!("unknown type '{answer}'; expected passwd, ldap, ad or sql")).into()
+            UsageError(format!("unknown type '{answer}'; expected passwd, ldap, ad, sql, scim or entra"))
+                .into()
         })
     }
 
@@ -179,6 +217,34 @@ impl Add {
         ])
     }
 
+    /// Keeps the stored settings that no flag replaces. Otherwise, renewing a secret would drop the group names that
+    /// policies depend on.
+    fn http_preset(&self, kind: ResolverKind, defaults: &[(&str, &str)], stored: &Parameters) -> Parameters {
+        let mut preset = to_params(defaults);
+        preset.extend(stored.clone());
+        for field in resolver::fields(kind) {
+            let has_flag = matches!(self.flag(field, false), Some((_, Some(_), _)))
+                || (field.role == Some(Role::CaCertificate) && self.ca_certificate.is_some());
+            if has_flag || field.is_secret() {
+                preset.remove(field.key);
+            }
+        }
+        let merge = |key: &str, changes: &[(String, String)]| {
+            let mut mapping: Parameters =
+                stored.get(key).and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+            mapping.extend(changes.iter().cloned());
+            mapping
+        };
+        let mut groups = merge("GROUP_NAMES", &self.group);
+        groups.retain(|_, id| !id.is_empty());
+        preset.insert("GROUP_NAMES".to_owned(), json!(groups).to_string());
+        preset.insert("ATTRIBUTES".to_owned(), json!(merge("ATTRIBUTES", &self.map)).to_string());
+        if self.check_passwords {
+            preset.insert(resolver::CHECK_PASSWORDS.key.to_owned(), "True".to_owned());
+        }
+        preset
+    }
+
     /// Returns a JSON object of `defaults`, overridden by `--map`.
     fn mapping(&self, defaults: &[(&str, &str)]) -> String {
         let mut mapping = to_params(defaults);
@@ -192,6 +258,8 @@ impl Add {
             (Some(Role::Server), _) => {
                 ("--server", self.server.as_ref(), if is_sql { "localhost" } else { "" })
             }
+            (_, "TENANT") => ("--tenant", self.tenant.as_ref(), ""),
+            (_, "CLIENT_ID") => ("--account", self.account.as_ref(), ""),
             (Some(Role::Account), _) => ("--account", self.account.as_ref(), prompt::EMPTY_FIELD_ANSWER),
             (_, "fileName") => ("--file", self.file.as_ref(), ""),
             (_, "LDAPBASE") => ("--base", self.base.as_ref(), ""),
@@ -232,14 +300,19 @@ impl Add {
     /// Returns the password parameter's key and value, or `None` to keep an existing resolver's password.
     fn password(
         &self,
-        fields: &'static [Field],
+        kind: ResolverKind,
         parameters: &Parameters,
         exists: bool,
     ) -> anyhow::Result<Option<(&'static str, Secret)>> {
+        let fields = resolver::fields(kind);
         let Some(field) = by_role(fields, Role::Password) else { return Ok(None) };
         let account = by_role(fields, Role::Account).and_then(|account| parameters.get(account.key));
         let suffix = if exists { " (leave blank to keep it)" } else { "" };
         let secret = match self.secret_file.as_deref() {
+            // A bearer token needs no account.
+            None if kind == ResolverKind::Scim && prompt::is_interactive() => {
+                prompt::secret_field(field, None, suffix)?
+            }
             None if account.is_none_or(String::is_empty) => Secret::new(""),
             None if exists && !prompt::is_interactive() => return Ok(None),
             file => prompt::secret_field(field, file, suffix)?,

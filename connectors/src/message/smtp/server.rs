@@ -11,8 +11,8 @@ use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::secret::SecretText;
 
 use crate::error::error_chain;
+use crate::http::is_loopback;
 use crate::message::mime::mailbox;
-use crate::message::oauth::is_loopback;
 use crate::message::settings::{Settings, as_text};
 use crate::message::{ProviderError, refused_error};
 use crate::tls::{client_config, client_config_with_identity};

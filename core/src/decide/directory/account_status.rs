@@ -1,4 +1,4 @@
-//! Blocks logins for accounts that are disabled or expired in Active Directory.
+//! Blocks logins for accounts that are disabled or expired in Active Directory, Entra ID or a SCIM server.
 //!
 //! Lookups still find these users, so that administrators can manage their tokens and the rules for unknown users do
 //! not apply. The checks run before any token is examined, so a rejected login consumes no OTP and does not count as a
@@ -61,7 +61,7 @@ impl BlockReason {
         Ok(Self::from_entry(cx, &user.entry))
     }
 
-    /// Checks a token's owner in Active Directory, bypassing the user cache. Other resolver types are not queried.
+    /// Checks a token's owner, bypassing the user cache. Resolvers without an account status are not queried.
     fn check_owner(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<Self>, Stop> {
         if !reports_account_status(cx, &owner.resolver) {
             return Ok(None);
@@ -115,7 +115,11 @@ pub(crate) fn password_failure(cx: &Context<'_>, user: Option<&KnownUser>) -> Fa
 }
 
 fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
-    cx.view.configuration().sources.get(spec).is_some_and(|source| is_active_directory(&source.definition))
+    cx.view
+        .configuration()
+        .sources
+        .get(spec)
+        .is_some_and(|source| source.definition.kind.is_http() || is_active_directory(&source.definition))
 }
 
 /// Returns true if the directory allows a user to log in. If not, the audit row says why.

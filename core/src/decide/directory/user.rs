@@ -220,7 +220,10 @@ fn find(
         (Some(UserResolution::Known(user)), Some(full_name))
             if parsed.is_realm_qualified && name.as_str().contains('.') =>
         {
-            resolvers.retain(|spec| is_windows_domain(spec));
+            let is_http = |spec: &ResolverSpec| {
+                configuration.sources.get(spec).is_some_and(|source| source.definition.kind.is_http())
+            };
+            resolvers.retain(|spec| is_windows_domain(spec) || is_http(spec));
             let is_same_user =
                 |other| matches!(other, UserResolution::Known(other) if user.matches_owner(&other.owner));
             if !find_spelling(cx, name, &mut resolvers, full_name)?.is_none_or(is_same_user) {

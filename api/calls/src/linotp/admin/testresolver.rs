@@ -20,7 +20,7 @@ pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(render(outcome)))
 }
 
-/// LDAP resolvers return the users found; other resolvers return a count.
+/// LDAP, SCIM and Entra ID resolvers return the users found; other resolvers return a count.
 fn render(outcome: TestResolverReply) -> Value {
     match (outcome.kind, outcome.outcome) {
         (_, Ok(ResolverTest::Users { uids, size_limit_exceeded, problem })) => {
@@ -38,7 +38,10 @@ fn render(outcome: TestResolverReply) -> Value {
         (_, Ok(ResolverTest::RowsWithWarning { rows, problem })) => {
             json!({ "result": true, "desc": { "rows": rows, "err_string": problem } })
         }
-        (ResolverKind::Ldap, Err(ResolverFailure { cause, message })) => {
+        (
+            ResolverKind::Ldap | ResolverKind::Scim | ResolverKind::Entra,
+            Err(ResolverFailure { cause, message }),
+        ) => {
             json!({ "result": "error", "desc": message, "cause": cause.code() })
         }
         (ResolverKind::Passwd | ResolverKind::Sql, Err(ResolverFailure { cause, message })) => {

@@ -61,7 +61,11 @@ const RESOLVER: Param = required("resolver", Text, "resolver name");
 pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, updates or renames a resolver.", &[value::<bool>()])
     .with_params(&[&[
         required("name", Text, "resolver name"),
-        required("type", OneOf(&["passwdresolver", "ldapresolver", "sqlresolver"]), "resolver type"),
+        required(
+            "type",
+            OneOf(&["passwdresolver", "ldapresolver", "sqlresolver", "scimresolver", "entraresolver"]),
+            "resolver type",
+        ),
         optional("previous_name", Text, "current name, when updating or renaming"),
         optional("readonly", Flag, "whether Tessera manages the resolver's users"),
     ]])

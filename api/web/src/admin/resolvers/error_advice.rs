@@ -82,8 +82,8 @@ const fn general_advice(cause: &FailureCause) -> (&'static str, &'static str) {
             "Der Server braucht ein eigenes Server-Zertifikat, kein CA-Zertifikat.",
         ),
         FailureCause::TlsFailed => (
-            "Try prefixing the hostname with ldaps://. Without TLS, passwords are sent in plain text.",
-            "Versuchen Sie ldaps:// vor dem Hostnamen. Ohne TLS werden Passwörter im Klartext übertragen.",
+            "Check the port. For LDAP, try prefixing the hostname with ldaps://. Without TLS, passwords are sent in plain text.",
+            "Prüfen Sie den Port. Versuchen Sie bei LDAP ldaps:// vor dem Hostnamen. Ohne TLS werden Passwörter im Klartext übertragen.",
         ),
         FailureCause::UnknownHost => (
             "Check the hostname. The nodes may use a different DNS server than your computer.",

@@ -51,6 +51,8 @@ pub(crate) const fn fields_of(kind: ResolverType) -> &'static [Field] {
     match kind {
         ResolverType::ActiveDirectory | ResolverType::Directory => resolver::fields(ResolverKind::Ldap),
         ResolverType::Database => resolver::fields(ResolverKind::Sql),
+        ResolverType::Entra => resolver::fields(ResolverKind::Entra),
+        ResolverType::Scim => resolver::fields(ResolverKind::Scim),
         ResolverType::File => resolver::fields(ResolverKind::Passwd),
         ResolverType::Imported | ResolverType::Administrators => &[],
     }
@@ -76,6 +78,8 @@ pub(crate) const fn type_name(kind: ResolverType) -> &'static str {
         ResolverType::ActiveDirectory | ResolverType::Directory => "ldapresolver",
         ResolverType::Database | ResolverType::Imported | ResolverType::Administrators => "sqlresolver",
         ResolverType::File => "passwdresolver",
+        ResolverType::Entra => "entraresolver",
+        ResolverType::Scim => "scimresolver",
     }
 }
 
@@ -89,13 +93,15 @@ pub(crate) fn kind(view: &ResolverView) -> ResolverType {
             ResolverType::ActiveDirectory
         }
         "ldapresolver" => ResolverType::Directory,
+        "entraresolver" => ResolverType::Entra,
+        "scimresolver" => ResolverType::Scim,
         _ => ResolverType::File,
     }
 }
 
 pub(crate) fn location(view: &ResolverView) -> String {
     let text = |name: &str| view.data.get(name).map_or("", String::as_str);
-    let all = ["LDAPURI", "fileName", "Connect", "Server", "Database"].map(text);
+    let all = ["LDAPURI", "fileName", "Connect", "Server", "Database", "URL", "TENANT"].map(text);
     let filled: Vec<&str> = all.into_iter().filter(|text| !text.is_empty()).collect();
     if view.admin { String::new() } else { filled.join(", ") }
 }
@@ -112,7 +118,10 @@ pub(crate) fn preset(kind: ResolverType) -> FieldValues {
             all
         }
         ResolverType::Database => owned(&SQL_DEFAULTS),
-        ResolverType::File | ResolverType::Imported | ResolverType::Administrators => FieldValues::new(),
+        ResolverType::Entra => owned(&resolver::ENTRA_GLOBAL_CLOUD),
+        ResolverType::Scim | ResolverType::File | ResolverType::Imported | ResolverType::Administrators => {
+            FieldValues::new()
+        }
     }
 }
 

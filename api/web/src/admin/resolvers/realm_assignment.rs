@@ -53,6 +53,8 @@ async fn unused_name(call: &Call, kind: ResolverType) -> Result<String, Failure>
     let name = match kind {
         ResolverType::ActiveDirectory => "active-directory",
         ResolverType::Directory => "directory",
+        ResolverType::Entra => "entra",
+        ResolverType::Scim => "scim",
         ResolverType::Database => "database",
         ResolverType::File => "files",
         ResolverType::Imported | ResolverType::Administrators => "people",

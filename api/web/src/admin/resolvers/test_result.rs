@@ -93,7 +93,13 @@ impl TestResult {
         match self {
             Self::Success { .. } => true,
             Self::PasswordRequired => false,
-            Self::Failure(_) => matches!(kind, ResolverType::ActiveDirectory | ResolverType::Directory),
+            Self::Failure(_) => matches!(
+                kind,
+                ResolverType::ActiveDirectory
+                    | ResolverType::Directory
+                    | ResolverType::Entra
+                    | ResolverType::Scim
+            ),
         }
     }
 

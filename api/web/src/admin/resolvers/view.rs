@@ -15,6 +15,8 @@ use crate::layout::Section;
 pub(crate) enum ResolverType {
     ActiveDirectory,
     Directory,
+    Entra,
+    Scim,
     Database,
     /// A passwd-format file that must exist on every node.
     File,
@@ -26,14 +28,23 @@ pub(crate) enum ResolverType {
 
 impl ResolverType {
     /// The types that can be created, in display order.
-    pub(crate) const CREATABLE: [Self; 5] =
-        [Self::ActiveDirectory, Self::Directory, Self::Database, Self::File, Self::Imported];
+    pub(crate) const CREATABLE: [Self; 7] = [
+        Self::ActiveDirectory,
+        Self::Directory,
+        Self::Entra,
+        Self::Scim,
+        Self::Database,
+        Self::File,
+        Self::Imported,
+    ];
 
     /// Returns the value used in URLs.
     pub(crate) const fn code(self) -> &'static str {
         match self {
             Self::ActiveDirectory => "ad",
             Self::Directory => "ldap",
+            Self::Entra => "entra",
+            Self::Scim => "scim",
             Self::Database => "sql",
             Self::File => "passwd",
             Self::Imported => "people",
@@ -47,7 +58,7 @@ impl ResolverType {
 
     const fn icon(self) -> Icon {
         match self {
-            Self::ActiveDirectory | Self::Directory => Icon::People,
+            Self::ActiveDirectory | Self::Directory | Self::Entra | Self::Scim => Icon::People,
             Self::Database => Icon::Database,
             Self::File => Icon::Lines,
             Self::Imported => Icon::Import,
@@ -59,6 +70,8 @@ impl ResolverType {
         match self {
             Self::ActiveDirectory => "Active Directory",
             Self::Directory => language.say("LDAP directory", "LDAP-Verzeichnis"),
+            Self::Entra => "Microsoft Entra ID",
+            Self::Scim => language.say("SCIM server", "SCIM-Server"),
             Self::Database => language.say("SQL database", "SQL-Datenbank"),
             Self::File => language.say("File in passwd format", "Datei im passwd-Format"),
             Self::Imported => language.say("Imported users", "Importierte Benutzer"),
@@ -75,6 +88,8 @@ impl ResolverType {
             Self::Database => {
                 language.say("PostgreSQL, MySQL, MariaDB, SQLite", "PostgreSQL, MySQL, MariaDB, SQLite")
             }
+            Self::Entra => language.say("Microsoft 365 accounts", "Konten von Microsoft 365"),
+            Self::Scim => language.say("Any service with a SCIM 2.0 API", "Jeder Dienst mit SCIM-2.0-API"),
             Self::File => language.say("Must exist on every node", "Dieselbe Datei auf jedem Knoten"),
             Self::Imported => {
                 language.say("Upload a CSV file to the cluster", "CSV-Datei in den Cluster hochladen")

@@ -105,6 +105,10 @@ impl ResolverField {
         if self.name.as_str() == LOCAL_ADMIN_RESOLVER {
             return Err(self.refusal("the resolver for local administrators cannot be changed"));
         }
+        // Only older clients write single fields, and they do not know these kinds.
+        if self.kind.is_http() {
+            return Err(self.refusal("use system/setResolver to change this type of resolver"));
+        }
         match cx.view.get(&Key::Resolver(self.name.clone())) {
             Some(Record::Resolver(stored)) if stored.readonly => {
                 Err(self.refusal("a managed resolver can only be renamed"))

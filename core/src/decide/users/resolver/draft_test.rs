@@ -166,6 +166,25 @@ mod tests {
         assert_eq!(state.run(&elsewhere), Err(Refusal::MissingParameter("BINDPW")));
     }
 
+    #[test]
+    fn a_scim_resolver_can_be_tested_but_not_saved_below_format_level_5() {
+        let mut state = TestState::with_users();
+        let parameters = [("URL", "https://id.example"), ("SECRET", "x")]
+            .map(|(key, value)| (key.to_owned(), value.to_owned()))
+            .into();
+        let request = SetResolver {
+            name: Some("people".to_owned()),
+            kind: Some("scimresolver".to_owned()),
+            parameters,
+            ..SetResolver::default()
+        };
+        state.set_format_level(4);
+        assert!(state.run(&TestResolverDraft(request.clone())).is_ok());
+        assert!(state.run(&request).unwrap_err().to_string().contains("once all nodes"));
+        state.set_format_level(5);
+        assert_eq!(state.run(&request), Ok(()));
+    }
+
     /// A failed draft test makes the node back off from the server. Without the probe, a wrong certificate in an
     /// unsaved resolver definition would therefore block a production resolver on that server.
     #[test]

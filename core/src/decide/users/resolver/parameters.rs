@@ -32,6 +32,8 @@ pub(super) const fn destination_parameters(kind: ResolverKind) -> &'static [&'st
         ResolverKind::Sql => {
             &["Driver", "Server", "Port", "Database", "User", "Table", "Where", "Connect", "conParams"]
         }
+        ResolverKind::Scim => &["URL", "USERNAME", "PROXY_URL"],
+        ResolverKind::Entra => &["TENANT", "CLIENT_ID", "GRAPH_URL", "LOGIN_URL", "PROXY_URL"],
     }
 }
 
@@ -118,12 +120,14 @@ impl ParameterReader<'_> {
             (Some(_), None) => SecretText::from(""),
             (Some(_), Some((_, secret))) if secret.expose().is_empty() => SecretText::from(""),
             (_, Some((_, secret))) if !self.destination_changed() => secret.clone(),
-            // The resolver is switching to anonymous access, which needs no secret.
+            // The resolver is switching to anonymous access, which needs no secret. A bearer token has no account name,
+            // so an empty name does not mean that for a web API.
             (Some(_), Some(_))
-                if self
-                    .submitted_params
-                    .get(account_parameter(self.kind))
-                    .is_none_or(|name| name.trim().is_empty()) =>
+                if !self.kind.is_http()
+                    && self
+                        .submitted_params
+                        .get(account_parameter(self.kind))
+                        .is_none_or(|name| name.trim().is_empty()) =>
             {
                 SecretText::from("")
             }
@@ -228,7 +232,7 @@ pub(super) fn reseal_for_rename(
 /// Returns true if the user ID attribute or column has changed.
 pub(super) fn changes_user_ids(kind: ResolverKind, old: &ResolverV1, new: &ResolverV1) -> bool {
     match kind {
-        ResolverKind::Passwd => false,
+        ResolverKind::Passwd | ResolverKind::Scim | ResolverKind::Entra => false,
         ResolverKind::Ldap => !plain_text(old, "UIDTYPE").eq_ignore_ascii_case(plain_text(new, "UIDTYPE")),
         ResolverKind::Sql => id_column(plain_text(old, "Map")) != id_column(plain_text(new, "Map")),
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::migrate_tokens::{map_user_ids, move_tokens};
 use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, reseal_for_rename};
 use super::{is_valid_name, required};
-use crate::context::{Context, Request};
+use crate::context::{Context, HTTP_RESOLVERS_LEVEL, Request, format_level};
 use crate::decide::admins::roles;
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Defect, Refusal, Stop};
@@ -46,6 +46,10 @@ impl Request for SetResolver {
         cx.audit.info = name.as_str().into();
         let readonly = self.readonly()?;
         let kind = self.kind(&name)?;
+        if kind.is_http() && format_level(cx) < HTTP_RESOLVERS_LEVEL {
+            let problem = "SCIM and Entra ID resolvers can be added once all nodes run this version";
+            return Err(Refusal::Other(problem.to_owned()).into());
+        }
         let previous = self.previous_definition(cx, &name, kind)?;
         let definition = self.definition(cx, &name, kind, readonly, previous.as_ref())?;
         cx.audit.success = true;

@@ -116,6 +116,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         },
         ResolverType::ActiveDirectory
         | ResolverType::Directory
+        | ResolverType::Entra
+        | ResolverType::Scim
         | ResolverType::Database
         | ResolverType::File => {
             match EditPage::from_view(view, kind, !realms.is_empty(), &ctx).handle_form(&call, &ctx).await? {
@@ -206,7 +208,7 @@ impl EditPage {
             has_realm,
             is_read_only: view.readonly || !ctx.has_right("system/write"),
             values: fields::stored_values(view),
-            has_password: account.is_some_and(|name| !name.is_empty()),
+            has_password: kind == ResolverType::Scim || account.is_some_and(|name| !name.is_empty()),
             address: resolver_url(&view.name),
         }
     }

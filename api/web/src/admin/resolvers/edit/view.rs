@@ -55,9 +55,12 @@ impl ResolverForm<'_> {
             let specs = fields_of(self.kind).iter().filter(|spec| FieldGroup::for_field(spec) == Some(group));
             html! { @for spec in specs { (self.field(language, spec)) } }
         };
-        let advanced = match self.kind == ResolverType::Database {
-            true => language.say("Columns and limits", "Spalten und Limits"),
-            false => language.say("Filters and attributes", "Filter und Attribute"),
+        let advanced = if self.kind == ResolverType::Database {
+            language.say("Columns and limits", "Spalten und Limits")
+        } else if matches!(self.kind, ResolverType::Entra | ResolverType::Scim) {
+            language.say("Groups, attributes and network", "Gruppen, Attribute und Netzwerk")
+        } else {
+            language.say("Filters and attributes", "Filter und Attribute")
         };
         let has_ca = self.values.get("CACERTIFICATE").is_some_and(|pem| !pem.is_empty());
         let fields = html! {
@@ -160,6 +163,13 @@ fn choice_dropdown(language: Language, name: &str, choices: &[&str], stored: &st
         }
         ("only_trusted_certs", "False") => {
             language.say("No (the server could be impersonated)", "Nein (der Server könnte gefälscht sein)")
+        }
+        (_, "nested") => {
+            language.say("Search groups, including nested ones", "Gruppen suchen, auch verschachtelte")
+        }
+        (_, "direct") => language.say("Search direct groups only", "Nur direkte Gruppen suchen"),
+        (_, "attribute") => {
+            language.say("Read only the user’s groups attribute", "Nur das Benutzerattribut groups lesen")
         }
         (_, "True") => language.say("Yes", "Ja"),
         (_, "False") => language.say("No", "Nein"),

@@ -1,0 +1,276 @@
+//! Resolvers that read users from a web API. This file has what SCIM and Entra ID share: timeouts, the check that the
+//! server returned the requested user, and the connection test.
+
+mod attributes;
+mod client;
+mod directory;
+mod entra;
+mod group_names;
+mod scim;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+
+use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::fields::resolver::CHECK_PASSWORDS;
+use tessera_core::resolver_failure::ResolverFailure;
+use tessera_core::roster::{Roster, RosterUser};
+use tessera_core::secret::SecretText;
+use tessera_core::user::{UserEntry, UserId};
+use tessera_core::user_input::to_nfc;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout_at};
+
+use self::client::{HttpClient, Result, invalid_reply};
+use self::directory::{Directory, User};
+pub(crate) use self::entra::Entra;
+use self::group_names::GroupNames;
+pub(crate) use self::scim::Scim;
+use super::definition::{Definition, DefinitionError};
+use super::{ResolverError, ResolverFuture, RosterBuilder, UserIdResolver, matches_term};
+use crate::password::PasswordVerdict;
+
+/// Timeout for a whole lookup. Shorter than the node's request timeout.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(3600);
+/// Timeout for a search or test. Shorter than the node's timeout for long lists.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(50);
+/// Timeout for a roster, which is loaded in the background.
+const ROSTER_TIMEOUT: Duration = Duration::from_secs(280);
+/// After this many consecutive timeouts, only one lookup at a time waits for the server.
+const TIMEOUTS_MAX: u32 = 3;
+const USERS_MAX: usize = 200_000;
+const TEST_USERS_MAX: usize = 500;
+/// Longer logins and IDs are not sent to the server.
+const NAME_BYTES_MAX: usize = 512;
+
+#[derive(Debug)]
+pub(crate) struct HttpResolver<D> {
+    name: String,
+    directory: D,
+    group_names: GroupNames,
+    checks_passwords: bool,
+    consecutive_timeouts: AtomicU32,
+    probe_permit: Semaphore,
+}
+
+impl<D: Directory> HttpResolver<D> {
+    /// Reads the definition without connecting.
+    pub(crate) async fn open(
+        definition: &Definition<'_>,
+        directory: fn(&Definition<'_>, HttpClient) -> Result<D, DefinitionError>,
+    ) -> Result<Self, ResolverError> {
+        let misconfigured = |error| definition.misconfigured(error);
+        let client = HttpClient::new(definition).await.map_err(misconfigured)?;
+        Ok(Self {
+            name: definition.name().to_owned(),
+            directory: directory(definition, client).map_err(misconfigured)?,
+            group_names: GroupNames::read(definition, D::TRUSTS_DISPLAY_NAMES).map_err(misconfigured)?,
+            checks_passwords: definition.flag(CHECK_PASSWORDS.key),
+            consecutive_timeouts: AtomicU32::new(0),
+            probe_permit: Semaphore::new(1),
+        })
+    }
+
+    /// Runs `work` with a deadline.
+    fn run<'a, T, F>(&'a self, timeout: Duration, work: impl FnOnce(Instant) -> F) -> ResolverFuture<'a, T>
+    where
+        F: Future<Output = Result<T>> + Send + 'a,
+    {
+        let deadline = Instant::now() + timeout;
+        let work = Box::pin(work(deadline));
+        Box::pin(async move {
+            let Ok(result) = timeout_at(deadline, work).await else {
+                self.consecutive_timeouts.fetch_add(1, Ordering::Relaxed);
+                return Err(self.error(ResolverFailure::no_response("the request timed out")));
+            };
+            self.consecutive_timeouts.store(0, Ordering::Relaxed);
+            result.map_err(|failure| self.error(failure))
+        })
+    }
+
+    /// Runs a lookup that a login may be waiting for.
+    ///
+    /// There is no second server to fail over to, so blocking this one for a fixed time would only prolong an outage.
+    fn lookup<'a, T: 'a, F>(&'a self, work: impl FnOnce(Instant) -> F) -> ResolverFuture<'a, T>
+    where
+        F: Future<Output = Result<T>> + Send + 'a,
+    {
+        let work = self.run(LOOKUP_TIMEOUT, work);
+        Box::pin(async move {
+            let is_unresponsive = self.consecutive_timeouts.load(Ordering::Relaxed) >= TIMEOUTS_MAX;
+            let permit = is_unresponsive.then(|| self.probe_permit.try_acquire()).transpose();
+            let _permit = permit
+                .map_err(|_| self.error(ResolverFailure::no_response("the server is not responding")))?;
+            work.await
+        })
+    }
+
+    fn error(&self, failure: ResolverFailure) -> ResolverError {
+        ResolverError::Unavailable {
+            resolver: self.name.clone(),
+            cause: failure.cause.clone(),
+            source: Arc::new(failure),
+        }
+    }
+
+    async fn by_login(&self, login: &str, deadline: Instant) -> Result<Vec<User>> {
+        if !is_plausible(login) {
+            return Ok(Vec::new());
+        }
+        let login = self.directory.full_login(login);
+        let users = self.directory.find_by_login(&login, deadline).await?;
+        let fold = |login: &str| to_nfc(login).to_lowercase();
+        if users.iter().any(|user| fold(&user.entry.login) != fold(&login)) {
+            return Err(invalid_reply("a user who does not match the filter"));
+        }
+        Ok(users)
+    }
+
+    async fn by_id(&self, id: &UserId, deadline: Instant) -> Result<Option<User>> {
+        if !is_plausible(id.as_str()) {
+            return Ok(None);
+        }
+        match self.directory.find_by_id(id.as_str(), deadline).await? {
+            Some(user) if user.entry.user_id != *id => Err(invalid_reply("a user with another ID")),
+            user => Ok(user),
+        }
+    }
+
+    /// Adds the user's groups if a policy refers to groups.
+    async fn with_groups(&self, mut user: User, deadline: Instant) -> Result<Arc<UserEntry>> {
+        if self.group_names.are_needed() {
+            let groups = self.directory.groups_of(&user, deadline).await?;
+            self.group_names.add_to(&mut user.entry, &groups)?;
+        }
+        Ok(Arc::new(user.entry))
+    }
+
+    async fn all_users(&self, deadline: Instant) -> Result<Vec<User>> {
+        let users = self.directory.list(USERS_MAX, deadline).await?;
+        directory::within_limit(users, USERS_MAX, "users")
+    }
+
+    /// Tries the requests of a login for one listed user. Returns a warning, which may be empty.
+    async fn test_lookups(&self, user: &User, deadline: Instant) -> Result<String> {
+        if self.by_login(&user.entry.login, deadline).await?.is_empty()
+            || self.by_id(&user.entry.user_id, deadline).await?.is_none()
+        {
+            return Err(ResolverFailure::other(
+                "the server lists a user but does not find that user by name or ID",
+            ));
+        }
+        let groups = async {
+            self.group_names.names(&self.directory.groups_of(user, deadline).await?)?;
+            self.directory.test_groups(&self.group_names.named_ids(), deadline).await
+        };
+        match groups.await {
+            Ok(()) => Ok(String::new()),
+            Err(failure) if self.group_names.are_needed() => Err(failure),
+            Err(failure) => Ok(format!("groups cannot be read: {failure}")),
+        }
+    }
+}
+
+/// Returns false for text that cannot be a login or ID. In a URL's path, dot segments would select another resource.
+fn is_plausible(name: &str) -> bool {
+    !matches!(name, "" | "." | "..") && name.len() <= NAME_BYTES_MAX && !name.contains(char::is_control)
+}
+
+impl<D: Directory> UserIdResolver for HttpResolver<D> {
+    fn find_by_login<'a>(&'a self, login: &'a str) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
+        self.lookup(move |deadline| async move {
+            let mut entries = Vec::new();
+            for user in self.by_login(login, deadline).await? {
+                entries.push(self.with_groups(user, deadline).await?);
+            }
+            Ok(entries)
+        })
+    }
+
+    fn find_by_uid<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
+        self.lookup(move |deadline| async move {
+            let Some(user) = self.by_id(uid, deadline).await? else { return Ok(None) };
+            self.with_groups(user, deadline).await.map(Some)
+        })
+    }
+
+    fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
+        self.lookup(move |deadline| async move {
+            Ok(self.by_id(uid, deadline).await?.map(|user| Arc::new(user.entry)))
+        })
+    }
+
+    fn check_password<'a>(
+        &'a self,
+        uid: &'a UserId,
+        submitted: &'a SecretText,
+    ) -> ResolverFuture<'a, PasswordVerdict> {
+        if !self.checks_passwords || submitted.expose().trim().is_empty() {
+            return Box::pin(async { Ok(PasswordVerdict::Mismatch) });
+        }
+        self.lookup(move |deadline| async move {
+            match self.by_id(uid, deadline).await? {
+                Some(user) if !user.entry.account.is_disabled => {
+                    self.directory.check_password(&user.entry, submitted).await
+                }
+                Some(_) | None => Ok(PasswordVerdict::Mismatch),
+            }
+        })
+    }
+
+    fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
+        self.lookup(move |deadline| async move {
+            let user = self.by_id(uid, deadline).await?;
+            Ok(SecretText::new(user.map(|user| user.password_version).unwrap_or_default()))
+        })
+    }
+
+    fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
+        self.run(SEARCH_TIMEOUT, move |deadline| async move {
+            // Servers differ too much in the filters they support, so patterns are matched here.
+            let exact = terms.iter().find(|term| term.field == "username" && !term.pattern.contains('*'));
+            let users = match exact {
+                Some(term) => self.by_login(&term.pattern, deadline).await?,
+                None => self.all_users(deadline).await?,
+            };
+            let matches =
+                |entry: &UserEntry| terms.iter().all(|term| exact == Some(term) || matches_term(entry, term));
+            Ok(users.into_iter().map(|user| user.entry).filter(matches).map(Arc::new).collect())
+        })
+    }
+
+    fn list_all(&self) -> ResolverFuture<'_, RosterBuilder> {
+        self.run(ROSTER_TIMEOUT, move |deadline| async move {
+            let mut users = self.all_users(deadline).await?;
+            self.directory.add_groups(&mut users, &self.group_names.named_ids(), deadline).await?;
+            let mut listed = Vec::with_capacity(users.len());
+            for user in users {
+                let mut row = RosterUser::new(&user.entry);
+                row.groups = self.group_names.names(&user.groups)?.into_iter().map(Arc::from).collect();
+                listed.push(row);
+                // Yield periodically, because logins run on this thread too.
+                tokio::task::consume_budget().await;
+            }
+            let builder: RosterBuilder = Box::new(move || Roster::new(listed, false));
+            Ok(builder)
+        })
+    }
+
+    fn test(&self) -> ResolverFuture<'_, ResolverTest> {
+        self.run(SEARCH_TIMEOUT, move |deadline| async move {
+            self.directory.test_access(self.checks_passwords, deadline).await?;
+            let users = self.directory.list(TEST_USERS_MAX, deadline).await?;
+            let problem = match users.first() {
+                Some(user) => self.test_lookups(user, deadline).await?,
+                None => String::new(),
+            };
+            let uids = users
+                .iter()
+                .take(TEST_USERS_MAX)
+                .map(|user| user.entry.user_id.as_str().to_owned())
+                .collect();
+            Ok(ResolverTest::Users { uids, size_limit_exceeded: users.len() > TEST_USERS_MAX, problem })
+        })
+    }
+}

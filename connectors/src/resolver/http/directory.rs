@@ -1,0 +1,80 @@
+//! The operations that each web API implements.
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+
+use tessera_core::secret::SecretText;
+use tessera_core::user::UserEntry;
+use tokio::time::Instant;
+
+use super::client::{Result, invalid_reply};
+use crate::password::PasswordVerdict;
+
+/// Maximum number of groups of one user.
+pub(super) const GROUPS_MAX: usize = 5000;
+/// Maximum number of groups, or members of one group, in a roster.
+pub(super) const LISTED_MAX: usize = 200_000;
+
+/// Maps group IDs to display names, where known.
+pub(super) type Groups = BTreeMap<String, Option<String>>;
+
+#[derive(Debug)]
+pub(crate) struct User {
+    pub(super) entry: UserEntry,
+    pub(super) password_version: String,
+    /// The groups known so far, which may not be all.
+    pub(super) groups: Groups,
+}
+
+/// A web API with users. The caller enforces each `deadline`; implementations use it to decide whether to retry.
+pub(crate) trait Directory: Debug + Send + Sync {
+    /// Whether policies may identify groups by their display names.
+    const TRUSTS_DISPLAY_NAMES: bool;
+
+    /// Returns the server's name for a submitted login.
+    fn full_login(&self, login: &str) -> String {
+        login.to_owned()
+    }
+
+    fn find_by_login(&self, login: &str, deadline: Instant)
+    -> impl Future<Output = Result<Vec<User>>> + Send;
+
+    /// Returns `None` only if the server confirms that the user does not exist.
+    fn find_by_id(&self, id: &str, deadline: Instant) -> impl Future<Output = Result<Option<User>>> + Send;
+
+    /// Lists users, and stops once there are more than `limit`.
+    fn list(&self, limit: usize, deadline: Instant) -> impl Future<Output = Result<Vec<User>>> + Send;
+
+    /// Returns all of the user's groups or fails, because a partial list could lift a policy's restriction.
+    fn groups_of(&self, user: &User, deadline: Instant) -> impl Future<Output = Result<Groups>> + Send;
+
+    /// Fills in the groups for a roster, including at least those in `named_ids`.
+    fn add_groups(
+        &self,
+        users: &mut [User],
+        named_ids: &[String],
+        deadline: Instant,
+    ) -> impl Future<Output = Result<()>> + Send;
+
+    /// Sends the password at most once, because servers count wrong passwords.
+    fn check_password(
+        &self,
+        user: &UserEntry,
+        password: &SecretText,
+    ) -> impl Future<Output = Result<PasswordVerdict>> + Send;
+
+    /// Checks the access that a successful listing does not prove.
+    fn test_access(
+        &self,
+        checks_passwords: bool,
+        deadline: Instant,
+    ) -> impl Future<Output = Result<()>> + Send;
+
+    /// Looks for mistakes that would make a group appear empty.
+    fn test_groups(&self, named_ids: &[String], deadline: Instant)
+    -> impl Future<Output = Result<()>> + Send;
+}
+
+pub(super) fn within_limit<T>(items: Vec<T>, limit: usize, noun: &str) -> Result<Vec<T>> {
+    if items.len() > limit { Err(invalid_reply(&format!("more than {limit} {noun}"))) } else { Ok(items) }
+}
