@@ -40,6 +40,8 @@ const PAGES = {
   "audit-logins": "/manage/audit?logins=wrong_otp&logins_realms=office&logins_since=1700000000",
   stores: "/manage/stores",
   "store-new": "/manage/stores/new",
+  "store-new-scim": "/manage/stores/new?kind=scim",
+  "store-new-entra": "/manage/stores/new?kind=entra",
   realm: `/manage/realms/${REALM}`,
   messages: "/manage/messages",
   "message-new": "/manage/messages/sms/new",

@@ -9,9 +9,11 @@
 
 mod clock;
 mod connectors;
+mod entra;
 mod forward;
 mod freeradius;
 mod gateway;
+mod json_server;
 mod ldap;
 mod ldap_accounts;
 mod ldap_binds;
@@ -26,6 +28,7 @@ mod passwd;
 mod pgbouncer;
 mod radius;
 mod radius_timeouts;
+mod scim;
 mod slapd;
 mod smpp;
 mod smpp_accounts;

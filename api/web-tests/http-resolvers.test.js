@@ -1,0 +1,83 @@
+// Adds SCIM and Entra ID resolvers in the admin UI, against a local stand-in for both.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { text } from "node:stream/consumers";
+import { after, test } from "node:test";
+
+import { Administrator } from "./harness/administrator.js";
+import { openBrowser, openPage, createContext } from "./harness/browser.js";
+import { ADMINISTRATOR, Cluster } from "./harness/cluster.js";
+
+const SECRET = "secret-of-the-resolver";
+const user = { id: "u1", userName: "anna@example.com", userPrincipalName: "anna@example.com", accountEnabled: true };
+
+const server = createServer(async (request, response) => {
+  const { pathname, search } = new URL(request.url ?? "", "http://localhost");
+  const users = search.includes("filter=") && !search.includes("anna") ? [] : [user];
+  const replies = new Map(Object.entries({
+    "/Users": { totalResults: users.length, Resources: users },
+    "/Users/u1": user,
+    "/Groups": { totalResults: 0 },
+    "/example.com/oauth2/v2.0/token": { access_token: SECRET },
+    "/v1.0/users": { value: users },
+    "/v1.0/users/u1": user,
+    "/v1.0/users/u1/transitiveMemberOf": { value: [] },
+  }));
+  const credentials = request.headers.authorization ?? await text(request);
+  response.writeHead(credentials.includes(SECRET) ? 200 : 401).end(JSON.stringify(replies.get(pathname)));
+}).listen(0, "127.0.0.1");
+await once(server, "listening");
+const address = `http://127.0.0.1:${/** @type {import("node:net").AddressInfo} */ (server.address()).port}`;
+
+const cluster = await Cluster.start();
+const browser = await openBrowser(cluster);
+after(async () => {
+  await browser.close();
+  await cluster.stop();
+  server.close();
+});
+
+const KINDS = [
+  { name: "scim", title: "SCIM server", secret: "Bearer token or password", fields: { URL: address } },
+  {
+    name: "entra",
+    title: "Microsoft Entra ID",
+    secret: "Client secret",
+    fields: { GRAPH_URL: address, LOGIN_URL: address, TENANT: "example.com", CLIENT_ID: "app" },
+  },
+];
+
+for (const { name, title, secret, fields } of KINDS) {
+  test(`test, save and edit a resolver: ${title}`, async () => {
+    const { page, errors } = await openPage(await createContext(browser));
+    const admin = new Administrator(page);
+    await page.goto(`${cluster.nodes[0].http}/manage/stores/new`);
+    await admin.fill("Username", ADMINISTRATOR.login);
+    await admin.fill("Password", ADMINISTRATOR.password);
+    await admin.press("Sign in");
+
+    await admin.press(title);
+    await admin.press("Groups, attributes and network");
+    for (const [id, value] of Object.entries(fields)) await page.locator(`#${id}`).fill(value);
+    await admin.fill(secret, "wrong");
+    await admin.press("Test");
+    await admin.expectText("Invalid credentials");
+    await admin.fill(secret, SECRET);
+    await admin.press("Test again");
+    await admin.expectText("Connected.");
+    await page.getByRole("cell", { name: user.userName }).waitFor();
+    await admin.press("Save");
+
+    await page.goto(`${cluster.nodes[0].http}/manage/stores/${name}`);
+    assert.ok(!(await page.content()).includes(SECRET));
+    await admin.press("Test");
+    await admin.expectText("Connected.");
+    await admin.press("Groups, attributes and network");
+    await page.locator(`#${Object.keys(fields)[0]}`).fill(`${address}/other`);
+    await admin.press("Test again");
+    await admin.expectText("Enter the password again");
+    assert.deepEqual(errors, []);
+  });
+}

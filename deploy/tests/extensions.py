@@ -1,0 +1,230 @@
+"""Runs the examples in docs/extending.md, and the recipe in docs/scim.md against scim2-server.
+
+Usage, as root: extensions.py PROGRAM. Everything runs in private namespaces.
+"""
+
+import html
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.parse
+import urllib.request
+from pathlib import Path
+
+from active_directory import SIGN_IN_FAILED, URL, VPN, Site
+from package import REPOSITORY, run
+from tools import TIMEOUT, require, wait_for
+
+SCIM_PORT = 8100
+SCIM_URL = f"http://127.0.0.1:{SCIM_PORT}/v2"
+BEARER_TOKEN = "token-of-the-scim-server"
+PASSWORD = 'Correct "horse" \\ stäple'
+PIN = "739184"
+
+
+def start_server(site, port, *command):
+    with (site.directory / f"{port}.log").open("w") as log:
+        process = subprocess.Popen(command, cwd=site.directory, stdout=log, stderr=log)
+
+    def is_listening():
+        assert process.poll() is None, Path(log.name).read_text()
+        with socket.socket() as client:
+            return client.connect_ex(("127.0.0.1", port)) == 0
+
+    wait_for(command, is_listening)
+    return process
+
+
+def code_blocks(page):
+    return re.findall(r"```(\w+)\n(.*?)```", (REPOSITORY / "docs" / page).read_text(), re.DOTALL)
+
+
+def shell(site, script):
+    return run("bash", "-ec", script, env=site.env, cwd=site.directory, stdin=subprocess.DEVNULL)
+
+
+def examples_work_as_printed(site):
+    outputs = []
+    for language, code in code_blocks("extending.md"):
+        if language == "sh":
+            outputs.append(shell(site, code))
+        else:
+            name = code.splitlines()[0].removeprefix("# ")
+            (site.directory / name).write_text(code)
+            start_server(site, int(re.search(r'"127.0.0.1", (\d+)', code)[1]), "python3", name)
+    _, users, token, _ = outputs
+    assert "works: 2 users\n" in users and "maria" in users and "omar" not in users, users
+    assert re.search(r'"value": ?true', token), token
+    for credential, expected in [("1234493817", False), ("0000205566", False), ("1234000000", False), ("1234205566", True)]:
+        assert site.check("maria@custom", credential) == expected, credential
+    messages = site.directory / "messages.txt"
+    otp = wait_for("the message", lambda: messages.exists() and re.search(r"\+15550100 .*(\d{6})", messages.read_text()))[1]
+    assert site.check("omar@custom", "1234" + otp)
+
+
+def scim(method, kind, resource_id="", **attributes):
+    """Changes a resource on the SCIM server and returns its ID."""
+    body = json.dumps({"schemas": [f"urn:ietf:params:scim:schemas:core:2.0:{kind}"], **attributes}).encode()
+    headers = {"Authorization": f"Bearer {BEARER_TOKEN}", "Content-Type": "application/scim+json"}
+    request = urllib.request.Request(f"{SCIM_URL}/{kind}s/{resource_id}".rstrip("/"), body, headers, method=method)
+    reply = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=TIMEOUT).read()
+    return reply and json.loads(reply)["id"]
+
+
+class Browser:
+    def __init__(self, url):
+        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
+        self.open(url)
+
+    def open(self, url, body=None):
+        reply = self.opener.open(urllib.request.Request(url, body, {"Origin": URL}), timeout=TIMEOUT)
+        self.url, self.page = reply.url, reply.read().decode()
+
+    def submit(self, field, /, **values):
+        """Submits the form that contains `field`."""
+        forms = [form for form in re.findall(r"<form.*?</form>", self.page, re.DOTALL) if f'name="{field}"' in form]
+        assert forms, self.page
+        hidden = re.findall(r'type="hidden" name="(\w+)" value="(.*?)"', forms[0])
+        body = urllib.parse.urlencode({name: html.unescape(value) for name, value in hidden} | values)
+        action = html.unescape(re.search(r'action="(.*?)"', forms[0])[1])
+        self.open(urllib.parse.urljoin(self.url, action), body.encode())
+
+    def set_up_app(self):
+        """Confirms the token on this page. Returns the PIN with the next OTP."""
+        seed = re.search(r"secret=(\w+)", self.page)
+        assert seed, self.page
+        first, second = run("oathtool", "--totp", "--base32", "--window=1", f"--now=@{int(time.time())}", seed[1]).split()
+        self.submit("code", code=first, pin=PIN, again=PIN)
+        return PIN + second
+
+
+def set_up(site):
+    """Returns the IDs of the users and of the group `team`, which is nested in `vpn`."""
+    ids = {name: scim("POST", "User", userName=name, password=PASSWORD) for name in ("anna", "ben", "cleo")}
+    ids["team"] = scim("POST", "Group", displayName="team", members=[{"value": ids["anna"]}])
+    ids["vpn"] = scim("POST", "Group", displayName="vpn", members=[{"value": ids["team"]}, {"value": ids["cleo"]}])
+    (site.directory / "scim.token").write_text(BEARER_TOKEN)
+    [(_, recipe)] = code_blocks("scim.md")
+    assert "works: 3 users\n" in shell(site, recipe.replace("https://id.example.com/scim/v2", SCIM_URL))
+    site.tessera("realm", "default", "office")
+    site.tessera("self-enrollment", "enable", "--public-url", URL)
+    site.tessera("radius", "client", "add", "vpn", "--address", VPN, "--realm=office", "--secret-file=vpn.secret")
+    site.tessera("policy", "set", "reply", "--scope=authorization", "--action=radius_reply=Filter-Id={groups}")
+    return ids
+
+
+def users_enroll_and_only_members_log_in(site, ids):
+    assert SIGN_IN_FAILED in site.portal("anna", PASSWORD), "passwords are not checked by default"
+    browser = Browser(re.search(r"http\S+", site.tessera("token", "invite", "anna", "--print"))[0])
+    browser.submit("key")
+    reply = site.radius("ANNA", browser.set_up_app())
+    assert "Access-Accept" in reply and re.findall(r'Filter-Id = "(.*)"', reply) == ["team", "vpn"], reply
+
+    site.tessera("resolver", "add", "people", "--type=scim", "--check-passwords")
+    for wrong in (PASSWORD.lower(), 'x" or userName eq "ben'):
+        assert SIGN_IN_FAILED in site.portal("ben", wrong)
+    browser = Browser(URL + "/selfservice/login")
+    browser.submit("password", username="ben", password=PASSWORD)
+    assert "Access-Reject" in site.radius("ben", browser.set_up_app())
+    members = site.tessera("user", "status", "--realm=office", "--group=vpn")
+    assert "anna" in members and "cleo" in members and "ben" not in members, members
+
+    site.enroll("ben", "--pin", PIN)
+    assert not logs_in(site, "ben")
+    scim("PUT", "Group", ids["team"], displayName="team", members=[{"value": ids["ben"]}])
+    assert logs_in(site, "ben")
+
+
+def logs_in(site, login):
+    return "Access-Accept" in site.radius(login, PIN + site.otps[login].pop(0))
+
+
+def a_named_group_cannot_be_imitated(site, ids):
+    site.tessera("resolver", "add", "people", "--type=scim", f"--group=vpn={ids['vpn']}")
+    # Replacing the secret keeps the name.
+    site.tessera("resolver", "add", "people", "--type=scim", "--secret-file=scim.token")
+    assert logs_in(site, "ben")
+    scim("DELETE", "Group", ids["team"])
+    scim("POST", "Group", displayName="vpn", members=[{"value": ids["ben"]}])
+    assert not logs_in(site, "ben")
+
+
+def a_disabled_user_is_rejected(site, ids):
+    site.enroll("cleo", "--pin", PIN, "--serial=CLEO")
+    for is_active in (False, True):
+        scim("PUT", "User", ids["cleo"], userName="cleo", password=PASSWORD, active=is_active)
+        assert logs_in(site, "cleo") == is_active
+        assert ("account_disabled" not in json.dumps(site.why("cleo"))) == is_active
+        by_serial = site.post("/validate/check_s", serial="CLEO", **{"pass": PIN + site.otps["cleo"].pop(0)})
+        assert json.loads(by_serial)["result"]["value"] == is_active
+        assert (SIGN_IN_FAILED not in site.portal("cleo", PASSWORD)) == is_active
+
+
+def an_outage_admits_no_one(site, server):
+    site.tessera("policy", "delete", "vpn_users", "--yes")
+    site.tessera("config", "set", "PassOnUserNotFound", "True")
+    assert site.check("stranger", "x")
+    server.send_signal(signal.SIGSTOP)
+    assert not logs_in(site, "cleo")
+    server.send_signal(signal.SIGCONT)
+    assert logs_in(site, "cleo")
+    site.tessera("resolver", "add", "people", "--type=scim", f"--server={SCIM_URL}/x", "--secret-file=scim.token", "--no-test")
+    assert not site.check("cleo", "x"), "a wrong URL does not make users unknown"
+    site.tessera("resolver", "add", "people", "--type=scim", f"--server={SCIM_URL}", "--secret-file=scim.token")
+    server.kill()
+    server.wait()
+    assert not logs_in(site, "cleo") and not site.check("stranger", "x")
+    assert "connection_refused" in shell(site, "! tessera resolver test people --json")
+
+
+def secrets_stay_with_their_server(site):
+    local = f"http://127.0.0.1:{SCIM_PORT}"
+    entra = ["--tenant=example.com", "--account=app", f"--set=GRAPH_URL={local}", f"--set=LOGIN_URL={local}"]
+    site.tessera("resolver", "add", "cloud", "--type=entra", *entra, "--secret-file=scim.token", "--no-test")
+    site.tessera("resolver", "add", "cloud", "--type=entra", "--set=DOMAIN=example.com", "--no-test")
+    shown = site.json("resolver", "show", "cloud")["parameters"]
+    assert (shown["GRAPH_URL"], shown["DOMAIN"], shown["CLIENT_SECRET"]) == (local, "example.com", ""), shown
+    for resolver, keys in [("people --type=scim", ["URL"]), ("cloud --type=entra", ["GRAPH_URL", "LOGIN_URL"])]:
+        for key in [*keys, "PROXY_URL"]:
+            assert "SECRET" in shell(site, f"! tessera resolver add {resolver} --set {key}={local}/other --no-test 2>&1")
+    assert "setResolver" in shell(site, f"! tessera config set scimresolver.URL.people {local} 2>&1")
+    for log in ("node/node-1/node.log", f"{SCIM_PORT}.log"):
+        assert not re.search(f"horse|{BEARER_TOKEN}", (site.directory / log).read_text()), log
+
+
+def run_cases(program, directory):
+    run("ip", "link", "set", "lo", "up")
+    run("ip", "address", "add", VPN, "dev", "lo")
+    site = Site(program, directory)
+    examples_work_as_printed(site)
+    server = start_server(site, SCIM_PORT, "scim2-server", f"--port={SCIM_PORT}", f"--bearer-token={BEARER_TOKEN}")
+    ids = set_up(site)
+    users_enroll_and_only_members_log_in(site, ids)
+    a_named_group_cannot_be_imitated(site, ids)
+    a_disabled_user_is_rejected(site, ids)
+    an_outage_admits_no_one(site, server)
+    secrets_stay_with_their_server(site)
+    print("passed")
+
+
+def main():
+    program, *inside = (Path(argument).resolve() for argument in sys.argv[1:])
+    if inside:
+        assert os.getpid() == 1, "the extra argument is for internal use"
+        return run_cases(program, *inside)
+    os.environ["PATH"] += ":/usr/sbin"
+    require("curl", "ip", "oathtool", "radclient", "scim2-server", "unshare")
+    # All servers are killed when PID 1 of the namespace exits.
+    unshare = ["unshare", "--mount", "--net", "--pid", "--mount-proc", "--kill-child", sys.executable, __file__]
+    with tempfile.TemporaryDirectory(prefix="tessera-extensions-") as directory:
+        return subprocess.run([*unshare, program, directory], check=False).returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main())
