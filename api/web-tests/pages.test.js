@@ -60,6 +60,8 @@ const PAGES = {
   sinks: "/manage/sinks?ask=create",
   subscription: "/manage/subscription",
   reports: "/manage/reports",
+  history: "/manage/history",
+  "history-diff": "/manage/history/diff?to=1",
   doctor: "/manage/doctor",
   cluster: "/manage/cluster",
   "cluster-add": "/manage/cluster/add",

@@ -39,6 +39,7 @@ mod client;
 mod cluster;
 mod cluster_keys;
 mod config;
+mod config_history;
 mod consistency;
 mod diagnosis;
 mod doctor;
@@ -81,6 +82,10 @@ pub use builder::ClientBuilder;
 pub use client::{Client, Method};
 pub use cluster::{ClusterReport, ClusterStatus, JoinToken, NodeHealth, NodeStatus, SnapshotBegun};
 pub use cluster_keys::{KeyHolder, KeyState, KeyStatus, KeySwitch};
+pub use config_history::{
+    ConfigChange, ConfigChangeOptions, ConfigDiff, ConfigFieldDiff, ConfigHistory, ConfigItemDiff,
+    ConfigReport, RollbackTarget,
+};
 pub use consistency::{ChainFault, ChainPlace, ComparedState, HistoryCheck, StateComparison};
 pub use diagnosis::{DiagnosedToken, Diagnosis, LastLogin};
 pub use doctor::{DoctorReport, Finding, Severity};

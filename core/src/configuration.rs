@@ -49,16 +49,25 @@ impl Configuration {
     #[must_use]
     pub fn load(state: &dyn StateRead) -> Self {
         let (revision, members) = state.index(&IndexKey::Configuration);
+        let records = members.into_iter().filter_map(|key| state.record(&key).map(|slot| (key, slot.record)));
+        Self::compile(revision, records, None)
+    }
+
+    /// `compiled_policies`, if given, replaces the policies among the records.
+    pub(crate) fn compile(
+        revision: Revision,
+        records: impl Iterator<Item = (Key, Record)>,
+        compiled_policies: Option<PolicySet>,
+    ) -> Self {
         let mut configuration = Self { revision, ..Self::default() };
         let mut policies = Vec::new();
-        for key in &members {
-            let Some(slot) = state.record(key) else { continue };
-            match (key, slot.record) {
+        for (key, record) in records {
+            match (&key, record) {
                 (Key::Policy(name), Record::Policy(policy)) => policies.push((name.clone(), policy)),
                 (key, record) => configuration.add(key, record),
             }
         }
-        configuration.policies = PolicySet::compile(policies);
+        configuration.policies = compiled_policies.unwrap_or_else(|| PolicySet::compile(policies));
         configuration.realm_aliases = realm_aliases(&configuration.settings);
         configuration.protection = ProtectionSettings::new(&configuration.settings);
         configuration.time_zone = configuration.settings.policy_time_zone();
@@ -118,7 +127,7 @@ impl Configuration {
         }
     }
 
-    fn add(&mut self, key: &Key, record: Record) {
+    pub(crate) fn add(&mut self, key: &Key, record: Record) {
         match (key, record) {
             (Key::Realm(name), Record::Realm(realm)) => {
                 self.realms.insert(name.clone(), realm);

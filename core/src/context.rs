@@ -15,7 +15,7 @@ use crate::roster::Roster;
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
 use crate::user::{Owner, Serial, TransactionId, UserEntry};
 use crate::view::View;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 pub trait Request: Send + Sync {
@@ -77,6 +77,8 @@ pub struct Context<'a> {
     pub login: LoginObservations,
     /// Whether the decision is committed; see [`Self::skip_commit`].
     pub(crate) commits: bool,
+    /// Maps the new names of renamed resolvers to the old ones, for the configuration history.
+    pub(crate) renamed_resolvers: BTreeMap<String, String>,
     /// Set if a resolver did not respond, in which case "unknown user" and "no token" results are unreliable.
     pub resolver_unavailable: bool,
     /// Overrides the client address that policies see, for simulating another user's login.
@@ -327,6 +329,9 @@ pub const ALIASES_LEVEL: u32 = 5;
 
 /// Minimum format level for SCIM and Entra ID resolvers.
 pub const HTTP_RESOLVERS_LEVEL: u32 = 5;
+
+/// Minimum format level for the configuration history.
+pub const CONFIG_HISTORY_LEVEL: u32 = 5;
 
 /// Minimum format level for NAS-Identifiers, recorded accounting and the full syntax of `radius_reply`.
 pub const RADIUS_OPTIONS_LEVEL: u32 = 5;

@@ -8,6 +8,7 @@ pub mod admins;
 pub mod auth_context;
 pub mod challenge;
 pub mod cluster;
+pub mod config;
 pub mod directory;
 #[cfg(test)]
 mod fixtures;
@@ -35,7 +36,7 @@ use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
 use crate::login_origin::LoginObservations;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::audit::{AuditRowV1, HistoryRow};
@@ -134,6 +135,7 @@ pub fn decide_dyn(
         verified_subject: None,
         login: LoginObservations::default(),
         commits: true,
+        renamed_resolvers: BTreeMap::new(),
         resolver_unavailable: false,
         simulated_client: None,
         nas: None,
@@ -145,6 +147,7 @@ pub fn decide_dyn(
     let result = result.and_then(|()| check_sizes(&cx));
     let result = result.map(|()| system::sinks::cursor::follow_sink_writes(&mut cx));
     let result = result.and_then(|()| rights::escalation::check_writes(&mut cx, meta.right));
+    let result = result.and_then(|()| config::history::record_changes(&mut cx));
     let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
     let result = result.map(|()| undo::later_changes::supersede_entries(&mut cx));
     let reply = match result.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {

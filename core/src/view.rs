@@ -65,6 +65,11 @@ impl<'a> View<'a> {
         self.configuration = configuration;
     }
 
+    /// Like [`Self::override_configuration`], for a small change. Other decisions are not affected.
+    pub(crate) fn configuration_mut(&mut self) -> &mut Configuration {
+        Arc::make_mut(&mut self.configuration)
+    }
+
     /// Returns a record, taking pending writes into account.
     pub fn get(&mut self, key: &Key) -> Option<Record> {
         if let Some(written) = self.writes.get(key) {
@@ -169,6 +174,10 @@ impl<'a> View<'a> {
     /// Returns true if the pending writes include an encrypted secret.
     pub(crate) fn has_sealed_writes(&self) -> bool {
         self.writes.iter().any(|(key, record)| record.as_ref().is_some_and(|record| record.has_sealed(key)))
+    }
+
+    pub(crate) fn discard_write(&mut self, key: &Key) {
+        self.writes.remove(key);
     }
 
     /// Discards the pending writes but keeps the preconditions.

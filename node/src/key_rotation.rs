@@ -212,7 +212,11 @@ async fn reseal_pass(node: &Node, current: KeyId) -> Option<u64> {
         let state = node.store().view();
         let found = find_records_with_old_key(state, after.clone(), current).await?;
         let Some(last) = found.last().cloned() else { break };
-        for batch in found.chunks(BATCH_SIZE) {
+        // Several of these records could exceed the size limit of a transaction.
+        let is_large = |key: &Key| matches!(key, Key::ConfigChange(_) | Key::Resolver(_));
+        let runs = found.chunk_by(|a, b| !is_large(a) && !is_large(b));
+        let batches: Vec<&[Key]> = runs.flat_map(|run| run.chunks(BATCH_SIZE)).collect();
+        for batch in batches {
             if !node.is_leader() {
                 return None;
             }

@@ -3,6 +3,7 @@
 mod admins;
 mod blocked_sources;
 mod cluster;
+mod config;
 mod consistency;
 pub(crate) mod doctor;
 mod invitations;

@@ -7,6 +7,7 @@
 
 pub mod audit;
 pub mod cluster;
+pub mod config_params;
 pub mod doctor;
 pub mod enroll_params;
 pub mod invitations;

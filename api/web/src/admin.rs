@@ -9,6 +9,7 @@ pub(crate) mod api_keys;
 pub mod audit;
 pub(crate) mod branding;
 pub mod cluster;
+pub(crate) mod config_history;
 pub(crate) mod context;
 pub(crate) mod dashboard;
 pub mod doctor;

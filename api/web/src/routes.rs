@@ -14,6 +14,7 @@ pub fn routes(table: RouteTable) -> RouteTable {
     let groups = [
         add_admin_routes,
         add_configuration_routes,
+        add_history_routes,
         add_cluster_and_policy_routes,
         add_rollout_routes,
         add_undo_routes,
@@ -68,6 +69,16 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
             ADMIN_CHECKED_IN_HANDLER,
             admin::token_import::handler::page,
         )
+}
+
+fn add_history_routes(table: RouteTable) -> RouteTable {
+    use Methods::{Get, Post};
+    use admin::config_history::handler;
+
+    table
+        .add_page("/manage/history", Get, requires_action(&access::READ), handler::list)
+        .add_page("/manage/history/diff", Get, requires_action(&access::READ), handler::diff)
+        .add_page("/manage/history/rollback", Post, requires_action(&access::WRITE), handler::rollback)
 }
 
 fn add_configuration_routes(table: RouteTable) -> RouteTable {

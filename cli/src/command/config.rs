@@ -1,6 +1,9 @@
 //! `tessera config`: LinOTP's system configuration, shared by all nodes.
 
 mod branding;
+mod changes;
+mod file;
+mod history;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -18,6 +21,27 @@ pub(crate) enum Config {
     Set(Set),
     /// Delete a configuration entry, restoring its default.
     Delete(Delete),
+    /// List changes to settings, policies, realms and the rest of the configuration.
+    #[command(after_help = "Examples:\n  tessera config history\n  tessera config history policies.vpn")]
+    History(history::History),
+    /// Show one change, or compare two versions.
+    #[command(
+        after_help = "Examples:\n  tessera config diff 12\n  tessera config diff 8 12\n  tessera config diff --since 8"
+    )]
+    Diff(history::Diff),
+    /// Restore an earlier version, or undo one change.
+    #[command(
+        after_help = "Examples:\n  tessera config rollback 8 --dry-run\n  tessera config rollback --undo 12"
+    )]
+    Rollback(history::Rollback),
+    /// Print the whole configuration as TOML, with secrets masked.
+    #[command(after_help = "Example:\n  tessera config export > tessera.toml")]
+    Export,
+    /// Apply a configuration file in one transaction.
+    #[command(
+        after_help = "Examples:\n  tessera config apply tessera.toml --dry-run\n  tessera config apply tessera.toml --prune"
+    )]
+    Apply(file::Apply),
     /// Set the logo of the web pages.
     #[command(
         after_help = "Examples:\n  tessera config logo logo.svg\n  tessera config delete branding.logo"
@@ -93,6 +117,11 @@ impl Config {
                 client.delete_config(&key).await?;
                 output::result(format, &format!("{key} deleted"), &json!({ "deleted": key }))?;
             }
+            Self::History(command) => command.run(client, format).await?,
+            Self::Diff(command) => command.run(client, format).await?,
+            Self::Rollback(command) => command.run(client, format).await?,
+            Self::Apply(command) => command.run(client, format).await?,
+            Self::Export => file::export(client, format).await?,
             Self::Logo(command) => command.run(client, format).await?,
             Self::Mail(command) => command.run(client, format).await?,
             Self::SecurityModule => {

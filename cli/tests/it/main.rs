@@ -11,6 +11,7 @@ mod audit;
 mod backup;
 mod branding;
 mod check_config;
+mod config_file;
 mod contract;
 mod dev;
 mod dev_cluster;

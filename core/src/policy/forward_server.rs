@@ -3,7 +3,9 @@
 //! Secrets are never stored, shown, exported or audited in plaintext. A RADIUS secret is a URL parameter, and an HTTP
 //! secret is the password in `user:password@host`. Both kinds are encrypted and stored in the `encsecret` parameter.
 
-use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use std::convert::Infallible;
+
+use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 
 use super::action_syntax::{ActionParseError, RawValue, parse_items, quoted, split};
 use super::catalogue::authentication::FORWARD_SERVER;
@@ -47,6 +49,12 @@ pub fn replace_sealed<E>(
         let Some(fresh) = visit(&sealed)? else { return Ok(None) };
         Ok(Some(with_sealed_secret(url, &fresh.to_text())))
     })
+}
+
+/// Reverses [`seal_secrets`]. Every secret becomes a `secret` parameter, unless `open` cannot decrypt it.
+pub(crate) fn unseal_secrets<S: AsRef<[u8]>>(action: &str, open: impl Fn(&Sealed) -> Option<S>) -> String {
+    let unseal = |url: &str| Some(with_secret(url, SECRET, open(&parse_sealed_secret(url)?)?.as_ref()));
+    rewrite(action, |url| Ok::<_, Infallible>(unseal(url))).unwrap_or_else(|_| action.to_owned())
 }
 
 /// A server named by `forward_server`.
@@ -193,8 +201,12 @@ fn seal_url<E>(
     Ok(Some(with_sealed_secret(url, &seal(&clear)?)))
 }
 
-/// Appends the encrypted secret to the URL, dropping any old secret and duplicate parameters.
 fn with_sealed_secret(url: &str, sealed: &str) -> String {
+    with_secret(url, SEALED_SECRET_PARAM, sealed.as_bytes())
+}
+
+/// Appends a secret to the URL, dropping any old secret and duplicate parameters.
+fn with_secret(url: &str, parameter: &str, secret: &[u8]) -> String {
     let (base, query) = url.split_once('?').unwrap_or((url, ""));
     let key_of = |pair: &str| pair.split_once('=').map_or(pair.to_owned(), |(key, _)| key.to_owned());
     let mut params: Vec<&str> = Vec::new();
@@ -205,7 +217,7 @@ fn with_sealed_secret(url: &str, sealed: &str) -> String {
             params.push(pair);
         }
     }
-    let last = format!("{SEALED_SECRET_PARAM}={}", utf8_percent_encode(sealed, NON_ALPHANUMERIC));
+    let last = format!("{parameter}={}", percent_encode(secret, NON_ALPHANUMERIC));
     let pairs: Vec<&str> = params.into_iter().chain(std::iter::once(last.as_str())).collect();
     format!("{base}?{}", pairs.join("&"))
 }

@@ -80,7 +80,7 @@ pub struct Assignment {
 
 impl Assignment {
     /// Returns the assignment that a policy belongs to, or `None` for a hand-written policy.
-    pub(super) fn from_policy(name: &PolicyName, scope: Scope, users: &str) -> Option<Self> {
+    pub(crate) fn from_policy(name: &PolicyName, scope: Scope, users: &str) -> Option<Self> {
         let (role_name, _) = name.as_str().strip_prefix("role_")?.split_once('_')?;
         let role =
             Role::ASSIGNABLE.into_iter().chain([Role::Custom]).find(|role| role.name() == role_name)?;

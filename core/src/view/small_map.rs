@@ -36,6 +36,13 @@ impl<K: Ord, V> SmallMap<K, V> {
         }
     }
 
+    pub(super) fn remove(&mut self, key: &K) {
+        self.list.retain(|(known, _)| known != key);
+        if let Some(tree) = &mut self.tree {
+            tree.remove(key);
+        }
+    }
+
     /// Iterates in key order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
         self.list.iter().map(|(key, value)| (key, value)).chain(self.tree.iter().flatten())

@@ -11,6 +11,7 @@
 
 mod authenticator;
 mod challenge;
+mod config;
 mod enroll;
 mod events;
 mod idempotency;

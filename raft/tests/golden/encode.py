@@ -283,6 +283,8 @@ FILES = {
         "source_block": variant(39, text("x")),
         "invitation_job": variant(31, text("7")),
         "invitation_recipients": variant(32, text("7/0")),
+        "config_history": variant(33),
+        "config_change": variant(34, text("7")),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -357,6 +359,10 @@ FILES = {
         ),
         "invitation_recipients": variant(
             32, many([text("alice") + option(text("T1")) + u(2) + u(1) + option(variant(0))]), option(u(300))
+        ),
+        "config_history": variant(33, u(2), u(7), u(900)),
+        "config_change": variant(
+            34, u(300), text("root"), text("10.0.0.1"), text("config/apply"), many([text("realms.corp")]), u(6), option(SEALED)
         ),
     },
     "entry_point": {

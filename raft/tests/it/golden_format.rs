@@ -5,6 +5,7 @@
 //! changed: add a new variant instead.
 
 mod commands;
+mod config_history;
 mod invitations;
 mod level_5;
 mod protection;
@@ -301,6 +302,8 @@ fn keys_match_golden_bytes() {
             ("source_block", Key::SourceBlock("x".into())),
             ("invitation_job", Key::InvitationJob("7".into())),
             ("invitation_recipients", Key::InvitationRecipients("7/0".into())),
+            ("config_history", Key::ConfigHistory),
+            ("config_change", Key::ConfigChange("7".into())),
         ],
     );
     check_enum(
@@ -396,6 +399,8 @@ fn records_match_golden_bytes() {
             ("increment", Record::Increment),
             ("invitation_job", invitations::job()),
             ("invitation_recipients", invitations::recipients()),
+            ("config_history", config_history::EXTENT),
+            ("config_change", config_history::change()),
         ],
     );
     check_enum(

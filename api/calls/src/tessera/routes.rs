@@ -9,6 +9,7 @@ use tessera_core::policy::catalogue::{access, cluster};
 use super::admins::{self, api_keys, roles};
 use super::blocked_sources;
 use super::cluster::{backup, join_token, remove, setup, snapshot, status, transfer_leader};
+use super::config;
 use super::migration::{self, progress};
 use super::{
     consistency, doctor, invitations, login_stats, lost_rights, self_enrollment, sinks, undo, user_status,
@@ -18,6 +19,11 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
     let table = add_rollout_routes(add_admin_routes(add_cluster_routes(add_migration_routes(table))));
     routes! { table;
         Any "/system/doctor", requires_action(&access::READ) => doctor::{doctor, DOCTOR};
+        Get "/system/config/history", requires_action(&access::READ) => config::{history, HISTORY};
+        Get "/system/config/diff", requires_action(&access::READ) => config::{diff, DIFF};
+        Post "/system/config/rollback", requires_action(&access::WRITE) => config::{rollback, ROLLBACK};
+        Get "/system/config/export", requires_action(&access::READ) => config::{export, EXPORT};
+        Post "/system/config/apply", requires_action(&access::WRITE) => config::{apply, APPLY};
         Get "/system/getSelfEnrollment", requires_action(&access::READ) => self_enrollment::{get, GET};
         Post "/system/setSelfEnrollment", requires_action(&access::WRITE) => self_enrollment::{set, SET};
         Get "/system/getSinks", requires_action(&access::READ) => sinks::{list, LIST};

@@ -119,6 +119,7 @@ pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Opti
         "revoke" => ("revoked", "widerrufen", ""),
         "create" => ("created", "angelegt", ""),
         "save" => ("saved", "gespeichert", ""),
+        "roll-back" => ("rolled back", "zurückgesetzt", ""),
         "default" => ("is now the default", "ist jetzt der Standard", ""),
         "no-default" => ("is no longer the default", "ist nicht mehr der Standard", ""),
         "people" => ("now contains the imported users", "enthält jetzt die importierten Benutzer", ""),

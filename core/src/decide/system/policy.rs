@@ -36,6 +36,7 @@ pub use lost_rights::{LostRights, PreviewLostRights};
 pub use preview::{ActionEffect, PolicyImpact, PolicyPreview, PreviewPolicy};
 pub use query::{CheckPolicy, GetPolicy, GetPolicyDef, ListPolicies, PolicyCheckResult, SortBy};
 pub use write_access::PolicyWriters;
+pub(crate) use write_access::writers;
 
 const FIELD_BYTES_MAX: usize = 64 * 1024;
 
@@ -348,7 +349,7 @@ impl Request for ImportPolicy {
             cx.view.discard_writes();
             cx.view
                 .override_configuration(Arc::new(writer.configuration.with_policy_changes(&writer.changed)));
-            imported.writers = Some(write_access::writers(cx)?);
+            imported.writers = Some(writers(cx)?);
             cx.audit.info = format!("dry run: {} policies would be imported", imported.count()).into();
         } else {
             mark_modified(cx);

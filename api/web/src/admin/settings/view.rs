@@ -14,6 +14,7 @@ use crate::components::{Form, Note, Tone, hidden_input};
 pub(crate) enum Tab {
     Settings,
     Branding,
+    History,
     Administrators,
     Keys,
     Subscription,
@@ -22,12 +23,13 @@ pub(crate) enum Tab {
 
 impl Tab {
     const ACCESS_TABS: &[Self] = &[Self::Administrators, Self::Keys];
-    const SETTINGS_TABS: &[Self] = &[Self::Settings, Self::Branding, Self::Doctor];
+    const SETTINGS_TABS: &[Self] = &[Self::Settings, Self::Branding, Self::History, Self::Doctor];
 
     pub(crate) const fn url(self) -> &'static str {
         match self {
             Self::Settings => "/manage/settings",
             Self::Branding => "/manage/branding",
+            Self::History => "/manage/history",
             Self::Administrators => "/manage/administrators",
             Self::Keys => "/manage/keys",
             Self::Subscription => "/manage/subscription",
@@ -39,6 +41,7 @@ impl Tab {
         match self {
             Self::Settings => language.say("Settings", "Einstellungen"),
             Self::Branding => "Branding",
+            Self::History => language.say("History", "Verlauf"),
             Self::Administrators => language.say("Administrators", "Administratoren"),
             Self::Keys => language.say("API keys", "API-Schlüssel"),
             Self::Subscription => language.say("Subscription", "Subskription"),

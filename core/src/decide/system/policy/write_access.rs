@@ -39,7 +39,7 @@ impl PolicyWriters {
 }
 
 /// Returns the administrators who can edit policies under the context's configuration.
-pub(super) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
+pub(crate) fn writers(cx: &mut Context<'_>) -> Result<PolicyWriters, Stop> {
     let configuration = cx.view.configuration();
     if !configuration.policies.has_active_policy(Scope::System) {
         return Ok(PolicyWriters { unrestricted: true, includes_caller: true, ..PolicyWriters::default() });

@@ -74,6 +74,7 @@ impl Request for SetResolver {
             if old_name != name {
                 rewrite_realms(cx, &old_spec, &spec);
                 roles::store::rename_resolver(cx, old_name.as_str(), name.as_str());
+                cx.renamed_resolvers.insert(name.to_string(), old_name.to_string());
                 cx.view.delete(Key::Resolver(old_name));
             }
         }

@@ -1,0 +1,207 @@
+//! `/system/config/…`: the configuration history and configuration files. Tessera extension.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{
+    AnyJson, Doc, File, Flag, Number, Param, Text, optional, required, value,
+};
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::config_params::{audit_action, change_options, rollback_target};
+use tessera_core::decide::config::{
+    ApplyConfig, ChangeReport, ChangeSummary, DiffConfig, ExportConfig, ItemDiff, ListConfigHistory,
+    RollbackConfig,
+};
+use tessera_core::decision::Refusal;
+use tessera_core::secret::SecretText;
+
+const DEFAULT_LIMIT: usize = 50;
+
+const CHANGE_OPTIONS: &[Param] = &[
+    optional("dry_run", Flag, "run every check and report the changes, but store nothing"),
+    optional(
+        "enforce",
+        Flag,
+        "proceed even if administrators could be locked out or would lose all restrictions",
+    ),
+    optional("orphan_tokens", Flag, "remove realms and resolvers even if they have tokens"),
+    optional("expected_version", Number, "fail unless this is the current version"),
+];
+
+#[derive(Serialize, JsonSchema)]
+struct ConfigHistory {
+    /// The oldest version that is still available.
+    oldest: u64,
+    current: u64,
+    /// Newest first.
+    changes: Vec<ConfigChange>,
+    has_more: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ConfigChange {
+    /// The version that the change created.
+    version: u64,
+    /// RFC 3339, in UTC.
+    time: String,
+    /// Empty if no administrator made the change; `null` if the caller may not read the audit log.
+    administrator: Option<String>,
+    /// `null` if the caller may not read the audit log.
+    client: Option<String>,
+    action: String,
+    /// Up to five of the changed items.
+    first_items: Vec<String>,
+    item_count: u64,
+}
+
+impl From<ChangeSummary> for ConfigChange {
+    fn from(change: ChangeSummary) -> Self {
+        let ChangeSummary { version, at, administrator, client, action, first_items, item_count } = change;
+        Self { version, time: at.format("%FT%TZ"), administrator, client, action, first_items, item_count }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ConfigDiff {
+    from: u64,
+    to: u64,
+    /// Set if the difference is a single change.
+    change: Option<ConfigChange>,
+    items: Vec<ConfigItemDiff>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ConfigItemDiff {
+    /// The section and name, such as `policies.vpn`.
+    item: String,
+    /// `added`, `changed` or `removed`.
+    operation: &'static str,
+    fields: Vec<ConfigFieldDiff>,
+}
+
+/// A changed field. Secrets are masked, so both sides may be equal.
+#[derive(Serialize, JsonSchema)]
+struct ConfigFieldDiff {
+    name: String,
+    before: Option<String>,
+    after: Option<String>,
+}
+
+impl From<ItemDiff> for ConfigItemDiff {
+    fn from(ItemDiff { item, operation, fields }: ItemDiff) -> Self {
+        let fields = fields.into_iter().map(|field| ConfigFieldDiff {
+            name: field.name,
+            before: field.before,
+            after: field.after,
+        });
+        Self { item, operation: operation.name(), fields: fields.collect() }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ConfigReport {
+    dry_run: bool,
+    /// The version after the request; `null` until all nodes support the history.
+    version: Option<u64>,
+    /// Empty if nothing changes.
+    items: Vec<ConfigItemDiff>,
+    warnings: Vec<String>,
+}
+
+fn report(ChangeReport { version, items, warnings }: ChangeReport, dry_run: bool) -> Reply {
+    reply::value(ConfigReport {
+        dry_run,
+        version,
+        items: items.into_iter().map(Into::into).collect(),
+        warnings,
+    })
+}
+
+pub(crate) const HISTORY: Doc = Doc::new("Lists changes to the configuration.", &[value::<ConfigHistory>()])
+    .with_params(&[&[
+        optional("item", Text, "only changes to items whose path contains this text, such as `policies.vpn`"),
+        optional("before", Number, "only changes below this version"),
+        optional("limit", Number, "maximum number of changes; 50 by default"),
+    ]]);
+
+pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
+    let request = ListConfigHistory {
+        item: call.params.get_owned("item"),
+        before: call.params.number("before")?,
+        limit: call.params.number("limit")?.unwrap_or(DEFAULT_LIMIT),
+    };
+    let page = call.run(request).await?;
+    let changes = page.changes.into_iter().map(Into::into).collect();
+    Ok(reply::value(ConfigHistory {
+        oldest: page.oldest,
+        current: page.current,
+        changes,
+        has_more: page.has_more,
+    }))
+}
+
+pub(crate) const DIFF: Doc =
+    Doc::new("Compares two versions of the configuration.", &[value::<ConfigDiff>()]).with_params(&[&[
+        optional("from", Number, "defaults to the version before `to`"),
+        optional("to", Number, "defaults to the current version"),
+    ]]);
+
+pub(crate) async fn diff(call: Call) -> Result<Reply, Failure> {
+    let diff =
+        call.run(DiffConfig { from: call.params.number("from")?, to: call.params.number("to")? }).await?;
+    let items = diff.items.into_iter().map(Into::into).collect();
+    Ok(reply::value(ConfigDiff { from: diff.from, to: diff.to, change: diff.change.map(Into::into), items }))
+}
+
+pub(crate) const ROLLBACK: Doc =
+    Doc::new("Restores an earlier configuration, as a new version.", &[value::<ConfigReport>()])
+        .with_params(&[
+            &[
+                optional("version", Number, "the version to restore"),
+                optional("undo", Number, "instead of `version`: the single change to revert"),
+            ],
+            CHANGE_OPTIONS,
+        ])
+        .listing();
+
+pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
+    let options = change_options(&call.params)?;
+    let request = RollbackConfig { target: rollback_target(&call.params)?, options };
+    Ok(report(call.run_as_action(audit_action("config/rollback", options), request).await?, options.dry_run))
+}
+
+pub(crate) const EXPORT: Doc =
+    Doc::new("Returns the whole configuration, with secrets masked.", &[value::<AnyJson>()])
+        .notes("The value has the structure of the file that `tessera config export` writes.");
+
+pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
+    Ok(reply::value(call.run(ExportConfig).await?))
+}
+
+pub(crate) const APPLY: Doc =
+    Doc::new("Applies a configuration in one transaction.", &[value::<ConfigReport>()])
+        .with_params(&[
+            &[
+                required(
+                    "file",
+                    File,
+                    "JSON as from `/system/config/export`; a masked secret keeps its stored value",
+                ),
+                optional("prune", Flag, "also remove the items that the file lacks"),
+            ],
+            CHANGE_OPTIONS,
+        ])
+        .upload();
+
+pub(crate) async fn apply(mut call: Call) -> Result<Reply, Failure> {
+    let document = match call.params.take_file("file") {
+        Some((_, bytes)) => {
+            SecretText::new(String::from_utf8(bytes).map_err(|_| Refusal::invalid("file", "expected UTF-8"))?)
+        }
+        None => call.params.take_secret("file").ok_or(Refusal::MissingParameter("file"))?,
+    };
+    let options = change_options(&call.params)?;
+    let request = ApplyConfig { document, prune: call.params.flag("prune")?.unwrap_or(false), options };
+    Ok(report(call.run_as_action(audit_action("config/apply", options), request).await?, options.dry_run))
+}

@@ -1,0 +1,65 @@
+//! `/manage/history` and the pages below it.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_api_ops::config_params::{audit_action, change_options, rollback_target};
+use tessera_core::decide::config::{ChangeOptions, DiffConfig, ListConfigHistory, RollbackConfig};
+
+use super::view::{HistoryView, diff_title, rollback_title};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::admin::resolvers::handler::extract_refusal;
+use crate::admin::settings::view::Tab;
+use crate::components::form::problem_text;
+use crate::layout::Section;
+
+const PAGE_SIZE: usize = 30;
+
+fn view(ctx: &AdminContext) -> HistoryView<'_> {
+    HistoryView {
+        language: ctx.language,
+        zone: &ctx.zone,
+        now: ctx.now,
+        csrf: &ctx.csrf,
+        may_write: ctx.has_right("system/write"),
+    }
+}
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Settings).await?;
+    let request = ListConfigHistory {
+        item: call.params.get_owned("item"),
+        before: call.params.number("before")?,
+        limit: PAGE_SIZE,
+    };
+    let page = call.run_as_action("system/config/history", request).await?;
+    let content = view(&ctx).list(&page, call.params.text("item").unwrap_or_default());
+    Ok(ctx.page_with_flash(&call, Tab::History.name(ctx.language), &content))
+}
+
+pub(crate) async fn diff(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Settings).await?;
+    let request = DiffConfig { from: call.params.number("from")?, to: call.params.number("to")? };
+    let diff = call.run_as_action("system/config/diff", request).await?;
+    Ok(ctx.page(&diff_title(ctx.language, &diff), &view(&ctx).diff(&diff), None))
+}
+
+/// Shows a preview, whose form then confirms the rollback with the version that the preview was based on.
+pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(&call, Section::Settings).await?;
+    let (target, options) = (rollback_target(&call.params)?, change_options(&call.params)?);
+    let options = ChangeOptions { dry_run: options.expected_version.is_none(), ..options };
+    let action = audit_action("config/rollback", options);
+    let preview = match call.run_as_action(action, RollbackConfig { target, options }).await {
+        Ok(report) if options.dry_run => Ok(report),
+        Ok(_) => {
+            let subject = ctx.language.say("Configuration", "Konfiguration");
+            return Ok(
+                Flash { action: "roll-back", subject, count: 1 }.redirect_to(&call, Tab::History.url())
+            );
+        }
+        Err(failure) => Err(problem_text(&extract_refusal(failure)?)),
+    };
+    Ok(ctx.page(&rollback_title(ctx.language, target), &view(&ctx).rollback(target, &preview), None))
+}

@@ -1,0 +1,74 @@
+//! The options and output that `config apply`, `diff` and `rollback` share.
+
+use clap::Args;
+use tessera_client::{ConfigChangeOptions, ConfigItemDiff, ConfigReport};
+
+use crate::output::{self, Format};
+
+#[derive(Args, Clone, Copy, Debug)]
+pub(super) struct ChangeFlags {
+    /// Run every check and show the changes, but store nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Proceed even if administrators could be locked out or would lose all restrictions
+    #[arg(long)]
+    enforce: bool,
+    /// Remove realms and resolvers even if they have tokens
+    #[arg(long)]
+    orphan_tokens: bool,
+    /// Fail unless the configuration is at this version
+    #[arg(long, value_name = "VERSION")]
+    expected_version: Option<u64>,
+}
+
+impl ChangeFlags {
+    pub(super) fn options(self) -> ConfigChangeOptions {
+        let mut options = ConfigChangeOptions::default();
+        options.dry_run = self.dry_run;
+        options.enforce = self.enforce;
+        options.orphan_tokens = self.orphan_tokens;
+        options.expected_version = self.expected_version;
+        options
+    }
+}
+
+pub(super) fn diff_lines(items: &[ConfigItemDiff]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for item in items {
+        lines.push(format!("{} {}", item.item, item.operation));
+        for field in &item.fields {
+            for (sign, value) in [('-', &field.before), ('+', &field.after)] {
+                let Some(value) = value else { continue };
+                let mut parts = value.lines();
+                lines.push(format!("  {sign} {} = {}", field.name, parts.next().unwrap_or_default()));
+                lines.extend(parts.map(|part| format!("  {sign}     {part}")));
+            }
+        }
+    }
+    lines
+}
+
+pub(super) fn print_warnings(report: &ConfigReport) {
+    for warning in &report.warnings {
+        output::note(&format!("warning: {warning}"));
+    }
+}
+
+pub(super) fn summary(report: &ConfigReport) -> String {
+    let items =
+        if report.items.len() == 1 { "1 item".to_owned() } else { format!("{} items", report.items.len()) };
+    let outcome = match (report.items.is_empty(), report.dry_run) {
+        (true, _) => "no changes".to_owned(),
+        (false, true) => format!("dry run: {items} would change"),
+        (false, false) => format!("{items} changed"),
+    };
+    match report.version {
+        Some(version) => format!("{outcome}; the configuration is at version {version}"),
+        None => outcome,
+    }
+}
+
+pub(super) fn print_report(format: Format, report: &ConfigReport) -> anyhow::Result<()> {
+    print_warnings(report);
+    output::print_results(format, diff_lines(&report.items).into_iter().chain([summary(report)]), report)
+}

@@ -1,0 +1,115 @@
+//! `tessera config history`, `diff` and `rollback`.
+
+use clap::Args;
+use tessera_client::{Client, ConfigChange, RollbackTarget};
+
+use super::changes::{ChangeFlags, diff_lines, print_report, print_warnings, summary};
+use crate::command::prompt::Confirmation;
+use crate::command::timestamp::{format_for_output, format_seconds};
+use crate::output::{self, Format};
+
+#[derive(Args, Debug)]
+pub(crate) struct History {
+    /// Show only changes to items whose path contains this text, such as policies.vpn
+    item: Option<String>,
+    /// Maximum number of changes
+    #[arg(long, default_value_t = 20)]
+    limit: u64,
+}
+
+impl History {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let history = client.config_history(self.item.as_deref(), None, self.limit).await?;
+        if matches!(format, Format::Json) {
+            return output::json(&history);
+        }
+        output::table_with_long_text(
+            &["VERSION", "TIME", "ADMINISTRATOR", "ACTION", "ITEMS"],
+            history.changes.into_iter().map(row),
+        );
+        if history.has_more {
+            output::note("there are older changes; raise --limit to see them");
+        }
+        Ok(())
+    }
+}
+
+fn row(change: ConfigChange) -> Vec<String> {
+    let items = match change.item_count.saturating_sub(change.first_items.len() as u64) {
+        0 => change.first_items.join(", "),
+        more => format!("{} and {more} more", change.first_items.join(", ")),
+    };
+    let time = format_for_output(&change.time, format_seconds);
+    vec![change.version.to_string(), time, change.administrator.unwrap_or_default(), change.action, items]
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Diff {
+    /// Show the change that created this version [default: the latest change]
+    #[arg(id = "number", value_name = "VERSION")]
+    version: Option<u64>,
+    /// Compare VERSION with this version instead
+    other: Option<u64>,
+    /// Compare this version with the current configuration
+    #[arg(long, value_name = "VERSION", conflicts_with = "number")]
+    since: Option<u64>,
+}
+
+impl Diff {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let (from, to) =
+            if self.other.is_some() { (self.version, self.other) } else { (self.since, self.version) };
+        let diff = client.config_diff(from, to).await?;
+        let mut heading = format!("version {} to {}", diff.from, diff.to);
+        if let Some(change) = &diff.change {
+            heading += &format!(": {} at {}", change.action, change.time);
+            for (word, value) in [("by", &change.administrator), ("from", &change.client)] {
+                heading.extend(
+                    value.iter().filter(|value| !value.is_empty()).map(|value| format!(" {word} {value}")),
+                );
+            }
+        } else if diff.items.is_empty() {
+            heading += ": no differences";
+        }
+        output::print_results(format, [heading].into_iter().chain(diff_lines(&diff.items)), &diff)
+    }
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Rollback {
+    /// Version to restore; all later changes are reverted
+    #[arg(id = "number", value_name = "VERSION")]
+    version: u64,
+    /// Instead, revert only the change that created VERSION
+    #[arg(long)]
+    undo: bool,
+    #[command(flatten)]
+    flags: ChangeFlags,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+impl Rollback {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let target = if self.undo {
+            RollbackTarget::Undo(self.version)
+        } else {
+            RollbackTarget::Version(self.version)
+        };
+        let mut options = self.flags.options();
+        if options.dry_run || !self.confirmation.needs_prompt() {
+            return print_report(format, &client.roll_back_config(target, options).await?);
+        }
+        options.dry_run = true;
+        let preview = client.roll_back_config(target, options).await?;
+        if preview.items.is_empty() {
+            return print_report(format, &preview);
+        }
+        diff_lines(&preview.items).iter().for_each(|line| output::note(line));
+        print_warnings(&preview);
+        self.confirmation.confirm("Apply these changes?")?;
+        (options.dry_run, options.expected_version) = (false, preview.version);
+        let report = client.roll_back_config(target, options).await?;
+        output::result(format, &summary(&report), &report)
+    }
+}

@@ -1,0 +1,116 @@
+//! The JSON form of a configuration file. The CLI converts it from and to TOML.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value};
+
+use super::item::{Item, ItemId, Kind, Targets};
+use crate::decision::Refusal;
+use crate::settings::{is_always_secret, stored_key};
+use crate::user::RealmName;
+
+/// Leaves room for the history entry in a transaction of 4 MiB.
+const BYTES_MAX: usize = 2 * 1024 * 1024;
+const ITEMS_MAX: usize = 10_000;
+const NAME_BYTES_MAX: usize = 255;
+
+pub(super) fn render(items: impl Iterator<Item = (ItemId, Item)>) -> Value {
+    let mut sections: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
+    for (id, Item(fields)) in items {
+        let only_value = fields.get("value").filter(|_| fields.len() == 1).cloned();
+        sections
+            .entry(id.kind.section())
+            .or_default()
+            .insert(id.name, only_value.unwrap_or(Value::Object(fields)));
+    }
+    Value::from_iter(sections)
+}
+
+pub(super) fn parse(text: &str) -> Result<Targets, Refusal> {
+    if text.len() > BYTES_MAX {
+        return Err(Refusal::Other("the configuration must not exceed 2 MiB".to_owned()));
+    }
+    // serde's own message could quote a secret.
+    let sections: Map<String, Value> = serde_json::from_str(text).map_err(|error| {
+        Refusal::invalid(
+            "file",
+            format!("expected a JSON object (line {}, column {})", error.line(), error.column()),
+        )
+    })?;
+    let mut targets = Targets::new();
+    for (section, items) in sections {
+        let Some(kind) = Kind::all().find(|kind| kind.section() == section) else {
+            let known: Vec<&str> = Kind::all().map(Kind::section).collect();
+            return Err(Refusal::Other(format!(
+                "unknown section '{section}'; expected {}",
+                known.join(", ")
+            )));
+        };
+        let Value::Object(items) = items else {
+            return Err(Refusal::Other(format!("{section}: expected a table")));
+        };
+        for (name, value) in items {
+            add(&mut targets, kind, &name, value)?;
+        }
+    }
+    Ok(targets)
+}
+
+fn add(targets: &mut Targets, kind: Kind, name: &str, value: Value) -> Result<(), Refusal> {
+    if name.len() > NAME_BYTES_MAX {
+        return Err(Refusal::Other(format!(
+            "{}: a name must not exceed {NAME_BYTES_MAX} bytes",
+            kind.section()
+        )));
+    }
+    let invalid = |problem: &str| Refusal::Other(format!("{}.{name}: {problem}", kind.section()));
+    if contains_reference(&value) {
+        return Err(invalid("from_file and from_env must be resolved by the client"));
+    }
+    let fields = match (kind, value) {
+        (Kind::Setting, Value::Object(fields)) if is_always_secret(name) && !fields.contains_key("value") => {
+            return Err(invalid("expected a value, or a table with from_file or from_env"));
+        }
+        // TOML reads an unquoted key such as `totp.timeStep` as nested tables.
+        (Kind::Setting | Kind::Alias, Value::Object(nested)) if !nested.contains_key("value") => {
+            return nested
+                .into_iter()
+                .try_for_each(|(part, value)| add(targets, kind, &format!("{name}.{part}"), value));
+        }
+        (_, Value::Object(fields)) => fields,
+        (Kind::Setting | Kind::Alias, value) => Map::from_iter([("value".to_owned(), value)]),
+        _ => return Err(invalid("expected a table")),
+    };
+    let id = if matches!(kind, Kind::Realm | Kind::Alias) {
+        ItemId::new(kind, RealmName::parse(name).map_err(|error| invalid(&error.to_string()))?.as_str())
+    } else {
+        ItemId::new(kind, if kind == Kind::Setting { stored_key(name) } else { name.trim() })
+    };
+    if id.is_internal() {
+        return Err(invalid("Tessera maintains this item itself"));
+    }
+    if targets.insert(id, Some(parse_provider_config(Item(fields)))).is_some() {
+        return Err(invalid("defined twice"));
+    }
+    if targets.len() > ITEMS_MAX {
+        return Err(Refusal::Other(format!("the configuration must not have more than {ITEMS_MAX} items")));
+    }
+    Ok(())
+}
+
+/// A provider's settings may also be a JSON string, because TOML has no null.
+fn parse_provider_config(item: Item) -> Item {
+    let text = item.0.get("config").and_then(Value::as_str);
+    match text.and_then(|text| serde_json::from_str::<Map<String, Value>>(text).ok()) {
+        Some(config) => item.with("config", config),
+        None => item,
+    }
+}
+
+fn is_reference(fields: &Map<String, Value>) -> bool {
+    fields.contains_key("from_file") || fields.contains_key("from_env")
+}
+
+fn contains_reference(value: &Value) -> bool {
+    value.as_object().is_some_and(|fields| is_reference(fields) || fields.values().any(contains_reference))
+}

@@ -1,0 +1,138 @@
+//! Records configuration changes and reads them back.
+//!
+//! A change is derived from a decision's writes, not from its request, so it also covers requests added later.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use zeroize::Zeroizing;
+
+use super::describe::pending_writes;
+use super::item::{ItemChange, ItemId};
+use crate::context::{CONFIG_HISTORY_LEVEL, Context};
+use crate::decide::admins::local_accounts::audit_name;
+use crate::decision::{Refusal, Stop};
+use crate::record::{ConfigChangeV1, ConfigHistoryV1, Key, Record};
+use crate::secret::Purpose;
+
+const CHANGES_MAX: u64 = 1000;
+const TOTAL_BYTES_MAX: u64 = 8 * 1024 * 1024;
+/// Larger details are dropped, so that they cannot make a transaction too large.
+const DETAILS_BYTES_MAX: usize = 1024 * 1024;
+const FIRST_ITEMS_MAX: usize = 5;
+
+/// The encrypted part of a change. This is a stored format: only add fields, and give them defaults.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Details {
+    pub(super) items: Vec<ItemChange>,
+    /// Maps new names to old ones. The items do not distinguish a rename, which moves tokens, from a replacement.
+    pub(super) renamed_resolvers: BTreeMap<String, String>,
+}
+
+/// Adds the decision's configuration changes, if any, to the history.
+pub(crate) fn record_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
+    let mut items = pending_writes(cx);
+    items.retain(|item| item.before != item.after);
+    if items.is_empty() {
+        return Ok(());
+    }
+    let Some(mut history) = extent(cx) else { return Ok(()) };
+    history.current += 1;
+    let first_items = items.iter().take(FIRST_ITEMS_MAX).map(|item| item.id.to_string().into()).collect();
+    let item_count = items.len() as u64;
+    let details = Details { items, renamed_resolvers: cx.renamed_resolvers.clone() };
+    let json =
+        serde_json::to_vec(&details).ok().map(Zeroizing::new).filter(|json| json.len() <= DETAILS_BYTES_MAX);
+    let caller = cx.facts.caller;
+    let change = ConfigChangeV1 {
+        at: cx.facts.now,
+        administrator: caller.administrator.as_ref().map(audit_name).unwrap_or_default().into(),
+        client: caller.client.as_str().into(),
+        action: caller.action.as_str().into(),
+        first_items,
+        item_count,
+        details: json
+            .map(|json| cx.seal(Purpose::ConfigChange, &history.current.to_string(), &json))
+            .transpose()?,
+    };
+    history.bytes += size(&change);
+    cx.view.put(key(history.current), Record::ConfigChange(Arc::new(change)));
+    while history.current - history.oldest > CHANGES_MAX
+        || (history.bytes > TOTAL_BYTES_MAX && history.oldest < history.current)
+    {
+        history.oldest += 1;
+        let freed = load(cx, history.oldest).map_or(0, |oldest| size(&oldest));
+        history.bytes = history.bytes.saturating_sub(freed);
+        cx.view.delete(key(history.oldest));
+    }
+    cx.view.put(Key::ConfigHistory, Record::ConfigHistory(history));
+    Ok(())
+}
+
+fn size(change: &ConfigChangeV1) -> u64 {
+    change.details.as_ref().map_or(0, |details| details.ciphertext.len() as u64)
+}
+
+fn key(version: u64) -> Key {
+    Key::ConfigChange(version.to_string().into())
+}
+
+/// Returns `None` until the cluster can store a history. A pending format level does not count, so a new cluster's
+/// initial configuration is version 0.
+pub(super) fn extent(cx: &mut Context<'_>) -> Option<ConfigHistoryV1> {
+    let Record::FormatLevel(CONFIG_HISTORY_LEVEL..) = cx.view.read(&Key::FormatLevel)?.record else {
+        return None;
+    };
+    match cx.view.get(&Key::ConfigHistory) {
+        Some(Record::ConfigHistory(history)) => Some(history),
+        _ => Some(ConfigHistoryV1::default()),
+    }
+}
+
+pub(super) fn required_extent(cx: &mut Context<'_>) -> Result<ConfigHistoryV1, Refusal> {
+    extent(cx).ok_or_else(|| {
+        Refusal::Other("the configuration history starts once all nodes run this version".to_owned())
+    })
+}
+
+/// The read needs no precondition: a change's content is fixed, and it is removed together with a write to the extent.
+pub(super) fn load(cx: &Context<'_>, version: u64) -> Result<Arc<ConfigChangeV1>, Refusal> {
+    match cx.view.untracked_state().record(&key(version)).map(|slot| slot.record) {
+        Some(Record::ConfigChange(change)) => Ok(change),
+        _ => Err(Refusal::Other(format!("change {version} is not in the configuration history"))),
+    }
+}
+
+pub(super) fn details(cx: &Context<'_>, version: u64) -> Result<Details, Stop> {
+    let change = load(cx, version)?;
+    let Some(sealed) = &change.details else {
+        return Err(Refusal::Other(format!(
+            "the values of change {version} were not kept, because they exceed 1 MiB"
+        ))
+        .into());
+    };
+    let json = cx.facts.keyring.open(Purpose::ConfigChange, &version.to_string(), sealed)?;
+    serde_json::from_slice(&json)
+        .map_err(|_| Refusal::Other(format!("this version of Tessera cannot read change {version}")).into())
+}
+
+/// Returns the changes that lead from version `from` to version `to`, oldest first.
+pub(super) fn between(cx: &mut Context<'_>, from: u64, to: u64) -> Result<Vec<Details>, Stop> {
+    let ConfigHistoryV1 { oldest, current, .. } = required_extent(cx)?;
+    if let Some(version) = [to, from].into_iter().find(|version| !(oldest..=current).contains(version)) {
+        let problem = format!("version {version} not found; the history has versions {oldest} to {current}");
+        return Err(Refusal::Other(problem).into());
+    }
+    (from + 1..=to).map(|version| details(cx, version)).collect()
+}
+
+/// Merges consecutive changes into one.
+pub(super) fn merge(changes: Vec<Details>) -> Vec<ItemChange> {
+    let mut merged: BTreeMap<ItemId, ItemChange> = BTreeMap::new();
+    for item in changes.into_iter().flat_map(|details| details.items) {
+        let before = merged.remove(&item.id).map_or(item.before, |earlier| earlier.before);
+        merged.insert(item.id.clone(), ItemChange { id: item.id, before, after: item.after });
+    }
+    merged.into_values().collect()
+}

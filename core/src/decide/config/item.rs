@@ -1,0 +1,179 @@
+//! Items: configuration records in the form that they have in a file.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::configuration::ALIAS_PREFIX;
+use crate::decision::Refusal;
+use crate::record::{Channel, Key};
+use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
+use crate::settings::{DEFAULT_REALM, MODIFIED_KEY, parse_bool};
+
+/// The history stores the names of the variants, so never rename one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum Kind {
+    Setting,
+    Resolver,
+    Realm,
+    Alias,
+    Provider(Channel),
+    Policy,
+    RadiusClient,
+}
+
+impl Kind {
+    pub(super) fn all() -> impl Iterator<Item = Self> {
+        let others =
+            [Self::Setting, Self::Resolver, Self::Realm, Self::Alias, Self::Policy, Self::RadiusClient];
+        others.into_iter().chain(Channel::ALL.map(Self::Provider))
+    }
+
+    /// Returns the table that holds these items in a file.
+    pub(super) const fn section(self) -> &'static str {
+        match self {
+            Self::Setting => "settings",
+            Self::Resolver => "resolvers",
+            Self::Realm => "realms",
+            Self::Alias => "realm_aliases",
+            Self::Provider(Channel::Sms) => "sms_providers",
+            Self::Provider(Channel::Email) => "email_providers",
+            Self::Provider(Channel::Voice) => "voice_providers",
+            Self::Provider(Channel::Push) => "push_providers",
+            Self::Policy => "policies",
+            Self::RadiusClient => "radius_clients",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct ItemId {
+    pub(super) kind: Kind,
+    pub(super) name: String,
+}
+
+impl ItemId {
+    pub(super) fn new(kind: Kind, name: &str) -> Self {
+        Self { kind, name: name.to_owned() }
+    }
+
+    /// Returns `None` for a record that is not an item.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "most records are not configuration")]
+    pub(super) fn from_key(key: &Key) -> Option<Self> {
+        Some(match key {
+            Key::Setting(name) if name.as_str() == MODIFIED_KEY => return None,
+            Key::Setting(name) => match name.as_str().strip_prefix(ALIAS_PREFIX) {
+                Some(alias) => Self::new(Kind::Alias, alias),
+                None => Self::new(Kind::Setting, name.as_str()),
+            },
+            Key::Resolver(name) => Self::new(Kind::Resolver, name.as_str()),
+            Key::Realm(name) => Self::new(Kind::Realm, name.as_str()),
+            Key::Provider(channel, name) => Self::new(Kind::Provider(*channel), name.as_str()),
+            Key::Policy(name) => Self::new(Kind::Policy, name.as_str()),
+            Key::RadiusClient(name) => Self::new(Kind::RadiusClient, name.as_str()),
+            _ => return None,
+        })
+    }
+
+    pub(super) fn key(&self) -> Key {
+        let name = self.name.as_str();
+        match self.kind {
+            Kind::Setting => Key::Setting(name.into()),
+            Kind::Resolver => Key::Resolver(name.into()),
+            Kind::Realm => Key::Realm(name.into()),
+            Kind::Alias => Key::Setting(format!("{ALIAS_PREFIX}{name}").into()),
+            Kind::Provider(channel) => Key::Provider(channel, name.into()),
+            Kind::Policy => Key::Policy(name.into()),
+            Kind::RadiusClient => Key::RadiusClient(name.into()),
+        }
+    }
+
+    /// Returns true for items that Tessera maintains itself, which files and rollbacks leave alone. Paired phones, for
+    /// example, stop working without their partition's keys.
+    pub(super) fn is_internal(&self) -> bool {
+        let name = self.name.as_str();
+        let is_internal_setting = [MODIFIED_KEY, "sql_data_model_version", "license", "license_duration"]
+            .contains(&name)
+            || name.starts_with("SecretKey.Partition.")
+            || name.starts_with("PublicKey.Partition.");
+        (self.kind == Kind::Setting && is_internal_setting)
+            || (self.kind == Kind::Resolver && name == LOCAL_ADMIN_RESOLVER)
+    }
+
+    /// Returns true for the settings that name the default realm and the default providers.
+    pub(super) fn selects_default(&self) -> bool {
+        let is_provider = Channel::ALL.iter().any(|channel| channel.default_provider_key() == self.name);
+        self.kind == Kind::Setting && (is_provider || self.name == DEFAULT_REALM)
+    }
+}
+
+impl fmt::Display for ItemId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.kind.section(), self.name)
+    }
+}
+
+/// An item's fields. It has no `Debug` because secrets are in plaintext.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Item(pub(super) Map<String, Value>);
+
+/// The desired state of some items. `None` removes an item.
+pub(super) type Targets = BTreeMap<ItemId, Option<Item>>;
+
+impl Item {
+    /// Adds a field, unless it is null or empty.
+    pub(super) fn with(mut self, field: &str, value: impl Into<Value>) -> Self {
+        let value = value.into();
+        if !(value.is_null() || value == "" || value.as_array().is_some_and(Vec::is_empty)) {
+            self.0.insert(field.to_owned(), value);
+        }
+        self
+    }
+
+    pub(super) fn has(&self, field: &str) -> bool {
+        self.0.contains_key(field)
+    }
+
+    /// Returns a field in the form of a request parameter. An absent field is empty.
+    pub(super) fn text(&self, field: &str) -> String {
+        self.0.get(field).map(parameter_text).unwrap_or_default()
+    }
+
+    pub(super) fn flag(&self, field: &str, default: bool) -> Result<bool, Refusal> {
+        if !self.has(field) {
+            return Ok(default);
+        }
+        parse_bool(&self.text(field)).ok_or_else(|| Refusal::invalid(field, "expected true or false"))
+    }
+
+    /// Rejects unknown fields, because ignoring a misspelled condition would widen a policy.
+    pub(super) fn allow_only(&self, known: &[&str]) -> Result<(), Refusal> {
+        match self.0.keys().find(|field| !known.contains(&field.as_str())) {
+            Some(field) => {
+                Err(Refusal::Other(format!("unknown field '{field}'; expected {}", known.join(", "))))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+fn parameter_text(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::Bool(true) => "True".to_owned(),
+        Value::Bool(false) => "False".to_owned(),
+        Value::String(text) => text.clone(),
+        Value::Array(elements) => elements.iter().map(parameter_text).collect::<Vec<_>>().join(", "),
+        Value::Number(_) | Value::Object(_) => value.to_string(),
+    }
+}
+
+/// An item before and after a change. `None` means that it does not exist.
+#[derive(Serialize, Deserialize)]
+pub(super) struct ItemChange {
+    pub(super) id: ItemId,
+    pub(super) before: Option<Item>,
+    pub(super) after: Option<Item>,
+}

@@ -1,0 +1,145 @@
+//! `config/history` and `config/diff`.
+
+use super::diff::{ItemDiff, diff};
+use super::history;
+use crate::context::{Context, Request};
+use crate::decide::rights::require;
+use crate::decision::Stop;
+use crate::facts::is_api_key;
+use crate::policy::catalogue::access::{SystemRight, VIEW};
+use crate::record::{ConfigChangeV1, Key, Record};
+use crate::time::UnixMillis;
+
+/// Lists changes, newest first.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListConfigHistory {
+    /// Keeps the changes to items whose path contains this text, ignoring case.
+    pub item: Option<String>,
+    /// Starts below this version.
+    pub before: Option<u64>,
+    pub limit: usize,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HistoryPage {
+    pub oldest: u64,
+    pub current: u64,
+    pub changes: Vec<ChangeSummary>,
+    pub has_more: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeSummary {
+    /// The version that the change created.
+    pub version: u64,
+    pub at: UnixMillis,
+    /// `None`, like `client`, if the caller may not read the audit log.
+    pub administrator: Option<String>,
+    pub client: Option<String>,
+    pub action: String,
+    pub first_items: Vec<String>,
+    pub item_count: u64,
+}
+
+impl ChangeSummary {
+    fn new(version: u64, change: &ConfigChangeV1, shows_author: bool) -> Self {
+        Self {
+            version,
+            at: change.at,
+            administrator: shows_author.then(|| change.administrator.to_string()),
+            client: shows_author.then(|| change.client.to_string()),
+            action: change.action.to_string(),
+            first_items: change.first_items.iter().map(ToString::to_string).collect(),
+            item_count: change.item_count,
+        }
+    }
+}
+
+impl Request for ListConfigHistory {
+    type Reply = HistoryPage;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<HistoryPage, Stop> {
+        let extent = history::required_extent(cx)?;
+        let shows_author = may_read_audit_log(cx)?;
+        let newest = self.before.unwrap_or(u64::MAX).saturating_sub(1).min(extent.current);
+        let filter = self.item.as_ref().map(|text| text.trim().to_lowercase());
+        let mut page =
+            HistoryPage { oldest: extent.oldest, current: extent.current, ..HistoryPage::default() };
+        for version in (extent.oldest + 1..=newest).rev() {
+            let change = history::load(cx, version)?;
+            // A change without details may have touched any item.
+            if let (Some(filter), Some(_)) = (&filter, &change.details) {
+                let items = history::details(cx, version)?.items;
+                if !items.iter().any(|item| item.id.to_string().to_lowercase().contains(filter)) {
+                    continue;
+                }
+            }
+            if page.changes.len() == self.limit {
+                page.has_more = true;
+                break;
+            }
+            page.changes.push(ChangeSummary::new(version, &change, shows_author));
+        }
+        cx.audit.success = true;
+        Ok(page)
+    }
+}
+
+/// Compares two versions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct DiffConfig {
+    /// Defaults to the version before `to`.
+    pub from: Option<u64>,
+    /// Defaults to the current version.
+    pub to: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConfigDiff {
+    pub from: u64,
+    pub to: u64,
+    pub current: u64,
+    /// Set if the difference is a single change.
+    pub change: Option<ChangeSummary>,
+    pub items: Vec<ItemDiff>,
+}
+
+impl Request for DiffConfig {
+    type Reply = ConfigDiff;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ConfigDiff, Stop> {
+        let current = history::required_extent(cx)?.current;
+        let to = self.to.unwrap_or(current);
+        let from = self.from.unwrap_or(to.saturating_sub(1));
+        let mut items = history::merge(history::between(cx, from.min(to), from.max(to))?);
+        if from > to {
+            items.iter_mut().for_each(|item| std::mem::swap(&mut item.before, &mut item.after));
+        }
+        let change = match to == from + 1 {
+            true => Some(ChangeSummary::new(to, &*history::load(cx, to)?, may_read_audit_log(cx)?)),
+            false => None,
+        };
+        cx.audit.success = true;
+        Ok(ConfigDiff { from, to, current, change, items: diff(cx, &items) })
+    }
+}
+
+/// Who made a change, and from which address, is otherwise visible only in the audit log.
+fn may_read_audit_log(cx: &mut Context<'_>) -> Result<bool, Stop> {
+    if let Some(caller) = cx.facts.caller.administrator.as_ref().filter(|caller| is_api_key(caller)) {
+        let Some(Record::ApiKey(key)) = cx.view.get(&Key::ApiKey(caller.login.as_str().into())) else {
+            return Ok(false);
+        };
+        if !key.scopes.iter().any(|scope| matches!(&**scope, "audit" | "audit:read")) {
+            return Ok(false);
+        }
+    }
+    match require(cx, &VIEW) {
+        Err(Stop::Refuse(_)) => Ok(false),
+        result => result.map(|()| true),
+    }
+}

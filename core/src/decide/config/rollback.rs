@@ -1,0 +1,92 @@
+//! `config/rollback`: writes earlier items back, as a new change.
+
+use std::collections::BTreeMap;
+
+use super::describe::current;
+use super::history::{self, Details};
+use super::item::{ItemChange, Kind};
+use super::transaction::{ChangeOptions, ChangeReport, Plan};
+use crate::context::{Context, Request};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RollbackTarget {
+    /// Reverts every change after this version.
+    Version(u64),
+    /// Reverts only this change. Fails if one of its items has changed since.
+    Undo(u64),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RollbackConfig {
+    pub target: RollbackTarget,
+    pub options: ChangeOptions,
+}
+
+impl Request for RollbackConfig {
+    type Reply = ChangeReport;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const NEEDS_READ_BARRIER: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
+        let newest = history::required_extent(cx)?.current;
+        let changes = match self.target {
+            RollbackTarget::Version(version) => {
+                cx.note(&format!("to version {version}"));
+                history::between(cx, version, newest)?
+            }
+            RollbackTarget::Undo(version) => {
+                cx.note(&format!("undo change {version}"));
+                vec![history::details(cx, version)?]
+            }
+        };
+        let mut plan = Plan { renames: original_names(&changes), is_rollback: true, ..Plan::default() };
+        for ItemChange { id, before, after } in history::merge(changes) {
+            let now = current(cx, &id);
+            if id.is_internal() {
+                plan.warnings.push(format!("{id} is kept, because Tessera maintains it"));
+                continue;
+            }
+            if let RollbackTarget::Undo(version) = self.target
+                && now != after
+                && now != before
+            {
+                return Err(Refusal::Other(format!("{id} has changed again since change {version}")).into());
+            }
+            if matches!(id.kind, Kind::Provider(_))
+                && now != before
+                && now.as_ref().is_some_and(|now| now.has("managed"))
+            {
+                // The history has the provider's password, but the caller may not.
+                return Err(Refusal::Other(format!(
+                    "{id} is managed and can be changed only with its password"
+                ))
+                .into());
+            }
+            if id.kind == Kind::Realm && now.is_none() && before.is_some() {
+                plan.warnings
+                    .push(format!("{id} is recreated, but its former tokens are not moved back into it"));
+            }
+            plan.targets.insert(id, before);
+        }
+        plan.execute(cx, self.options)
+    }
+}
+
+/// Maps the name that each renamed resolver had before the changes to its name after them.
+fn original_names(changes: &[Details]) -> BTreeMap<String, String> {
+    // The original name by current name, or `None` for a resolver that one of the changes created.
+    let mut origins: BTreeMap<&String, Option<&String>> = BTreeMap::new();
+    for details in changes {
+        let origin = |(new, old)| (new, origins.get(old).copied().unwrap_or(Some(old)));
+        let renamed: Vec<(&String, Option<&String>)> = details.renamed_resolvers.iter().map(origin).collect();
+        let resolvers = details.items.iter().filter(|item| item.id.kind == Kind::Resolver);
+        let added_or_removed = resolvers.filter(|item| item.before.is_none() || item.after.is_none());
+        origins.extend(added_or_removed.map(|item| (&item.id.name, None)));
+        origins.extend(renamed);
+    }
+    let pairs = origins.into_iter().filter_map(|(name, origin)| Some((origin?.clone(), name.clone())));
+    pairs.filter(|(origin, name)| origin != name).collect()
+}

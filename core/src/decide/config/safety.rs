@@ -1,0 +1,128 @@
+//! Checks on the result of a whole change, whose intermediate states do not matter.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decide::rights::escalation::pending_policies;
+use crate::decide::rights::grants::local_admins;
+use crate::decide::system::policy::writers;
+use crate::decision::{Refusal, Stop};
+use crate::policy::Scope;
+use crate::policy::admin_lockout::lockout_risk;
+use crate::policy::role::{Holder, Role};
+use crate::record::IndexKey;
+use crate::resolver_name::{name_from_spec, name_of};
+use crate::user::ResolverSpec;
+
+/// Fails if the new policies could lock administrators out, or would lift all restrictions from a scope.
+pub(super) fn check_administrators(
+    cx: &mut Context<'_>,
+    after: &Arc<Configuration>,
+    enforce: bool,
+) -> Result<(), Stop> {
+    if enforce {
+        return Ok(());
+    }
+    let before = cx.view.configuration();
+    let opened =
+        after.policies.open_permission_scopes().find(|scope| before.policies.has_active_policy(*scope));
+    let problem = match (opened, lockout(cx, after)?) {
+        (_, Some(reason)) => format!("administrators might lock themselves out: {reason}"),
+        (Some(scope), None) => {
+            format!("scope {scope} would have no active policy, which opens it to every administrator")
+        }
+        (None, None) => return Ok(()),
+    };
+    Err(Refusal::Other(format!("{problem}; use --enforce to apply the change anyway")).into())
+}
+
+fn lockout(cx: &mut Context<'_>, after: &Arc<Configuration>) -> Result<Option<String>, Stop> {
+    let before = cx.view.configuration();
+    let mut changes_access = false;
+    for (name, new) in pending_policies(cx) {
+        let versions = || new.iter().chain(before.policies.get(&name));
+        let Some(policy) =
+            versions().next().filter(|_| versions().any(|policy| policy.scope == Some(Scope::System)))
+        else {
+            continue;
+        };
+        changes_access = true;
+        let others = after.policies.iter().map(Arc::as_ref).filter(|other| other.name != name);
+        if let Some(risk) = lockout_risk(others, policy, new.is_some()) {
+            return Ok(Some(format!("policy {name}: {risk}")));
+        }
+    }
+    if !changes_access {
+        return Ok(None);
+    }
+    let admins = local_admins(cx);
+    let has_owner = |configuration: &Configuration| {
+        admins.iter().any(|login| {
+            configuration.policies.role_of(&Holder::Local(login.to_string())) == Some(Role::Owner)
+        })
+    };
+    if has_owner(&before) && !has_owner(after) && after.policies.limits_administrators() {
+        return Ok(Some("no local Owner would remain".to_owned()));
+    }
+    cx.view.override_configuration(after.clone());
+    let remaining = writers(cx);
+    cx.view.override_configuration(before);
+    Ok((!remaining?.includes_caller).then(|| "you could no longer change the configuration".to_owned()))
+}
+
+/// Fails if tokens would lose their realm or their owners' resolver. If that is allowed, returns warnings instead.
+pub(super) fn check_orphans(
+    cx: &mut Context<'_>,
+    after: &Configuration,
+    is_allowed: bool,
+) -> Result<Vec<String>, Refusal> {
+    let before = cx.view.configuration();
+    let state = cx.view.untracked_state();
+    let tokens = |count: usize| if count == 1 { "1 token".to_owned() } else { format!("{count} tokens") };
+    let mut problems = Vec::new();
+    for name in before.realms.keys().filter(|name| !after.realms.contains_key(*name)) {
+        let count = state.index_len(&IndexKey::TokensInRealm(name.clone()));
+        if count > 0 {
+            problems.push(format!("removing realm {name} affects {}", tokens(count)));
+        }
+    }
+
+    let is_used = |configuration: &Configuration, name: &str| {
+        configuration.realms.values().flat_map(|realm| &realm.resolvers).any(|spec| name_of(spec) == name)
+    };
+    let is_lost = |spec: &&ResolverSpec| {
+        let name = name_of(spec);
+        let renamed = cx.renamed_resolvers.iter().find(|(_, old)| *old == name).map(|(new, _)| new.as_str());
+        (renamed.is_none() && !after.sources.contains_key(*spec))
+            || (is_used(&before, name) && !is_used(after, renamed.unwrap_or(name)))
+    };
+    let mut counts: BTreeMap<&str, usize> =
+        before.sources.keys().filter(is_lost).map(|spec| (spec.as_str(), 0)).collect();
+    if !counts.is_empty() {
+        // The scan is not a precondition, so these indexes make a concurrent enrollment conflict.
+        for (name, realm) in &before.realms {
+            if realm.resolvers.iter().any(|spec| counts.contains_key(spec.as_str())) {
+                cx.view.depend_on(IndexKey::TokensInRealm(name.clone()));
+            }
+        }
+        state.tokens("", &mut |_, _, token, _| {
+            if let Some(count) = token.owner.and_then(|owner| counts.get_mut(owner.resolver.as_str())) {
+                *count += 1;
+            }
+            ControlFlow::Continue(())
+        });
+    }
+    for (spec, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
+        problems.push(format!("removing resolver {} orphans {}", name_from_spec(spec), tokens(count)));
+    }
+    if is_allowed || problems.is_empty() {
+        return Ok(problems);
+    }
+    Err(Refusal::Other(format!(
+        "{}; move or delete the tokens first, or use --orphan-tokens",
+        problems.join("; ")
+    )))
+}

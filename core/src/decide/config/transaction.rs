@@ -1,0 +1,269 @@
+//! Changes many items in one transaction.
+//!
+//! Each step sees a configuration that includes the earlier steps. The guards then judge all writes together, against
+//! the configuration from before the change.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::describe::{current, is_imported, pending_writes};
+use super::diff::{ItemDiff, diff};
+use super::item::{Item, ItemChange, ItemId, Kind, Targets};
+use super::masking::{masked, unmask_urls};
+use super::{history, safety, write};
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decide::rights::{escalation, has_all_rights};
+use crate::decision::{Refusal, Stop};
+use crate::policy::PolicySet;
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{IndexKey, Key};
+use crate::size_limits;
+use crate::user::ResolverName;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ChangeOptions {
+    /// Runs every check and reports the changes, but stores nothing.
+    pub dry_run: bool,
+    /// Skips the checks that protect administrators' access, as in `system/setPolicy`.
+    pub enforce: bool,
+    /// Allows removing realms and resolvers that still have tokens.
+    pub orphan_tokens: bool,
+    /// Fails unless this is the current version, so that a confirmed preview is what gets applied.
+    pub expected_version: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeReport {
+    /// The version after the request, or `None` if the cluster keeps no history yet.
+    pub version: Option<u64>,
+    pub items: Vec<ItemDiff>,
+    pub warnings: Vec<String>,
+}
+
+/// The order of writes: an item is created before, and removed after, the items that refer to it.
+///
+/// Policies come after every step that checks a permission of its own.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    Settings,
+    RenameResolvers,
+    Resolvers,
+    RemoveLeaves,
+    RemoveRealms,
+    Realms,
+    RemoveResolvers,
+    Aliases,
+    Providers,
+    Defaults,
+    RadiusClients,
+    Policies,
+    RemoveProviders,
+    RemoveDefaultProviders,
+    RemoveDefaults,
+}
+
+#[derive(Default)]
+pub(super) struct Plan {
+    pub(super) targets: Targets,
+    /// Maps a resolver's name in `targets` to its current name.
+    pub(super) renames: BTreeMap<String, String>,
+    /// Whether the targets come from the history instead of the caller.
+    pub(super) is_rollback: bool,
+    pub(super) warnings: Vec<String>,
+}
+
+impl Plan {
+    pub(super) fn execute(
+        mut self,
+        cx: &mut Context<'_>,
+        options: ChangeOptions,
+    ) -> Result<ChangeReport, Stop> {
+        let version = history::extent(cx).map(|history| history.current);
+        if options.expected_version.is_some_and(|expected| Some(expected) != version) {
+            return Err(Refusal::Other(
+                "the configuration has changed since the preview; review the changes again".to_owned(),
+            )
+            .into());
+        }
+        // Reporting a secret as unchanged confirms a guess. For other callers it counts as a write, which the guards judge.
+        let may_compare_secrets = self.is_rollback || has_all_rights(cx)?;
+        let before = cx.view.configuration();
+        let written = self.write_all(cx, &before, may_compare_secrets);
+        cx.view.override_configuration(before);
+        written?;
+
+        let mut changes = pending_writes(cx);
+        for ItemChange { id, after, .. } in changes.iter().filter(|change| change.before == change.after) {
+            if may_compare_secrets || after.as_ref().is_none_or(|item| masked(id, item) == *item) {
+                cx.view.discard_write(&id.key());
+            }
+        }
+        changes.retain(|change| change.before != change.after);
+        // These also run after every request, but by then a dry run has no writes left.
+        size_limits::check_writes(&cx.view)?;
+        escalation::check_writes(cx, Some(SystemRight::Write))?;
+        if !changes.is_empty() {
+            let after = Arc::new(load_pending(cx, None));
+            safety::check_administrators(cx, &after, options.enforce)?;
+            self.warnings.extend(safety::check_orphans(cx, &after, options.orphan_tokens)?);
+        }
+        if self.is_rollback {
+            let incomplete =
+                self.targets.iter().filter(|(id, target)| target.is_some() && current(cx, id) != **target);
+            self.warnings
+                .extend(incomplete.map(|(id, _)| format!("{id} still differs from the earlier version")));
+        }
+
+        let items = diff(cx, &changes);
+        let is_stored = !options.dry_run && !items.is_empty();
+        if !is_stored {
+            cx.discard_changes();
+        }
+        let version = version.map(|version| version + u64::from(is_stored));
+        audit(cx, &items, options.dry_run, version.filter(|_| is_stored));
+        Ok(ChangeReport { version, items, warnings: self.warnings })
+    }
+
+    fn write_all(
+        &mut self,
+        cx: &mut Context<'_>,
+        before: &Configuration,
+        may_compare_secrets: bool,
+    ) -> Result<(), Stop> {
+        self.renames.retain(|_, name| before.resolvers.contains_key(&ResolverName::from(name.as_str())));
+        let mut steps: Vec<_> = self
+            .targets
+            .iter()
+            .map(|(id, item)| (self.phase(before, id, item.is_some()), id, item.as_ref()))
+            .collect();
+        steps.sort_by_key(|(phase, ..)| *phase);
+        let audit = cx.audit.clone();
+        let mut last_phase = None;
+        for &(phase, id, target) in &steps {
+            let stored = current(cx, id);
+            if phase != Phase::RenameResolvers
+                && is_up_to_date(id, target, stored.as_ref(), may_compare_secrets)
+            {
+                continue;
+            }
+            if id.kind == Kind::Resolver && phase != Phase::RenameResolvers {
+                self.warnings.extend(imported_users_warning(id, target, stored.as_ref()));
+            }
+            // Reloading after each of a thousand policies would take minutes, and they do not depend on each other.
+            let is_independent = matches!(
+                phase,
+                Phase::Settings | Phase::RemoveLeaves | Phase::RadiusClients | Phase::Policies
+            );
+            if last_phase != Some(phase) || !is_independent {
+                let policies = (phase < Phase::Policies).then(|| before.policies.clone());
+                let configuration = load_pending(cx, policies);
+                cx.view.override_configuration(Arc::new(configuration));
+                if phase == Phase::RadiusClients {
+                    self.release_addresses(cx, may_compare_secrets);
+                }
+            }
+            last_phase = Some(phase);
+            let result = match target {
+                Some(target) => {
+                    let previous_name = self.renames.get(&id.name).map(String::as_str);
+                    unmask_urls(id, target, stored.as_ref())
+                        .map_err(Stop::from)
+                        .and_then(|item| write::set(cx, id, &item, previous_name))
+                }
+                None => write::remove(cx, id),
+            };
+            cx.audit = audit.clone();
+            result.map_err(|stop| name_item(id, stop))?;
+        }
+        Ok(())
+    }
+
+    fn phase(&self, before: &Configuration, id: &ItemId, exists: bool) -> Phase {
+        let is_default = |channel| {
+            before.providers_of(channel).default_provider().is_some_and(|name| name.as_str() == id.name)
+        };
+        match (id.kind, exists) {
+            (Kind::Setting, true) if id.selects_default() => Phase::Defaults,
+            (Kind::Setting, false) if id.selects_default() => Phase::RemoveDefaults,
+            (Kind::Setting, _) => Phase::Settings,
+            (Kind::Resolver, true) if self.renames.contains_key(&id.name) => Phase::RenameResolvers,
+            (Kind::Resolver, true) => Phase::Resolvers,
+            (Kind::Resolver, false) => Phase::RemoveResolvers,
+            (Kind::Realm, true) => Phase::Realms,
+            (Kind::Realm, false) => Phase::RemoveRealms,
+            (Kind::Alias, true) => Phase::Aliases,
+            (Kind::Alias | Kind::RadiusClient, false) => Phase::RemoveLeaves,
+            (Kind::Provider(_), true) => Phase::Providers,
+            (Kind::Provider(channel), false) if is_default(channel) => Phase::RemoveDefaultProviders,
+            (Kind::Provider(_), false) => Phase::RemoveProviders,
+            (Kind::RadiusClient, true) => Phase::RadiusClients,
+            (Kind::Policy, _) => Phase::Policies,
+        }
+    }
+
+    /// Frees the addresses of the RADIUS clients that are about to be rewritten, so that two clients can swap theirs.
+    fn release_addresses(&self, cx: &mut Context<'_>, may_compare_secrets: bool) {
+        let rewritten = self.targets.iter().filter(|(id, target)| {
+            id.kind == Kind::RadiusClient
+                && !is_up_to_date(id, target.as_ref(), current(cx, id).as_ref(), may_compare_secrets)
+        });
+        let names: BTreeSet<&str> = rewritten.map(|(id, _)| id.name.as_str()).collect();
+        let clients = cx.view.configuration_mut().radius_clients.iter_mut();
+        clients
+            .filter(|client| names.contains(client.name.as_str()))
+            .for_each(|client| client.networks.clear());
+    }
+}
+
+/// Such items are not validated, so an export applies even if it has items that today's rules would reject.
+fn is_up_to_date(
+    id: &ItemId,
+    target: Option<&Item>,
+    stored: Option<&Item>,
+    may_compare_secrets: bool,
+) -> bool {
+    target == stored.map(|stored| masked(id, stored)).as_ref() || (may_compare_secrets && target == stored)
+}
+
+fn imported_users_warning(id: &ItemId, target: Option<&Item>, stored: Option<&Item>) -> Option<String> {
+    let consequence = match (target, stored) {
+        (Some(target), None) if is_imported(id, target) => "is created without users; import them separately",
+        (None, Some(stored)) if is_imported(id, stored) => {
+            "is kept, because its users could not be restored; delete it separately"
+        }
+        _ => return None,
+    };
+    Some(format!("{id} {consequence}"))
+}
+
+/// Compiles the configuration with the pending writes. `policies` replaces the stored and pending policies.
+fn load_pending(cx: &mut Context<'_>, policies: Option<PolicySet>) -> Configuration {
+    let mut keys = BTreeSet::from_iter(cx.view.index(&IndexKey::Configuration));
+    keys.extend(cx.view.written_keys().filter(|key| ItemId::from_key(key).is_some()).cloned());
+    keys.retain(|key| policies.is_none() || !matches!(key, Key::Policy(_)));
+    let revision = cx.view.configuration().revision;
+    let records = keys.into_iter().filter_map(|key| cx.view.get(&key).map(|record| (key, record)));
+    Configuration::compile(revision, records, policies)
+}
+
+fn name_item(id: &ItemId, stop: Stop) -> Stop {
+    match stop {
+        Stop::Refuse(Refusal::NotAllowed(problem)) => Refusal::NotAllowed(format!("{id}: {problem}")).into(),
+        Stop::Refuse(refusal) => Refusal::Other(format!("{id}: {refusal}")).into(),
+        Stop::Ask(_) | Stop::Defect(_) => stop,
+    }
+}
+
+fn audit(cx: &mut Context<'_>, items: &[ItemDiff], dry_run: bool, new_version: Option<u64>) {
+    cx.audit.success = true;
+    if dry_run {
+        cx.note("dry run");
+    }
+    if let Some(version) = new_version {
+        cx.note(&format!("version {version}"));
+    }
+    let changes: Vec<String> =
+        items.iter().map(|item| format!("{} {}", item.item, item.operation.name())).collect();
+    cx.note(&if changes.is_empty() { "no changes".to_owned() } else { changes.join(", ") });
+}

@@ -1,0 +1,283 @@
+//! Writes or removes one item by running the request of its single call.
+
+use std::sync::Arc;
+
+use super::describe::{IMPORTED, USER_COUNT, USER_DIGEST, current, is_imported};
+use super::item::{Item, ItemId, Kind};
+use super::masking::{is_confidential, resolver_kind, secret_required};
+use crate::context::{Context, Request};
+use crate::decide::system::policy::{DelPolicy, SetPolicy};
+use crate::decide::system::provider::{
+    DelProvider, LegacyProviderKey, ProviderChangeOutcome, ProviderParams, SetDefaultProvider, SetProvider,
+};
+use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient};
+use crate::decide::system::settings::{DelConfig, SetConfig};
+use crate::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
+use crate::decide::users::realm_aliases::ChangeRealmAliases;
+use crate::decide::users::resolver::{DelResolver, ImportUsers, ResolverField, SetResolver};
+use crate::decision::{Refusal, Stop, required};
+use crate::fields::{Field, FieldType, by_key, resolver};
+use crate::record::{Channel, ResolverKind};
+use crate::resolver_name::{KINDS, name_of, type_name};
+use crate::secret::SecretText;
+use crate::settings::DEFAULT_REALM;
+use crate::url_password::SECRET_MASK;
+use crate::user::RealmName;
+
+const DEFAULT_PROVIDER_TIMEOUT: &str = "10";
+
+/// Creates or replaces an item. `previous_name` renames a resolver.
+pub(super) fn set(
+    cx: &mut Context<'_>,
+    id: &ItemId,
+    item: &Item,
+    previous_name: Option<&str>,
+) -> Result<(), Stop> {
+    // Anywhere else, a table is a misspelled reference, which would be stored as if it were the secret.
+    let is_mapping = |field: &str| {
+        let known = resolver_kind(item).and_then(|kind| by_key(resolver::fields(kind), field));
+        field == "config"
+            || known.is_some_and(|field| matches!(field.value_type, FieldType::Mapping | FieldType::Json))
+    };
+    if let Some((field, _)) = item.0.iter().find(|(field, value)| value.is_object() && !is_mapping(field)) {
+        return Err(Refusal::Other(format!(
+            "'{field}' must be a value, or a table with from_file or from_env"
+        ))
+        .into());
+    }
+    match id.kind {
+        Kind::Setting => set_setting(cx, id, item),
+        Kind::Resolver if is_imported(id, item) => set_imported_resolver(cx, id, item, previous_name),
+        Kind::Resolver => set_resolver(cx, id, item, previous_name),
+        Kind::Realm => set_realm(cx, id, item),
+        Kind::Alias => set_alias(cx, id, item),
+        Kind::Provider(channel) => set_provider(cx, channel, id, item),
+        Kind::Policy => set_policy(cx, id, item),
+        Kind::RadiusClient => set_radius_client(cx, id, item),
+    }
+}
+
+pub(super) fn remove(cx: &mut Context<'_>, id: &ItemId) -> Result<(), Stop> {
+    let Some(stored) = current(cx, id) else { return Ok(()) };
+    let name = Some(id.name.clone());
+    match id.kind {
+        Kind::Setting => DelConfig { key: name }.decide(cx).map(drop),
+        Kind::Resolver if is_imported(id, &stored) => Ok(()),
+        Kind::Resolver => DelResolver { resolver: name }.decide(cx).map(drop),
+        Kind::Realm => DelRealm { realm: name }.decide(cx).map(drop),
+        Kind::Alias => {
+            let request = ChangeRealmAliases {
+                realm: Some(stored.text("value")),
+                add: Vec::new(),
+                remove: vec![id.name.clone()],
+            };
+            request.decide(cx).map(drop)
+        }
+        Kind::Provider(channel) => {
+            require_applied(DelProvider(provider_params(channel, &id.name)).decide(cx)?)
+        }
+        // The lockout check runs once, on the final policies.
+        Kind::Policy => DelPolicy { name, enforce: true }.decide(cx).map(drop),
+        Kind::RadiusClient => RemoveRadiusClient(id.name.clone()).decide(cx),
+    }
+}
+
+fn set_setting(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    item.allow_only(&["value", "type", "description"])?;
+    let (key, mut value) = (id.name.clone(), item.text("value"));
+    if ResolverField::parse(&key).is_some()
+        || matches!(LegacyProviderKey::parse(&key), Some(LegacyProviderKey::Config(_)))
+    {
+        return Err(Refusal::Other("define resolvers and providers in their own sections".to_owned()).into());
+    }
+    if key == DEFAULT_REALM {
+        let is_set = SetDefaultRealm { realm: Some(value.clone()) }.decide(cx)?;
+        return if is_set || value.is_empty() {
+            Ok(())
+        } else {
+            Err(Refusal::Other(format!("realm {value} not found")).into())
+        };
+    }
+    if let Some(channel) = Channel::ALL.into_iter().find(|channel| channel.default_provider_key() == key) {
+        return require_applied(SetDefaultProvider(provider_params(channel, &value)).decide(cx)?);
+    }
+    let mut kind = item.text("type");
+    if value == SECRET_MASK {
+        let stored = current(cx, id).filter(|stored| is_confidential(id, stored));
+        (value, kind) =
+            (stored.ok_or_else(|| secret_required("value"))?.text("value"), "password".to_owned());
+    }
+    let description = Some(item.text("description"));
+    SetConfig::Single { key, value: Some(value), kind: Some(kind), description }.decide(cx).map(drop)
+}
+
+fn set_resolver(
+    cx: &mut Context<'_>,
+    id: &ItemId,
+    item: &Item,
+    previous_name: Option<&str>,
+) -> Result<(), Stop> {
+    let Some(kind) = resolver_kind(item) else {
+        let known: Vec<&str> = KINDS.iter().map(|known| known.1).collect();
+        return Err(Refusal::invalid("type", format!("expected {} or {IMPORTED}", known.join(", "))).into());
+    };
+    let fields = resolver::fields(kind);
+    item.allow_only(&Vec::from_iter(fields.iter().map(|field| field.key).chain(["type", "readonly"])))?;
+    // The single call keeps a secret that is omitted, unless its destination changes.
+    let (kept, sent): (Vec<&Field>, Vec<&Field>) = fields
+        .iter()
+        .partition(|field| field.value_type == FieldType::Secret && item.text(field.key) == SECRET_MASK);
+    let request = SetResolver {
+        name: Some(id.name.clone()),
+        kind: Some(item.text("type")),
+        previous_name: previous_name
+            .map(str::to_owned)
+            .or_else(|| cx.view.get(&id.key()).map(|_| id.name.clone())),
+        readonly: Some(item.text("readonly")),
+        parameters: sent.iter().map(|field| (field.key.to_owned(), item.text(field.key))).collect(),
+    };
+    match request.decide(cx) {
+        Err(Stop::Refuse(Refusal::MissingParameter(key))) if kept.iter().any(|field| field.key == key) => {
+            return Err(secret_required(key).into());
+        }
+        result => result?,
+    }
+    let written = current(cx, id).unwrap_or_default();
+    kept.iter()
+        .find(|field| !written.has(field.key))
+        .map_or(Ok(()), |field| Err(secret_required(field.key).into()))
+}
+
+/// Makes sure that the resolver exists, so that realms can refer to it. Its users are left alone.
+fn set_imported_resolver(
+    cx: &mut Context<'_>,
+    id: &ItemId,
+    item: &Item,
+    previous_name: Option<&str>,
+) -> Result<(), Stop> {
+    item.allow_only(&["type", USER_COUNT, USER_DIGEST])?;
+    if previous_name.is_some() {
+        let request = SetResolver {
+            name: Some(id.name.clone()),
+            kind: Some(type_name(ResolverKind::Sql).to_owned()),
+            previous_name: previous_name.map(str::to_owned),
+            ..SetResolver::default()
+        };
+        return request.decide(cx);
+    }
+    if current(cx, id).is_some_and(|stored| is_imported(id, &stored)) {
+        return Ok(());
+    }
+    ImportUsers { resolver: id.name.as_str().into(), users: Arc::default(), dry_run: false }
+        .decide(cx)
+        .map(drop)
+}
+
+fn set_realm(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    item.allow_only(&["resolvers"])?;
+    let configuration = cx.view.configuration();
+    let find = |name: &str| {
+        let spec = configuration.sources.keys().find(|spec| name_of(spec) == name);
+        spec.map(ToString::to_string).ok_or_else(|| Refusal::UnknownResolver(name.to_owned()))
+    };
+    let names = item.text("resolvers");
+    let specs: Vec<String> =
+        required(Some(&names), "resolvers")?.split(',').map(str::trim).map(find).collect::<Result<_, _>>()?;
+    SetRealm { realm: Some(id.name.clone()), resolvers: Some(specs.join(",")) }.decide(cx)
+}
+
+fn set_alias(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    item.allow_only(&["value"])?;
+    // The alias may be moving from another realm.
+    cx.view.configuration_mut().realm_aliases.remove(&RealmName::normalized(&id.name));
+    ChangeRealmAliases { realm: Some(item.text("value")), add: vec![id.name.clone()], remove: Vec::new() }
+        .decide(cx)
+        .map(drop)
+}
+
+fn provider_params(channel: Channel, name: &str) -> ProviderParams {
+    ProviderParams { channel: Some(channel.name().to_owned()), name: Some(name.to_owned()), managed: None }
+}
+
+fn require_applied(outcome: ProviderChangeOutcome) -> Result<(), Stop> {
+    match outcome {
+        ProviderChangeOutcome::Applied => Ok(()),
+        ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Other(problem).into()),
+    }
+}
+
+fn set_provider(cx: &mut Context<'_>, channel: Channel, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    item.allow_only(&["class", "timeout", "config", "managed"])?;
+    if let Some(field) = ["managed", "config"].into_iter().find(|field| item.text(field) == SECRET_MASK) {
+        return Err(secret_required(field).into());
+    }
+    let request = SetProvider {
+        params: ProviderParams {
+            managed: Some(SecretText::new(item.text("managed"))),
+            ..provider_params(channel, &id.name)
+        },
+        class: item.has("class").then(|| item.text("class")),
+        timeout: Some(if item.has("timeout") {
+            item.text("timeout")
+        } else {
+            DEFAULT_PROVIDER_TIMEOUT.to_owned()
+        }),
+        config: Some(SecretText::new(item.text("config"))),
+        default: false,
+    };
+    request.decide(cx)
+}
+
+fn set_policy(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    item.allow_only(&["active", "scope", "action", "realm", "user", "client", "time"])?;
+    let text = |field| item.has(field).then(|| item.text(field));
+    let request = SetPolicy {
+        name: Some(id.name.clone()),
+        active: text("active"),
+        scope: text("scope"),
+        action: text("action"),
+        realm: text("realm"),
+        user: text("user"),
+        client: text("client"),
+        time: text("time"),
+        // The lockout check runs once, on the final policies.
+        enforce: true,
+    };
+    request.decide(cx).map(drop)
+}
+
+fn set_radius_client(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    item.allow_only(&[
+        "addresses",
+        "secret",
+        "certificate",
+        "realm",
+        "allow_unsigned",
+        "nas_identifier",
+        "record_accounting",
+    ])?;
+    let request = SetRadiusClient {
+        name: id.name.clone(),
+        is_new: None,
+        addresses: Some(item.text("addresses")),
+        secret: Some(item.text("secret"))
+            .filter(|secret| item.has("secret") && secret != SECRET_MASK)
+            .map(SecretText::new),
+        certificate: Some(item.text("certificate")),
+        realm: Some(item.text("realm")),
+        allows_unsigned: Some(item.flag("allow_unsigned", false)?),
+        nas_identifier: Some(item.text("nas_identifier")),
+        records_accounting: Some(item.flag("record_accounting", false)?),
+    };
+    // Nobody would ever see a generated secret.
+    if request.decide(cx)?.is_some() {
+        return Err(secret_required("secret").into());
+    }
+    // The next client is checked against this one.
+    if let Some(record) = cx.view.get(&id.key()) {
+        let configuration = cx.view.configuration_mut();
+        configuration.radius_clients.retain(|client| client.name.as_str() != id.name);
+        configuration.add(&id.key(), record);
+    }
+    Ok(())
+}
