@@ -463,6 +463,28 @@ def check_pods():
     assert len(ports) == len(set(ports)), ports
 
 
+def check_apply():
+    """The job gets the file unchanged, next to its secrets, and a new file restarts no node."""
+    values = CHART / "ci/apply-values.yaml"
+    documents, default = render(values), render(sets=["apply=null"])
+    assert find(documents, "ConfigMap", "otp-apply")["data"] == {
+        "tessera.toml": yaml.safe_load(values.read_text())["apply"]["file"]
+    }
+    job = find(documents, "Job", "otp-apply")
+    assert job["metadata"]["annotations"]["helm.sh/hook"] == "post-install,post-upgrade,post-rollback"
+    pod = job["spec"]["template"]["spec"]
+    assert pod["volumes"][1]["projected"]["sources"] == [
+        {"configMap": {"name": "otp-apply"}},
+        {"secret": {"name": "otp-config"}},
+    ]
+    container = pod["containers"][0]
+    assert container["command"][1:4] == ["config", "apply", f"{container['volumeMounts'][1]['mountPath']}/tessera.toml"]
+    assert "--prune" in container["command"]
+    assert "--prune" not in str(find(render(sets=["apply.file=[settings]"]), "Job", "otp-apply"))
+    assert find(documents, "StatefulSet") == find(default, "StatefulSet")
+    assert "otp-apply" not in str(default)
+
+
 def check_restore():
     """Restoring needs as much memory as a node."""
     for sets, memory in [((), "256Mi"), (("restore.file=a", "restore.claim=b", "restore.keySecret=c"), "7Gi")]:
@@ -627,6 +649,7 @@ def main():
     check_secrets()
     check_pods()
     manual.check_coverage()
+    check_apply()
     check_restore()
     check_configuration()
     check_routes()

@@ -164,6 +164,15 @@ networkPolicy:
   # -- Peers allowed to reach the client port, in the format of a NetworkPolicy's `from`. Defaults to all.
   clients: []
 
+apply:
+  # -- Contents of a configuration file (docs/config-file.md) to apply after each install, upgrade and rollback. It is stored
+  # in a ConfigMap, so give secrets by reference.
+  file: ""
+  # -- Also remove the items that the file lacks.
+  prune: false
+  # -- Names of existing Secrets whose keys the file can use as `{ from_file = "KEY" }`. Keys must be unique across them.
+  secrets: []
+
 backup:
   # -- Create a CronJob that takes backups.
   enabled: false

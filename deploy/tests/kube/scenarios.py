@@ -50,6 +50,32 @@ def install(release):
         check_helm_test_retries(release)
 
 
+def configuration(release):
+    """The chart applies a configuration file on install, upgrade and rollback."""
+
+    def state():
+        exported, history = (json.loads(release.shell(f"tessera config {name} --json")) for name in ("export", "history"))
+        return sorted(exported.get("radius_clients", {})), history["current"]
+
+    release.set_values(replicas=1, apply={"file": "[settings]\nDefaultMaxFailCount = 5", "prune": True})
+    # Without `--wait`, the job has to wait for the cluster itself.
+    release.shell("helm install otp deploy/helm/tessera -n login --create-namespace -f values.yaml")
+    release.sign_in()
+    assert release.shell("tessera config get DefaultMaxFailCount").strip() == "5"
+    pods, (_, version) = release.pod_ids(), state()
+
+    (release.directory / "vpn-secret").write_text("0123456789abcdef\n")
+    client = '[radius_clients.vpn]\naddresses = ["192.0.2.10"]\nsecret = { from_file = "vpn-secret" }\n'
+    (release.directory / "tessera.toml").write_text(client)
+    release.follow("config-file")
+    assert state() == (["vpn"], version + 1)
+    release.upgrade("")
+    assert state() == (["vpn"], version + 1)
+    release.shell("helm rollback otp 1 -n login")
+    assert state() == ([], version + 2)
+    assert release.pod_ids() == pods, "pods were restarted"
+
+
 def check_helm_test_retries(release):
     """`helm test` passes once a missing node is back."""
     release.kubectl("delete pod otp-test")
@@ -273,5 +299,6 @@ def hosts(release):
 PARALLEL = [(scenario, helm) for scenario in (scaling, gitops, upgrade, install, backup, previous) for helm in (4, 3)]
 # `volumes` and `hosts` use Helm only to install the chart, so one version is enough.
 PARALLEL.insert(4, (volumes, 4))
+PARALLEL.append((configuration, 4))
 # This scenario leaves a host dead.
 LAST = (hosts, 4)
