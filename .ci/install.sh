@@ -136,6 +136,13 @@ install_for_kubernetes() {
     install_conda helm4 kubernetes-helm=4.2.0
 }
 
+install_for_platforms() {
+    require x86_64-w64-mingw32-gcc:gcc-mingw-w64-x86-64-win32 wine:wine /usr/lib/wine/wine64:wine64 ip:iproute2 pexpect==4.9.0
+    # conda-forge has no compiled standard library for MinGW, so .ci/build-sysroot builds one.
+    install_conda rust-src "rust-src=$(rustc --version | cut --delimiter ' ' --fields 2)"
+    install_conda powershell powershell=7.6.6
+}
+
 # install_conda ENVIRONMENT PACKAGE=VERSION...
 install_conda() {
     local prefix=$TOOLS_DIR/$1
