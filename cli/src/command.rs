@@ -17,6 +17,8 @@ mod doctor;
 mod doctor_file;
 mod help;
 mod key;
+#[cfg(feature = "server")]
+mod key_wrap;
 mod login;
 mod man_pages;
 #[cfg(feature = "server")]
@@ -356,6 +358,8 @@ mod tests {
         "tessera cert ca --cluster-id 7c9e6679-7425-40de-944b-e07fc1f90ae7 --out ca.pem --key-out ca-key.pem",
         "tessera key new cluster.key",
         "tessera key remove cluster.key 1",
+        "tessera key wrap cluster.key --config node.toml --from old.toml",
+        "tessera key unwrap cluster.key plain.key",
         "tessera key rotate --to 2 --url http://a --json",
         "tessera key status",
         "tessera backup new-key backup.key",

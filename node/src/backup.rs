@@ -4,7 +4,7 @@
 //! key. The client encrypts the archive into a file ([`container`]), so the passphrase or backup key never reaches a
 //! node. Browsers cannot encrypt the archive, so the node encrypts browser downloads itself ([`encrypt_stream`]). The cluster key
 //! is not part of the state. The backup may include a copy of the cluster key file, but only if the backup is encrypted
-//! with a random key, because a guessed passphrase must not reveal every seed.
+//! with a random key, because a guessed passphrase must not reveal every seed. A wrapped key file stays wrapped.
 //!
 //! Once decrypted, a file is `length u32 LE | cluster key file, if included | archive`.
 
@@ -30,7 +30,7 @@ pub use restore::{RestoreOptions, RestoreReport, restore};
 pub use stream::{BackupStream, StartBackupError};
 
 use crate::file;
-use crate::keys::{ClusterKeys, KeyFileError, KeyLineProblem};
+use crate::keys::{KeyFileError, KeyLineProblem, StoredKeys};
 use container::{Decryptor, Encryptor};
 
 const KEY_FILE_BYTES_MAX: u32 = 64 * 1024;
@@ -122,7 +122,7 @@ impl BackupWriter {
             return Err(BackupError::ClusterKeyRequiresKeyFile);
         }
         let keys = match key_file {
-            Some(path) => ClusterKeys::load(path)?.text(),
+            Some(path) => StoredKeys::read(path)?.text(),
             None => Zeroizing::new(String::new()),
         };
         if path.exists() {
@@ -198,7 +198,12 @@ type FileDecryptor = Decryptor<BufReader<File>>;
 /// An opened backup file: the archive in it, and the cluster key file if it has one.
 struct OpenedBackup {
     archive: ArchiveReader<BufReader<FileDecryptor>>,
-    keys: Option<ClusterKeys>,
+    keys: Option<StoredKeys>,
+}
+
+/// Returns the cluster key file that a backup includes, if any.
+pub fn included_key_file(path: &Path, secret: &BackupSecret) -> Result<Option<StoredKeys>, BackupError> {
+    Ok(open(path, secret)?.keys)
 }
 
 fn open(path: &Path, secret: &BackupSecret) -> Result<OpenedBackup, BackupError> {
@@ -220,7 +225,7 @@ fn open(path: &Path, secret: &BackupSecret) -> Result<OpenedBackup, BackupError>
     let keys = match length {
         0 => None,
         _ => {
-            let keys = ClusterKeys::parse(&text);
+            let keys = StoredKeys::parse(&text);
             Some(keys.map_err(|(line, problem)| BackupError::CorruptKeyFile { line, problem })?)
         }
     };

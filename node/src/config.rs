@@ -4,6 +4,7 @@
 //! `deploy/node.example.toml` describes every key.
 
 mod check_files;
+mod key_wrap;
 mod radius;
 mod renewal;
 mod sections;
@@ -16,7 +17,9 @@ use std::time::Duration;
 use tessera_core::decide::admins::end_all_sessions::SESSION_SECONDS_MAX;
 use tessera_core::secret::SecretText;
 use tracing::level_filters::LevelFilter;
+use zeroize::Zeroizing;
 
+pub use self::key_wrap::{KeyWrapSource, key_wrap_section};
 pub use self::radius::RadiusSection;
 pub use self::renewal::Renewal;
 use self::sections::PRIVATE_NETWORKS;
@@ -27,6 +30,7 @@ pub use self::sections::{
 use self::values::{BaseUrl, HostPort, LocatedValue, Reader, Value, ValueType};
 pub use self::values::{Origin, Problem, env_var_name};
 use crate::file;
+use crate::key_wrap::KeyWrap;
 use crate::tls::TlsFiles;
 
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
@@ -60,6 +64,14 @@ const KEYS: &[(&str, ValueType)] = &[
     ("cluster.snapshot_log_mib", ValueType::Number),
     ("cluster.threads", ValueType::Number),
     ("cluster.checkpoint_seconds", ValueType::Number),
+    ("key_wrap.pkcs11_module", ValueType::Text),
+    ("key_wrap.pkcs11_token", ValueType::Text),
+    ("key_wrap.pkcs11_key", ValueType::Text),
+    ("key_wrap.pkcs11_pin_file", ValueType::Text),
+    ("key_wrap.pkcs11_state_dir", ValueType::Text),
+    ("key_wrap.wrap_command", ValueType::Toml),
+    ("key_wrap.unwrap_command", ValueType::Toml),
+    ("key_wrap.timeout_seconds", ValueType::Number),
     ("http.listen", ValueType::Text),
     ("http.url", ValueType::Text),
     ("http.plain", ValueType::Bool),
@@ -118,6 +130,10 @@ const COMMIT_TIMEOUT_MS: std::ops::RangeInclusive<u64> = 500..=60_000;
 pub struct NodeConfig {
     pub node: NodeSection,
     pub cluster: ClusterSection,
+    /// The HSM or command that wraps the cluster key file.
+    pub key_wrap: Option<KeyWrap>,
+    /// `None` if the configuration did not come from a file.
+    key_wrap_source: Option<KeyWrapSource>,
     pub http: HttpSection,
     pub radius: RadiusSection,
     pub session: SessionSection,
@@ -147,6 +163,19 @@ fn format_problems(problems: &[Problem]) -> String {
     problems.iter().map(|problem| format!("\n  {problem}")).collect()
 }
 
+fn read_text(path: &Path) -> Result<Zeroizing<String>, ConfigError> {
+    let content = file::read(path, FILE_BYTES_MAX)?;
+    let text = std::str::from_utf8(&content).map_err(|_| ConfigError::Problems {
+        path: path.to_owned(),
+        problems: vec![Problem {
+            origin: Origin::Line(1),
+            key: String::new(),
+            problem: "not UTF-8 text".to_owned(),
+        }],
+    })?;
+    Ok(Zeroizing::new(text.to_owned()))
+}
+
 impl NodeConfig {
     /// Reads a configuration file and applies environment overrides (`std::env::vars()`).
     ///
@@ -156,18 +185,11 @@ impl NodeConfig {
         path: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, ConfigError> {
-        let content = file::read(path, FILE_BYTES_MAX)?;
-        let text = std::str::from_utf8(&content).map_err(|_| ConfigError::Problems {
-            path: path.to_owned(),
-            problems: vec![Problem {
-                origin: Origin::Line(1),
-                key: String::new(),
-                problem: "not UTF-8 text".to_owned(),
-            }],
-        })?;
+        let environment: Vec<_> = environment.into_iter().collect();
         let dir = path.parent().unwrap_or(Path::new("."));
-        Self::parse(text, dir, environment)
-            .map_err(|problems| ConfigError::Problems { path: path.to_owned(), problems })
+        let config = Self::parse(&read_text(path)?, dir, environment.clone())
+            .map_err(|problems| ConfigError::Problems { path: path.to_owned(), problems })?;
+        Ok(Self { key_wrap_source: Some(KeyWrapSource::new(path, environment)), ..config })
     }
 
     /// Parses a configuration. Relative paths are resolved against `dir`.
@@ -187,6 +209,8 @@ impl NodeConfig {
         let cluster = read_cluster(&mut reader);
         let http = read_http(&mut reader, &cluster.advertised_address);
         let mut config = Self {
+            key_wrap: key_wrap::read(&mut reader),
+            key_wrap_source: None,
             radius: RadiusSection::read(&mut reader),
             session: read_session(&mut reader),
             limits: read_limits(&mut reader),

@@ -11,6 +11,7 @@ use tessera_core::facts::Caller;
 use tokio::task::spawn_blocking;
 
 use crate::certificate_expiry;
+use crate::key_loader;
 use crate::node::Node;
 use crate::run::RunError;
 
@@ -80,6 +81,7 @@ impl Node {
             is_voter: status.voter,
             is_reachable: status.is_live(),
             certificates: certificate_expiry::parse_announcement(&status.announcement),
+            key_file: key_loader::parse_announcement(&status.announcement),
             url: status.api_url,
         });
         Ok(ClusterFacts {

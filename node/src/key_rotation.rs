@@ -12,6 +12,7 @@ use tessera_raft::cluster::State;
 use tokio::task::spawn_blocking;
 
 use crate::disk_and_clock::NodeHealth;
+use crate::key_wrap::WrapMethod;
 use crate::keyring::parse_announcement;
 use crate::keys::hex;
 use crate::member_names;
@@ -61,6 +62,12 @@ impl Node {
             (node.id, node.reachable.then(|| parse_announcement(&node.announcement)))
         };
         KeyStatus { current, usage: found, nodes: nodes.into_iter().map(announced_keys).collect() }
+    }
+
+    /// Returns how this node's key file is wrapped, or `None` if it is plain.
+    #[must_use]
+    pub fn key_wrap_method(&self) -> Option<WrapMethod> {
+        self.key_loader().wrap_method()
     }
 
     /// Returns this node's highest key ID.
@@ -114,25 +121,36 @@ fn format_nodes(nodes: &[u64]) -> String {
     format!("{} {}", if nodes.len() == 1 { "node" } else { "nodes" }, numbers.join(", "))
 }
 
-/// Periodically reloads the key file and announces this node's keys to the other nodes.
+/// Periodically announces this node's keys and health. Separate from reloading, which may wait for an HSM.
+pub(crate) async fn announce_periodically(node: Node) {
+    loop {
+        announce(&node);
+        tokio::time::sleep(KEY_FILE_POLL_INTERVAL).await;
+    }
+}
+
+fn announce(node: &Node) {
+    let (keys, key_file) = (node.keys().announcement(), node.key_loader().announcement());
+    let health = NodeHealth::measure(node.store()).announcement();
+    let certificates = node.certificates().announcement();
+    let name = member_names::announcement(node.name());
+    node.store().set_announcement(format!("{keys} {key_file} {health} {certificates} {name}"));
+}
+
+/// Periodically reloads the key file.
 pub(crate) async fn watch_key_file(node: Node) {
-    let path = node.config().cluster.key_file.clone();
     let mut last_problem = String::new();
     let mut missing_ids: Vec<KeyId> = Vec::new();
     let mut rounds = 0_u32;
     loop {
-        let health = NodeHealth::measure(node.store()).announcement();
-        let certificates = node.certificates().announcement();
-        let name = member_names::announcement(node.name());
-        node.store()
-            .set_announcement(format!("{} {health} {certificates} {name}", node.keys().announcement()));
         tokio::time::sleep(KEY_FILE_POLL_INTERVAL).await;
-        let reading = (node.clone(), path.clone());
-        let read = spawn_blocking(move || reading.0.keys().reload(&reading.1)).await;
-        let problem = match read {
-            Ok(Ok(read)) => {
+        let reader = node.clone();
+        let problem = match spawn_blocking(move || reader.key_loader().reload(reader.config())).await {
+            Ok(Ok(file)) => {
+                let read = node.keys().update(&file);
                 if !read.added.is_empty() {
                     tracing::info!(keys = ?read.added, "the key file has new keys");
+                    announce(&node);
                 }
                 rounds = rounds.wrapping_add(1);
                 if read.removed != missing_ids
@@ -143,7 +161,7 @@ pub(crate) async fn watch_key_file(node: Node) {
                 let text = "ignoring a key in the key file that differs from the loaded key with the same id";
                 if read.has_changed_key { text.to_owned() } else { String::new() }
             }
-            Ok(Err(error)) => error.to_string(),
+            Ok(Err(message)) => message,
             Err(error) => error.to_string(),
         };
         if !problem.is_empty() && problem != last_problem {
@@ -167,6 +185,7 @@ async fn drop_unused_keys(node: &Node, removed: Vec<KeyId>) -> Vec<KeyId> {
     if !unneeded.is_empty() {
         tracing::info!(keys = ?unneeded, "unused keys were removed from the key file");
         node.keys().forget(&unneeded);
+        announce(node);
     }
     if !needed.is_empty() {
         tracing::error!(

@@ -5,7 +5,6 @@
 //! picks up new keys. A key that is removed from the file stays in memory for as long as it is needed.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -15,7 +14,7 @@ use tessera_core::secret::{KeyId, Keyring};
 use tessera_core::state::StateRead;
 use tessera_core::txn::Revision;
 
-use crate::keys::{ClusterKeys, KeyFileError, hex};
+use crate::keys::{ClusterKeys, hex};
 
 #[derive(Debug)]
 pub(crate) struct NodeKeys {
@@ -82,20 +81,15 @@ impl NodeKeys {
         ring
     }
 
-    /// Reloads the key file. On error, the keys are unchanged.
-    pub(crate) fn reload(&self, path: &Path) -> Result<KeyFileChanges, KeyFileError> {
-        let file = ClusterKeys::load(path)?;
+    /// Adds the new keys of a reloaded key file.
+    pub(crate) fn update(&self, file: &ClusterKeys) -> KeyFileChanges {
         let mut loaded = self.lock_loaded_keys();
         let before: BTreeSet<KeyId> = loaded.ids().collect();
         let file_ids: BTreeSet<KeyId> = file.ids().collect();
-        let has_changed_key = !loaded.merge(&file);
+        let has_changed_key = !loaded.merge(file);
         let added: Vec<KeyId> = file_ids.difference(&before).copied().collect();
         self.generation.fetch_add(u64::from(!added.is_empty()), Ordering::Release);
-        Ok(KeyFileChanges {
-            added,
-            removed: before.difference(&file_ids).copied().collect(),
-            has_changed_key,
-        })
+        KeyFileChanges { added, removed: before.difference(&file_ids).copied().collect(), has_changed_key }
     }
 
     /// Forgets keys that are no longer needed.
@@ -149,24 +143,16 @@ mod tests {
 
     #[test]
     fn key_removed_from_file_stays_until_forgotten() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("cluster.key");
         let mut file = ClusterKeys::generate().unwrap();
-        file.create(&path).unwrap();
-        let keys = NodeKeys::new(ClusterKeys::load(&path).unwrap());
-        assert_eq!(keys.reload(&path).unwrap(), KeyFileChanges::default());
+        let keys = NodeKeys::new(file.clone());
+        assert_eq!(keys.update(&file), KeyFileChanges::default());
         file.add().unwrap();
-        file.replace(&path).unwrap();
-        assert_eq!(keys.reload(&path).unwrap().added, [KeyId(2)]);
+        assert_eq!(keys.update(&file).added, [KeyId(2)]);
         file.remove(KeyId(1)).unwrap();
-        file.replace(&path).unwrap();
-        assert_eq!(keys.reload(&path).unwrap().removed, [KeyId(1)]);
+        assert_eq!(keys.update(&file).removed, [KeyId(1)]);
         assert_eq!(parse_announcement(&keys.announcement()).len(), 2);
         keys.forget(&[KeyId(1)]);
         assert_eq!(parse_announcement(&keys.announcement()).len(), 1);
-        assert_eq!(keys.reload(&path).unwrap(), KeyFileChanges::default());
-        std::fs::write(&path, "nonsense").unwrap();
-        assert!(keys.reload(&path).is_err());
-        assert_eq!(parse_announcement(&keys.announcement()).len(), 1);
+        assert_eq!(keys.update(&file), KeyFileChanges::default());
     }
 }

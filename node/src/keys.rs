@@ -12,6 +12,11 @@
 //! Empty lines and lines starting with `#` are ignored. The `active` line names the key a new cluster begins with;
 //! afterwards the current key is replicated (`tessera key rotate`). Older keys stay in the file until nothing is sealed
 //! under them any more. All nodes of a cluster have the same file. Errors never include any of its content.
+//!
+//! The file may be wrapped by an HSM or KMS; see [`StoredKeys`].
+
+mod stored;
+mod wrapped;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -23,8 +28,11 @@ use tessera_core::secret::{KeyId, Keyring, Purpose, constant_time_eq};
 use tessera_core::state::StateRead;
 use zeroize::Zeroizing;
 
+pub use self::stored::StoredKeys;
+pub use self::wrapped::WrappedKeys;
 use crate::entropy::{self, NoEntropy};
 use crate::file;
+use crate::key_wrap::WrapError;
 
 const FIRST_LINE: &str = "tessera-cluster-key 1";
 const KEY_BYTES: usize = 32;
@@ -32,7 +40,11 @@ const FILE_BYTES_MAX: u64 = 64 * 1024;
 /// The replicated secret used to check that a node has the cluster's key.
 const KEY_CHECK: &str = "key-check";
 
+/// Identifies each key without revealing it.
+pub type CheckValues = BTreeMap<KeyId, [u8; 8]>;
+
 /// The keys in a cluster key file.
+#[derive(Clone)]
 pub struct ClusterKeys {
     keys: BTreeMap<KeyId, Zeroizing<[u8; KEY_BYTES]>>,
     active: KeyId,
@@ -60,6 +72,8 @@ pub enum KeyLineProblem {
     /// The key file has no `active` line, or no key has the ID given in that line.
     #[error("the 'active' line is missing or invalid")]
     NoActiveKey,
+    #[error("the wrapped keys that start here are corrupt or incomplete")]
+    CorruptWrapping,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -77,6 +91,10 @@ pub enum KeyFileError {
     /// There is no `active` line, or the key that it names is not in the file.
     #[error("key file {path}: no usable 'active' line")]
     NoActiveKey { path: PathBuf },
+    #[error("failed to wrap the cluster key file")]
+    Wrap(#[source] WrapError),
+    #[error("failed to unwrap the cluster key file")]
+    Unwrap(#[source] WrapError),
     #[error(transparent)]
     NoEntropy(#[from] NoEntropy),
 }
@@ -146,33 +164,17 @@ impl ClusterKeys {
         self.active
     }
 
-    /// Reads a key file, which must be accessible only to its owner.
+    /// Reads a plain key file, which must be accessible only to its owner.
     ///
     /// # Errors
     /// The error never includes the file's content.
     pub fn load(path: &Path) -> Result<Self, KeyFileError> {
-        let text = file::read_secret(path, FILE_BYTES_MAX)?;
-        let text = std::str::from_utf8(&text).map_err(|_| KeyFileError::InvalidLine {
-            path: path.to_owned(),
-            line: 1,
-            problem: KeyLineProblem::Version,
-        })?;
-        Self::parse(text).map_err(|(line, problem)| {
-            let path = path.to_owned();
-            if problem == KeyLineProblem::NoActiveKey {
-                return KeyFileError::NoActiveKey { path };
-            }
-            KeyFileError::InvalidLine { path, line, problem }
-        })
+        StoredKeys::read(path)?.open(None)
     }
 
     /// Parses a key file. The error includes the line number.
     pub(crate) fn parse(text: &str) -> Result<Self, (usize, KeyLineProblem)> {
-        let mut lines = text
-            .lines()
-            .enumerate()
-            .map(|(index, line)| (index + 1, line.trim()))
-            .filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
+        let mut lines = significant_lines(text);
         match lines.next() {
             Some((_, FIRST_LINE)) => {}
             other => return Err((other.map_or(1, |(line, _)| line), KeyLineProblem::Version)),
@@ -210,14 +212,19 @@ impl ClusterKeys {
         if words.next().is_some() { Err(KeyLineProblem::Key) } else { Ok(()) }
     }
 
-    /// Writes a new key file with mode 0600; an existing file is never overwritten.
+    /// Writes a new plain key file; see [`StoredKeys::create`].
     pub fn create(&self, path: &Path) -> Result<(), KeyFileError> {
-        Ok(file::create_secret_file(path, self.text().as_bytes())?)
+        StoredKeys::Plain(self.clone()).create(path)
     }
 
-    /// Replaces an existing key file atomically, so that readers see either the old one or the new one.
+    /// Replaces a key file with a plain one; see [`StoredKeys::replace`].
     pub fn replace(&self, path: &Path) -> Result<(), KeyFileError> {
-        Ok(file::replace_secret_keeping_access(path, self.text().as_bytes())?)
+        StoredKeys::Plain(self.clone()).replace(path)
+    }
+
+    #[must_use]
+    pub fn check_values(&self) -> CheckValues {
+        self.keyring().key_check_values().collect()
     }
 
     /// Serializes the keys in key file format.
@@ -251,6 +258,12 @@ impl ClusterKeys {
         }
         ring
     }
+}
+
+/// Returns the lines that are neither empty nor comments, with their 1-based numbers.
+fn significant_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+    (1..).zip(lines).filter(|(_, line)| !line.is_empty() && !line.starts_with('#'))
 }
 
 /// Checks the keyring against the replicated key check record.

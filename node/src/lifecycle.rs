@@ -31,6 +31,7 @@ impl Node {
         self.start_job("peer monitor", peer_monitor::run);
         self.start_job("key check", key_check::watch_keys);
         self.start_job("key file", key_rotation::watch_key_file);
+        self.start_job("announcements", key_rotation::announce_periodically);
         self.start_job("key rotation", key_rotation::reseal);
         self.start_job("certificate renewal", certificate_renewal::renew_periodically);
         self.start_job("outbox", outbox_poller::deliver);

@@ -34,8 +34,9 @@ use crate::certificate_expiry::Certificates;
 use crate::config::{NodeConfig, TimingProfile};
 use crate::disk_and_clock::NodeHealth;
 use crate::file;
+use crate::key_loader::KeyLoader;
 use crate::keyring::NodeKeys;
-use crate::keys::{self, ClusterKeys, KeyCheck};
+use crate::keys::{self, KeyCheck};
 use crate::list_permits::{ListLimiter, ListPermits};
 use crate::member_names::MemberNames;
 use crate::metrics::NodeMetrics;
@@ -55,6 +56,7 @@ pub struct Node {
 struct Inner {
     runner: Runner<Store, Connectors>,
     config: NodeConfig,
+    key_loader: KeyLoader,
     certificates: Certificates,
     member_names: MemberNames,
     fatal_error: watch::Sender<Option<Fatal>>,
@@ -78,7 +80,8 @@ impl fmt::Debug for Node {
 impl Node {
     /// Checks keys and certificates and opens the store, without starting the background jobs.
     pub(crate) async fn open(config: NodeConfig) -> Result<Self, StartError> {
-        let node_keys = NodeKeys::new(ClusterKeys::load(&config.cluster.key_file)?);
+        let (key_loader, cluster_keys) = KeyLoader::open(&config)?;
+        let node_keys = NodeKeys::new(cluster_keys);
         let tls = tls::load(&config.cluster.tls, &config.cluster.id, config.node.id)?;
         let metrics = NodeMetrics::new()?;
         report_certificate_expiry(&tls, &metrics);
@@ -107,6 +110,7 @@ impl Node {
         let inner = Inner {
             runner,
             config,
+            key_loader,
             certificates: Certificates::new(tls.expiry),
             member_names: MemberNames::default(),
             fatal_error: watch::Sender::new(None),
@@ -238,6 +242,10 @@ impl Node {
 
     pub(crate) fn keys(&self) -> &NodeKeys {
         &self.inner.runner.keys
+    }
+
+    pub(crate) fn key_loader(&self) -> &KeyLoader {
+        &self.inner.key_loader
     }
 
     #[must_use]

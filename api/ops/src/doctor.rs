@@ -71,6 +71,8 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::CertificateExpiry { certificate, nodes, expires_at, days_left } => {
             cluster::certificate_finding(language, *certificate, nodes, *expires_at, *days_left < 0)
         }
+        Finding::KeyFileUnreadable(nodes) => cluster::describe_unreadable_key_file(language, nodes),
+        Finding::KeyFileNotWrapped(nodes) => cluster::describe_plain_key_file(language, nodes),
         Finding::NoRecentBackup(last) => cluster::backup_finding(language, *last),
         Finding::NoSpareVoter { voters, unreachable_nodes: unreachable } => {
             cluster::describe_no_spare_voter(language, *voters, unreachable)

@@ -18,12 +18,13 @@ use tessera_core::user_input::trim_secret_line;
 use tessera_node::NodeConfig;
 use tessera_node::backup::{self, BackupKey, BackupSecret, BackupWriter, RestoreOptions};
 use tessera_node::file;
-use tessera_node::keys::ClusterKeys;
+use tessera_node::keys::StoredKeys;
 
 use self::enable::Enable;
 use self::job::{BACKUP_KEY_FILE, Job};
 use self::summary::show;
 use super::connection::{self, Connection};
+use super::key_wrap::WrapOptions;
 use super::prompt;
 use super::server::restrict_umask;
 use super::timestamp::{self, now};
@@ -113,6 +114,8 @@ pub(crate) struct Verify {
     /// Check that this cluster key file decrypts every secret in the backup
     #[arg(long, value_name = "FILE")]
     cluster_key: Option<PathBuf>,
+    #[command(flatten)]
+    wrap: WrapOptions,
 }
 
 #[derive(Args, Debug)]
@@ -212,7 +215,7 @@ impl Create {
             return Err(error);
         }
         let content = writer.finish(&secret)?;
-        show(connection.format(), &file, &content, content.included_keys.is_some())?;
+        show(connection.format(), &file, &content)?;
         // A failed confirmation does not fail the command: the backup file is valid, and older servers do not have this
         // endpoint.
         if let Err(error) = admin.client.confirm_backup().await {
@@ -231,11 +234,19 @@ impl Create {
 impl Verify {
     fn run(self, format: Format) -> anyhow::Result<()> {
         let secret = self.secret.read(prompt::secret_from_stdin)?;
-        let keys = self.cluster_key.as_deref().map(ClusterKeys::load).transpose()?;
+        let stored = match &self.cluster_key {
+            Some(path) => Some(StoredKeys::read(path)?),
+            None if self.wrap.config.is_some() => backup::included_key_file(&self.file, &secret)?,
+            None => None,
+        };
+        let open = |stored: StoredKeys| anyhow::Ok(stored.open(self.wrap.load_for(&stored)?.as_ref())?);
+        let keys = stored.map(open).transpose()?;
         let content = backup::inspect(&self.file, &secret, keys.as_ref())?;
-        let checked = keys.is_some() || content.included_keys.is_some();
-        show(format, &self.file, &content, checked)?;
-        if !checked {
+        show(format, &self.file, &content)?;
+        if format == Format::Text && keys.is_none() && content.wrap_method.is_some() {
+            output::note("Pass --config to unwrap the included key and check every secret.");
+        }
+        if keys.is_none() && content.included_keys.is_none() {
             return Ok(());
         }
         Ok(content.require_keys()?)

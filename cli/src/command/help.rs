@@ -3,7 +3,7 @@
 use clap::Command;
 
 /// Commands that do not connect to a server, including their subcommands.
-const OFFLINE_COMMANDS: [&str; 10] = [
+const OFFLINE_COMMANDS: [&str; 12] = [
     "server",
     "dev",
     "cert",
@@ -13,6 +13,8 @@ const OFFLINE_COMMANDS: [&str; 10] = [
     "key add",
     "key remove",
     "key show",
+    "key wrap",
+    "key unwrap",
     "backup new-key",
 ];
 /// Offline commands that support `--json`.

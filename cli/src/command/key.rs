@@ -1,19 +1,14 @@
 //! `tessera key`: manage the cluster key file and rotate the cluster key.
 
 #[cfg(feature = "server")]
-use std::path::PathBuf;
+mod file;
+
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-#[cfg(feature = "server")]
-use data_encoding::HEXLOWER;
 use serde_json::json;
 use tessera_client::{Client, ClientError, KeyState, KeyStatus};
-#[cfg(feature = "server")]
-use tessera_core::secret::KeyId;
-#[cfg(feature = "server")]
-use tessera_node::keys::ClusterKeys;
 
 use super::connection::{self, Connection};
 use crate::exit::is_transient;
@@ -28,23 +23,9 @@ const KEY_LOAD_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Key {
-    /// Generate the key file for a new cluster; copy it to every node.
-    #[command(after_help = "Example:\n  tessera key new /etc/tessera/cluster.key\n\n\
-        Keep a copy in a safe place: the seeds in a data directory or backup cannot be decrypted without \
-        this file.")]
     #[cfg(feature = "server")]
-    New(KeyFile),
-    /// Add a random key to a key file; copy the file to every node before `tessera key rotate`.
-    #[command(after_help = "Example:\n  tessera key add cluster.key")]
-    #[cfg(feature = "server")]
-    Add(KeyFile),
-    /// Remove a key from a key file once `tessera key status` shows that it is not needed.
-    #[command(after_help = "Example:\n  tessera key remove cluster.key 1")]
-    #[cfg(feature = "server")]
-    Remove(Remove),
-    /// List the key IDs and key check values in a key file, without revealing the keys.
-    #[cfg(feature = "server")]
-    Show(KeyFile),
+    #[command(flatten)]
+    File(file::FileCommand),
     /// Show which nodes hold each key, and how many secrets it encrypts.
     Status(Status),
     /// Switch to a new key that all nodes hold, and wait until all secrets are re-encrypted.
@@ -54,22 +35,6 @@ pub(crate) enum Key {
         during the rotation. You can interrupt and rerun the command; the rotation continues in the \
         background.")]
     Rotate(Rotate),
-}
-
-#[derive(Args, Debug)]
-#[cfg(feature = "server")]
-pub(crate) struct KeyFile {
-    /// Cluster key file
-    file: PathBuf,
-}
-
-#[derive(Args, Debug)]
-#[cfg(feature = "server")]
-pub(crate) struct Remove {
-    /// Cluster key file
-    file: PathBuf,
-    /// ID of the key to remove
-    id: u32,
 }
 
 #[derive(Args, Debug)]
@@ -86,41 +51,7 @@ impl Key {
     pub(super) fn run(self, connection: Connection) -> anyhow::Result<()> {
         match self {
             #[cfg(feature = "server")]
-            Self::New(KeyFile { file }) => {
-                ClusterKeys::generate()?.create(&file)?;
-                output::line(&format!("cluster key file: {}", file.display()));
-                Ok(())
-            }
-            #[cfg(feature = "server")]
-            Self::Add(KeyFile { file }) => {
-                let mut keys = ClusterKeys::load(&file)?;
-                let id = keys.add()?;
-                keys.replace(&file)?;
-                output::line(&format!(
-                    "key {} added to {}; copy the file to every node",
-                    id.0,
-                    file.display()
-                ));
-                Ok(())
-            }
-            #[cfg(feature = "server")]
-            Self::Remove(Remove { file, id }) => {
-                let mut keys = ClusterKeys::load(&file)?;
-                keys.remove(KeyId(id))
-                    .map_err(|problem| anyhow::anyhow!("{}: key {id} {problem}", file.display()))?;
-                keys.replace(&file)?;
-                output::line(&format!("key {id} removed from {}", file.display()));
-                Ok(())
-            }
-            #[cfg(feature = "server")]
-            Self::Show(KeyFile { file }) => {
-                let ring = ClusterKeys::load(&file)?.keyring();
-                let rows = ring
-                    .key_check_values()
-                    .map(|(id, check)| vec![id.0.to_string(), HEXLOWER.encode(&check)]);
-                output::table(&["KEY", "CHECK VALUE"], rows);
-                Ok(())
-            }
+            Self::File(command) => command.run(),
             Self::Status(Status {}) => connection::block_on(status(connection)),
             Self::Rotate(rotate) => connection::block_on(rotate.run(connection)),
         }

@@ -19,6 +19,8 @@ const COMMANDS: &[&str] = &[
     "key add",
     "key remove",
     "key show",
+    "key wrap",
+    "key unwrap",
 ];
 
 pub(super) fn unavailable(command: &str) -> UsageError {

@@ -8,7 +8,8 @@ use tessera_core::secret::{KeyId, Keyring};
 use tessera_raft::backup_archive::{ArchiveHeader, ArchiveKey};
 
 use super::{BackupError, BackupSecret, archive_error, open};
-use crate::keys::{ClusterKeys, hex};
+use crate::key_wrap::WrapMethod;
+use crate::keys::{CheckValues, ClusterKeys, StoredKeys, hex};
 
 /// Summary of a backup that has been fully read and verified.
 #[derive(Clone, Debug)]
@@ -18,6 +19,10 @@ pub struct BackupContents {
     pub counts: BTreeMap<&'static str, u64>,
     /// Ids of the keys in the included cluster key file; `None` if none is included.
     pub included_keys: Option<Vec<KeyId>>,
+    /// How the included key file is wrapped, if it is.
+    pub wrap_method: Option<WrapMethod>,
+    /// Whether decryption of the secrets was attempted. Of wrapped keys, only the check values are compared.
+    pub secrets_checked: bool,
     /// The cluster keys that the backup requires.
     pub keys: Vec<KeyReport>,
 }
@@ -62,7 +67,7 @@ pub struct KeyReport {
     pub unreadable_count: u64,
 }
 
-/// Reads a whole backup. Decrypts every secret if `keys` is given or the file includes keys.
+/// Reads a whole backup. Decrypts every secret if `keys` is given or the file includes plain keys.
 ///
 /// # Errors
 /// Fails if the secret is wrong, the file is corrupt or truncated, or `keys` belong to another cluster.
@@ -73,10 +78,13 @@ pub fn inspect(
 ) -> Result<BackupContents, BackupError> {
     let mut backup = open(path, secret)?;
     let header = backup.archive.header().clone();
-    let ring = keys.or(backup.keys.as_ref()).map(ClusterKeys::keyring);
-    if let Some(ring) = &ring {
-        check_keys(&header, ring)?;
-    }
+    let included = backup.keys.take();
+    let plain = if let Some(StoredKeys::Plain(keys)) = &included { Some(keys) } else { None };
+    let ring = keys.or(plain).map(ClusterKeys::keyring);
+    let included_checks = included.as_ref().map(StoredKeys::check_values);
+    let available =
+        keys.map(ClusterKeys::check_values).or_else(|| included_checks.clone()).unwrap_or_default();
+    check_keys(&header, &available)?;
     let mut counts = BTreeMap::new();
     let mut unreadable: BTreeMap<KeyId, u64> = BTreeMap::new();
     while let Some((key, slot)) = backup.archive.next_record().map_err(archive_error(path))? {
@@ -92,18 +100,25 @@ pub fn inspect(
             sealed: key.sealed,
             pin_count: key.pins,
             check: hex(&key.check),
-            is_available: ring.as_ref().is_some_and(|ring| ring.check_value(id).is_some()),
+            is_available: available.contains_key(&id),
             unreadable_count: unreadable.get(&id).copied().unwrap_or_default(),
         }
     };
-    let included_keys = backup.keys.as_ref().map(|keys| keys.ids().collect());
-    Ok(BackupContents { keys: header.keys.iter().map(report).collect(), header, counts, included_keys })
+    let included_keys = included_checks.map(|checks| checks.into_keys().collect());
+    Ok(BackupContents {
+        keys: header.keys.iter().map(report).collect(),
+        header,
+        counts,
+        included_keys,
+        wrap_method: included.as_ref().and_then(StoredKeys::wrap_method),
+        secrets_checked: ring.is_some(),
+    })
 }
 
 /// Checks that the given keys match the ones used to write the archive. A missing key is not an error here.
-fn check_keys(header: &ArchiveHeader, ring: &Keyring) -> Result<(), BackupError> {
+fn check_keys(header: &ArchiveHeader, available: &CheckValues) -> Result<(), BackupError> {
     for key in &header.keys {
-        let check_value = ring.check_value(KeyId(key.id));
+        let check_value = available.get(&KeyId(key.id)).copied();
         if check_value.is_some_and(|check_value| {
             !key.check.is_empty() && check_value.as_slice() != key.check.as_slice()
         }) {

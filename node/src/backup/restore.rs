@@ -19,7 +19,7 @@ use super::{BackupError, BackupSecret, inspect, open};
 use crate::config::NodeConfig;
 use crate::entropy;
 use crate::file;
-use crate::keys::{ClusterKeys, hex, is_missing};
+use crate::keys::{ClusterKeys, StoredKeys, hex, is_missing};
 
 #[derive(Clone, Copy, Debug)]
 pub struct RestoreOptions {
@@ -53,14 +53,15 @@ pub fn restore(
     let header = opened.archive.header().clone();
     target.check(&header)?;
     let key_file = &config.cluster.key_file;
-    let (keys, wrote_key_file) = match (ClusterKeys::load(key_file), opened.keys) {
+    let (stored, wrote_key_file) = match (StoredKeys::read(key_file), opened.keys) {
         (Ok(keys), _) => (keys, false),
         (Err(error), Some(keys)) if is_missing(&error) => (keys, true),
         (Err(error), _) => return Err(error.into()),
     };
+    let keys = stored.open(config.key_wrap.as_ref())?;
     inspect(path, secret, Some(&keys))?.require_keys()?;
     if wrote_key_file {
-        keys.create(key_file)?;
+        stored.ensure_wrapped(config.key_wrap.as_ref())?.create(key_file)?;
     }
     // If this fails, the restore below reports the error.
     let _ = file::create_private_dir(&config.node.data_dir);

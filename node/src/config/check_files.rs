@@ -8,7 +8,7 @@ use tessera_core::user_input::trim_secret_line;
 
 use super::NodeConfig;
 use crate::file;
-use crate::keys::ClusterKeys;
+use crate::keys::StoredKeys;
 use crate::tls;
 
 const PASSWORD_BYTES_MAX: u64 = 4096;
@@ -40,7 +40,8 @@ impl NodeConfig {
     #[must_use]
     pub fn check_files(&self) -> Vec<String> {
         let mut problems = Vec::new();
-        if let Err(error) = ClusterKeys::load(&self.cluster.key_file) {
+        let stored = StoredKeys::read(&self.cluster.key_file);
+        if let Err(error) = stored.and_then(|stored| stored.open(self.unattended_key_wrap().as_ref())) {
             problems.push(format!("cluster.key_file: {}", error_chain(&error)));
         }
         // A node that has the CA's private key renews its own certificate at startup, so the certificate is allowed to

@@ -3,5 +3,6 @@
 #![expect(clippy::unwrap_used, clippy::panic, reason = "test helpers may panic, like tests")]
 
 mod backup;
+mod key_wrap;
 mod start;
 mod upgrade;

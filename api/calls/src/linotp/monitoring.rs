@@ -17,6 +17,7 @@ use tessera_core::decide::system::monitoring::{
     UserCounts,
 };
 use tessera_core::subscription_file::Volume;
+use tessera_node::key_wrap::WrapMethod;
 
 pub(crate) const REALMS: &[Param] = &[optional(
     "realms",
@@ -124,7 +125,11 @@ pub(crate) const STORAGE_ENCRYPTION: Doc =
 
 pub(crate) async fn storage_encryption(call: Call) -> Result<Reply, Failure> {
     let encryption = call.run(CheckEncryption).await?;
-    let (cryptmodul_type, cryptmodul_name) = ("DefaultSecurityModule", "Default");
+    let (cryptmodul_type, cryptmodul_name) = match call.shared.node.key_wrap_method() {
+        None => ("DefaultSecurityModule", "Default"),
+        Some(WrapMethod::Pkcs11) => ("Pkcs11SecurityModule", "Pkcs11"),
+        Some(WrapMethod::Command) => ("CommandSecurityModule", "Command"),
+    };
     Ok(reply::value(Encryption { cryptmodul_type, cryptmodul_name, encryption }))
 }
 

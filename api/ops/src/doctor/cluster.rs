@@ -85,6 +85,36 @@ pub(crate) fn certificate_finding(
     node_finding(nodes, message, fix)
 }
 
+pub(crate) fn describe_unreadable_key_file(language: Language, nodes: &[u64]) -> Description {
+    let node_names = node_list(language, nodes);
+    let message = say!(
+        language,
+        "The cluster key file cannot be loaded on {node_names}. Logins still work, but a restart would fail.",
+        "Die Schlüsseldatei lässt sich auf {node_names} nicht laden. Anmeldungen funktionieren weiter, aber ein \
+         Neustart würde fehlschlagen."
+    );
+    let fix = language.say(
+        "The node's log gives the cause. Restore the file, or the node's access to the HSM or KMS.",
+        "Das Log des Knotens nennt die Ursache. Stellen Sie die Datei oder den Zugriff auf das HSM oder KMS wieder her.",
+    );
+    node_finding(nodes, message, fix)
+}
+
+pub(crate) fn describe_plain_key_file(language: Language, nodes: &[u64]) -> Description {
+    let node_names = node_list(language, nodes);
+    let message = say!(
+        language,
+        "The cluster key is stored unencrypted on {node_names}, although the cluster uses an HSM or KMS.",
+        "Der Clusterschlüssel liegt auf {node_names} unverschlüsselt, obwohl der Cluster ein HSM oder KMS verwendet."
+    );
+    let fix = language.say(
+        "On each of these nodes, configure [key_wrap] and run `tessera key wrap`. Then rotate the key.",
+        "Konfigurieren Sie auf jedem dieser Knoten [key_wrap] und führen Sie `tessera key wrap` aus. Wechseln Sie \
+         danach den Schlüssel.",
+    );
+    node_finding(nodes, message, fix)
+}
+
 pub(crate) fn backup_finding(language: Language, last: Option<UnixMillis>) -> Description {
     let message = match last.map(|at| at.format("%F")) {
         Some(date) => say!(

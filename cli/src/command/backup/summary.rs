@@ -4,21 +4,16 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 use tessera_node::backup::{BackupContents, KeyReport};
+use tessera_node::key_wrap::WrapMethod;
 
 use super::{display_time, format_rfc3339};
 use crate::output::{self, Format};
 
-/// Prints the summary. `checked` is true if the command tried to decrypt the backup's secrets.
-pub(super) fn show(
-    format: Format,
-    path: &Path,
-    content: &BackupContents,
-    checked: bool,
-) -> anyhow::Result<()> {
+pub(super) fn show(format: Format, path: &Path, content: &BackupContents) -> anyhow::Result<()> {
     match format {
-        Format::Json => output::json(&as_json(path, content, checked)),
+        Format::Json => output::json(&as_json(path, content)),
         Format::Text => {
-            for line in as_text(path, content, checked) {
+            for line in as_text(path, content) {
                 output::line(&line);
             }
             Ok(())
@@ -26,7 +21,7 @@ pub(super) fn show(
     }
 }
 
-fn as_json(path: &Path, content: &BackupContents, checked: bool) -> Value {
+fn as_json(path: &Path, content: &BackupContents) -> Value {
     let header = &content.header;
     let keys: Vec<Value> = content
         .keys
@@ -34,7 +29,7 @@ fn as_json(path: &Path, content: &BackupContents, checked: bool) -> Value {
         .map(|key| {
             json!({
                 "id": key.id.0, "check": key.check, "sealed": key.sealed, "pins": key.pin_count,
-                "opened": checked && key.is_available && key.unreadable_count == 0,
+                "opened": content.secrets_checked && key.is_available && key.unreadable_count == 0,
             })
         })
         .collect();
@@ -50,11 +45,12 @@ fn as_json(path: &Path, content: &BackupContents, checked: bool) -> Value {
         "counts": content.counts,
         "audit_rows_not_included": header.history_number,
         "keys": keys,
+        "key_wrap": content.wrap_method.map(WrapMethod::name),
         "included_keys": content.included_keys.as_ref().map(|ids| ids.iter().map(|id| id.0).collect::<Vec<_>>()),
     })
 }
 
-fn as_text(path: &Path, content: &BackupContents, checked: bool) -> Vec<String> {
+fn as_text(path: &Path, content: &BackupContents) -> Vec<String> {
     let header = &content.header;
     let mut lines = vec![
         format!("{}: complete and correct", path.display()),
@@ -69,12 +65,13 @@ fn as_text(path: &Path, content: &BackupContents, checked: bool) -> Vec<String> 
     let counts: Vec<String> = content.counts.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
     lines.push(format!("content   {} records: {}", header.records, counts.join(", ")));
     lines.push(format!("excludes  {} audit log rows", header.history_number));
-    lines.extend(required_key_lines(&content.keys, checked));
+    lines.extend(required_key_lines(&content.keys, content.secrets_checked));
     lines.push(match &content.included_keys {
         None => "includes  no cluster key".to_owned(),
         Some(ids) => {
             let ids: Vec<String> = ids.iter().map(|id| id.0.to_string()).collect();
-            format!("includes  cluster key {}", ids.join(", "))
+            let wrapped = content.wrap_method.map(|method| format!(", wrapped ({})", method.name()));
+            format!("includes  cluster key {}{}", ids.join(", "), wrapped.unwrap_or_default())
         }
     });
     lines

@@ -10,7 +10,7 @@ use tessera_core::decide::cluster::setup_token::IssueSetupToken;
 use tessera_core::facts::Caller;
 use tessera_core::secret::SecretText;
 use tessera_node::config::Renewal;
-use tessera_node::keys::ClusterKeys;
+use tessera_node::keys::{ClusterKeys, StoredKeys};
 use tessera_node::setup_token::SetupToken;
 use tessera_node::{Node, NodeConfig, tls};
 
@@ -58,7 +58,8 @@ impl Create {
         })?;
         let password = self.password()?;
         let id = uuid::Uuid::new_v4().to_string();
-        let (ca, key) = (tls::new_ca(&id)?, ClusterKeys::generate()?.text());
+        let ca = tls::new_ca(&id)?;
+        let key = StoredKeys::new(ClusterKeys::generate()?, machine.key_wrap.as_ref())?;
         let cluster = ClusterSettings {
             id: &id,
             node: 1,

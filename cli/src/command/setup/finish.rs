@@ -137,10 +137,19 @@ impl NewNode {
         lines.extend(
             cluster.renewal.iter().map(|renewal| format!("  {ca} and {}", renewal.ca_key_file.display())),
         );
+        if self.config.key_wrap.is_some() {
+            lines.push(
+                "Also back up the wrapping key in your HSM or KMS: the key file is useless without it."
+                    .to_owned(),
+            );
+        }
         lines.push("Then schedule daily data backups:\n  sudo tessera backup enable".to_owned());
         if !self.invitations.is_empty() {
             lines.push("\nWithin an hour, run one of these commands on each additional machine:".to_owned());
             lines.extend(self.invitations.iter().map(|invitation| format!("  {}", invitation.command())));
+            if self.config.key_wrap.is_some() {
+                lines.push("Add --key-wrap FILE to each command.".to_owned());
+            }
             lines.push(WARNING.to_owned());
         }
         lines.join("\n") + "\n"

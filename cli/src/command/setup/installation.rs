@@ -8,7 +8,8 @@ use std::process::Command;
 
 use anyhow::Context as _;
 use serde_json::json;
-use tessera_node::config::wildcard_address;
+use tessera_node::config::{key_wrap_section, wildcard_address};
+use tessera_node::keys::StoredKeys;
 use tessera_node::tls::IssuedCertificate;
 use tessera_node::{NodeConfig, certificate_renewal, file};
 
@@ -21,7 +22,7 @@ const SERVICE_USER: &str = "tessera";
 pub(super) struct ClusterSettings<'a> {
     pub(super) id: &'a str,
     pub(super) node: u64,
-    pub(super) key: &'a str,
+    pub(super) key: &'a StoredKeys,
     pub(super) ca: &'a IssuedCertificate,
     pub(super) aliases: &'a [String],
     pub(super) certificate_lifetime: u64,
@@ -87,7 +88,7 @@ impl Installation {
         machine: &Machine,
         cluster: &ClusterSettings<'_>,
     ) -> anyhow::Result<NodeConfig> {
-        self.write("cluster.key", cluster.key.as_bytes())?;
+        self.write("cluster.key", cluster.key.text().as_bytes())?;
         self.write("ca.pem", cluster.ca.certificate_pem.as_bytes())?;
         self.write("ca-key.pem", cluster.ca.private_key_pem.as_bytes())?;
         let path = self.config_dir.join(CONFIG_FILE);
@@ -190,6 +191,7 @@ fn config_text(machine: &Machine, cluster: &ClusterSettings<'_>, data_dir: &Path
     let https = if machine.https.is_some() { "https".to_owned() } else { format!("{data_dir}/node") };
     let radius =
         machine.radius_port.map(|port| format!("\n[radius]\nlisten = \":{port}\"\n")).unwrap_or_default();
+    let key_wrap = machine.key_wrap.as_ref().map(key_wrap_section).unwrap_or_default();
     format!(
         r#"# Written by `tessera setup`. /usr/share/doc/tessera/node.example.toml describes all keys.
 
@@ -212,6 +214,6 @@ certificate_lifetime_seconds = {certificate_lifetime}
 [http]
 {http_listen}certificate_file = "{https}.pem"
 private_key_file = "{https}-key.pem"
-{radius}"#
+{radius}{key_wrap}"#
     )
 }

@@ -7,6 +7,8 @@ use anyhow::Context as _;
 use clap::Args;
 use serde::Deserialize;
 use tessera_client::Secret;
+use tessera_node::key_wrap::KeyWrap;
+use tessera_node::keys::{ClusterKeys, StoredKeys};
 use tessera_node::setup_token::SetupToken;
 use tessera_node::start_request::StartRequest;
 use tessera_node::tls::IssuedCertificate;
@@ -48,6 +50,26 @@ struct Keys {
     certificate_lifetime_seconds: u64,
 }
 
+/// Tries the HSM with a throwaway key, so that a mistake does not use up the setup token.
+fn check_key_wrap(wrap: Option<&KeyWrap>, is_cluster_wrapped: bool) -> anyhow::Result<()> {
+    match wrap {
+        None if is_cluster_wrapped => {
+            let problem = "the cluster key is wrapped by an HSM or KMS; pass its settings with --key-wrap";
+            Err(UsageError(problem.to_owned()).into())
+        }
+        Some(wrap) if is_cluster_wrapped && !wrap.can_wrap() => Ok(()),
+        wrap => Ok(StoredKeys::new(ClusterKeys::generate()?, wrap).map(drop)?),
+    }
+}
+
+/// Checks that this machine can open the cluster's key file, and returns the form in which to store it.
+fn accept_key_file(text: &str, wrap: Option<&KeyWrap>) -> anyhow::Result<StoredKeys> {
+    let stored = StoredKeys::parse(text)
+        .map_err(|(line, problem)| anyhow::anyhow!("the cluster's key file, line {line}: {problem}"))?;
+    stored.open(wrap)?;
+    Ok(stored.ensure_wrapped(wrap)?)
+}
+
 impl Join {
     pub(super) async fn run(self, connection: &Connection) -> anyhow::Result<()> {
         if SetupToken::parse(&self.address).is_some() {
@@ -66,6 +88,7 @@ impl Join {
             None => own_address.to_string(),
         };
         let machine = self.machine.resolve(&host, || Ok(info.radius_port))?;
+        check_key_wrap(machine.key_wrap.as_ref(), info.key_wrapped)?;
         let user = connection.user.as_deref().unwrap_or(ADMIN);
         let login = connection.password()?.map(|password| (user.to_owned(), password.expose().into()));
         let mut signals = InterruptSignals::install()?;
@@ -73,7 +96,8 @@ impl Join {
         let form = [("secret", token.secret.expose()), ("address", machine.advertise_address.as_str())];
         let keys: Keys =
             signals.run(client.post("/cluster/setup/redeem", &form)).await.context("failed to join")?;
-        let key = Zeroizing::new(keys.cluster_key);
+        let key = accept_key_file(&Zeroizing::new(keys.cluster_key), machine.key_wrap.as_ref())
+            .context("failed to join; the next attempt needs a new setup token")?;
         let cluster = ClusterSettings {
             id: &info.cluster,
             node: keys.node,

@@ -6,9 +6,10 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::{Args, value_parser};
 use tessera_node::config::wildcard_address;
+use tessera_node::key_wrap::KeyWrap;
 use tessera_node::tls::{self, ServerTls};
 
-use crate::command::prompt;
+use crate::command::{key_wrap, prompt};
 use crate::exit::UsageError;
 
 pub(super) const HTTP_PORT: u16 = 7480;
@@ -42,6 +43,9 @@ pub(super) struct MachineOptions {
     /// Private key for --https-certificate
     #[arg(long, value_name = "FILE", requires = "https_certificate")]
     https_key: Option<PathBuf>,
+    /// Protect the cluster key with the HSM or command in this file's `[key_wrap]` section
+    #[arg(long, value_name = "FILE")]
+    key_wrap: Option<PathBuf>,
     /// Keep configuration and data in this directory, and do not use the systemd service
     #[arg(long, value_name = "DIR")]
     pub(super) dir: Option<PathBuf>,
@@ -59,6 +63,7 @@ pub(super) struct Machine {
     pub(super) radius_port: Option<u16>,
     /// The HTTPS certificate supplied by the operator, if any.
     pub(super) https: Option<ServerTls>,
+    pub(super) key_wrap: Option<KeyWrap>,
 }
 
 pub(super) fn parse_host(text: &str) -> Result<String, UsageError> {
@@ -99,6 +104,7 @@ impl MachineOptions {
             cluster_port,
             radius_port,
             https: self.load_https_certificate()?,
+            key_wrap: self.key_wrap.as_deref().map(key_wrap::load).transpose()?,
         })
     }
 

@@ -27,6 +27,8 @@ pub(super) struct ClusterInfo {
     pub(super) cluster: String,
     pub(super) ca: String,
     pub(super) radius_port: Option<u16>,
+    #[serde(default)]
+    pub(super) key_wrapped: bool,
 }
 
 pub(super) struct PinnedClient {

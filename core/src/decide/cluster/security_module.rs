@@ -1,4 +1,4 @@
-//! `system/setupSecurityModule`. There is only one security module. It uses the cluster key and needs no unlocking.
+//! `system/setupSecurityModule`. A running node has its keys in memory, so its module never needs unlocking.
 
 use super::bootstrap::check_key;
 use crate::context::{Context, Request};
@@ -11,6 +11,8 @@ pub const MODULE_NAME: &str = "default";
 pub struct SetupSecurityModule {
     /// `hsm_id`: the module to unlock.
     pub module: Option<String>,
+    /// The name of the node's module. [`MODULE_NAME`] is always accepted as an alias.
+    pub active: &'static str,
 }
 
 impl Request for SetupSecurityModule {
@@ -18,11 +20,12 @@ impl Request for SetupSecurityModule {
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        if let Some(module) = self.module.as_deref().filter(|module| *module != MODULE_NAME) {
-            return Err(Refusal::Other(format!(
-                "the active security module is {MODULE_NAME}, not '{module}'"
-            ))
-            .into());
+        let active = self.active;
+        if let Some(module) = self.module.as_deref().filter(|module| ![active, MODULE_NAME].contains(module))
+        {
+            return Err(
+                Refusal::Other(format!("the active security module is {active}, not '{module}'")).into()
+            );
         }
         let connected = check_key(cx.view.untracked_state(), cx.facts.keyring).is_ok();
         cx.audit.success = connected;
@@ -41,9 +44,13 @@ mod tests {
     fn the_module_is_connected_if_the_node_has_the_key() {
         let mut state = TestState::new();
         state.run(&Bootstrap::default()).unwrap();
-        let ask = |module: Option<&str>| SetupSecurityModule { module: module.map(str::to_owned) };
+        let ask = |module: Option<&str>| SetupSecurityModule {
+            module: module.map(str::to_owned),
+            active: "command",
+        };
         assert_eq!(state.run(&ask(None)), Ok(true));
         assert_eq!(state.run(&ask(Some("default"))), Ok(true));
+        assert_eq!(state.run(&ask(Some("command"))), Ok(true));
         assert!(state.run(&ask(Some("pkcs11"))).is_err());
         state.keyring = Keyring::new(KeyId(1), &[8; 32]);
         assert_eq!(state.run(&ask(None)), Ok(false));

@@ -13,7 +13,8 @@ mod tests;
 pub(super) mod tokens;
 
 pub use self::cluster::{
-    BACKUP_AGE_DAYS_MAX, CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, NodeFacts, check_cluster,
+    BACKUP_AGE_DAYS_MAX, CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, KeyFileState, NodeFacts,
+    check_cluster,
 };
 pub use self::finding::{
     Administrators, AffectedTokens, Certificate, Finding, PolicyRisk, SafeDefault, Severity, SharedResolver,

@@ -7,6 +7,9 @@ use tessera_api_http::endpoint_doc::{Doc, OneOf, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, NO_DETAIL, Reply};
 use tessera_core::decide::cluster::security_module::{MODULE_NAME, SetupSecurityModule};
+use tessera_node::key_wrap::WrapMethod;
+
+const MODULES: &[&str] = &[MODULE_NAME, WrapMethod::Pkcs11.name(), WrapMethod::Command.name()];
 
 #[derive(Serialize, JsonSchema)]
 struct SecurityModule {
@@ -26,17 +29,15 @@ struct ModuleState {
 
 pub(crate) const SETUP_SECURITY_MODULE: Doc =
     Doc::new("Checks whether secrets can be decrypted.", &[value::<SecurityModule>()])
-        .with_params(&[&[optional("hsm_id", OneOf(&[MODULE_NAME]), "the module to unlock")]]);
+        .with_params(&[&[optional("hsm_id", OneOf(MODULES), "the module to unlock")]]);
 
 pub(crate) async fn setup_security_module(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let module = call.params.get_owned("hsm_id");
     let is_unlock = module.is_some();
-    let connected = call.run(SetupSecurityModule { module }).await?;
-    let state = ModuleState {
-        active_security_module: MODULE_NAME,
-        connected,
-        result: is_unlock.then_some(connected),
-    };
+    let active = call.shared.node.key_wrap_method().map_or(MODULE_NAME, WrapMethod::name);
+    let connected = call.run(SetupSecurityModule { module, active }).await?;
+    let state =
+        ModuleState { active_security_module: active, connected, result: is_unlock.then_some(connected) };
     Ok(reply::success(SecurityModule { state }, 1, NO_DETAIL))
 }

@@ -10,7 +10,7 @@ use tessera_core::decide::cluster::node_registry::InviteNode;
 use tessera_core::decide::cluster::setup_token::{IssueSetupToken, RedeemSetupToken};
 use tessera_core::decision::Refusal;
 use tessera_node::config::{NodeConfig, Renewal};
-use tessera_node::keys::ClusterKeys;
+use tessera_node::keys::StoredKeys;
 use tessera_node::setup_token::SetupToken;
 use tessera_node::tls::{self, IssuedCertificate};
 
@@ -33,13 +33,15 @@ struct SetupInfo<'a> {
     /// The CA certificate, as PEM.
     ca: &'a str,
     radius_port: Option<u16>,
+    /// Whether a new node needs access to the HSM or KMS that wraps the cluster key file.
+    key_wrapped: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
 struct SetupKeys<'a> {
     /// The new node's ID.
     node: u64,
-    /// The content of the cluster key file.
+    /// The content of the cluster key file. A wrapped file stays wrapped.
     cluster_key: &'a str,
     /// The CA's private key, as PEM.
     ca_key: &'a str,
@@ -101,7 +103,13 @@ pub(crate) async fn info(call: Call) -> Result<Reply, Failure> {
     let config = call.shared.node.config();
     let (ca, _) = load_ca(config)?;
     let radius_port = config.radius.listen.map(|address| address.port());
-    Ok(reply::value(SetupInfo { cluster: &config.cluster.id, ca: &ca.certificate_pem, radius_port }))
+    let key_wrapped = call.shared.node.key_wrap_method().is_some();
+    Ok(reply::value(SetupInfo {
+        cluster: &config.cluster.id,
+        ca: &ca.certificate_pem,
+        radius_port,
+        key_wrapped,
+    }))
 }
 
 pub(crate) const REDEEM: Doc = Doc::new(
@@ -119,7 +127,7 @@ pub(crate) async fn redeem(mut call: Call) -> Result<Reply, Failure> {
     let config = call.shared.node.config();
     // Read the CA files first, so that the setup token is not consumed if a file turns out to be unreadable.
     let (ca, renewal) = load_ca(config)?;
-    let cluster_key = ClusterKeys::load(&config.cluster.key_file).map_err(key_read_error)?.text();
+    let cluster_key = StoredKeys::read(&config.cluster.key_file).map_err(key_read_error)?.text();
     let node = call.run(RedeemSetupToken { token, raft_addr }).await?;
     let members = call.shared.node.store().status().members;
     Ok(reply::value(SetupKeys {

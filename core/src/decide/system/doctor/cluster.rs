@@ -30,6 +30,18 @@ pub struct NodeFacts {
     /// The URL that clients use to reach the node.
     pub url: String,
     pub certificates: CertificateExpiry,
+    /// `None` if the node does not report it.
+    pub key_file: Option<KeyFileState>,
+}
+
+/// What a node found when it last loaded its cluster key file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeyFileState {
+    Plain,
+    /// Plain, although the node is configured to use an HSM or KMS.
+    AwaitingWrap,
+    Wrapped,
+    Unreadable,
 }
 
 /// The cluster status as seen by one node.
@@ -48,6 +60,7 @@ pub struct ClusterFacts {
 pub fn check_cluster(cluster: &ClusterFacts) -> Vec<Finding> {
     let mut findings: Vec<Finding> = plain_http_finding(&cluster.nodes).into_iter().collect();
     findings.extend(expiring_certificates(cluster));
+    findings.extend(key_file_findings(&cluster.nodes));
     if cluster
         .last_backup
         .is_none_or(|at| at.plus_seconds(BACKUP_AGE_DAYS_MAX * SECONDS_PER_DAY) < cluster.now)
@@ -76,6 +89,21 @@ fn plain_http_finding(nodes: &[NodeFacts]) -> Option<Finding> {
         nodes: plain.iter().map(|(id, _)| *id).collect(),
         is_loopback: plain.iter().all(|(_, address)| is_loopback(address)),
     })
+}
+
+/// A plain key file is reported only if the cluster uses wrapping, which a single plain copy defeats.
+fn key_file_findings(nodes: &[NodeFacts]) -> impl Iterator<Item = Finding> {
+    use KeyFileState::{AwaitingWrap, Plain, Unreadable, Wrapped};
+    let nodes_with = |states: &[KeyFileState]| {
+        let matching = nodes.iter().filter(|node| node.key_file.is_some_and(|state| states.contains(&state)));
+        let ids: Vec<u64> = matching.map(|node| node.id).collect();
+        (!ids.is_empty()).then_some(ids)
+    };
+    let plain = nodes_with(&[Wrapped, AwaitingWrap]).and_then(|_| nodes_with(&[Plain, AwaitingWrap]));
+    nodes_with(&[Unreadable])
+        .map(Finding::KeyFileUnreadable)
+        .into_iter()
+        .chain(plain.map(Finding::KeyFileNotWrapped))
 }
 
 fn is_loopback(address: &str) -> bool {

@@ -78,6 +78,10 @@ pub enum Finding {
         voters: usize,
         unreachable_nodes: Vec<u64>,
     },
+    /// These nodes failed to load their current key file, so they could not restart.
+    KeyFileUnreadable(Vec<u64>),
+    /// These nodes have a plain key file, although the cluster uses an HSM or KMS.
+    KeyFileNotWrapped(Vec<u64>),
     /// These nodes are unreachable, so their certificates were not checked.
     NodesUnreachable(Vec<u64>),
     IgnoredProviderSettings {
@@ -207,6 +211,8 @@ impl Finding {
                 Certificate::Node => "node_certificate_expiry",
                 Certificate::Https => "https_certificate_expiry",
             },
+            Self::KeyFileUnreadable(_) => "key_file_unreadable",
+            Self::KeyFileNotWrapped(_) => "key_file_not_wrapped",
             Self::NoRecentBackup(_) => "no_recent_backup",
             Self::NoSpareVoter { .. } => "no_spare_voter",
             Self::NodesUnreachable(_) => "node_unreachable",
@@ -222,6 +228,7 @@ impl Finding {
             | Self::AdminMfaMissing { .. }
             | Self::AdminMfaOverridden { .. }
             | Self::AdminWithoutToken(_)
+            | Self::KeyFileUnreadable(_)
             | Self::UnsignedRadius(_)
             | Self::UnlimitedPairing(_) => true,
             Self::Policy { risk, shared_resolver: shared, .. } => risk.is_serious() || shared.is_some(),
@@ -232,6 +239,7 @@ impl Finding {
             | Self::StaticTokens(_)
             | Self::IgnoredProviderSettings { .. }
             | Self::NoRecentBackup(_)
+            | Self::KeyFileNotWrapped(_)
             | Self::NoSpareVoter { .. }
             | Self::NodesUnreachable(_) => false,
         };

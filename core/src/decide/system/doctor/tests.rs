@@ -322,11 +322,12 @@ fn transport_certificates_backups_and_voters_are_checked() {
         is_reachable: true,
         url: "https://otp.example.com".to_owned(),
         certificates: CertificateExpiry { ca: day(3000), node: day(800), https: day(130) },
+        key_file: Some(KeyFileState::Plain),
     };
     let nodes = vec![node(1), node(2), node(3)];
     let healthy = ClusterFacts { now: day(100).unwrap(), nodes, spare_voters: 1, last_backup: day(93) };
     type Change = fn(&mut ClusterFacts);
-    let cases: [(Change, &str); 14] = [
+    let cases: [(Change, &str); 18] = [
         (|_| {}, ""),
         (|facts| facts.nodes[1].url = "http://otp2.example.com:7480".to_owned(), "plain_http!"),
         (|facts| facts.nodes[1].url = "http://127.0.0.1.example.com".to_owned(), "plain_http!"),
@@ -339,6 +340,10 @@ fn transport_certificates_backups_and_voters_are_checked() {
             "ca_certificate_expiry!",
         ),
         (|facts| facts.nodes[0].certificates = CertificateExpiry::default(), ""),
+        (|facts| facts.nodes[0].key_file = Some(KeyFileState::Unreadable), "key_file_unreadable!"),
+        (|facts| facts.nodes[0].key_file = Some(KeyFileState::Wrapped), "key_file_not_wrapped"),
+        (|facts| facts.nodes[0].key_file = Some(KeyFileState::AwaitingWrap), "key_file_not_wrapped"),
+        (|facts| facts.nodes.iter_mut().for_each(|node| node.key_file = Some(KeyFileState::Wrapped)), ""),
         (|facts| facts.last_backup = day(92), "no_recent_backup"),
         (|facts| facts.last_backup = None, "no_recent_backup"),
         (|facts| facts.spare_voters = 0, "no_spare_voter"),

@@ -1,0 +1,153 @@
+//! The subcommands of `tessera key` that work on a local key file.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use data_encoding::HEXLOWER;
+use tessera_core::secret::KeyId;
+use tessera_node::key_wrap::{HELPER_COMMAND, run_helper};
+use tessera_node::keys::{ClusterKeys, StoredKeys};
+
+use crate::command::key_wrap::{self, WrapOptions};
+use crate::output;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum FileCommand {
+    /// Generate the key file for a new cluster; copy it to every node.
+    #[command(after_help = "Example:\n  tessera key new /etc/tessera/cluster.key\n\n\
+        Keep a copy in a safe place: the seeds in a data directory or backup cannot be decrypted without \
+        this file.")]
+    New {
+        /// Cluster key file
+        file: PathBuf,
+        /// Wrap the key file with the `[key_wrap]` settings in this file
+        #[arg(long, value_name = "FILE")]
+        config: Option<PathBuf>,
+    },
+    /// Add a random key to a key file; copy the file to every node before `tessera key rotate`.
+    #[command(after_help = "Example:\n  tessera key add cluster.key")]
+    Add(KeyFile),
+    /// Remove a key from a key file once `tessera key status` shows that it is not needed.
+    #[command(after_help = "Example:\n  tessera key remove cluster.key 1")]
+    Remove {
+        #[command(flatten)]
+        target: KeyFile,
+        /// ID of the key to remove
+        id: u32,
+    },
+    /// List the key IDs and key check values in a key file, without revealing the keys.
+    Show {
+        /// Cluster key file
+        file: PathBuf,
+    },
+    /// Encrypt a key file with a key in an HSM or KMS; the node can keep running.
+    #[command(after_help = "Examples:\n  tessera key wrap /etc/tessera/cluster.key\n  \
+        tessera key wrap cluster.key --config node.toml --from old-hsm.toml\n\n\
+        First add a [key_wrap] section to the node's configuration. The file is replaced only after the \
+        result has been unwrapped successfully.")]
+    Wrap {
+        #[command(flatten)]
+        target: KeyFile,
+        /// File with the previous `[key_wrap]` settings, when moving to another wrapping key
+        #[arg(long, value_name = "FILE")]
+        from: Option<PathBuf>,
+    },
+    /// Write an unencrypted copy of a wrapped key file.
+    #[command(after_help = "Example:\n  tessera key unwrap cluster.key /media/safe/cluster.key\n\n\
+        Anyone with the copy and a data directory can read every seed, without the HSM.")]
+    Unwrap {
+        #[command(flatten)]
+        source: KeyFile,
+        /// File to create; must not exist
+        copy: PathBuf,
+    },
+    /// Perform one PKCS#11 operation for the parent process.
+    #[command(name = HELPER_COMMAND, hide = true)]
+    Pkcs11Helper,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct KeyFile {
+    /// Cluster key file
+    file: PathBuf,
+    #[command(flatten)]
+    settings: WrapOptions,
+}
+
+impl FileCommand {
+    pub(super) fn run(self) -> anyhow::Result<()> {
+        match self {
+            Self::New { file, config } => {
+                let wrap = config.as_deref().map(key_wrap::load).transpose()?;
+                StoredKeys::new(ClusterKeys::generate()?, wrap.as_ref())?.create(&file)?;
+                output::line(&format!("cluster key file: {}", file.display()));
+            }
+            Self::Add(target) => {
+                let KeyId(id) = target.change(|keys| Ok(keys.add()?))?;
+                output::line(&format!(
+                    "key {id} added to {}; copy the file to every node",
+                    target.file.display()
+                ));
+            }
+            Self::Remove { target, id } => {
+                let path = target.file.display();
+                target.change(|keys| {
+                    keys.remove(KeyId(id)).map_err(|problem| anyhow::anyhow!("{path}: key {id} {problem}"))
+                })?;
+                output::line(&format!("key {id} removed from {path}"));
+            }
+            Self::Show { file } => show(&StoredKeys::read(&file)?),
+            Self::Wrap { target, from } => target.wrap(from.as_deref())?,
+            Self::Unwrap { source, copy } => {
+                let stored = StoredKeys::read(&source.file)?;
+                stored.open(source.settings.load_for(&stored)?.as_ref())?.create(&copy)?;
+                output::line(&format!("unencrypted cluster key file: {}", copy.display()));
+            }
+            Self::Pkcs11Helper => run_helper(&mut io::stdin(), &mut io::stdout())?,
+        }
+        Ok(())
+    }
+}
+
+fn show(stored: &StoredKeys) {
+    let rows =
+        stored.check_values().into_iter().map(|(id, check)| vec![id.0.to_string(), HEXLOWER.encode(&check)]);
+    output::table(&["KEY", "CHECK VALUE"], rows);
+    if let Some(method) = stored.wrap_method() {
+        output::note(&format!("The file is wrapped ({}).", method.name()));
+    }
+}
+
+impl KeyFile {
+    /// Changes the keys in the file. A wrapped file stays wrapped.
+    fn change<T>(&self, change: impl FnOnce(&mut ClusterKeys) -> anyhow::Result<T>) -> anyhow::Result<T> {
+        let stored = StoredKeys::read(&self.file)?;
+        let wrap = self.settings.load_for(&stored)?;
+        anyhow::ensure!(
+            wrap.is_some() || self.settings.config.is_none(),
+            "{} is not wrapped; run `tessera key wrap` first, or omit --config",
+            self.file.display()
+        );
+        let mut keys = stored.open(wrap.as_ref())?;
+        let result = change(&mut keys)?;
+        StoredKeys::new(keys, wrap.as_ref())?.replace(&self.file)?;
+        Ok(result)
+    }
+
+    fn wrap(&self, previous_config: Option<&Path>) -> anyhow::Result<()> {
+        let stored = StoredKeys::read(&self.file)?;
+        let wrap = self.settings.load()?;
+        let previous = previous_config.map(key_wrap::load).transpose()?;
+        let keys = stored.open(previous.as_ref().or(Some(&wrap)))?;
+        StoredKeys::new(keys, Some(&wrap))?.replace(&self.file)?;
+        output::line(&format!("{} is now wrapped ({})", self.file.display(), wrap.method().name()));
+        output::note("Repeat this on every node. Before any restart, check `tessera doctor`.");
+        if stored.wrap_method().is_none() {
+            output::note(
+                "Then rotate the key: old copies and freed disk blocks still contain it unencrypted.",
+            );
+        }
+        Ok(())
+    }
+}
