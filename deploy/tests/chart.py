@@ -563,6 +563,7 @@ def check_reused_values():
     """`helm upgrade --reuse-values` hides the defaults of new keys."""
     new = ["ipv6", "zoneLabel", "radius", "rbac", "upgradeWhileDegraded", "ingress.snippets", "gateway.caConfigMap"]
     routes = ["gateway.enabled=true", "gateway.parentRefs[0].name=a", "ingress.enabled=true", "ingress.hosts[0]=b"]
+    assert len(render(sets=["keys.wrap=null"])) == len(render())
     assert len(render(sets=routes)) == len(render(sets=[*routes, *(f"{key}=null" for key in new)]))
 
 
@@ -579,6 +580,7 @@ def check_invalid_values():
         ("persistence.size=lots", "size"),
         ("http.trustedProxies[0]=ingress", "trustedProxies"),
         ("config.htp.threads=1", "htp"),
+        ("keys.wrap.settings.pkcs11_key=a", "keys.existingSecret"),
         ("antiAffinity=none", "antiAffinity"),
         ("restore.file=a.backup", "restore.file"),
     ]:

@@ -7,8 +7,9 @@ the StatefulSet controller and the Service: init containers, probes, restarts, t
 
 This is the quick check for CI; `./test kubernetes` covers the chart's operations on a real cluster. Three pods form a cluster
 although the first one crashes, and serve logins. A backup is then restored into an IPv6-only cluster, which grows and shrinks.
+SoftHSM wraps that cluster's key.
 
-Requires root, `ip`, `helm` and PyYAML. Everything runs in private namespaces and is removed on exit.
+Requires root, `ip`, `helm`, SoftHSM and PyYAML. Everything runs in private namespaces and is removed on exit.
 """
 
 import base64
@@ -19,6 +20,7 @@ import http.client
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -32,6 +34,7 @@ import urllib.parse
 from pathlib import Path
 
 import chart
+import softhsm
 from kubernetes_api import Api
 from tools import TIMEOUT, require, wait_for
 
@@ -63,10 +66,12 @@ class Chart:
         self.secrets, self.settings, self.objects = {}, [], {}
         # Objects created outside the chart, and the service account's files.
         self.others, self.account = {}, {}
+        self.values_files = []
         self.update()
 
     def update(self, *settings):
         options = [part for setting in [*SETTINGS, *self.settings, *settings] for part in ("--set", setting)]
+        options += [f"--values={path}" for path in self.values_files]
         command = ["helm", "template", RELEASE, CHART, "--namespace", NAMESPACE, "--is-upgrade", *options]
         text = run(*command, capture_output=True, text=True).stdout
         documents = chart.parse(text)
@@ -236,6 +241,8 @@ class Pod:
         directory = self.directory / "volumes" / name
         if not directory.exists():
             volume = next(volume for volume in self.spec["volumes"] if volume["name"] == name)
+            if "emptyDir" in volume:
+                return self.volumes.setdefault(name, self.world.claim(name))
             files, mode = self.chart.files(volume)
             # Like the kubelet, link the files through a versioned directory, which allows atomic updates.
             data = directory / "..1"
@@ -350,7 +357,7 @@ class World:
         run(HERE.parent / "image/assemble-root", program, self.image)
         self.pods, self.claims, self.left = {}, {}, {}
         self.api = self.serve_api()
-        self.backups = self.claim("backups")
+        self.backups, self.hsm = self.claim("backups"), self.claim("hsm")
         self.sessions = 0
         self.ipv6 = False
         threading.Thread(target=self.serve, daemon=True).start()
@@ -410,7 +417,7 @@ class World:
         name = f"{RELEASE}-{ordinal}"
         if ordinal not in self.claims:
             self.claims[ordinal] = self.claim(name)
-        volumes = {"data": self.claims[ordinal], "backups": self.backups}
+        volumes = {"data": self.claims[ordinal], "backups": self.backups, "hsm": self.hsm}
         self.pods[ordinal] = Pod(self, name, self.address(ordinal), self.chart.nodes["template"], volumes)
 
     def delete(self, ordinal, how=Pod.stop):
@@ -627,6 +634,24 @@ def first_start(world):
     assert not {status for _, status in world.api.answered} & {401, 403}, world.api.answered
 
 
+def wrap_cluster_key(world, keys):
+    """Wraps the key in the Secret `keys`, and provides the volume and the PIN that the example values name."""
+    token = softhsm.Token(world.hsm)
+    key_file, settings = world.directory / "cluster.key", world.directory / "hsm.toml"
+    key_file.touch(0o600)
+    key_file.write_bytes(keys["cluster.key"])
+    settings.write_text(token.settings())
+    token.run(world.image / "usr/bin/tessera", "key", "wrap", key_file, "--config", settings)
+    keys["cluster.key"] = key_file.read_bytes()
+    for library in [softhsm.MODULE, *re.findall(r"=> (\S+)", token.run("ldd", softhsm.MODULE).decode())]:
+        if not (world.image / library.lstrip("/")).exists():
+            shutil.copy(library, world.hsm)
+    (world.hsm / "softhsm2.conf").write_text("directories.tokendir = /opt/hsm/tokens\n")
+    run("chown", "-R", Container.USER, token.tokens)
+    world.chart.secrets["otp-hsm"] = {"pin": softhsm.PIN.encode()}
+    world.chart.values_files.append(CHART / "ci/key-wrap-values.yaml")
+
+
 def restore_from_backup(world, name):
     """Restores the backup into a new IPv6-only cluster with its own ID and CA."""
     for ordinal in list(world.pods):
@@ -642,6 +667,7 @@ def restore_from_backup(world, name):
     command = ["cert", "ca", "--cluster-id", keys["cluster-id"].decode(), "--out", files[0], "--key-out", files[1]]
     run(world.image / "usr/bin/tessera", *command, stdout=subprocess.DEVNULL)
     keys["ca.pem"], keys["ca-key.pem"] = (path.read_bytes() for path in files)
+    wrap_cluster_key(world, keys)
     restore = {"file": name, "claim": "backups", "keySecret": f"{RELEASE}-backup-key", "advanceCounters": 100}
     world.chart.settings = [f"restore.{key}={value}" for key, value in restore.items()]
     world.scale(1)

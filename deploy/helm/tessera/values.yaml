@@ -33,6 +33,17 @@ keys:
     enabled: false
     # -- Issuer for the CA. Defaults to a self-signed issuer that the chart creates.
     issuerRef: {}
+  wrap:
+    # -- The `[key_wrap]` settings, if an HSM or KMS wraps `cluster.key`; see docs/hsm.md. Requires `keys.existingSecret`.
+    settings: {}
+    # -- Existing Secret with the PIN or other credentials, mounted in `/run/secrets/key-wrap`.
+    existingSecret: ""
+    # -- Environment variables for the module or command, in the format of a container's `env`.
+    env: []
+    # -- Volumes with the module or command, in the format of a pod's `volumes`.
+    volumes: []
+    # -- Mounts for these volumes, in the format of a container's `volumeMounts`.
+    volumeMounts: []
 
 admin:
   # -- Login name of the initial administrator. The chart's jobs also use this account. Set it before the first install.

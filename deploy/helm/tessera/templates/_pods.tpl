@@ -5,6 +5,7 @@
 {{- $tls := .Values.http.tls -}}
 {{- $mounted := or (eq $tls.mode "secret") (eq $tls.mode "certManager") -}}
 {{- $restore := .Values.restore -}}
+{{- $wrap := include "tessera.keyWrap" . | fromYaml -}}
 {{- /* New keys are missing after `helm upgrade --reuse-values`. */ -}}
 {{- $account := and .Values.persistence.enabled (dig "create" true (default dict .Values.rbac)) -}}
 {{- $hosts := list $name (printf "%s.%s" $name .Release.Namespace) (printf "%s.%s.svc" $name .Release.Namespace) (printf "%s.%s" $name (include "tessera.domain" .)) "localhost" "127.0.0.1" -}}
@@ -109,6 +110,9 @@ spec:
         - name: TESSERA_CLUSTER_ADVERTISE
           value: $(POD_NAME).{{ $name }}-nodes.{{ include "tessera.domain" . }}:7580
         {{- include "tessera.clientEnv" . | nindent 8 }}
+        {{- with and $restore.file $wrap.env }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       securityContext:
         {{- include "tessera.containerSecurity" . | nindent 8 }}
       resources:
@@ -130,6 +134,9 @@ spec:
         {{- if $restore.file }}
         - { name: backups, mountPath: /var/backups/tessera, readOnly: true }
         - { name: backup-key, mountPath: /run/secrets/backup, readOnly: true }
+        {{- with $wrap.volumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         {{- end }}
   containers:
     - name: tessera
@@ -156,6 +163,9 @@ spec:
           valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: username } }
         - name: TESSERA_ADMIN_PASSWORD
           valueFrom: { secretKeyRef: { name: {{ include "tessera.adminSecret" . }}, key: password } }
+        {{- with $wrap.env }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         {{- with .Values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -191,6 +201,9 @@ spec:
         - { name: data, mountPath: /var/lib/tessera }
         - { name: config, mountPath: /etc/tessera, readOnly: true }
         - { name: keys, mountPath: /run/secrets/tessera, readOnly: true }
+        {{- with $wrap.volumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         {{- if $mounted }}
         - { name: https, mountPath: /run/secrets/https, readOnly: true }
         {{- end }}
@@ -201,6 +214,9 @@ spec:
     - name: config
       configMap: { name: {{ $name }} }
     - {{- include "tessera.keysVolume" . | nindent 6 }}
+    {{- with $wrap.volumes }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
     - name: ca-key
       secret:
         defaultMode: 0440

@@ -1,0 +1,44 @@
+/* A PKCS#11 module that forwards to SoftHSM, for hsm.py. It logs its use to DIRECTORY/calls, and misbehaves while
+ * DIRECTORY/hang, DIRECTORY/crash or DIRECTORY/final-try exists. */
+
+#include <dlfcn.h>
+#include <p11-kit-1/p11-kit/pkcs11.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+static CK_FUNCTION_LIST *real, proxy;
+
+static void record(const char *call) {
+    FILE *log = fopen(DIRECTORY "/calls", "a");
+    fprintf(log, "%s %d\n", call, getpid());
+    fclose(log);
+}
+
+static CK_RV token_info(CK_SLOT_ID slot, CK_TOKEN_INFO *info) {
+    CK_RV result = real->C_GetTokenInfo(slot, info);
+    if (access(DIRECTORY "/final-try", F_OK) == 0) info->flags |= CKF_USER_PIN_FINAL_TRY;
+    return result;
+}
+
+static CK_RV log_in(CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, CK_ULONG length) {
+    record("login");
+    /* Like a vendor's library in debug mode. */
+    for (int output = 1; output <= 2; output++) dprintf(output, "PIN %.*s", (int)length, pin);
+    if (access(DIRECTORY "/crash", F_OK) == 0) abort();
+    if (access(DIRECTORY "/hang", F_OK) == 0) {
+        record("hang");
+        while (access(DIRECTORY "/hang", F_OK) == 0) usleep(100000);
+    }
+    return real->C_Login(session, user, pin, length);
+}
+
+CK_RV C_GetFunctionList(CK_FUNCTION_LIST **list) {
+    record("load");
+    ((CK_C_GetFunctionList)dlsym(dlopen(MODULE, RTLD_NOW), "C_GetFunctionList"))(&real);
+    proxy = *real;
+    proxy.C_GetTokenInfo = token_info;
+    proxy.C_Login = log_in;
+    *list = &proxy;
+    return CKR_OK;
+}
