@@ -139,6 +139,32 @@ test("test, save and delete a message provider", async () => {
   await admin.expectText("diary deleted");
 });
 
+test("undo a bulk deletion and a script's calls, then purge a token", async () => {
+  const serials = ["OOPS1", "OOPS2"];
+  const seed = await fixtures.enroll("hmac", "OOPS1", "bob");
+  await fixtures.enroll("hmac", "OOPS2", "bob");
+  await openAndPress("/manage/tokens?q=OOPS");
+  for (const serial of serials) await page.getByRole("checkbox", { name: serial }).check();
+  await admin.press("Delete");
+  await admin.expectText("You can undo this for 7 days");
+  for (const label of ["Delete$", "Undo", "Restore"]) await admin.press(label);
+  await admin.expectText("2 tokens restored");
+
+  for (const serial of serials) await cluster.call("/admin/tokenrealm", { serial, realms: "" });
+  await openAndPress("/manage/tokens", "Recent changes", "Find a token");
+  await admin.fill("Administrator", "admin");
+  await page.getByLabel("From (UTC)").fill("2020-01-01T00:00");
+  await page.getByLabel("Change", { exact: true }).selectOption("set-realms");
+  for (const label of ["Find changes", "Undo all 2", "Restore"]) await admin.press(label);
+  await admin.expectText("2 tokens restored");
+  assert.equal(await fixtures.logIn("bob", PIN + codeAt(seed, 0)), true);
+
+  for (const serial of serials) await cluster.call("/admin/remove", { serial });
+  await openAndPress("/manage/undo?serial=OOPS1", "Purge", "Purge$");
+  await admin.expectText("OOPS1 purged");
+  assert.equal((await cluster.call("/admin/undo/list", { serial: "OOPS1" })).changes, 0);
+});
+
 test("change a setting and undo the change", async () => {
   const setting = async () => (await cluster.call("/system/getConfig")).DefaultMaxFailCount;
   const before = await setting();

@@ -28,6 +28,9 @@ const PAGES = {
   "token-remove": `${ASK}remove`,
   "token-new": `/manage/tokens/new?user=alice@${REALM}`,
   "token-import": "/manage/tokens/import",
+  undo: "/manage/undo?administrator=admin&since=0",
+  "undo-review": "/manage/undo/review?serial=GONE1",
+  "undo-purge": "/manage/undo/purge?serial=GONE1",
   users: "/manage/users",
   invitations: "/manage/invitations",
   "invitations-new": "/manage/invitations/new",
@@ -72,6 +75,8 @@ const cluster = await Cluster.start();
 const fixtures = new Fixtures(cluster);
 await fixtures.createRealm(3);
 await fixtures.enrollSamples();
+await fixtures.enroll("hmac", "GONE1", "alice");
+await cluster.call("/admin/remove", { serial: "GONE1" });
 await cluster.call("/admins/add", { username: "helen", password: "correct horse", role: "helpdesk", realms: REALM });
 await cluster.call("/admins/roles/set", { resolver: "people", group: "cn=security-auditors,ou=groups,dc=corp,dc=example", role: "auditor" });
 await fixtures.setPolicy("helpdesk_audit", "audit", "view", "helen");

@@ -253,6 +253,9 @@ GET  /admin/loginstats                hours=744
 GET  /system/getRadiusClients
 POST /admin/invite                    user=user1&realm=people
 POST /admin/endsessions               user=user1&realm=people
+GET  /admin/undo/list                 limit=1000
+POST /admin/undo/restore              administrator=admin&since=0&dry_run=true
+POST /admin/purge                     serial=nothing
 POST /admin/verify                    serial=T0000001&otp=000000
 POST /system/setRadiusClient          name=x
 POST /system/testRadiusClient         name=x

@@ -25,7 +25,7 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 ];
 
 /// Tessera's additions under LinOTP's paths.
-const EXTENSIONS: [&str; 31] = [
+const EXTENSIONS: &[&str] = &[
     "/admin/endsessions",
     "/admin/invite",
     "/admin/invitations/cancel",
@@ -33,6 +33,9 @@ const EXTENSIONS: [&str; 31] = [
     "/admin/invitations/remind",
     "/admin/invitations/show",
     "/admin/invitations/start",
+    "/admin/purge",
+    "/admin/undo/list",
+    "/admin/undo/restore",
     "/admin/userstatus",
     "/admin/loginstats",
     "/admin/verify",

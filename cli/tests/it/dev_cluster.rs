@@ -98,7 +98,7 @@ impl DevCluster {
         stderr(&output)
     }
 
-    fn output(&self, arguments: &[&str]) -> std::process::Output {
+    pub(crate) fn output(&self, arguments: &[&str]) -> std::process::Output {
         let urls = self.urls.join(",");
         let connection = ["--url", &urls, "--user", "admin", "--password", PASSWORD];
         run(&[arguments, &connection].concat(), &self.home)

@@ -51,6 +51,7 @@ mod terminal;
 mod token_types;
 #[path = "../../../api/tests/it/tools.rs"]
 mod tools;
+mod undo;
 mod upstream;
 mod usage;
 mod why;

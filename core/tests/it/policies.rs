@@ -32,6 +32,7 @@ mod selfservice;
 mod sign_out;
 pub(crate) mod site;
 mod tokenless_user;
+mod undo;
 
 /// Defines one test per entry; each starts with a fresh [`site::Site`].
 macro_rules! cases {

@@ -39,6 +39,7 @@ const OWNER_ONLY: &str = "\
 /admin/copyTokenPin from=OURS&to=THEIRS
 /admin/unassign serial=OURS
 /admin/remove serial=OURS
+/admin/purge serial=OURS
 /admin/disable serial=*
 /admin/reset user=anna&realm=ours
 /admin/set serial=OURS&pin=1

@@ -6,9 +6,11 @@
 //!
 //! * The thief gets no login, session, seed or token, except in an explicitly named realm where hans has no token.
 //! * The number of successful logins by hans never exceeds the number of confirmations.
+//! * Undoing a token change revives no used OTP.
 //!
 //! Set `TESSERA_MODEL_WORLDS` to change the number of configurations, and `TESSERA_MODEL_SEED` to get different ones.
 
+mod mistake;
 mod owner;
 mod thief;
 mod world;
@@ -37,6 +39,7 @@ fn password_alone_never_grants_access() {
             match world.random_below(20) {
                 0 => world.change_outage(),
                 1..9 => owner.act(&mut world),
+                19 => mistake::make_and_undo(&mut world),
                 _ => thief.act(&mut world),
             }
         }
@@ -44,6 +47,7 @@ fn password_alone_never_grants_access() {
     }
     // Guard against a vacuous pass in which every request is rejected.
     let expected = [
+        "a used token is restored",
         "the old server is fooled",
         "the other hans logs in to the partners realm",
         "the owner logs in with CHAP",
