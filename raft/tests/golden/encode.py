@@ -285,6 +285,7 @@ FILES = {
         "invitation_recipients": variant(32, text("7/0")),
         "config_history": variant(33),
         "config_change": variant(34, text("7")),
+        "undo": variant(45, text("x")),
     },
     "record": {
         "token": variant(0, TOKEN),
@@ -364,6 +365,9 @@ FILES = {
         "config_change": variant(
             34, u(300), text("root"), text("10.0.0.1"), text("config/apply"), many([text("realms.corp")]), u(6), option(SEALED)
         ),
+        "undo": variant(
+            46, text("x"), u(3), text("id"), text("admin"), option(text("local")), u(2), u(1), u(5), u(6), TOKEN, USAGE
+        ),
     },
     "entry_point": {
         name: variant(n) for n, name in enumerate(["validate", "radius", "portal", "userservice", "admin", "plugin"])
@@ -383,6 +387,8 @@ FILES = {
         "source_blocks": variant(11),
         "tokens_with_credential": variant(9, text("AQI")),
         "sessions_of_owner": variant(10, OWNER),
+        "undo": variant(13),
+        "undo_of_owner": variant(14, OWNER),
     },
     "token_type": {
         name: variant(number)
@@ -441,6 +447,8 @@ FILES = {
         "duplicate": variant(2, COMMITTED),
         "unknown_session": variant(3),
     },
+    "undo_action": {name: variant(n) for n, name in enumerate(["remove", "disable", "unassign", "reassign", "set-realms"])},
+    "undo_status": {name: variant(n) for n, name in enumerate(["restorable", "owner_blocked", "superseded"])},
     "command": COMMANDS,
     "command_reply": {
         "txn": variant(0, CONFLICT),

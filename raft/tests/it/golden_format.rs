@@ -10,6 +10,7 @@ mod invitations;
 mod level_5;
 mod protection;
 mod sinks;
+mod undo;
 
 use std::{collections::BTreeMap, fmt::Debug, path::Path, sync::Arc};
 
@@ -289,6 +290,7 @@ fn keys_match_golden_bytes() {
             ("signed_out", Key::SignedOut("ab12".into())),
             ("password_hint", Key::PasswordHint("ab12".into())),
             ("last_backup", Key::LastBackup),
+            ("undo", Key::Undo("x".into())),
             ("migrated_token", Key::MigratedToken("x".into())),
             ("migrated_admin", Key::MigratedAdmin("x".into())),
             ("sink", Key::Sink("x".into())),
@@ -317,6 +319,8 @@ fn keys_match_golden_bytes() {
             ("challenges_of_transaction", IndexKey::ChallengesOfTransaction("77".into())),
             ("admins", IndexKey::Admins),
             ("outbox", IndexKey::Outbox),
+            ("undo", IndexKey::Undo),
+            ("undo_of_owner", IndexKey::UndoOfOwner(owner())),
             ("api_keys", IndexKey::ApiKeys),
             ("source_blocks", IndexKey::SourceBlocks),
             ("tokens_with_credential", IndexKey::TokensWithCredential("AQI".into())),
@@ -387,6 +391,7 @@ fn records_match_golden_bytes() {
             ("password_hint", level_5::password_hint()),
             ("last_backup", Record::LastBackup(UnixMillis(300))),
             ("migrated_token", level_5::migrated_token()),
+            ("undo", undo::entry()),
             ("migrated_item", level_5::migrated_item()),
             ("sink", sinks::sink()),
             ("sink_cursor", sinks::cursor()),
