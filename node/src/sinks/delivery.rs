@@ -15,7 +15,7 @@ use tessera_core::record::SinkV1;
 use tessera_core::user::SinkName;
 use tessera_raft::history::{ChainedRow, HistoryError};
 use tokio::task::{spawn_blocking, yield_now};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::open_client;
 use crate::node::Node;
@@ -27,9 +27,9 @@ const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_DELAY_MIN: Duration = Duration::from_millis(500);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(15);
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
-/// How long delivery continues after the sink has been changed, disabled or removed, so that the receiver learns who
-/// did it.
-const GRACE_PERIOD: Duration = Duration::from_secs(1);
+/// The time allowed for sending the remaining rows once the sink has been changed, disabled or removed, so that the
+/// receiver learns who did it.
+const GRACE_PERIOD: Duration = Duration::from_secs(10);
 
 #[derive(Debug, thiserror::Error)]
 enum DeliveryError {
@@ -71,9 +71,7 @@ impl Delivery {
     pub(super) async fn run(mut self) {
         let (node, name, sink) = (self.node.clone(), self.name.clone(), self.sink.clone());
         let changed = async {
-            while is_current(&node, &name, &sink) {
-                sleep(POLL_INTERVAL).await;
-            }
+            wait_for_change(&node, &name, &sink).await;
             sleep(GRACE_PERIOD).await;
         };
         tokio::select! {
@@ -95,7 +93,9 @@ impl Delivery {
                 delay = requested.clamp(delay, RETRY_AFTER_MAX);
             }
             self.retry_delay = (self.retry_delay * 2).min(RETRY_DELAY_MAX);
-            sleep(delay).await;
+            if timeout(delay, wait_for_change(&self.node, &self.name, &self.sink)).await.is_ok() {
+                return;
+            }
         }
     }
 
@@ -185,6 +185,12 @@ impl Delivery {
             tracing::debug!(sink = %self.name, %error, "failed to store the cursor, will retry");
         }
         self.committed_at = Instant::now();
+    }
+}
+
+async fn wait_for_change(node: &Node, name: &SinkName, sink: &Arc<SinkV1>) {
+    while is_current(node, name, sink) {
+        sleep(POLL_INTERVAL).await;
     }
 }
 
