@@ -131,8 +131,8 @@ event_types! {
         "system/setConfig", "system/setDefault", "system/delConfig", "system/setSupport", "maintenance/setLogLevel",
     ];
     "config.sink", Warning, "Change an event sink", ["system/setSink", "system/delSink"];
-    "config.apply", Notice, "Apply a configuration file", ["config/apply"];
-    "config.rollback", Notice, "Roll back the configuration", ["config/rollback"];
+    "config.apply", Notice, "Apply a configuration file", ["config/apply", "system/config/apply"];
+    "config.rollback", Notice, "Roll back the configuration", ["config/rollback", "system/config/rollback"];
     "cluster.membership", Notice, "Invite, add or remove a node", [
         "cluster/token", "admins/setup-token", "cluster/setup/redeem", "cluster/join", "cluster/remove", "cluster/leave",
         "cluster/autopilot",

@@ -56,6 +56,7 @@ fn site() -> Value {
         },
         "resolvers": {
             "staff": { "type": "passwdresolver", "fileName": "users", "content": "alice:hush-hash:1:1:::" },
+            "cloud": { "type": "scimresolver", "URL": "https://id.example/scim/v2", "SECRET": "hush-bearer" },
             "directory": {
                 "type": "ldapresolver", "LDAPURI": "ldaps://dc.example", "LDAPBASE": "dc=example", "BINDDN": "cn=otp",
                 "BINDPW": "hush-bind", "LOGINNAMEATTRIBUTE": "uid", "LDAPFILTER": "(uid=%s)", "LDAPSEARCHFILTER": "(uid=*)",
@@ -74,6 +75,13 @@ fn site() -> Value {
                 "action": "forward_server=radius://old.example/?secret=hush%2Cradius https://u:hush-http@old.example/check",
             },
             "mail": { "scope": "authentication", "realm": "*", "action": ["otppin=1", "email_provider=b"] },
+        },
+        "sinks": {
+            "siem": { "url": "tls://siem.example:6514", "format": "cef", "types": ["login.*"], "realms": ["office"] },
+            "hook": {
+                "url": "https://hook.example/in", "secret": "whsec_hush0123456789abcdef0123456789ab",
+                "authorization": "Bearer hush-hook",
+            },
         },
         "radius_clients": {
             "vpn": { "addresses": ["192.0.2.1"], "secret": "hush-0123456789ab", "realm": "office" },

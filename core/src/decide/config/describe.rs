@@ -15,7 +15,7 @@ use crate::policy::forward_server::{SEAL_CONTEXT, unseal_secrets};
 use crate::radius_client::RadiusClientEntry;
 use crate::record::{
     Channel, Parameter, PolicyV1, ProviderV1, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record,
-    ResolverKind, ResolverV1, SettingV1, SettingValue,
+    ResolverKind, ResolverV1, SettingV1, SettingValue, SinkV1,
 };
 use crate::resolver_name::{name_of, type_name};
 use crate::sealed_fields::{provider_encryption_context, provider_password_context};
@@ -60,6 +60,7 @@ fn describe(keyring: &Keyring, id: &ItemId, record: &Record) -> Option<Item> {
         (_, Record::Policy(policy)) => reader.policy(policy),
         (_, Record::RadiusClient(client)) => reader.radius_client(client, &RadiusOptionsV1::default()),
         (_, Record::RadiusClientV2(client)) => reader.radius_client(&client.base, &client.options),
+        (_, Record::Sink(sink)) => reader.sink(sink),
         _ => return None,
     })
 }
@@ -129,6 +130,24 @@ impl Reader<'_> {
             .with("user", &*policy.user)
             .with("client", &*policy.client)
             .with("time", &*policy.time)
+    }
+
+    fn sink(&self, sink: &SinkV1) -> Item {
+        let item = Item::default()
+            .with("url", &*sink.url)
+            .with("enabled", sink.is_enabled)
+            .with("format", sink.format.name())
+            .with("framing", sink.framing.name())
+            .with("batch_size", sink.batch_size)
+            .with("types", Value::from_iter(sink.filter.types.iter().map(ToString::to_string)))
+            .with("realms", Value::from_iter(sink.filter.realms.iter().map(ToString::to_string)))
+            .with("ca_certificate", sink.ca_certificate.as_deref());
+        sink.secrets.iter().fold(item, |item, (kind, sealed)| {
+            item.with(
+                kind.name(),
+                self.open(Purpose::Sink, &kind.encryption_context(&self.name.into()), sealed),
+            )
+        })
     }
 
     fn radius_client(&self, client: &Arc<RadiusClientV1>, options: &RadiusOptionsV1) -> Item {

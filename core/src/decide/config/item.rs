@@ -22,12 +22,20 @@ pub(super) enum Kind {
     Provider(Channel),
     Policy,
     RadiusClient,
+    Sink,
 }
 
 impl Kind {
     pub(super) fn all() -> impl Iterator<Item = Self> {
-        let others =
-            [Self::Setting, Self::Resolver, Self::Realm, Self::Alias, Self::Policy, Self::RadiusClient];
+        let others = [
+            Self::Setting,
+            Self::Resolver,
+            Self::Realm,
+            Self::Alias,
+            Self::Policy,
+            Self::RadiusClient,
+            Self::Sink,
+        ];
         others.into_iter().chain(Channel::ALL.map(Self::Provider))
     }
 
@@ -44,6 +52,7 @@ impl Kind {
             Self::Provider(Channel::Push) => "push_providers",
             Self::Policy => "policies",
             Self::RadiusClient => "radius_clients",
+            Self::Sink => "sinks",
         }
     }
 }
@@ -73,6 +82,7 @@ impl ItemId {
             Key::Provider(channel, name) => Self::new(Kind::Provider(*channel), name.as_str()),
             Key::Policy(name) => Self::new(Kind::Policy, name.as_str()),
             Key::RadiusClient(name) => Self::new(Kind::RadiusClient, name.as_str()),
+            Key::Sink(name) => Self::new(Kind::Sink, name.as_str()),
             _ => return None,
         })
     }
@@ -87,6 +97,7 @@ impl ItemId {
             Kind::Provider(channel) => Key::Provider(channel, name.into()),
             Kind::Policy => Key::Policy(name.into()),
             Kind::RadiusClient => Key::RadiusClient(name.into()),
+            Kind::Sink => Key::Sink(name.into()),
         }
     }
 
@@ -142,10 +153,17 @@ impl Item {
     }
 
     pub(super) fn flag(&self, field: &str, default: bool) -> Result<bool, Refusal> {
-        if !self.has(field) {
-            return Ok(default);
-        }
-        parse_bool(&self.text(field)).ok_or_else(|| Refusal::invalid(field, "expected true or false"))
+        Ok(self.parse(field, "true or false", parse_bool)?.unwrap_or(default))
+    }
+
+    pub(super) fn parse<T>(
+        &self,
+        field: &str,
+        expected: &str,
+        parse: impl Fn(&str) -> Option<T>,
+    ) -> Result<Option<T>, Refusal> {
+        let invalid = || Refusal::invalid(field, format!("expected {expected}"));
+        self.has(field).then(|| parse(&self.text(field)).ok_or_else(invalid)).transpose()
     }
 
     /// Rejects unknown fields, because ignoring a misspelled condition would widen a policy.

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::describe::USER_DIGEST;
+use super::describe::{USER_DIGEST, current};
 use super::item::{Item, ItemId, Kind};
+use crate::context::Context;
 use crate::decision::Refusal;
 use crate::fields::{FieldType, by_key, resolver, secret_masking};
-use crate::record::ResolverKind;
+use crate::record::{Record, ResolverKind, SinkSecret};
 use crate::resolver_name::KINDS;
 use crate::settings::is_always_secret;
 use crate::url_password::{SECRET_MASK, with_masked_password};
@@ -54,6 +55,7 @@ fn mask_fields(id: &ItemId, item: &Item, is_confidential: bool) -> Item {
         },
         Kind::Provider(_) => is_confidential && matches!(field, "config" | "managed"),
         Kind::RadiusClient => field == "secret",
+        Kind::Sink => SinkSecret::ALL.iter().any(|secret| secret.name() == field),
         Kind::Realm | Kind::Alias | Kind::Policy => false,
     };
     let mut masked = item.clone();
@@ -76,24 +78,26 @@ fn mask_urls(value: &mut Value) {
     }
 }
 
-fn mask_text(text: &str) -> String {
+pub(super) fn mask_text(text: &str) -> String {
     let mask_password = |word: &str| with_masked_password(word).unwrap_or_else(|| word.to_owned());
     // The first pass finds passwords that contain a comma or a quote.
     let text = map_words(text, &[' '], mask_password);
-    map_words(&text, &DELIMITERS, |word| match mask_password(word) {
-        url if url.contains("://") => match url.split_once('?') {
-            Some((base, query)) => format!("{base}?{}", map_words(query, &['&'], mask_parameter)),
-            None => url,
-        },
-        other => other,
+    map_words(&text, &DELIMITERS, |word| {
+        let word = mask_password(word);
+        let Some((base, query)) = word.find(['?', '&']).and_then(|start| word.split_at_checked(start)) else {
+            return word;
+        };
+        format!("{base}{}", map_words(query, &['?', '&'], |pair| mask_parameter(pair, base.contains("://"))))
     })
 }
 
-fn mask_parameter(pair: &str) -> String {
+fn mask_parameter(pair: &str, is_url: bool) -> String {
     let is_secret =
         |name: &str| secret_masking::is_secret(name) || SECRET_PARAMETERS.contains(&&*name.to_lowercase());
     match pair.split_once('=') {
-        Some((name, _)) if is_secret(name) => format!("{name}={SECRET_MASK}"),
+        // A decrypted `forward_server` secret must be masked even if its URL is malformed.
+        Some(("secret" | "encsecret", _)) => format!("secret={SECRET_MASK}"),
+        Some((name, _)) if is_url && is_secret(name) => format!("{name}={SECRET_MASK}"),
         Some(_) | None => pair.to_owned(),
     }
 }
@@ -109,9 +113,13 @@ fn map_words(text: &str, delimiters: &[char], mut change: impl FnMut(&str) -> St
 }
 
 /// Restores the secrets of masked URLs that are otherwise unchanged, so a secret never moves to another host.
-pub(super) fn unmask_urls(id: &ItemId, target: &Item, stored: Option<&Item>) -> Result<Item, Refusal> {
-    let stored =
-        stored.map(|stored| mask_fields(id, stored, is_confidential(id, stored))).unwrap_or_default();
+pub(super) fn unmask_urls(cx: &mut Context<'_>, id: &ItemId, target: &Item) -> Result<Item, Refusal> {
+    let stored = current(cx, id).unwrap_or_default();
+    let mut stored = mask_fields(id, &stored, is_confidential(id, &stored));
+    // Restore only ciphertext: the URL may have been moved to an action that is stored in plaintext.
+    if let Some(Record::Policy(policy)) = cx.view.get(&id.key()) {
+        stored = stored.with("action", &*policy.action);
+    }
     let mut target = target.clone();
     for (field, value) in &mut target.0 {
         unmask_value(value, stored.0.get(field).unwrap_or(&Value::Null))
@@ -148,7 +156,7 @@ fn unmask_text(text: &str, stored: &str) -> Option<String> {
     let urls: BTreeMap<String, &str> = stored.split(DELIMITERS).map(|word| (mask_text(word), word)).collect();
     let mut is_complete = true;
     let restored = map_words(text, &DELIMITERS, |word| {
-        if !(word.contains("://") && word.contains(SECRET_MASK)) {
+        if !(word.contains(SECRET_MASK) && (word.contains("://") || word.contains("secret="))) {
             return word.to_owned();
         }
         is_complete &= urls.contains_key(word);

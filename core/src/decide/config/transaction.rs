@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::describe::{current, is_imported, pending_writes};
 use super::diff::{ItemDiff, diff};
 use super::item::{Item, ItemChange, ItemId, Kind, Targets};
-use super::masking::{masked, unmask_urls};
+use super::masking::{mask_text, masked, unmask_urls};
 use super::{history, safety, write};
 use crate::configuration::Configuration;
 use crate::context::Context;
@@ -57,6 +57,7 @@ enum Phase {
     Providers,
     Defaults,
     RadiusClients,
+    Sinks,
     Policies,
     RemoveProviders,
     RemoveDefaultProviders,
@@ -167,7 +168,7 @@ impl Plan {
             let result = match target {
                 Some(target) => {
                     let previous_name = self.renames.get(&id.name).map(String::as_str);
-                    unmask_urls(id, target, stored.as_ref())
+                    unmask_urls(cx, id, target)
                         .map_err(Stop::from)
                         .and_then(|item| write::set(cx, id, &item, previous_name))
                 }
@@ -193,11 +194,12 @@ impl Plan {
             (Kind::Realm, true) => Phase::Realms,
             (Kind::Realm, false) => Phase::RemoveRealms,
             (Kind::Alias, true) => Phase::Aliases,
-            (Kind::Alias | Kind::RadiusClient, false) => Phase::RemoveLeaves,
+            (Kind::Alias | Kind::RadiusClient | Kind::Sink, false) => Phase::RemoveLeaves,
             (Kind::Provider(_), true) => Phase::Providers,
             (Kind::Provider(channel), false) if is_default(channel) => Phase::RemoveDefaultProviders,
             (Kind::Provider(_), false) => Phase::RemoveProviders,
             (Kind::RadiusClient, true) => Phase::RadiusClients,
+            (Kind::Sink, true) => Phase::Sinks,
             (Kind::Policy, _) => Phase::Policies,
         }
     }
@@ -247,10 +249,11 @@ fn load_pending(cx: &mut Context<'_>, policies: Option<PolicySet>) -> Configurat
     Configuration::compile(revision, records, policies)
 }
 
+/// Also masks the message, which may quote a value from the history.
 fn name_item(id: &ItemId, stop: Stop) -> Stop {
     match stop {
         Stop::Refuse(Refusal::NotAllowed(problem)) => Refusal::NotAllowed(format!("{id}: {problem}")).into(),
-        Stop::Refuse(refusal) => Refusal::Other(format!("{id}: {refusal}")).into(),
+        Stop::Refuse(refusal) => Refusal::Other(mask_text(&format!("{id}: {refusal}"))).into(),
         Stop::Ask(_) | Stop::Defect(_) => stop,
     }
 }

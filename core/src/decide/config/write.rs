@@ -12,12 +12,13 @@ use crate::decide::system::provider::{
 };
 use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient};
 use crate::decide::system::settings::{DelConfig, SetConfig};
+use crate::decide::system::sinks::{DEFAULT_BATCH_SIZE, RemoveSink, SetSink};
 use crate::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
 use crate::decide::users::realm_aliases::ChangeRealmAliases;
 use crate::decide::users::resolver::{DelResolver, ImportUsers, ResolverField, SetResolver};
 use crate::decision::{Refusal, Stop, required};
 use crate::fields::{Field, FieldType, by_key, resolver};
-use crate::record::{Channel, ResolverKind};
+use crate::record::{Channel, ResolverKind, SinkFormat, SinkFraming, SinkSecret};
 use crate::resolver_name::{KINDS, name_of, type_name};
 use crate::secret::SecretText;
 use crate::settings::DEFAULT_REALM;
@@ -54,6 +55,7 @@ pub(super) fn set(
         Kind::Provider(channel) => set_provider(cx, channel, id, item),
         Kind::Policy => set_policy(cx, id, item),
         Kind::RadiusClient => set_radius_client(cx, id, item),
+        Kind::Sink => set_sink(cx, id, item),
     }
 }
 
@@ -79,6 +81,7 @@ pub(super) fn remove(cx: &mut Context<'_>, id: &ItemId) -> Result<(), Stop> {
         // The lockout check runs once, on the final policies.
         Kind::Policy => DelPolicy { name, enforce: true }.decide(cx).map(drop),
         Kind::RadiusClient => RemoveRadiusClient(id.name.clone()).decide(cx),
+        Kind::Sink => RemoveSink(id.name.as_str().into()).decide(cx),
     }
 }
 
@@ -142,10 +145,17 @@ fn set_resolver(
         }
         result => result?,
     }
+    require_kept(cx, id, kept.iter().map(|field| field.key))
+}
+
+/// Fails if a masked secret is missing from the written item, which the single calls allow for optional secrets.
+fn require_kept(
+    cx: &mut Context<'_>,
+    id: &ItemId,
+    mut fields: impl Iterator<Item = &'static str>,
+) -> Result<(), Stop> {
     let written = current(cx, id).unwrap_or_default();
-    kept.iter()
-        .find(|field| !written.has(field.key))
-        .map_or(Ok(()), |field| Err(secret_required(field.key).into()))
+    fields.find(|field| !written.has(field)).map_or(Ok(()), |field| Err(secret_required(field).into()))
 }
 
 /// Makes sure that the resolver exists, so that realms can refer to it. Its users are left alone.
@@ -280,4 +290,33 @@ fn set_radius_client(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(
         configuration.add(&id.key(), record);
     }
     Ok(())
+}
+
+fn set_sink(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    let options = ["url", "enabled", "types", "realms", "format", "framing", "batch_size", "ca_certificate"];
+    item.allow_only(&Vec::from_iter(options.into_iter().chain(SinkSecret::ALL.map(SinkSecret::name))))?;
+    let list =
+        |field| item.text(field).split(',').flat_map(str::split_whitespace).map(str::to_owned).collect();
+    let (kept, sent): (Vec<_>, Vec<_>) =
+        SinkSecret::ALL.into_iter().partition(|kind| item.text(kind.name()) == SECRET_MASK);
+    let format = item.parse("format", "json or cef", SinkFormat::from_name)?;
+    let framing = item.parse("framing", "octet-counting or newline", SinkFraming::from_name)?;
+    let batch_size = item.parse("batch_size", "a number", |text| text.parse().ok())?;
+    let request = SetSink {
+        name: id.name.clone(),
+        is_new: None,
+        url: Some(item.text("url")),
+        is_enabled: Some(item.flag("enabled", true)?),
+        format: Some(format.unwrap_or(SinkFormat::Json)),
+        framing: Some(framing.unwrap_or(SinkFraming::OctetCounting)),
+        batch_size: Some(batch_size.unwrap_or(DEFAULT_BATCH_SIZE)),
+        types: Some(list("types")),
+        realms: Some(list("realms")),
+        ca_certificate: Some(item.text("ca_certificate")),
+        secrets: sent.into_iter().map(|kind| (kind, SecretText::new(item.text(kind.name())))).collect(),
+    };
+    if request.decide(cx)?.is_some() {
+        return Err(Refusal::Other("a webhook needs its signing 'secret'".to_owned()).into());
+    }
+    require_kept(cx, id, kept.into_iter().map(SinkSecret::name))
 }

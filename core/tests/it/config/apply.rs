@@ -50,6 +50,7 @@ fn one_invalid_item_rejects_the_whole_file() {
         ("settings", "vault", json!({ "from_file": "secret.txt" }), "resolved by the client"),
         ("settings", "radius.secret", json!({ "env": "SECRET" }), "from_env"),
         ("settings", "long", json!("x".repeat(70_000)), "the limit is 65536"),
+        ("sinks", "x", json!({ "url": "https://hook.example/in" }), "signing 'secret'"),
         ("realms", "x", json!({ "resolvers": ["none"] }), "resolver none not found"),
         ("realms", "linotp_admins", json!({ "resolvers": ["staff"] }), "lock yourself out"),
         ("radius_clients", "x", json!({ "addresses": "192.0.2.9" }), "needs its secret"),
@@ -82,6 +83,8 @@ fn masked_secrets_are_kept_only_for_the_same_destination() {
         (r#""only_trusted_certs":"True""#, r#""only_trusted_certs":"False""#, "'BINDPW' needs its secret"),
         (r#""users""#, r#""others""#, "'content' needs its secret"),
         ("mail.example", "other.example", "must be entered again"),
+        ("hook.example", "other.example", "must be entered again"),
+        ("id.example", "other.example", "'SECRET' needs its secret"),
         ("radius://old", "radius://other", "'action' needs its secret"),
         ("u@old", "u@other", "'action' needs its secret"),
         ("*@old", "*@other", "'value' needs its secret"),
@@ -92,6 +95,7 @@ fn masked_secrets_are_kept_only_for_the_same_destination() {
         ("(uid=*)", "(cn=*)"),
         (r#""timeout":"10""#, r#""timeout":"5""#),
         ("forward_server=", "otppin=1, forward_server="),
+        (r#""enabled":true"#, r#""enabled":false"#),
         ("192.0.2.1", "192.0.2.7"),
     ] {
         let report = apply(&mut state, &edited(from, to)).unwrap();

@@ -35,6 +35,7 @@ fn a_limited_administrator_is_judged_by_the_rights_before_the_change() {
         json!({ "policies": everything }),
         json!({ "realms": { "linotp_admins": { "resolvers": ["LinOTP_local_admins", "staff"] } } }),
         json!({ "settings": { "DefaultOtpLen": 7 } }),
+        json!({ "sinks": { "mine": { "url": "tcp://eve.example:514" } } }),
         // A right guess gets the same answer as a wrong one.
         json!({ "settings": { "vault": { "value": "hush-setting", "type": "password" } } }),
         json!({ "radius_clients": site()["radius_clients"] }),
@@ -106,4 +107,24 @@ fn a_managed_provider_stays_hidden_and_needs_its_password() {
     assert_eq!(apply(&mut state, &exported).unwrap().items, []);
     assert_rejected(&mut state, unprotected, "is managed");
     assert_fails(roll_back(&mut state, RollbackTarget::Version(1)), "is managed");
+}
+
+#[test]
+fn a_forwarding_secret_cannot_be_read_by_moving_it() {
+    let mut state = configured();
+    set(&mut state, "policy_action_validation", "False");
+    let stored = |state: &TestState| {
+        Configuration::load(state).policies.get(&"forward".into()).unwrap().record.action.to_string()
+    };
+    let sealed = stored(&state).rsplit_once('?').unwrap().1.trim_end_matches(['"', '\'']).to_owned();
+    for action in [
+        "smstext=x https://u@old.example/check?secret=********".to_owned(),
+        format!("forward_server=no-scheme?{sealed}"),
+        format!("forward_server='radius://a/?b,c&{sealed}'"),
+    ] {
+        let document = json!({ "policies": { "forward": policy("authentication", &action, "*") } });
+        let report = apply(&mut state, &document).unwrap();
+        let output = format!("{report:?} {} {}", export(&mut state), stored(&state));
+        assert!(!output.contains("hush"), "{output}");
+    }
 }
