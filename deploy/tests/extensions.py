@@ -100,7 +100,7 @@ class Browser:
         seed = re.search(r"secret=(\w+)", self.page)
         assert seed, self.page
         first, second = run("oathtool", "--totp", "--base32", "--window=1", f"--now=@{int(time.time())}", seed[1]).split()
-        self.submit("code", code=first, pin=PIN, again=PIN)
+        self.submit("otp", otp=first, pin=PIN)
         return PIN + second
 
 

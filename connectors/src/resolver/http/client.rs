@@ -77,6 +77,7 @@ pub(super) struct Reply {
     pub(super) status: u16,
     /// Null unless the body is valid JSON. Errors must not quote it, because it may echo a password.
     pub(super) body: Value,
+    is_oversized: bool,
     path: String,
     retry_after: Option<Duration>,
 }
@@ -84,6 +85,9 @@ pub(super) struct Reply {
 impl Reply {
     /// Returns the body if the status is 200.
     pub(super) fn into_json(self) -> Result<Value> {
+        if self.is_oversized {
+            return Err(invalid_reply(&format!("more than {} MiB", REPLY_BYTES_MAX >> 20)));
+        }
         let (cause, advice) = match self.status {
             200 if self.body.is_object() => return Ok(self.body),
             200 => (FailureCause::Other, ", but no JSON object; check the URL"),
@@ -189,22 +193,24 @@ impl HttpClient {
     pub(super) async fn send_once(&self, request: RequestBuilder) -> Result<Reply> {
         let _permit = self.permits.acquire().await;
         let mut response = request.send().await.map_err(transport_failure)?;
+        let mut reply = Reply {
+            status: response.status().as_u16(),
+            body: Value::Null,
+            is_oversized: false,
+            path: response.url().path().to_owned(),
+            retry_after: retry_after(response.headers()),
+        };
         let mut bytes = Vec::new();
         while let Some(chunk) = response.chunk().await.map_err(transport_failure)? {
             if bytes.len() + chunk.len() > REPLY_BYTES_MAX {
-                return Err(invalid_reply(&format!("more than {} MiB", REPLY_BYTES_MAX >> 20)));
+                return Ok(Reply { is_oversized: true, ..reply });
             }
             bytes.extend_from_slice(&chunk);
         }
         let is_small = bytes.len() <= INLINE_BYTES_MAX;
         let parse = move || serde_json::from_slice::<Value>(&bytes).unwrap_or_default();
-        let body = if is_small { parse() } else { spawn_blocking(parse).await.unwrap_or_default() };
-        Ok(Reply {
-            status: response.status().as_u16(),
-            body,
-            path: response.url().path().to_owned(),
-            retry_after: retry_after(response.headers()),
-        })
+        reply.body = if is_small { parse() } else { spawn_blocking(parse).await.unwrap_or_default() };
+        Ok(reply)
     }
 }
 
