@@ -18,7 +18,7 @@ use rustix::process::{Resource, Rlimit, setrlimit};
 use zeroize::Zeroizing;
 
 pub use self::pkcs11::Pkcs11Key;
-pub use self::pkcs11_helper::{HELPER_COMMAND, run_helper};
+pub use self::pkcs11_helper::{HELPER_FLAG, run_helper};
 use crate::entropy::NoEntropy;
 use crate::file::FileError;
 

@@ -9,7 +9,7 @@ use tessera_core::secret::SecretText;
 use tessera_core::user_input::trim_secret_line;
 use zeroize::Zeroizing;
 
-use super::pkcs11_helper::{Failure, HELPER_COMMAND, Operation, Request, parse_reply};
+use super::pkcs11_helper::{Failure, HELPER_FLAG, Operation, Request, parse_reply};
 use super::{DataKey, WrapError, process};
 use crate::{entropy, file};
 
@@ -106,6 +106,6 @@ fn helper_command() -> Command {
     let mut command =
         Command::new(if link.exists() { link } else { std::env::current_exe().unwrap_or(link) });
     // A module's debug output may contain the PIN.
-    command.args(["key", HELPER_COMMAND]).stderr(Stdio::null());
+    command.arg(HELPER_FLAG).stderr(Stdio::null());
     command
 }

@@ -16,8 +16,8 @@ use cryptoki::slot::Slot;
 use cryptoki::types::AuthPin;
 use zeroize::Zeroizing;
 
-/// The hidden subcommand of `tessera key` that calls [`run_helper`].
-pub const HELPER_COMMAND: &str = "pkcs11-helper";
+/// The argument that makes the program call [`run_helper`].
+pub const HELPER_FLAG: &str = "--pkcs11-helper";
 /// Marks the reply among whatever else the module prints.
 const REPLY_PREFIX: &str = "tessera-reply ";
 const REQUEST_BYTES_MAX: u64 = 64 * 1024;
@@ -63,8 +63,7 @@ impl From<Error> for Failure {
 pub fn run_helper(input: &mut dyn Read, output: &mut dyn Write) -> io::Result<()> {
     let mut bytes = Zeroizing::new(Vec::new());
     input.take(REQUEST_BYTES_MAX).read_to_end(&mut bytes)?;
-    let request =
-        Request::decode(&bytes).ok_or_else(|| io::Error::other("this command is for internal use"))?;
+    let request = Request::decode(&bytes).ok_or_else(|| io::Error::other("malformed request"))?;
     let (kind, content) = match request.perform() {
         Ok(data) => ("ok", BASE64.encode(data.as_slice())),
         Err(Failure::PinRejected) => ("pin", String::new()),

@@ -1,12 +1,10 @@
 //! The subcommands of `tessera key` that work on a local key file.
 
-use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use data_encoding::HEXLOWER;
 use tessera_core::secret::KeyId;
-use tessera_node::key_wrap::{HELPER_COMMAND, run_helper};
 use tessera_node::keys::{ClusterKeys, StoredKeys};
 
 use crate::command::key_wrap::{self, WrapOptions};
@@ -62,9 +60,6 @@ pub(crate) enum FileCommand {
         /// File to create; must not exist
         copy: PathBuf,
     },
-    /// Perform one PKCS#11 operation for the parent process.
-    #[command(name = HELPER_COMMAND, hide = true)]
-    Pkcs11Helper,
 }
 
 #[derive(Args, Debug)]
@@ -104,7 +99,6 @@ impl FileCommand {
                 stored.open(source.settings.load_for(&stored)?.as_ref())?.create(&copy)?;
                 output::line(&format!("unencrypted cluster key file: {}", copy.display()));
             }
-            Self::Pkcs11Helper => run_helper(&mut io::stdin(), &mut io::stdout())?,
         }
         Ok(())
     }
