@@ -1,10 +1,10 @@
 // Exercises the setup pages of the admin UI and verifies each change through the HTTP API.
 
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
+import { join } from "node:path";
 import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";

@@ -82,6 +82,7 @@ await cluster.call("/admins/roles/set", { resolver: "people", group: "cn=securit
 await fixtures.setPolicy("helpdesk_audit", "audit", "view", "helen");
 const balancer = await Balancer.start(cluster.nodes);
 await cluster.call("/system/setRadiusClient", { name: "vpn", address: "192.0.2.10, 2001:db8::/32", allow_unsigned: "1" });
+await cluster.call("/system/setSink", { name: "siem", url: `${balancer.address}/${"x".repeat(80)}`, enabled: "false" });
 const mailbox = await startMailbox(cluster);
 await cluster.call("/system/setConfig", { "selfservice.url": balancer.address });
 await cluster.call("/admin/invitations/start", { realm: REALM, q: "new000" });

@@ -46,7 +46,7 @@ pub struct Sink {
 pub struct SinkChange {
     /// `Some(true)` only creates, and `Some(false)` only updates.
     pub is_new: Option<bool>,
-    /// When the URL changes, each stored secret must be set again or cleared.
+    /// When the URL or the CA changes, each stored secret must be set again or cleared.
     pub url: Option<String>,
     /// `Some(false)` pauses delivery.
     pub enabled: Option<bool>,

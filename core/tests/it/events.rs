@@ -197,6 +197,7 @@ fn invalid_changes_name_their_parameter() {
     let same = || set("https://a.example", &[]);
     for (request, parameter) in [
         (set("https://b.example", &[]), "secret"),
+        (SetSink { ca_certificate: Some("-----BEGIN CERTIFICATE-----".to_owned()), ..same() }, "secret"),
         (set("https://a.example/b", &[(SinkSecret::Signing, "")]), "authorization"),
         (set("https://a.example", &[(SinkSecret::Signing, "whsec_c2hvcnQ=")]), "secret"),
         (set("https://a.example", &[(SinkSecret::Authorization, "a\r\nHost: b")]), "authorization"),

@@ -70,7 +70,7 @@ struct SavedSink<'a> {
 }
 
 pub(crate) const SET: Doc = Doc::new("Adds or updates an event sink.", &[value::<SavedSink<'_>>()])
-    .notes("Omitted parameters keep their values. When `url` changes, send each stored secret again or clear it.")
+    .notes("Omitted parameters keep their values. With a new URL or CA, send each stored secret again or clear it.")
     .with_params(&[
         NAME,
         &[

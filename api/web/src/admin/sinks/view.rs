@@ -245,8 +245,8 @@ impl SinksPage<'_> {
             .iter()
             .any(|stored| stored.name.as_str() == form.name && stored.sink.secrets.contains_key(&kind));
         let keep = language.say(
-            "Leave empty to keep the stored value, unless you change the URL.",
-            "Leer lassen, um den gespeicherten Wert zu behalten, sofern die URL gleich bleibt.",
+            "Leave empty to keep the stored value, unless you change the URL or CA.",
+            "Leer lassen, um den gespeicherten Wert zu behalten, sofern URL und CA gleich bleiben.",
         );
         let input = html! {
             @if kind == SinkSecret::ClientCertificate { (pem_input(name, "")) }

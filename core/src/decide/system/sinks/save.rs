@@ -70,7 +70,10 @@ impl SetSink {
         self.change_filter(cx, &mut sink.filter)?;
         let destination =
             Destination::parse(&sink.url).map_err(|error| Refusal::invalid("url", error.to_string()))?;
-        if stored.as_ref().is_some_and(|stored| stored.url != sink.url) {
+        if stored
+            .as_ref()
+            .is_some_and(|stored| stored.url != sink.url || stored.ca_certificate != sink.ca_certificate)
+        {
             self.require_credentials_again(&sink)?;
         }
         for (kind, secret) in &self.secrets {
@@ -156,13 +159,14 @@ impl SetSink {
         Ok(())
     }
 
-    /// Stored credentials are never sent to another URL, or changing the URL would be a way to read them. This
+    /// Stored credentials are never sent to another server, or changing the URL would be a way to read them. This
     /// includes the signing secret, because the new receiver could replay signed requests to the old one.
     fn require_credentials_again(&self, sink: &SinkV1) -> Result<(), Refusal> {
         match sink.secrets.keys().find(|kind| !self.secrets.contains_key(kind)) {
-            Some(kind) => {
-                Err(Refusal::invalid(kind.name(), "must be entered again or cleared when the URL changes"))
-            }
+            Some(kind) => Err(Refusal::invalid(
+                kind.name(),
+                "must be entered again or cleared when the URL or CA changes",
+            )),
             None => Ok(()),
         }
     }
