@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
+import { URL } from "node:url";
 
 import { Administrator } from "./harness/administrator.js";
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
@@ -14,7 +15,7 @@ const SECRET = "secret-of-the-resolver";
 const user = { id: "u1", userName: "anna@example.com", userPrincipalName: "anna@example.com", accountEnabled: true };
 
 const server = createServer(async (request, response) => {
-  const { pathname, search } = new URL(request.url ?? "", "http://localhost");
+  const { pathname, search } = new URL(request.url, "http://localhost");
   const users = search.includes("filter=") && !search.includes("anna") ? [] : [user];
   const replies = new Map(Object.entries({
     "/Users": { totalResults: users.length, Resources: users },
@@ -29,7 +30,7 @@ const server = createServer(async (request, response) => {
   response.writeHead(credentials.includes(SECRET) ? 200 : 401).end(JSON.stringify(replies.get(pathname)));
 }).listen(0, "127.0.0.1");
 await once(server, "listening");
-const address = `http://127.0.0.1:${/** @type {import("node:net").AddressInfo} */ (server.address()).port}`;
+const address = `http://127.0.0.1:${server.address().port}`;
 
 const cluster = await Cluster.start();
 const browser = await openBrowser(cluster);
@@ -50,7 +51,7 @@ const KINDS = [
 ];
 
 for (const { name, title, secret, fields } of KINDS) {
-  test(`test, save and edit a resolver: ${title}`, async () => {
+  test(`test, save, edit and use a resolver: ${title}`, async () => {
     const { page, errors } = await openPage(await createContext(browser));
     const admin = new Administrator(page);
     await page.goto(`${cluster.nodes[0].http}/manage/stores/new`);
@@ -79,5 +80,13 @@ for (const { name, title, secret, fields } of KINDS) {
     await admin.press("Test again");
     await admin.expectText("Enter the password again");
     assert.deepEqual(errors, []);
+
+    await cluster.call("/system/setRealm", { realm: name, resolvers: `${name}resolver.${name}` });
+    const owner = { user: user.userName, realm: name };
+    await cluster.call("/admin/init", { ...owner, type: "spass", pin: "1234" });
+    for (const isEnabled of [false, true]) {
+      Object.assign(user, { active: isEnabled, accountEnabled: isEnabled });
+      assert.equal(await cluster.call("/validate/check", { ...owner, pass: "1234" }), isEnabled);
+    }
   });
 }

@@ -167,7 +167,7 @@ def a_disabled_user_is_rejected(site, ids):
 
 
 def an_outage_admits_no_one(site, server):
-    site.tessera("policy", "delete", "vpn_users", "--yes")
+    site.tessera("policy", "delete", "vpn_users")
     site.tessera("config", "set", "PassOnUserNotFound", "True")
     assert site.check("stranger", "x")
     server.send_signal(signal.SIGSTOP)
