@@ -94,7 +94,7 @@ const TASKS = [
       await user.expectText("No one can sign in with this method");
       assert.equal(await fixtures.logIn(login, PIN + codeNow(seed, 1)), false);
       await mailbox.waitForMatch(login, /A login method was blocked/);
-      assert.equal(mailbox.messagesTo(login).length, 1);
+      assert.equal(mailbox.messagesTo(login).filter((mail) => mail.includes("was blocked")).length, 1);
     },
   },
   {

@@ -19,6 +19,7 @@ mod help;
 mod key;
 #[cfg(feature = "server")]
 mod key_wrap;
+mod leavers;
 mod login;
 mod man_pages;
 #[cfg(feature = "server")]
@@ -141,6 +142,9 @@ enum Command {
     /// List and import users, and end their sessions.
     #[command(subcommand)]
     User(user::User),
+    /// Disable and remove orphaned and unused tokens.
+    #[command(subcommand)]
+    Leavers(leavers::Leavers),
     /// Let users enroll their first token in the portal.
     #[command(subcommand)]
     SelfEnrollment(self_enrollment::SelfEnrollment),
@@ -205,6 +209,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Sink(sink) => connection.run(sink, sink::Sink::run),
         Command::Provider(provider) => connection.run(provider, provider::Provider::run),
         Command::User(user) => connection.run(user, user::User::run),
+        Command::Leavers(command) => connection.run(command, leavers::Leavers::run),
         Command::SelfEnrollment(command) => connection.run(command, self_enrollment::SelfEnrollment::run),
         Command::Protection(command) => connection.run(command, protection::Protection::run),
         Command::Config(config) => connection.run(config, config::Config::run),

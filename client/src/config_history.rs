@@ -168,7 +168,9 @@ impl Client {
             RollbackTarget::Undo(change) => ("undo", change),
         };
         let parameters = OwnedParameters::from_options(options).with(name, Some(number));
-        self.slow_call(reqwest::Method::POST, "/system/config/rollback", &parameters.pairs()).await?.into_value()
+        self.slow_call(reqwest::Method::POST, "/system/config/rollback", &parameters.pairs())
+            .await?
+            .into_value()
     }
 
     /// Returns the whole configuration, with secrets masked.

@@ -44,6 +44,11 @@ pub trait Request: Send + Sync {
         None
     }
 
+    /// Overrides [`Self::NEEDS_LONG_TIMEOUT`] where it depends on the parameters.
+    fn needs_long_timeout(&self) -> bool {
+        Self::NEEDS_LONG_TIMEOUT
+    }
+
     /// Updates the reply when message delivery has failed and the corresponding challenge has been removed.
     fn on_delivery_failure(reply: Self::Reply, challenge: &TransactionId) -> Self::Reply {
         let _ = challenge;
@@ -87,6 +92,8 @@ pub struct Context<'a> {
     pub(crate) nas: Option<NasKey>,
     /// The self-service session that sent the request. It stays valid when this request changes the user's tokens.
     pub(crate) session: Option<Key>,
+    /// False for a request that moves tokens between servers or resolvers, which changes nothing for their owners.
+    pub(crate) notifies_owners: bool,
     /// Additional questions to run concurrently with the one that the decision is waiting for.
     pub(crate) concurrent_questions: Vec<Question>,
 }
@@ -344,6 +351,12 @@ pub const VERIFIED_BACKUPS_LEVEL: u32 = 5;
 
 /// Minimum format level for event sinks.
 pub const SINKS_LEVEL: u32 = 5;
+
+/// Minimum format level for the queue of notices about token changes.
+pub const NOTICE_QUEUE_LEVEL: u32 = 5;
+
+/// Minimum format level for the leavers job.
+pub const LEAVERS_LEVEL: u32 = 5;
 
 /// Minimum format level for invitation jobs.
 pub const INVITATION_JOBS_LEVEL: u32 = 5;

@@ -13,6 +13,7 @@ pub mod directory;
 #[cfg(test)]
 mod fixtures;
 pub(crate) mod foreign_pin;
+pub mod leavers;
 pub mod login;
 pub mod messages;
 pub mod migration;
@@ -140,6 +141,7 @@ pub fn decide_dyn(
         simulated_client: None,
         nas: None,
         session: None,
+        notifies_owners: true,
         concurrent_questions: Vec::new(),
     };
     let allowed = meta.right.map_or(Ok(()), |right| rights::require_system_right(&mut cx, right));
@@ -150,6 +152,8 @@ pub fn decide_dyn(
     let result = result.and_then(|()| config::history::record_changes(&mut cx));
     let result = result.and_then(|()| tokens::revocation::revoke_changed_tokens(&mut cx));
     let result = result.map(|()| undo::later_changes::supersede_entries(&mut cx));
+    let result = result.map(|()| tokens::leaver_marks::update_marks(&mut cx));
+    let result = result.and_then(|()| tokens::owner_notices::notify_owners(&mut cx));
     let reply = match result.and_then(|()| reports::count_history::record_count_changes(&mut cx)) {
         Ok(()) => {
             protection::record_outcome(&mut cx);

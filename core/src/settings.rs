@@ -1,6 +1,8 @@
 //! System settings, with LinOTP's keys, types and defaults.
 
 mod duration;
+pub(crate) mod leavers;
+mod notifications;
 pub mod protection;
 pub mod security;
 pub mod undo;

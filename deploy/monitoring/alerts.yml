@@ -197,6 +197,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has temporarily stopped contacting {{ $value }} external servers"
           description: "A directory, database or message gateway keeps failing. The node's log names the server."
+      - alert: TesseraLeaversHalted
+        expr: max by (job, cluster, namespace, service) (tessera_leavers_halted) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The leavers job needs approval or skipped a resolver"
+          description: "Review its changes with tessera leavers plan."
+      - alert: TesseraNoticesUndelivered
+        expr: sum by (job, cluster, namespace, service) (increase(tessera_notices_total{result=~"deferred|failed"}[1h])) > 3
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Security notices are not reaching users"
+          description: "Check the email provider and the resolvers. Notices are retried for three days."
       - alert: TesseraPasswdFilesDiffer
         expr: max by (job, cluster, namespace, service, resolver) (tessera_passwd_file_hash) != min by (job, cluster, namespace, service, resolver) (tessera_passwd_file_hash)
         for: 5m

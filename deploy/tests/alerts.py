@@ -38,6 +38,8 @@ HEALTHY = {
     'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="1"}': RISING,
     'tessera_api_request_duration_seconds_bucket{endpoint="/validate/check",le="+Inf"}': RISING,
     "tessera_raft_refused_total": ZERO,
+    "tessera_leavers_halted": ZERO,
+    'tessera_notices_total{result="deferred"}': ZERO,
     "tessera_cluster_unreachable_voters": ZERO,
     "tessera_cluster_missing_voters": ZERO,
     "tessera_raft_diverged_nodes": ZERO,
@@ -78,6 +80,8 @@ CASES = [
     ("the pod of a voter is gone", ALL, {"tessera_cluster_unreachable_voters": "1x{count}"}, {"TesseraVoterUnreachable"}),
     ("a declared node is not a voter", ALL, {"tessera_cluster_missing_voters": "1x{count}"}, {"TesseraVoterMissing"}),
     ("a node is cut off", (1,), {"tessera_raft_quorum": ZERO}, {"TesseraNoQuorum"}),
+    ("the leavers job has halted", ALL, {"tessera_leavers_halted": "1x{count}"}, {"TesseraLeaversHalted"}),
+    ("notices are deferred", (0,), {'tessera_notices_total{result="deferred"}': RISING}, {"TesseraNoticesUndelivered"}),
     ("there is no leader", ALL, {"tessera_raft_leader": ZERO}, {"TesseraNoLeader"}),
     (
         "clients get 503",

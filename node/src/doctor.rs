@@ -3,7 +3,7 @@
 use tessera_core::context::{Context, Request};
 use tessera_core::decide::cluster::backup_audit::LastVerified;
 use tessera_core::decide::system::doctor::{
-    CheckConfiguration, ClusterFacts, Finding, NodeFacts, check_cluster, check_tokens,
+    CheckConfiguration, ClusterFacts, Finding, NodeFacts, check_cluster, check_leavers, check_tokens,
 };
 use tessera_core::decide::users::resolver_overview::GetResolverOverview;
 use tessera_core::decision::{Refusal, Stop};
@@ -53,6 +53,7 @@ impl Node {
         };
         let may_list =
             self.rights_of(caller).await?.is_ok_and(|rights| rights.has_right_in_realms("admin/show", &[]));
+        findings.extend(check_leavers(&*state, &self.configuration().settings));
         let tokens = spawn_blocking(move || check_tokens(&*state, may_list));
         findings.extend(tokens.await.map_err(|_| RunError::Unavailable)?);
         findings.extend(check_cluster(&self.cluster_facts().await?));

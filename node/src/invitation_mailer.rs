@@ -4,21 +4,17 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use tessera_connectors::DeliveryError;
 use tessera_core::decide::rollout::sending::{Delivery, PrepareBatch, RecordDeliveries, due_jobs};
-use tessera_core::facts::{Answer, ProviderTest, Question};
-use tessera_core::message::OutgoingMessage;
 use tokio::time::sleep;
 
-use crate::node::Node;
+use crate::background_mail::deliver;
+use crate::node::{MAX_BACKGROUND_EMAILS, Node};
 
 const AUDIT_ACTION: &str = "admin/invite";
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Limit on attempts to commit a batch's results. If all attempts fail, the batch is sent again.
 const COMMIT_ATTEMPTS_MAX: usize = 10;
-/// One less than a provider's default connection limit, which leaves a connection free for login codes.
-const MAX_CONCURRENT_DELIVERIES: usize = 2;
 
 /// Processes invitation jobs until the node stops.
 pub(crate) async fn send(node: Node) {
@@ -40,7 +36,7 @@ pub(crate) async fn send(node: Node) {
 async fn advance(node: &Node, job: u32) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     let Some(batch) = node.run_internal(AUDIT_ACTION, PrepareBatch { job }).await?? else { return Ok(()) };
     let mut request = RecordDeliveries { batch: batch.id, results: Vec::new() };
-    for emails in batch.emails.chunks(MAX_CONCURRENT_DELIVERIES) {
+    for emails in batch.emails.chunks(MAX_BACKGROUND_EMAILS) {
         let results = join_all(emails.iter().map(|(_, email)| deliver(node, email))).await;
         let must_pause = results
             .iter()
@@ -57,29 +53,4 @@ async fn advance(node: &Node, job: u32) -> Result<(), Box<dyn std::error::Error 
         sleep(RETRY_DELAY).await;
     }
     Ok(node.run_internal(AUDIT_ACTION, request).await??)
-}
-
-async fn deliver(node: &Node, email: &OutgoingMessage) -> Delivery {
-    let keyring = node.keyring();
-    let Err(error) = node.connectors().deliver(email, &keyring).await else { return Delivery::Sent };
-    let problem = error.to_string();
-    tracing::warn!(error = problem, serial = email.content.serial, "failed to send an invitation");
-    // Test the connection and credentials, to distinguish a problem with this recipient from one that affects all
-    // recipients.
-    for provider in &email.providers {
-        if matches!(&error, DeliveryError::Refused { name, .. } if name != provider.name.as_str()) {
-            continue;
-        }
-        let test =
-            Question::TestProvider { channel: email.channel, provider: provider.clone(), content: None };
-        if let Answer::ProviderTested(ProviderTest { problem: None, .. }) =
-            node.connectors().answer(&test, &keyring).await
-        {
-            return match error {
-                DeliveryError::Refused { .. } => Delivery::Rejected(problem),
-                DeliveryError::NoneReachable { .. } => Delivery::Deferred(problem),
-            };
-        }
-    }
-    Delivery::ServerUnavailable(problem)
 }

@@ -26,6 +26,9 @@ pub struct NodeMetrics {
     hot_path_series: HotPathMetrics,
     pub(crate) request_seconds: Histogram,
     pub(crate) expired: IntCounter,
+    pub(crate) notices: IntCounterVec,
+    pub(crate) notices_queued: IntGauge,
+    pub(crate) leavers_halted: IntGauge,
     clock_offset: Gauge,
     time_ahead: Gauge,
     disk_free: IntGauge,
@@ -86,6 +89,9 @@ impl NodeMetrics {
             question_seconds,
             request_seconds: register(&registry, Histogram::with_opts(request_latency)?)?,
             expired: counter("tessera_node_expired_records_total", "Expired records removed by this node.")?,
+            notices: counters("tessera_notices_total", "Attempts to notify a user, by result.", &["result"])?,
+            notices_queued: int_gauge("tessera_notices_queued", "Notices waiting to be sent.")?,
+            leavers_halted: int_gauge("tessera_leavers_halted", "1 if the leavers job needs attention.")?,
             clock_offset: gauge(
                 "tessera_node_clock_offset_seconds",
                 "Cluster time minus this node's clock; more than a second either way raises a warning.",
@@ -118,6 +124,9 @@ impl NodeMetrics {
     fn init_series(&self) {
         for login in LoginLabels::common_combinations() {
             let _ = self.otp_results.with_label_values(&[login.token_type, login.result]);
+        }
+        for result in ["sent", "skipped", "deferred", "failed"] {
+            let _ = self.notices.with_label_values(&[result]);
         }
         let _ = self.requests.with_label_values(&["refused"]);
         let _ = self.questions.with_label_values(&["verify_password_hash", "answered"]);

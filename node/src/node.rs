@@ -46,6 +46,8 @@ use crate::user_queue::UserQueues;
 
 /// Limit on concurrent audit log searches, which compete with logins for CPU.
 const MAX_CONCURRENT_SEARCHES: usize = 2;
+/// One less than a provider's default connection limit, which leaves a connection free for login codes.
+pub(crate) const MAX_BACKGROUND_EMAILS: usize = 2;
 
 /// A running node. Cheap to clone; all clones refer to the same node.
 #[derive(Clone)]
@@ -69,6 +71,7 @@ struct Inner {
     backup_permits: Arc<Semaphore>,
     /// Limits concurrent audit log searches.
     search_permits: Arc<Semaphore>,
+    background_mail_permits: Semaphore,
 }
 
 impl fmt::Debug for Node {
@@ -120,6 +123,7 @@ impl Node {
             tasks: Mutex::default(),
             backup_permits: Arc::new(Semaphore::new(1)),
             search_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_SEARCHES)),
+            background_mail_permits: Semaphore::new(MAX_BACKGROUND_EMAILS),
         };
         Ok(Self { inner: Arc::new(inner) })
     }
@@ -259,6 +263,10 @@ impl Node {
 
     pub(crate) fn backup_permits(&self) -> Arc<Semaphore> {
         self.inner.backup_permits.clone()
+    }
+
+    pub(crate) fn background_mail_permits(&self) -> &Semaphore {
+        &self.inner.background_mail_permits
     }
 
     pub(crate) fn search_permits(&self) -> Arc<Semaphore> {

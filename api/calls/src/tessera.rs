@@ -7,6 +7,7 @@ mod config;
 mod consistency;
 pub(crate) mod doctor;
 mod invitations;
+mod leavers;
 mod login_stats;
 mod lost_rights;
 mod migration;

@@ -3,6 +3,7 @@
 mod access;
 pub mod cache;
 mod cluster;
+mod leavers;
 mod policy;
 mod provider;
 
@@ -67,6 +68,8 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::UnsignedRadius(client) => access::describe_unsigned_radius(language, client),
         Finding::UnlimitedPairing(tokens) => access::describe_unlimited_pairing(language, tokens),
         Finding::StaticTokens(tokens) => access::describe_static_tokens(language, tokens),
+        Finding::LeaversHalted { planned, assigned } => leavers::describe_halt(language, *planned, *assigned),
+        Finding::LeaversSkippedResolver(name) => leavers::describe_skipped_resolver(language, name.as_str()),
         Finding::PlainHttp { nodes, .. } => cluster::describe_plain_http(language, nodes),
         Finding::CertificateExpiry { certificate, nodes, expires_at, days_left } => {
             cluster::certificate_finding(language, *certificate, nodes, *expires_at, *days_left < 0)

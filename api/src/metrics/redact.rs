@@ -10,10 +10,16 @@ use std::fmt::Write as _;
 use std::hash::BuildHasher as _;
 
 /// Metrics that are omitted because they count operations performed during each login.
-const OMITTED_METRICS: [&str; 3] =
-    ["tessera_connector_question_seconds", "tessera_key_uses_total", "tessera_raft_records"];
+const OMITTED_METRICS: [&str; 4] = [
+    "tessera_connector_question_seconds",
+    "tessera_notices_queued",
+    "tessera_key_uses_total",
+    "tessera_raft_records",
+];
 /// The counter for external queries. Only its failure counts are exposed.
 const CONNECTOR_QUESTIONS_METRIC: &str = "tessera_connector_questions_total";
+/// The counter for notices. Only its failure counts are exposed, because a notice about a lock shows that a user exists.
+const NOTICES_METRIC: &str = "tessera_notices_total";
 /// The login counter, which is summed over token types.
 const LOGINS_METRIC: &str = "tessera_otp_results_total";
 /// The request counter. Rejected and committed requests are counted together, because a client cannot tell them apart
@@ -73,6 +79,7 @@ pub(crate) fn redact(text: &str, rounding: &RandomRounding) -> String {
                 writeln!(out, "{series} {}", rounded.checked_div(MILLION).unwrap_or_default())
             }
             None if name == CONNECTOR_QUESTIONS_METRIC && label(series, "result") == "answered" => Ok(()),
+            None if name == NOTICES_METRIC && matches!(label(series, "result"), "sent" | "skipped") => Ok(()),
             None => writeln!(out, "{line}"),
         };
     }

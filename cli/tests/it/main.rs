@@ -23,6 +23,7 @@ mod idle_connections;
 mod imports;
 mod invitations;
 mod key_rotation;
+mod leavers;
 mod lists;
 mod log;
 #[path = "../../../connectors/tests/it/mail_server.rs"]

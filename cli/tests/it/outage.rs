@@ -96,7 +96,12 @@ async fn add_external_services(env: &Fixture, blackhole: &Blackhole, mail_port: 
             [("type", kind), ("name", kind), ("class", class), ("timeout", seconds), ("config", config)];
         env.post(0, "/system/setProvider", &form).await.unwrap();
     }
-    for (key, value) in [("yubico.url", url.as_str()), ("yubico.id", "87"), ("yubico.secret", "c2VjcmV0")] {
+    for (key, value) in [
+        ("notifications.events", "none"),
+        ("yubico.url", url.as_str()),
+        ("yubico.id", "87"),
+        ("yubico.secret", "c2VjcmV0"),
+    ] {
         env.post(0, "/system/setConfig", &[(key, value)]).await.unwrap();
     }
     let radius = blackhole.udp.local_addr().unwrap().to_string();

@@ -127,6 +127,7 @@ async fn email_policies_apply_across_nodes() {
     let wait_for_listener = async { while TcpStream::connect(("127.0.0.1", port)).await.is_err() {} };
     timeout(WAIT_TIMEOUT, wait_for_listener).await.unwrap();
 
+    env.post(0, "/system/setConfig", &[("notifications.events", "none")]).await.unwrap();
     add_providers_via_cli(&env.cluster, port);
     env.post(0, "/admin/remove", &[("serial", "H1")]).await.unwrap();
     let address = ("email_address", "former@example.org");

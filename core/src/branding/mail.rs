@@ -86,7 +86,7 @@ impl MailKind {
             Self::Invitation | Self::Reminder => {
                 &["link", "validity", "organization", "name", "givenname", "username", "realm"]
             }
-            Self::Notice => &["event", "organization", "username", "realm", "serial", "client"],
+            Self::Notice => &["event", "organization", "username", "realm", "serial", "client", "time"],
         }
     }
 
@@ -144,10 +144,11 @@ impl MailKind {
             ],
             (Self::Notice, MailPart::Subject) => ["${event}", "${event}"],
             (Self::Notice, MailPart::Body) => [
-                "${event}.\n\nAccount: ${username}@${realm}\nToken: ${serial}\nFrom: ${client}\n\nIf this was not you, \
-                 change your password and contact your help desk immediately.\n\n${organization}",
-                "${event}.\n\nKonto: ${username}@${realm}\nToken: ${serial}\nVon: ${client}\n\nWenn Sie das nicht \
-                 waren, ändern Sie Ihr Passwort und wenden Sie sich sofort an Ihren Helpdesk.\n\n${organization}",
+                "${event}.\n\nAccount: ${username}@${realm}\nToken: ${serial}\nFrom: ${client}\nTime: ${time}\n\nIf you \
+                 did not expect this, change your password and contact your help desk immediately.\n\n${organization}",
+                "${event}.\n\nKonto: ${username}@${realm}\nToken: ${serial}\nVon: ${client}\nZeit: ${time}\n\nWenn Sie \
+                 das nicht erwartet haben, ändern Sie Ihr Passwort und wenden Sie sich sofort an Ihren \
+                 Helpdesk.\n\n${organization}",
             ],
         }
     }
@@ -223,6 +224,7 @@ impl MailTemplate {
             ("validity", &self.validity(HOURS_MAX)),
             ("event", self.translate(["Your PIN was changed", "Ihre PIN wurde geändert"])),
             ("client", "192.0.2.7"),
+            ("time", "2026-03-14 09:26 UTC"),
         ]);
         let link = SecretText::from(match self.kind {
             MailKind::Invitation | MailKind::Reminder => {

@@ -1,6 +1,7 @@
 //! User lookups. Local administrators come from the replicated state, all other users from external resolvers.
 
 pub(crate) mod account_status;
+pub(crate) mod departed;
 pub(crate) mod roster_search;
 pub mod user;
 pub(crate) mod user_listing;

@@ -10,15 +10,12 @@ pub mod authentication;
 pub mod authorization;
 pub mod cluster;
 pub mod enrollment;
-mod not_implemented;
 pub mod selfservice;
 
 use std::marker::PhantomData;
 
 use super::scope::Scope;
 use super::value::ValueType;
-
-pub use not_implemented::Feature;
 
 /// A policy action whose value is read as a `T`.
 #[derive(Debug)]
@@ -60,12 +57,6 @@ impl Definition {
     pub fn description(&self) -> String {
         let lines: Vec<&str> = self.doc.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
         lines.join(" ").replace('`', "")
-    }
-
-    /// Returns the unimplemented feature that this action depends on, if any.
-    #[must_use]
-    pub fn missing_feature(&self) -> Option<Feature> {
-        not_implemented::unimplemented_feature(self.scope, self.name)
     }
 }
 
@@ -172,12 +163,5 @@ mod tests {
         assert_eq!(find(Scope::Authentication, "qrtanurl.app2").map(|found| found.name), Some("qrtanurl"));
         assert_eq!(find(Scope::Authentication, "nosuch"), None);
         assert_eq!(find(Scope::Enrollment, "otppin"), None);
-    }
-
-    #[test]
-    fn unimplemented_actions_are_in_the_catalogue() {
-        for (scope, name) in not_implemented::names() {
-            assert!(definitions(scope).any(|definition| definition.name == name), "{scope}/{name}");
-        }
     }
 }

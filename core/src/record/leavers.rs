@@ -37,6 +37,13 @@ pub struct LeaversRunV1 {
     pub skipped_resolvers: Vec<(ResolverSpec, DirectoryProblem)>,
 }
 
+impl LeaversRunV1 {
+    #[must_use]
+    pub const fn needs_attention(&self) -> bool {
+        self.is_halted || !self.skipped_resolvers.is_empty()
+    }
+}
+
 /// Why a resolver cannot tell who has left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DirectoryProblem {

@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use super::protection::{self, SECONDS_MAX, SPRAYING_USERS_MAX, SPRAYING_USERS_MIN};
 use super::{
-    LOCK_DURATION_KEY, RETENTION_DAYS, RETENTION_ROWS, parse_auto, parse_duration, parse_retention,
-    parse_switch, stored_key, undo,
+    LOCK_DURATION_KEY, RETENTION_DAYS, RETENTION_ROWS, leavers, notifications, parse_auto, parse_duration,
+    parse_retention, parse_switch, stored_key, undo,
 };
 use crate::algo::hotp::{DIGITS, WINDOW_MAX};
 use crate::time_zone::Zone;
@@ -51,6 +51,16 @@ pub fn check(key: &str, value: &str) -> Result<(), &'static str> {
         RETENTION_DAYS | RETENTION_ROWS => {
             (parse_retention(value).is_some(), "a whole number, or 0 to keep everything")
         }
+        leavers::ENABLED => (is_empty || parse_switch(value).is_some(), "true or false"),
+        leavers::UNUSED_AFTER | leavers::REMOVE_AFTER => (
+            value.trim() == "0" || leavers::parse_period(value).is_some(),
+            "a duration of at least one day, such as 180d, or 0 for never",
+        ),
+        notifications::EVENTS => (
+            notifications::is_event_list(value),
+            "all, none, or some of added, removed, disabled, enabled, locked, pin",
+        ),
+        notifications::RATE => (is_number(|rate| (1..=60_000).contains(&rate)), "a number from 1 to 60000"),
         "token.last_access" => {
             (parse_switch(value).is_some() || is_date_format(value), "a boolean or a strftime format")
         }

@@ -47,7 +47,9 @@ class Servers:
 
         class Mail(MailServer):
             def on_message(self, message: str) -> None:
-                servers.messages["email"].append(message)
+                # Security notices arrive at any time and contain no OTP.
+                if "Token: " not in message:
+                    servers.messages["email"].append(message)
 
         class Radius(RadiusServer):
             def is_valid(self, password: str) -> bool:

@@ -26,7 +26,7 @@ impl<'a> Job<'a> {
             meta: RequestMeta::for_request::<R>(),
             queue_key: request.queue_key(),
             needs_read_barrier: R::NEEDS_READ_BARRIER,
-            is_slow: R::NEEDS_LONG_TIMEOUT,
+            is_slow: request.needs_long_timeout(),
             questions_max: R::QUESTIONS_MAX,
             undelivered: Vec::new(),
         }

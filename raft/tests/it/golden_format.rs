@@ -7,6 +7,7 @@
 mod commands;
 mod config_history;
 mod invitations;
+mod leavers;
 mod level_5;
 mod protection;
 mod sinks;
@@ -292,6 +293,9 @@ fn keys_match_golden_bytes() {
             ("last_backup", Key::LastBackup),
             ("undo", Key::Undo("x".into())),
             ("migrated_token", Key::MigratedToken("x".into())),
+            ("notice", Key::Notice("x".into())),
+            ("leavers", Key::Leavers),
+            ("leaver_mark", Key::LeaverMark("x".into())),
             ("migrated_admin", Key::MigratedAdmin("x".into())),
             ("sink", Key::Sink("x".into())),
             ("sink_cursor", Key::SinkCursor("x".into())),
@@ -321,6 +325,7 @@ fn keys_match_golden_bytes() {
             ("outbox", IndexKey::Outbox),
             ("undo", IndexKey::Undo),
             ("undo_of_owner", IndexKey::UndoOfOwner(owner())),
+            ("notices", IndexKey::Notices),
             ("api_keys", IndexKey::ApiKeys),
             ("source_blocks", IndexKey::SourceBlocks),
             ("tokens_with_credential", IndexKey::TokensWithCredential("AQI".into())),
@@ -392,6 +397,9 @@ fn records_match_golden_bytes() {
             ("last_backup", Record::LastBackup(UnixMillis(300))),
             ("migrated_token", level_5::migrated_token()),
             ("undo", undo::entry()),
+            ("notice", leavers::notice()),
+            ("leavers", leavers::job()),
+            ("leaver_mark", leavers::mark()),
             ("migrated_item", level_5::migrated_item()),
             ("sink", sinks::sink()),
             ("sink_cursor", sinks::cursor()),

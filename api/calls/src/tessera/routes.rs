@@ -12,7 +12,8 @@ use super::cluster::{backup, join_token, remove, setup, snapshot, status, transf
 use super::config;
 use super::migration::{self, progress};
 use super::{
-    consistency, doctor, invitations, login_stats, lost_rights, self_enrollment, sinks, undo, user_status,
+    consistency, doctor, invitations, leavers, login_stats, lost_rights, self_enrollment, sinks, undo,
+    user_status,
 };
 
 pub(crate) fn routes(table: RouteTable) -> RouteTable {
@@ -47,6 +48,9 @@ fn add_rollout_routes(table: RouteTable) -> RouteTable {
         Post "/admin/invitations/start", ADMIN_CHECKED_IN_HANDLER => invitations::{start, START};
         Post "/admin/invitations/remind", ADMIN_CHECKED_IN_HANDLER => invitations::{remind, REMIND};
         Post "/admin/invitations/cancel", ADMIN_CHECKED_IN_HANDLER => invitations::{cancel, CANCEL};
+        Get "/system/leavers/status", requires_action(&access::READ) => leavers::{status, STATUS};
+        Get "/system/leavers/plan", requires_action(&access::READ) => leavers::{plan, PLAN};
+        Post "/system/leavers/run", requires_action(&access::WRITE) => leavers::{run, RUN};
     }
 }
 

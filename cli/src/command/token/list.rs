@@ -18,6 +18,12 @@ pub(crate) struct List {
     /// Show only tokens with this text in their serial, type, description or owner
     #[arg(long, value_name = "TEXT")]
     filter: Option<String>,
+    /// Show only tokens whose owner no longer exists
+    #[arg(long, conflicts_with_all = ["filter", "unused"])]
+    orphaned: bool,
+    /// Show only assigned tokens without a login for this long, such as 180d
+    #[arg(long, value_name = "DURATION", conflicts_with = "filter")]
+    unused: Option<String>,
     /// Column to sort by, by its API name: `TokenSerialnumber`, `TokenType`, `FailCount`, `CreationDate`, …
     #[arg(long, value_name = "COLUMN")]
     sort: Option<String>,
@@ -47,7 +53,9 @@ impl List {
             page_size: self.page_size,
             ..ShowRequest::default()
         };
-        let page = match self.filter {
+        let orphaned = self.orphaned.then(|| "/:orphaned:/".to_owned());
+        let unused = self.unused.map(|period| format!("/:unused {period}:/"));
+        let page = match self.filter.or(orphaned).or(unused) {
             Some(text) if !token_search::is_keyword(&text) => search_page(client, request, &text).await?,
             filter => client.show_tokens(&ShowRequest { filter, ..request }).await?,
         };

@@ -25,6 +25,7 @@ use crate::decide::tokens::enrollment_policies::{
 };
 use crate::decide::tokens::pending::EnrollmentOrigin;
 use crate::decision::Stop;
+use crate::policy::catalogue::access::AUTOENROLLMENT as NOTIFY_AUTOENROLLMENT;
 use crate::policy::catalogue::enrollment::AUTOENROLLMENT;
 use crate::policy::value::words;
 use crate::record::TokenType;
@@ -181,7 +182,7 @@ fn enroll(
     check_owner_limits(cx, &scope, &BTreeMap::from([(serial.clone(), token_type)]))?;
     check_realm_limits(cx, &scope, &BTreeSet::from([serial.clone()]), &draft.token.realms)?;
     let storage = PinStorage { reversible: false, realms: &draft.token.realms };
-    draft.token.pin = match notification_provider(cx, user)? {
+    draft.token.pin = match notification_provider(cx, &NOTIFY_AUTOENROLLMENT, user)? {
         None => stored_pin(cx, &scope, &serial, password, storage)?,
         Some(provider) => {
             let pin = generate_email_pin(cx, &scope)?;

@@ -12,7 +12,6 @@ use crate::decision::{Refusal, Stop};
 use crate::message::template::{MailText, OTP_PLACEHOLDER, SmsText, VoiceCallText};
 use crate::policy::action_syntax::RawValue;
 use crate::policy::catalogue::Action;
-use crate::policy::catalogue::access::AUTOENROLLMENT as NOTIFY_AUTOENROLLMENT;
 use crate::policy::catalogue::authentication::{
     AUTOSMS, DYNAMIC_EMAIL_ADDRESS, EMAIL_PROVIDER, EMAILSUBJECT, EMAILTEXT, ENFORCE_SMSTEXT, PUSH_PROVIDER,
     SMS_DYNAMIC_MOBILE_NUMBER, SMS_PROVIDER, SMSTEXT, TRIGGER_SMS, VOICE_DYNAMIC_MOBILE_NUMBER,
@@ -169,10 +168,13 @@ pub fn voice_call_text(cx: &mut Context<'_>, recipient: &Recipient) -> Result<Vo
     Ok(VoiceCallText { message, language: lookup(&VOICE_LANGUAGE)? })
 }
 
-/// Returns the provider for auto-enrollment notifications: the first `email::<provider>` in the policy. Fails if that
-/// provider does not exist.
-pub fn notification_provider(cx: &mut Context<'_>, user: &KnownUser) -> Result<Option<ProviderName>, Stop> {
-    let Some(raw) = value(cx, &NOTIFY_AUTOENROLLMENT, PolicyTarget::user(user))? else { return Ok(None) };
+/// Returns the first `email::<provider>` in a `notification` policy. Fails if that provider does not exist.
+pub fn notification_provider(
+    cx: &mut Context<'_>,
+    action: &Action<Box<str>>,
+    user: &KnownUser,
+) -> Result<Option<ProviderName>, Stop> {
+    let Some(raw) = value(cx, action, PolicyTarget::user(user))? else { return Ok(None) };
     let Some(name) = words(&raw).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
     let name = ProviderName::from(name);
     if !cx.view.configuration().providers_of(Channel::Email).names.contains(&name) {

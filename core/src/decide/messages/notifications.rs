@@ -1,58 +1,86 @@
 //! Emails that notify users of token changes or carry an enrollment link.
 
-use super::compose::{Recipient, providers};
-use super::outbox::{DeliveryMode, PreparedMessage, enqueue};
+use super::compose::{Recipient, notification_provider, providers};
+use super::outbox::PreparedMessage;
 use crate::branding::mail::{MailKind, MailTemplate};
+use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
-use crate::decide::stored::message_quota::{Quota, QuotaKind};
-use crate::decide::stored::transaction_id::fresh_id;
 use crate::decision::Stop;
 use crate::message::template::{Content, MailText, MessageBody};
-use crate::record::Channel;
+use crate::policy::catalogue::{Action, access};
+use crate::record::{Channel, NoticeV1, TokenEvent};
 use crate::secret::SecretText;
-use crate::user::{Serial, TransactionId};
+use crate::user::{ProviderName, Serial, TransactionId};
 
-/// A change that the token's owner is notified of.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum TokenEvent {
-    Added,
-    Removed,
-    Disabled,
-    Enabled,
-    PinChanged,
+impl TokenEvent {
+    /// Returns the action of LinOTP's `notification` scope that asks for this notice and names its provider.
+    const fn policy_action(self) -> Option<&'static Action<Box<str>>> {
+        match self {
+            Self::Added | Self::Replaced => Some(&access::ENROLLMENT),
+            Self::PinChanged => Some(&access::SET_PIN),
+            Self::Removed | Self::Disabled | Self::Enabled | Self::Locked | Self::LockedElsewhere => None,
+        }
+    }
+
+    const fn headline(self) -> [&'static str; 2] {
+        match self {
+            Self::Added => ["A login method was added", "Eine Anmeldemethode wurde hinzugefügt"],
+            Self::Replaced => ["A login method was replaced", "Eine Anmeldemethode wurde ersetzt"],
+            Self::Removed => ["A login method was removed", "Eine Anmeldemethode wurde entfernt"],
+            Self::Disabled => ["A login method was blocked", "Eine Anmeldemethode wurde gesperrt"],
+            Self::Enabled => ["A login method was re-enabled", "Eine Anmeldemethode wurde reaktiviert"],
+            Self::PinChanged => ["Your PIN was changed", "Ihre PIN wurde geändert"],
+            Self::Locked => [
+                "A login method was locked after failed logins",
+                "Eine Anmeldemethode wurde nach Fehlversuchen gesperrt",
+            ],
+            Self::LockedElsewhere => [
+                "A login method was locked for unfamiliar networks after failed logins",
+                "Eine Anmeldemethode wurde nach Fehlversuchen für unbekannte Netze gesperrt",
+            ],
+        }
+    }
 }
 
-/// Emails a user about a token change. Does nothing if there is no provider or address.
-///
-/// The message contains no text controlled by the person who made the change.
-pub(crate) fn notify_owner(
+/// Returns false if no user can get a notice of this event.
+pub(crate) fn may_notify(configuration: &Configuration, event: TokenEvent) -> bool {
+    let has_policy = |action: &Action<Box<str>>| configuration.policies.may_set(action.scope, action.name);
+    configuration.providers.keys().any(|(channel, _)| *channel == Channel::Email)
+        && (configuration.settings.notifies_of(event) || event.policy_action().is_some_and(has_policy))
+}
+
+/// Builds a notice's email. Returns `None` if the user has no address or is not to be notified, and fails if there is
+/// no provider. The email omits token descriptions, which the person who made the change controls.
+pub(super) fn compose_notice(
     cx: &mut Context<'_>,
     user: &KnownUser,
-    event: TokenEvent,
-    serial: &Serial,
-) -> Result<(), Stop> {
-    let (english, german) = match event {
-        TokenEvent::Added => ("A login method was added", "Eine Anmeldemethode wurde hinzugefügt"),
-        TokenEvent::Removed => ("A login method was removed", "Eine Anmeldemethode wurde entfernt"),
-        TokenEvent::Disabled => ("A login method was blocked", "Eine Anmeldemethode wurde gesperrt"),
-        TokenEvent::Enabled => ("A login method was re-enabled", "Eine Anmeldemethode wurde reaktiviert"),
-        TokenEvent::PinChanged => ("Your PIN was changed", "Ihre PIN wurde geändert"),
+    notice: &NoticeV1,
+    id: &TransactionId,
+) -> Result<Option<PreparedMessage>, Stop> {
+    let requested = notice.event.policy_action().map(|action| notification_provider(cx, action, user));
+    let providers = match requested.transpose()?.flatten() {
+        Some(provider) => vec![provider],
+        None if cx.view.configuration().settings.notifies_of(notice.event) => {
+            providers(cx, Channel::Email, &Recipient::user(user))?
+        }
+        None => return Ok(None),
     };
     let template = load_template(cx, MailKind::Notice);
+    let origin = match &*notice.client {
+        _ if notice.is_by_administrator => template.translate(["an administrator", "einem Administrator"]),
+        "" => template.translate(["an automatic job", "einem automatischen Vorgang"]),
+        address => address,
+    };
     let text = template.with_values(&[
-        ("event", template.translate([english, german])),
+        ("event", template.translate(notice.event.headline())),
         ("username", &user.login),
         ("realm", user.realm.as_str()),
-        ("client", &cx.facts.caller.client),
+        ("client", origin),
+        ("time", &notice.changed_at.format("%F %H:%M UTC")),
     ]);
-    let id = fresh_id(cx, 0)?;
-    match build_email(cx, user, (serial, &id), text, SecretText::default())? {
-        Some(email) if Quota::for_owner(&user.owner).consume(cx, QuotaKind::Notice).is_ok() => {
-            enqueue(cx, email, DeliveryMode::Background)
-        }
-        Some(_) | None => Ok(()),
-    }
+    let serials = notice.serials.iter().map(Serial::as_str).collect::<Vec<_>>().join(", ");
+    Ok(address_email(user, providers, (&serials, id), text, SecretText::default()))
 }
 
 /// Builds the email for a link that is valid for `hours`. Returns `None` if there is no provider or address.
@@ -105,18 +133,25 @@ fn build_email(
     text: MailText,
     secret: SecretText,
 ) -> Result<Option<PreparedMessage>, Stop> {
-    let recipient = Recipient::user(user);
-    let Some(to) = recipient.attribute("email") else { return Ok(None) };
-    let providers = match providers(cx, Channel::Email, &recipient) {
-        Err(Stop::Refuse(_)) => return Ok(None),
-        found => found?,
-    };
+    match providers(cx, Channel::Email, &Recipient::user(user)) {
+        Err(Stop::Refuse(_)) => Ok(None),
+        found => Ok(address_email(user, found?, (serial.as_str(), id), text, secret)),
+    }
+}
+
+fn address_email(
+    user: &KnownUser,
+    providers: Vec<ProviderName>,
+    (serial, id): (&str, &TransactionId),
+    text: MailText,
+    secret: SecretText,
+) -> Option<PreparedMessage> {
     let content = Content {
-        to: to.to_owned(),
+        to: Recipient::user(user).attribute("email")?.to_owned(),
         otp: secret,
-        serial: serial.to_string(),
+        serial: serial.to_owned(),
         transaction: id.to_string(),
         wording: MessageBody::Notice(text),
     };
-    Ok(Some(PreparedMessage { channel: Channel::Email, providers, content, enrolled_serial: None }))
+    Some(PreparedMessage { channel: Channel::Email, providers, content, enrolled_serial: None })
 }

@@ -29,6 +29,7 @@ impl Request for MigrateTokens {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Outcome>, Stop> {
         require_owner(cx)?;
+        cx.notifies_owners = false;
         let references = if self.dry_run { References::Optional } else { References::Required };
         let mut outcomes = Vec::with_capacity(self.tokens.len());
         for source in &self.tokens {

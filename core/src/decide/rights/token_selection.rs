@@ -15,8 +15,8 @@ use crate::policy::catalogue::Action;
 use crate::record::{TokenHead, TokenV1};
 use crate::user::{RealmName, Serial};
 
-/// Tokens changed per transaction, chosen so that their records and preconditions fit in one log entry.
-const BATCH_SIZE: usize = 4000;
+/// Tokens changed per transaction, chosen so that their records, notices and preconditions fit in one log entry.
+const BATCH_SIZE: usize = 2500;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selection {

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
-use crate::decide::messages::notifications::{TokenEvent, notify_owner};
 use crate::decide::pin::store_device_pin;
 use crate::decide::rights::token_selection::audit_serials;
 use crate::decide::selfservice::pin_rule::set_pin;
@@ -56,21 +55,21 @@ pub enum Change {
 }
 
 impl Change {
-    /// Returns the required permission, whether a recent second factor is required, and the notification to send.
+    /// Returns the required permission and whether a recent second factor is required.
     ///
     /// Blocking a lost phone needs no second factor. Unlocking a token does, because an attacker who knows the password
     /// could otherwise keep unlocking it and guessing codes.
-    const fn requirements(&self) -> (&'static str, bool, Option<TokenEvent>) {
+    const fn requirements(&self) -> (&'static str, bool) {
         match self {
-            Self::Enable => (ENABLE.name, true, Some(TokenEvent::Enabled)),
-            Self::Disable | Self::Block => (DISABLE.name, false, Some(TokenEvent::Disabled)),
-            Self::Delete => (DELETE.name, true, Some(TokenEvent::Removed)),
-            Self::Reset => (RESET.name, true, None),
-            Self::Unassign(_) => (UNASSIGN.name, true, Some(TokenEvent::Removed)),
-            Self::Pin(_) | Self::AllPins(_) => (SET_OTP_PIN.name, true, Some(TokenEvent::PinChanged)),
-            Self::DevicePin(_) => (SET_MOTP_PIN.name, true, Some(TokenEvent::PinChanged)),
-            Self::Description(_) => (SET_DESCRIPTION.name, false, None),
-            Self::Resync(..) | Self::ResyncAnyToken(..) => (RESYNC.name, false, None),
+            Self::Enable => (ENABLE.name, true),
+            Self::Disable | Self::Block => (DISABLE.name, false),
+            Self::Delete => (DELETE.name, true),
+            Self::Reset => (RESET.name, true),
+            Self::Unassign(_) => (UNASSIGN.name, true),
+            Self::Pin(_) | Self::AllPins(_) => (SET_OTP_PIN.name, true),
+            Self::DevicePin(_) => (SET_MOTP_PIN.name, true),
+            Self::Description(_) => (SET_DESCRIPTION.name, false),
+            Self::Resync(..) | Self::ResyncAnyToken(..) => (RESYNC.name, false),
         }
     }
 }
@@ -83,7 +82,7 @@ impl SelfServiceAction for ChangeToken {
     }
 
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<bool, Stop> {
-        let (right, needs_factor, event) = self.change.requirements();
+        let (right, needs_factor) = self.change.requirements();
         cx.audit.serial = self.serial.as_deref().unwrap_or_default().into();
         session.require_permission(cx, right)?;
         let tokens = match matches!(self.change, Change::AllPins(_) | Change::ResyncAnyToken(..)) {
@@ -96,16 +95,11 @@ impl SelfServiceAction for ChangeToken {
         let mut changed = Vec::new();
         for (serial, token) in tokens {
             if self.apply(cx, session, &serial, &token)? {
-                changed.push((cx.view.token(&serial) != Some(token), serial));
+                changed.push(serial);
             }
         }
         if self.serial.is_none() {
-            audit_serials(cx, &changed.iter().map(|(_, serial)| serial.clone()).collect::<Vec<_>>());
-        }
-        if let (Some(event), Some((_, serial))) =
-            (event, changed.iter().find(|(is_different, _)| *is_different))
-        {
-            notify_owner(cx, &session.user, event, serial)?;
+            audit_serials(cx, &changed);
         }
         cx.audit.success = !changed.is_empty();
         Ok(cx.audit.success)

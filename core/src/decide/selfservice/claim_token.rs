@@ -3,7 +3,6 @@
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
 use crate::decide::login::validate::UsedToken;
-use crate::decide::messages::notifications::{TokenEvent, notify_owner};
 use crate::decide::selfservice::pin_rule::set_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
 use crate::decide::stored::tokens::{change_token, clear_failures};
@@ -61,7 +60,7 @@ impl SelfServiceAction for ClaimToken {
         }
         clear_failures(cx, &serial);
         cx.audit.success = true;
-        notify_owner(cx, user, TokenEvent::Added, &serial)
+        Ok(())
     }
 }
 

@@ -7,7 +7,6 @@ use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, non_empty};
 use crate::decide::login::autoenroll::may_complete_enrollment;
 use crate::decide::login::validate::UsedToken;
-use crate::decide::messages::notifications::{TokenEvent, notify_owner};
 use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::selfservice::pin_rule::{can_choose_pin, inherit_pin, set_first_pin, set_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
@@ -16,7 +15,6 @@ use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::pending;
 use crate::decide::tokens::pending::EnrollmentOrigin;
-use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::Action;
 use crate::policy::catalogue::selfservice::{
@@ -162,12 +160,6 @@ fn enroll(cx: &mut Context<'_>, session: &Session, params: &Init) -> Result<Enro
     let enrolled = init.enroll_for_user(cx, &session.user)?;
     if let Some(pin) = &params.pin {
         set_pin(cx, session, &enrolled.serial, pin)?;
-    }
-    // Notify the owner now only if the token is ready to use. Otherwise that happens when enrollment completes.
-    let is_complete =
-        |token: Arc<TokenV1>| !is_unverified(&token.info) && token.token_type != TokenType::Fido2;
-    if cx.view.token(&enrolled.serial).is_some_and(is_complete) {
-        notify_owner(cx, &session.user, TokenEvent::Added, &enrolled.serial)?;
     }
     Ok(enrolled)
 }

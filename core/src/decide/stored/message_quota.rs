@@ -17,6 +17,9 @@ const MESSAGE_WINDOW_SECONDS: u64 = 3600;
 /// Maximum number of notification emails per user and window.
 const NOTICES_MAX: usize = 30;
 
+/// A user gets one notice about locked tokens within this time.
+const LOCK_NOTICE_WINDOW_SECONDS: u64 = 86_400;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum QuotaKind {
     Prompt,
@@ -24,6 +27,8 @@ pub(crate) enum QuotaKind {
     Message,
     /// An email about a change to the user's tokens.
     Notice,
+    /// An email about a lock; see [`Quota::for_lock_notices`].
+    LockNotice,
 }
 
 /// A user's quota counters. They are tracked per user, so enrolling a new token does not reset them.
@@ -33,6 +38,11 @@ pub(crate) struct Quota(Key);
 impl Quota {
     pub(crate) fn for_owner(owner: &Owner) -> Self {
         Self(Key::Quota(owner.key_text()))
+    }
+
+    /// Returns counters apart from the user's others, so that unlocking a token does not reset them.
+    pub(crate) fn for_lock_notices(owner: &Owner) -> Self {
+        Self(Key::Quota(format!("locks {}", owner.key_text()).into()))
     }
 
     /// Returns the counters of a token's owner, or of the token if it has no owner.
@@ -56,6 +66,7 @@ impl Quota {
                 (&mut quota.messages, MESSAGE_WINDOW_SECONDS, settings.messages_max(), "messages")
             }
             QuotaKind::Notice => (&mut quota.notices, MESSAGE_WINDOW_SECONDS, NOTICES_MAX, "notices"),
+            QuotaKind::LockNotice => (&mut quota.notices, LOCK_NOTICE_WINDOW_SECONDS, 1, "notices"),
         };
         times.retain(|at| now < at.plus_seconds(seconds));
         if times.len() >= limit {
@@ -82,7 +93,7 @@ impl Quota {
             match kind {
                 QuotaKind::Prompt => quota.prompts.pop(),
                 QuotaKind::Message => quota.messages.pop(),
-                QuotaKind::Notice => quota.notices.pop(),
+                QuotaKind::Notice | QuotaKind::LockNotice => quota.notices.pop(),
             };
         });
     }

@@ -6,6 +6,7 @@
 mod administrators;
 mod cluster;
 mod finding;
+mod leavers;
 pub(super) mod policies;
 mod providers;
 #[cfg(test)]
@@ -19,6 +20,7 @@ pub use self::cluster::{
 pub use self::finding::{
     Administrators, AffectedTokens, Certificate, Finding, PolicyRisk, SafeDefault, Severity, SharedResolver,
 };
+pub use self::leavers::check_leavers;
 pub use self::tokens::check_tokens;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};

@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 use super::verify_enrollment;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, UserParams, tokens_of};
-use crate::decide::messages::notifications::{TokenEvent, notify_owner};
 use crate::decide::stored::sessions;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
@@ -117,7 +116,6 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
     {
         remove_token(cx, &old);
         cx.note(&format!("replaces token {old}"));
-        notify_owner(cx, user, TokenEvent::Removed, &old)?;
     }
     let policy_scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
     check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
@@ -129,7 +127,7 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
         }
         verify_enrollment::activate(token);
     });
-    notify_owner(cx, user, TokenEvent::Added, serial)
+    Ok(())
 }
 
 /// Issues a new seed or registration challenge for a pending token, invalidating the previous one.

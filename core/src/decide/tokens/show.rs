@@ -5,6 +5,7 @@
 //! built while the response is streamed.
 
 mod filter;
+mod leaver_filter;
 mod owner_names;
 mod pagination;
 mod row;
@@ -36,6 +37,7 @@ pub use streaming::{LargePage, NextRows, ROWS_MAX, Rows, StreamTokens};
 
 pub(crate) use filter::NO_USER_INFO;
 use filter::{OwnerFilter, RealmFilter, TextFilter};
+use leaver_filter::LeaverFilter;
 use owner_names::OwnerNames;
 use sorting::SortBy;
 
@@ -107,6 +109,10 @@ impl Request for ShowTokens {
     type Reply = TokenPage;
     const NEEDS_READ_BARRIER: bool = true;
 
+    fn needs_long_timeout(&self) -> bool {
+        leaver_filter::needs_rosters(self.filter.as_deref())
+    }
+
     fn decide(&self, cx: &mut Context<'_>) -> Result<TokenPage, Stop> {
         let page = self.find(cx, false)?;
         let rows = row::rows(cx, &page.serials, &self.user_fields, Some(&page), &OwnerNames::default())?;
@@ -152,7 +158,8 @@ impl ShowTokens {
         let page = match cached_page(cx) {
             Some(page) => page,
             None => {
-                let text = TextFilter::parse(text, &configuration);
+                let (leavers, state) = (LeaverFilter::parse(cx, text)?, cx.view.untracked_state());
+                let text = TextFilter::parse(text.filter(|_| leavers.is_none()), &configuration);
                 let owner_hits: BTreeSet<OwnerHead<'_>> =
                     self.matching_owners.iter().map(OwnerHead::from).collect();
                 let passes = |serial: &str, token: &TokenHead<'_>| {
@@ -163,6 +170,23 @@ impl ShowTokens {
                         && (text.matches_token(serial, token)
                             || token.owner.is_some_and(|owner| owner_hits.contains(&owner)))
                         && granted.covers_token_head(token)
+                        && leavers.is_none_or(|filter| filter.may_match(state, serial, token))
+                };
+                let orphans = match leavers {
+                    Some(LeaverFilter::Orphaned) => {
+                        let owned = self.candidates(
+                            cx,
+                            &owners,
+                            (sort_by, usize::MAX),
+                            &passes,
+                            &mut GroupCounts::default(),
+                        );
+                        Some(leaver_filter::orphans_among(cx, owned)?)
+                    }
+                    Some(LeaverFilter::Unused(_)) | None => None,
+                };
+                let passes = |serial: &str, token: &TokenHead<'_>| {
+                    orphans.as_ref().map_or_else(|| passes(serial, token), |orphans| orphans.contains(serial))
                 };
                 let needs_permit = use_permits && self.may_be_large(cx) && !cx.has_permit(LongList::Tokens);
                 let limit = if needs_permit { ROWS_MAX } else { usize::MAX };

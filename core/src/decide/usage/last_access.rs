@@ -1,5 +1,7 @@
 //! The `token.last_access` setting, which records when a token was last used.
 
+use crate::context::Context;
+use crate::record::UsageV1;
 use crate::settings::{LastAccess, Settings};
 use crate::time::{DateTime, UnixMillis};
 
@@ -16,6 +18,27 @@ pub(crate) fn access_time_to_record(settings: &Settings, now: UnixMillis) -> Opt
             FormatFields::parse(format)?.truncate(DateTime::from_unix(now)).to_unix()
         }
     }
+}
+
+/// Returns how much earlier than the login a recorded time can be, or `None` if logins are not recorded.
+pub(crate) fn precision_seconds(settings: &Settings) -> Option<u64> {
+    let fields = match settings.last_access() {
+        LastAccess::Off => return None,
+        LastAccess::Exact => return Some(0),
+        LastAccess::Coarse(format) => FormatFields::parse(format).filter(|fields| fields.has_year)?,
+    };
+    let days = match (fields.has_month, fields.day) {
+        (true, true) => 1,
+        (true, false) => 31,
+        (false, _) => 366,
+    };
+    Some(days * 86_400)
+}
+
+/// Records a use that is not a direct login with the token, so that the token does not count as unused.
+pub(crate) fn record_indirect_use(cx: &mut Context<'_>, usage: &mut UsageV1) {
+    let time = access_time_to_record(&cx.view.configuration().settings, cx.facts.now);
+    usage.last_success_at = time.or(usage.last_success_at);
 }
 
 #[derive(Clone, Copy, Default)]

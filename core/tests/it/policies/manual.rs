@@ -31,12 +31,10 @@ fn table() -> String {
         if rows.peek().is_none() {
             continue;
         }
-        writeln!(text, "\n### {scope}\n\n| action | values | meaning | waits for |\n|---|---|---|---|")
-            .unwrap();
+        writeln!(text, "\n### {scope}\n\n| action | values | meaning |\n|---|---|---|").unwrap();
         for row in rows {
             let description = row.description().replace('|', "\\|").replace('<', "&lt;").replace('*', "\\*");
-            let missing = row.missing_feature().map_or("", |feature| feature.name());
-            writeln!(text, "| `{}` | {} | {description} | {missing} |", row.name, values(row)).unwrap();
+            writeln!(text, "| `{}` | {} | {description} |", row.name, values(row)).unwrap();
         }
     }
     text.push('\n');

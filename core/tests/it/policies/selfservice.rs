@@ -15,7 +15,6 @@ use tessera_core::decide::selfservice::verify_factor::{
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decide::tokens::enroll::EnrolledToken;
 use tessera_core::decision::Refusal;
-use tessera_core::message::template::MessageBody;
 use tessera_core::record::{Key, Record};
 use tessera_core::state::StateRead as _;
 use tessera_core::token::init::{EnrollmentDetail, Init};
@@ -125,19 +124,6 @@ impl Site {
     pub(super) fn token_exists(&self, serial: &str) -> bool {
         self.state.record(&Key::Token(serial.into())).is_some()
     }
-
-    /// Returns the subjects of the notices sent since the last call.
-    fn notices(&mut self) -> Vec<String> {
-        self.state.deliver_unclaimed_messages();
-        let subject = |message: tessera_core::message::OutgoingMessage| {
-            assert_eq!(message.content.to, "hans@example.org");
-            let MessageBody::Notice(text) = &message.content.wording else { panic!("not a notice") };
-            text.fill(message.content.placeholder_values(), None).subject.expose().to_owned()
-        };
-        let mut all: Vec<String> = self.state.messages.drain(..).map(subject).collect();
-        all.sort();
-        all
-    }
 }
 
 cases! {
@@ -223,6 +209,7 @@ cases! {
         site.add_provider("email", "mail");
         site.policy(policy_with_action("maxtoken=1, tokencount=1, otp_pin_encrypt=1").scope("enrollment"));
         site.enroll("H1", "4711", "hans", "");
+        assert_eq!(site.notices(), ["Your PIN was changed"]);
         let session = site.verified_session();
         assert!(matches!(site.begin(&session, "totp", None), Err(Refusal::TooManyTokens(_))));
         let abandoned = site.begin(&session, "totp", Some("H1")).unwrap();

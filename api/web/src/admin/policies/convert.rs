@@ -54,7 +54,6 @@ fn action(definition: Option<&Definition>, name: &str, value: String) -> Action 
         value,
         input,
         description: definition.map(Definition::description).unwrap_or_default(),
-        required_feature: definition.and_then(Definition::missing_feature).map(catalogue::Feature::name),
     }
 }
 

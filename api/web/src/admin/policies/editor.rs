@@ -36,8 +36,6 @@ pub(crate) struct Action {
     pub(crate) value: String,
     pub(crate) input: ValueInput,
     pub(crate) description: String,
-    /// The feature that this action requires, if that feature is unavailable.
-    pub(crate) required_feature: Option<&'static str>,
 }
 
 /// A concurrent change by another administrator.
@@ -231,7 +229,6 @@ impl Editor<'_> {
                 p.soft.small {
                     span.code { (name) }
                     @if !has_labels { " · " span lang="en" { (description) } }
-                    (required_feature_note(language, action))
                 }
             }
         }
@@ -282,7 +279,6 @@ impl Editor<'_> {
                     @if has_label { b { (label) } " " span.code.soft { (name) } } @else { b.code { (name) } }
                 }
                 @if !has_label { span.soft lang="en" { (description) } }
-                (required_feature_note(language, action))
             }
         }
     }
@@ -396,14 +392,6 @@ impl Editor<'_> {
                 }
                 div.buttons { (button("", &theirs, None, language.say("Discard my changes", "Änderungen verwerfen"))) }
             }
-        }
-    }
-}
-
-fn required_feature_note(language: Language, action: &Action) -> Markup {
-    html! {
-        @if let Some(feature) = action.required_feature {
-            " " span.soft { (say!(language, "Requires: {feature}.", "Erfordert: {feature}.")) }
         }
     }
 }

@@ -8,6 +8,7 @@ mod protection;
 mod security;
 mod system;
 pub(crate) mod table;
+mod token_lifecycle;
 mod tokens;
 
 use tessera_api_http::language::Language;

@@ -176,7 +176,7 @@ pub(crate) fn token_permissions(ctx: &AdminContext, realms: Option<&[RealmName]>
 impl Search {
     /// If exactly one user or token matches, returns its URL to redirect to. Live searches never redirect.
     fn single_match_url(&self, call: &Call) -> Option<String> {
-        if self.query.is_empty() || call.page_request.is_fragment {
+        if self.query.is_empty() || self.query.starts_with("/:") || call.page_request.is_fragment {
             return None;
         }
         if let Some(serial) = &self.otp_match {

@@ -45,6 +45,7 @@ impl Search {
         let token_type = query.strip_prefix("type:").and_then(TokenType::find);
         let by_code = find_by_code(call, ctx, &query).await?;
         let include_users = token_type.is_none()
+            && !query.starts_with("/:")
             && query.chars().count() >= MIN_USER_QUERY_LEN
             && ctx.has_right("admin/userlist");
         let user_search = async {

@@ -211,7 +211,22 @@ impl TokensPage<'_> {
                         }
                     }
                 }
+                (self.leaver_links(language))
                 (self.last_login_hint(language))
+            }
+        }
+    }
+
+    fn leaver_links(&self, language: Language) -> Markup {
+        html! {
+            @if !self.rows.is_empty() {
+                p.soft.small {
+                    a href="/manage/tokens?q=/:orphaned:/" { (language.say("Find orphaned tokens", "Verwaiste Token suchen")) }
+                    @if self.records_last_login {
+                        " · "
+                        a href="/manage/tokens?q=/:unused+180d:/" { (language.say("Find unused tokens", "Ungenutzte Token suchen")) }
+                    }
+                }
             }
         }
     }

@@ -4,6 +4,7 @@ use super::{CheckResult, CheckedToken, Context};
 use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::policy_realms;
 use crate::decide::policy_lookup::{PolicyTarget, is_set};
+use crate::decide::usage::last_access::record_indirect_use;
 use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::NO_FAILCOUNTER_FORWARDING;
@@ -35,6 +36,7 @@ pub(crate) fn update_target(
         (TargetUpdate::Accepted { login_succeeded }, CheckResult::Valid { proof, .. }) => {
             let usage = Arc::make_mut(&mut usage);
             rules.advance(usage, proof.clone());
+            record_indirect_use(cx, usage);
             if *login_succeeded {
                 if !keep_fail_counter {
                     lockout::clear_lockout(usage);

@@ -15,6 +15,7 @@ use crate::decide::login::verdict::UsedToken;
 use crate::decide::login::without_pin::is_usable_by;
 use crate::decide::pin::PinOtpSplit;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
+use crate::decide::usage::last_access::record_indirect_use;
 use crate::decision::{Refusal, Stop};
 use crate::policy::value::OtpPinMode;
 use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1};
@@ -191,6 +192,7 @@ fn issue_codes(
         REFILL_HASH_KEY.into(),
         InfoValue::Text(refill_hash(token, usage.next_counter, refill_token.expose()).into()),
     );
+    record_indirect_use(cx, &mut usage);
     cx.view.put_usage(serial, usage);
     cx.note(&format!("{count} codes issued for offline use"));
     Ok(OfflineCredentials { refill_token, codes, key: None })

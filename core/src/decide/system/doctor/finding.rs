@@ -58,6 +58,12 @@ pub enum Finding {
     UnlimitedPairing(AffectedTokens),
     /// Users have static password tokens that never expire.
     StaticTokens(AffectedTokens),
+    /// The last run of the leavers job needs approval.
+    LeaversHalted {
+        planned: u64,
+        assigned: u64,
+    },
+    LeaversSkippedResolver(ResolverName),
     /// Clients reach these nodes over plain HTTP.
     PlainHttp {
         nodes: Vec<u64>,
@@ -205,6 +211,8 @@ impl Finding {
             Self::UnsignedRadius(_) => "radius_unsigned",
             Self::UnlimitedPairing(_) => "pairing_never_expires",
             Self::StaticTokens(_) => "static_tokens",
+            Self::LeaversHalted { .. } => "leavers_halted",
+            Self::LeaversSkippedResolver(_) => "leavers_resolver_skipped",
             Self::PlainHttp { .. } => "plain_http",
             Self::CertificateExpiry { certificate, .. } => match certificate {
                 Certificate::Ca => "ca_certificate_expiry",
@@ -237,6 +245,8 @@ impl Finding {
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
             Self::AdminListingFailed(_)
             | Self::StaticTokens(_)
+            | Self::LeaversHalted { .. }
+            | Self::LeaversSkippedResolver(_)
             | Self::IgnoredProviderSettings { .. }
             | Self::NoRecentBackup(_)
             | Self::KeyFileNotWrapped(_)

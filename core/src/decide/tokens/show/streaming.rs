@@ -57,6 +57,10 @@ impl Request for StreamTokens {
     type Reply = TokenPage<Rows>;
     const NEEDS_READ_BARRIER: bool = true;
 
+    fn needs_long_timeout(&self) -> bool {
+        self.0.needs_long_timeout()
+    }
+
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let Self(show) = self;
         let page = show.find(cx, true)?;

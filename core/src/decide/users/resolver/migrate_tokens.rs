@@ -124,6 +124,7 @@ impl Request for MigrateResolver {
     fn decide(&self, cx: &mut Context<'_>) -> Result<MigrationSummary, Stop> {
         require(cx, &access::MIGRATE_RESOLVER)?;
         require_system_right(cx, SystemRight::Write)?;
+        cx.notifies_owners = false;
         let (from, from_view) = find_resolver(cx, self.from.as_deref(), "from")?;
         let (to, to_view) = find_resolver(cx, self.to.as_deref(), "to")?;
         if from.spec == to.spec {

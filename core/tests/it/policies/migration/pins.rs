@@ -1,6 +1,7 @@
 //! Logins with PIN and password hashes from another server.
 
 use serde_json::json;
+use tessera_core::decide::messages::notice_queue::queue_len;
 use tessera_core::decide::migration::outcome::Outcome;
 use tessera_core::facts::{Answer, Question};
 use tessera_core::record::{Key, Pin};
@@ -21,6 +22,14 @@ fn take_hash_count(site: &mut Site) -> usize {
 }
 
 cases! {
+    neither_migration_nor_rehashing_notifies_the_owner(site) {
+        site.add_provider("email", "mail");
+        site.migrate(json!({ "pin": slow_pin("1234") }));
+        site.check("eva", &pin_and_otp(0), true);
+        assert!(matches!(site.state.token("M1").pin, Pin::Hashed(_)));
+        assert_eq!(queue_len(&site.state), 0);
+    }
+
     only_the_first_login_takes_a_slow_hash(site) {
         site.policy(policy_with_action("challenge_response=*"));
         for (serial, token_type) in [("A1", "hmac"), ("A2", "sms"), ("A3", "spass"), ("Z1", "totp")] {

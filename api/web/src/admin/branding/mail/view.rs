@@ -12,7 +12,7 @@ use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::{field, hidden_input};
 
 /// Each placeholder with its English and German description.
-const PLACEHOLDERS: [(&str, &str, &str); 10] = [
+const PLACEHOLDERS: [(&str, &str, &str); 11] = [
     ("link", "Enrollment link (required)", "Einrichtungslink (erforderlich)"),
     ("validity", "Time until the link expires", "Restliche Gültigkeit des Links"),
     ("event", "Description of the change", "Beschreibung der Änderung"),
@@ -22,7 +22,8 @@ const PLACEHOLDERS: [(&str, &str, &str); 10] = [
     ("username", "Username", "Benutzername"),
     ("realm", "Realm", "Realm"),
     ("serial", "Token serial", "Seriennummer des Tokens"),
-    ("client", "IP address of the request", "IP-Adresse der Anfrage"),
+    ("client", "IP address or origin of the change", "IP-Adresse oder Urheber der Änderung"),
+    ("time", "Time of the change", "Zeitpunkt der Änderung"),
 ];
 
 pub(crate) fn mail_url(kind: MailKind) -> String {

@@ -3,9 +3,10 @@
 use super::linotp_compat::LINOTP_COMPAT;
 use super::protection::PROTECTION;
 use super::security::SECURITY;
+use super::token_lifecycle::{LEAVERS, NOTICES};
 use super::{Group, authentication, challenges, integrations, system, tokens};
 
-pub(crate) const GROUPS: [Group; 16] = [
+pub(crate) const GROUPS: [Group; 18] = [
     authentication::LOGINS,
     authentication::SELF_SERVICE,
     SECURITY,
@@ -14,6 +15,8 @@ pub(crate) const GROUPS: [Group; 16] = [
     tokens::LOCKOUT,
     challenges::CHALLENGES,
     system::UNDO,
+    NOTICES,
+    LEAVERS,
     system::AUDIT_LOG,
     integrations::CLIENT_ADDRESSES,
     system::TIME,

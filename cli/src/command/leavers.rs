@@ -1,0 +1,101 @@
+//! `tessera leavers`: the job that retires orphaned and unused tokens.
+
+use std::time::Duration;
+
+use clap::Subcommand;
+use tessera_client::{Client, LeaversStatus, SkippedResolver};
+
+use crate::command::timestamp::format_seconds;
+use crate::output::{self, Format};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const POLLS_MAX: usize = 900;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Leavers {
+    /// Show whether the job is on, and the result of its last run.
+    Status,
+    /// List what the job would change now, without changing anything.
+    Plan,
+    /// Run the job now and wait for the result.
+    #[command(after_help = "To run it daily:\n  tessera config set leavers.enabled true")]
+    Run {
+        /// Apply this plan from `tessera leavers plan` even if it changes more than 1 % of the tokens
+        #[arg(long, value_name = "PLAN")]
+        approve: Option<String>,
+    },
+}
+
+impl Leavers {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::Status => print_status(&client.leavers_status().await?, format),
+            Self::Plan => print_plan(client, format).await,
+            Self::Run { approve } => run_and_wait(client, format, approve.as_deref()).await,
+        }
+    }
+}
+
+async fn run_and_wait(client: &Client, format: Format, approve: Option<&str>) -> anyhow::Result<()> {
+    client.run_leavers(approve).await?;
+    for _ in 0..POLLS_MAX {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let status = client.leavers_status().await?;
+        let Some(run) = status.last_run.as_ref().filter(|_| !status.pending) else { continue };
+        print_status(&status, format)?;
+        let cause = if approve.is_some() { "differ from the approved plan" } else { "need approval" };
+        anyhow::ensure!(!run.halted, "the changes {cause}; review them with `tessera leavers plan`");
+        anyhow::ensure!(run.skipped_resolvers.is_empty(), "some resolvers could not be checked");
+        return Ok(());
+    }
+    anyhow::bail!("the job has not finished yet; follow it with `tessera leavers status`")
+}
+
+fn print_status(status: &LeaversStatus, format: Format) -> anyhow::Result<()> {
+    if format == Format::Json {
+        return output::json(status);
+    }
+    output::line(if status.enabled { "daily run: on" } else { "daily run: off (leavers.enabled)" });
+    output::line(&match &status.recording_since {
+        Some(since) => format!("login times: recorded since {}", format_seconds(since)),
+        None => "login times: not recorded, so no token counts as unused (token.last_access)".to_owned(),
+    });
+    if status.pending {
+        output::line("a run is in progress");
+    }
+    if let Some(run) = &status.last_run {
+        let result = if run.halted {
+            format!("halted: {} of {} assigned tokens would change", run.planned, run.assigned_tokens)
+        } else {
+            format!("{} disabled, {} removed", run.disabled, run.removed)
+        };
+        output::line(&format!("last run: {}, {result}", format_seconds(&run.finished)));
+        print_skipped(&run.skipped_resolvers);
+    }
+    Ok(())
+}
+
+async fn print_plan(client: &Client, format: Format) -> anyhow::Result<()> {
+    let plan = client.leavers_plan().await?;
+    if format == Format::Json {
+        return output::json(&plan);
+    }
+    let summary = format!("{} of {} assigned tokens would change.", plan.changes.len(), plan.assigned_tokens);
+    let rows = plan.changes.into_iter().map(|change| {
+        let owner = change.username.unwrap_or_else(|| format!("ID {}", change.user_id));
+        vec![change.serial, change.action, change.reason, change.resolver, owner]
+    });
+    output::table(&["SERIAL", "ACTION", "REASON", "RESOLVER", "OWNER"], rows);
+    print_skipped(&plan.skipped_resolvers);
+    output::note(&summary);
+    if plan.needs_approval {
+        output::note(&format!("This needs approval: tessera leavers run --approve {}", plan.id));
+    }
+    Ok(())
+}
+
+fn print_skipped(resolvers: &[SkippedResolver]) {
+    for SkippedResolver { resolver, problem, .. } in resolvers {
+        output::note(&format!("Skipped resolver {resolver}: its user list is {problem}."));
+    }
+}

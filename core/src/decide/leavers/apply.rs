@@ -1,0 +1,69 @@
+//! Commits a batch of planned changes.
+
+use super::rules::{Change, Step, confirm};
+use crate::audit::AuditRowV1;
+use crate::context::{Context, Request};
+use crate::decide::policy_lookup::realm_of_owner;
+use crate::decide::stored::tokens::{change_token, remove_token};
+use crate::decide::tokens::revocation::revoke_inactive;
+use crate::decision::Stop;
+use crate::record::{Key, LeaverMarkV1, Record};
+use crate::resolver_name::name_of;
+use crate::time::UnixMillis;
+use crate::user::RealmName;
+
+/// Applies the changes that are still due, and returns their number. A login since the planning saves its token.
+#[derive(Clone, Debug)]
+pub struct ApplyChanges {
+    pub as_of: UnixMillis,
+    pub changes: Vec<Change>,
+}
+
+impl Request for ApplyChanges {
+    type Reply = u64;
+
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<u64, Stop> {
+        let candidates: Vec<_> = self.changes.iter().map(|change| change.token.clone()).collect();
+        let mut count = 0;
+        for change in
+            confirm(cx, self.as_of, &candidates)?.changes.iter().filter(|due| self.changes.contains(due))
+        {
+            let serial = &change.token.serial;
+            let mark = Key::LeaverMark(serial.clone());
+            audit(cx, change);
+            match change.step {
+                Step::Disable => {
+                    revoke_inactive(cx, std::slice::from_ref(serial))?;
+                    change_token(cx, serial, |token| token.active = false);
+                    cx.view
+                        .put(mark, Record::LeaverMark(LeaverMarkV1::Disabled(cx.facts.now, change.reason)));
+                }
+                Step::Remove => remove_token(cx, serial),
+                Step::Keep => cx.view.delete(mark),
+            }
+            count += 1;
+        }
+        Ok(count)
+    }
+}
+
+fn audit(cx: &mut Context<'_>, change: &Change) {
+    let (serial, owner) = (&change.token.serial, &change.token.owner);
+    let Some(token) = cx.view.token(serial) else { return };
+    let realm = realm_of_owner(cx, &token, owner);
+    cx.rows.push(AuditRowV1 {
+        success: true,
+        serial: serial.as_str().into(),
+        token_type: token.token_type.stored_name().into(),
+        user: change.login.as_deref().unwrap_or_default().into(),
+        realm: realm.as_ref().map_or("", RealmName::as_str).into(),
+        action_detail: if change.step == Step::Keep { "the owner is back" } else { change.reason.name() }
+            .into(),
+        info: format!("user ID {} in resolver {}", owner.user_id, name_of(&owner.resolver)).into(),
+        ..AuditRowV1::default()
+    });
+}

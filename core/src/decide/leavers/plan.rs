@@ -1,0 +1,179 @@
+//! Finds what a run would change, and decides whether that needs approval.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::ControlFlow;
+
+use sha2::{Digest as _, Sha256};
+
+use super::rules::{Candidate, Change, Confirmed, Rules, Step, confirm};
+use crate::context::{Context, Request};
+use crate::decide::directory::departed::complete_roster;
+use crate::decide::directory::roster_search::prefetch_rosters;
+use crate::decide::usage::idle::stored_mark;
+use crate::decision::Stop;
+use crate::facts::LongList;
+use crate::record::{DirectoryProblem, LeaverReason, LeaversRunV1, OwnerHead, PlanId};
+use crate::resolver_name::is_local_admin_resolver;
+use crate::roster::Freshness;
+use crate::time::UnixMillis;
+use crate::user::{ResolverSpec, UNIQUE_ID_LENGTH};
+
+#[derive(Clone, Debug, Default)]
+pub struct Plan {
+    pub as_of: UnixMillis,
+    pub changes: Vec<Change>,
+    pub skipped_resolvers: BTreeMap<ResolverSpec, DirectoryProblem>,
+    /// The number of assigned tokens in each resolver that could be checked.
+    assigned: BTreeMap<ResolverSpec, u64>,
+}
+
+impl Plan {
+    pub fn add(&mut self, Confirmed { changes, unavailable }: Confirmed) {
+        self.changes.extend(changes);
+        self.skipped_resolvers
+            .extend(unavailable.into_iter().map(|spec| (spec, DirectoryProblem::Unavailable)));
+    }
+
+    #[must_use]
+    pub fn id(&self) -> PlanId {
+        let mut changes: Vec<&Change> = self.retirements().collect();
+        changes.sort_by_key(|change| &change.token.serial);
+        let mut hash = Sha256::new();
+        for Change { token, step, reason, .. } in changes {
+            for part in [token.serial.as_str(), &token.owner.key_text(), step.name(), reason.name()] {
+                hash.update(part);
+                hash.update([0xff]);
+            }
+        }
+        let digest = hash.finalize().iter().take(8).fold(0, |digest, byte| (digest << 8) | u64::from(*byte));
+        PlanId { as_of: self.as_of, digest }
+    }
+
+    fn retirements(&self) -> impl Iterator<Item = &Change> {
+        self.changes.iter().filter(|change| change.step != Step::Keep)
+    }
+
+    fn count(&self, includes: impl Fn(&Change) -> bool) -> u64 {
+        self.retirements().map(|change| u64::from(includes(change))).sum()
+    }
+
+    #[must_use]
+    pub fn assigned_tokens(&self) -> u64 {
+        self.assigned.values().sum()
+    }
+
+    /// Returns true if more than 1 % of the assigned tokens would change, or more than half of one resolver's. The
+    /// second limit protects a small directory next to a large one.
+    #[must_use]
+    pub fn needs_approval(&self) -> bool {
+        self.count(|_| true) * 100 > self.assigned_tokens()
+            || self.assigned.iter().any(|(spec, assigned)| {
+                self.count(|change| change.token.owner.resolver == *spec) * 2 > *assigned
+            })
+    }
+
+    /// Returns the report of a run that has not changed anything yet.
+    #[must_use]
+    pub fn start(&self, approved: Option<PlanId>) -> LeaversRunV1 {
+        LeaversRunV1 {
+            assigned_tokens: self.assigned_tokens(),
+            planned: self.count(|_| true),
+            is_halted: self.needs_approval() && approved != Some(self.id()),
+            skipped_resolvers: self.skipped_resolvers.clone().into_iter().collect(),
+            ..LeaversRunV1::default()
+        }
+    }
+}
+
+impl PlanId {
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (as_of, digest) = text.trim().split_once('-')?;
+        let number = |text| u64::from_str_radix(text, 16).ok();
+        Some(Self { as_of: UnixMillis(number(as_of)?), digest: number(digest)? })
+    }
+}
+
+impl fmt::Display for PlanId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:x}-{:016x}", self.as_of.0, self.digest)
+    }
+}
+
+/// Compares all tokens with the rosters. Returns an empty plan, and the candidates to pass to [`ConfirmCandidates`].
+#[derive(Clone, Copy, Debug)]
+pub struct FindCandidates {
+    /// The plan to reproduce, if any.
+    pub approved: Option<PlanId>,
+}
+
+impl Request for FindCandidates {
+    type Reply = (Plan, Vec<Candidate>);
+
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let (configuration, state, now) = (cx.view.configuration(), cx.view.untracked_state(), cx.facts.now);
+        let mut plan = Plan { as_of: self.approved.map_or(now, |id| id.as_of.min(now)), ..Plan::default() };
+        prefetch_rosters(cx, configuration.sources.keys(), Freshness::Current)?;
+        let mut rosters = BTreeMap::new();
+        for spec in configuration.sources.keys().filter(|spec| !is_local_admin_resolver(spec)) {
+            rosters.insert(spec.clone(), complete_roster(cx, spec)?);
+        }
+        let unusable: Vec<_> = rosters
+            .iter()
+            .filter_map(|(spec, roster)| Some((spec.clone(), *roster.as_ref().err()?)))
+            .collect();
+        cx.acquire_permit(LongList::Tokens, None)?;
+        let (rules, mut candidates) = (Rules::load(cx, plan.as_of), Vec::new());
+        state.tokens("", &mut |serial, _, token, usage| {
+            let owner = token.owner.map(OwnerHead::to_owner);
+            let Some(owner) = owner.filter(|owner| !is_local_admin_resolver(&owner.resolver)) else {
+                return ControlFlow::Continue(());
+            };
+            let roster = match rosters.get(&owner.resolver).unwrap_or(&Err(DirectoryProblem::Undefined)) {
+                Ok(roster) => roster,
+                Err(problem) => {
+                    plan.skipped_resolvers.insert(owner.resolver, *problem);
+                    return ControlFlow::Continue(());
+                }
+            };
+            *plan.assigned.entry(owner.resolver.clone()).or_default() += 1;
+            // A globally unique ID is the same person in every resolver, and the token protects all those accounts.
+            let id = owner.user_id.as_str();
+            let is_unique = id.len() >= UNIQUE_ID_LENGTH;
+            let is_listed = roster.find(id).is_some()
+                || (is_unique && rosters.values().flatten().any(|other| other.find(id).is_some()));
+            match rules.next_step(&token, &usage(), stored_mark(state, serial), !is_listed) {
+                Some((Step::Remove, LeaverReason::Orphaned)) if is_unique && !unusable.is_empty() => {
+                    plan.skipped_resolvers.extend(unusable.iter().cloned());
+                }
+                Some(_) => candidates.push(Candidate { serial: serial.into(), owner, is_listed }),
+                None => {}
+            }
+            ControlFlow::Continue(())
+        });
+        Ok((plan, candidates))
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct ConfirmCandidates {
+    pub as_of: UnixMillis,
+    pub candidates: Vec<Candidate>,
+}
+
+impl Request for ConfirmCandidates {
+    type Reply = Confirmed;
+
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+    const NEEDS_LONG_TIMEOUT: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Confirmed, Stop> {
+        confirm(cx, self.as_of, &self.candidates)
+    }
+}

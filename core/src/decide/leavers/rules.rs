@@ -1,0 +1,191 @@
+//! What the job does with one token.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::context::Context;
+use crate::decide::directory::departed::Logins;
+use crate::decide::rights::protected_owners;
+use crate::decide::tokens::revocation::is_enrolled;
+use crate::decide::usage::idle::{IdlePeriod, stored_mark};
+use crate::decision::Stop;
+use crate::record::{IndexKey, Key, LeaverMarkV1, LeaverReason, TokenHead, TokenType, TokenV1, UsageV1};
+use crate::resolver_name::is_local_admin_resolver;
+use crate::time::UnixMillis;
+use crate::user::{Owner, ResolverSpec, Serial, UserId};
+
+/// Tokens per transaction. Each owner may need a few lookups, and a request's lookups are limited.
+pub const BATCH_SIZE: usize = 100;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Disables the token and starts the time until its removal.
+    Disable,
+    Remove,
+    /// Cancels the removal because the owner is back. The token stays disabled: the ID may have been reused.
+    Keep,
+}
+
+impl Step {
+    pub const ALL: [Self; 3] = [Self::Disable, Self::Remove, Self::Keep];
+
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Disable => "disable",
+            Self::Remove => "remove",
+            Self::Keep => "keep",
+        }
+    }
+}
+
+impl LeaverReason {
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Orphaned => "orphaned",
+            Self::Unused => "unused",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Candidate {
+    pub serial: Serial,
+    pub owner: Owner,
+    /// Whether a roster contains the owner.
+    pub(super) is_listed: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    pub token: Candidate,
+    pub step: Step,
+    pub reason: LeaverReason,
+    /// `None` if the owner has left.
+    pub login: Option<String>,
+}
+
+pub(super) struct Rules {
+    as_of: UnixMillis,
+    idle_period: Option<IdlePeriod>,
+    remove_after: Option<u64>,
+}
+
+impl Rules {
+    pub(super) fn load(cx: &mut Context<'_>, as_of: UnixMillis) -> Self {
+        let (settings, state) = (&cx.view.configuration().settings, cx.view.untracked_state());
+        let idle_period =
+            settings.unused_after().and_then(|seconds| IdlePeriod::new(state, settings, seconds, as_of));
+        Self { as_of, idle_period, remove_after: settings.remove_leavers_after() }
+    }
+
+    pub(super) fn next_step(
+        &self,
+        token: &TokenHead<'_>,
+        usage: &UsageV1,
+        mark: Option<LeaverMarkV1>,
+        has_left: bool,
+    ) -> Option<(Step, LeaverReason)> {
+        let is_unused = self.idle_period.is_some_and(|period| period.is_certainly_unused(token, usage, mark));
+        let reason =
+            if has_left { Some(LeaverReason::Orphaned) } else { is_unused.then_some(LeaverReason::Unused) };
+        match mark.filter(|_| !token.active) {
+            Some(LeaverMarkV1::Disabled(at, marked)) if reason == Some(marked) => {
+                (at.plus_seconds(self.remove_after?) <= self.as_of).then_some((Step::Remove, marked))
+            }
+            Some(LeaverMarkV1::Disabled(_, LeaverReason::Orphaned)) => {
+                Some((Step::Keep, LeaverReason::Orphaned))
+            }
+            // A current user's token that someone else disabled, for example during a leave, is left alone.
+            _ => (has_left || token.active).then_some((Step::Disable, reason?)),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Confirmed {
+    pub(super) changes: Vec<Change>,
+    pub(super) unavailable: BTreeSet<ResolverSpec>,
+}
+
+/// Looks up the candidates' owners and returns the changes that are due and safe.
+pub(super) fn confirm(
+    cx: &mut Context<'_>,
+    as_of: UnixMillis,
+    candidates: &[Candidate],
+) -> Result<Confirmed, Stop> {
+    let mut confirmed = Confirmed::default();
+    let mut ids: BTreeMap<&ResolverSpec, BTreeSet<UserId>> = BTreeMap::new();
+    for Candidate { owner, .. } in candidates {
+        ids.entry(&owner.resolver).or_default().insert(owner.user_id.clone());
+    }
+    let rules = Rules::load(cx, as_of);
+    for (spec, ids) in ids {
+        let Some(logins) = Logins::look_up(cx, spec, &ids)? else {
+            confirmed.unavailable.insert(spec.clone());
+            continue;
+        };
+        for candidate in candidates.iter().filter(|candidate| candidate.owner.resolver == *spec) {
+            confirmed.changes.extend(change_for(cx, &rules, candidate, logins.get(&candidate.owner.user_id)));
+        }
+    }
+    // An emergency account is rarely used, and no one may be left to enable its token again.
+    let is_unused = |change: &Change| change.reason == LeaverReason::Unused;
+    let owners = confirmed
+        .changes
+        .iter()
+        .filter(|change| is_unused(change))
+        .map(|change| change.token.owner.clone())
+        .collect();
+    let administrators = match protected_owners(cx, None, &owners) {
+        Err(Stop::Refuse(_)) => {
+            let configuration = cx.view.configuration();
+            let directories =
+                configuration.admin_resolvers().iter().filter(|spec| !is_local_admin_resolver(spec));
+            confirmed.unavailable.extend(directories.cloned());
+            owners
+        }
+        administrators => administrators?,
+    };
+    confirmed.changes.retain(|change| !is_unused(change) || !administrators.contains(&change.token.owner));
+    Ok(confirmed)
+}
+
+fn change_for(
+    cx: &mut Context<'_>,
+    rules: &Rules,
+    candidate: &Candidate,
+    login: Option<&str>,
+) -> Option<Change> {
+    let Candidate { serial, owner, is_listed } = candidate;
+    if *is_listed && login.is_none() {
+        return None;
+    }
+    let token = cx.view.token(serial).filter(|token| token.owner.as_ref() == Some(owner))?;
+    let (usage, mark) = (cx.view.usage(serial), stored_mark(cx.view.untracked_state(), serial.as_str()));
+    let (step, reason) = rules.next_step(&TokenHead::from(&*token), &usage, mark, login.is_none())?;
+    (step != Step::Remove || login.is_none() || is_dispensable(cx, owner, &token)).then(|| Change {
+        token: candidate.clone(),
+        step,
+        reason,
+        login: login.map(str::to_owned),
+    })
+}
+
+/// Returns true if a disabled token can be removed without weakening its owner's logins.
+///
+/// Even a disabled token keeps `passthru`, `passOnNoToken` and self-enrollment closed to someone who has only the
+/// password, so a lasting token must remain. The realms must not differ either, because the oldest token decides which
+/// realm's tokens the portal trusts.
+fn is_dispensable(cx: &mut Context<'_>, owner: &Owner, token: &TokenV1) -> bool {
+    let keys = cx.view.index(&IndexKey::TokensOfOwner(owner.clone()));
+    let read = |key: &Key| if let Key::Token(serial) = key { cx.view.token(serial) } else { None };
+    let tokens: Vec<_> = keys.iter().filter_map(read).collect();
+    let is_lasting = |other: &TokenV1| {
+        other.active
+            && is_enrolled(other)
+            && other.token_type != TokenType::Tan
+            && TokenHead::from(other).info.validity_end.is_none()
+    };
+    tokens.iter().all(|other| other.realms == token.realms) && tokens.iter().any(|other| is_lasting(other))
+}

@@ -1,0 +1,231 @@
+//! The replicated queue of notices about token changes.
+//!
+//! A change only adds a record. The leader later looks up the address ([`PrepareNotices`]), sends the email and commits
+//! the result ([`FinishNotices`]). The outbox is not used, because it drops undeliverable messages and carries OTPs.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use super::notifications::compose_notice;
+use super::outbox::{DeliveryMode, enqueue, existing_providers};
+use crate::audit::AuditRowV1;
+use crate::context::{Context, NOTICE_QUEUE_LEVEL, Request, SESSIONS_FORMAT_LEVEL, format_level};
+use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
+use crate::decide::stored::transaction_id::fresh_id;
+use crate::decision::{Refusal, Stop};
+use crate::message::OutgoingMessage;
+use crate::record::{IndexKey, Key, NoticeV1, Record};
+use crate::resolver_name::name_of;
+use crate::state::StateRead;
+use crate::time::UnixMillis;
+use crate::user::{ResolverSpec, Serial, TransactionId};
+
+/// The maximum number of notices per transaction. After a leader change, at most one batch is sent again.
+const BATCH_SIZE_MAX: usize = 25;
+/// Keeps notices from pushing a bulk change over the size limit of a transaction.
+const NOTICES_PER_CHANGE_MAX: usize = 2500;
+const RETRY_SECONDS_MIN: u64 = 5;
+const RETRY_SECONDS_MAX: u64 = 900;
+const GIVE_UP_SECONDS: u64 = 3 * 86_400;
+
+/// Notices are sent in this order, so that a bulk change cannot delay the warning about a stolen account.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Priority {
+    OwnChange,
+    SingleChange,
+    Bulk,
+}
+
+impl Priority {
+    /// Returns the queue length at which notices of this priority are dropped.
+    const fn queue_len_max(self) -> usize {
+        match self {
+            Self::OwnChange => 220_000,
+            Self::SingleChange => 210_000,
+            Self::Bulk => 200_000,
+        }
+    }
+
+    fn key(self, due_at: UnixMillis, id: u64) -> Key {
+        Key::Notice(format!("{}{:016x}{id:016x}", self as u8, due_at.0).into())
+    }
+}
+
+/// Queues notices. The audit row says how many did not fit.
+pub(crate) fn push(cx: &mut Context<'_>, notices: Vec<NoticeV1>, priority: Priority) -> Result<(), Stop> {
+    let level = format_level(cx);
+    if level < NOTICE_QUEUE_LEVEL {
+        let uses_outbox = priority == Priority::OwnChange && level >= SESSIONS_FORMAT_LEVEL;
+        return if uses_outbox { push_to_outbox(cx, &notices) } else { Ok(()) };
+    }
+    let room = priority.queue_len_max().saturating_sub(queue_len(cx.view.untracked_state()));
+    let room = room.min(NOTICES_PER_CHANGE_MAX);
+    if notices.len() > room {
+        cx.note(&format!("{} notices dropped: queue limit reached", notices.len() - room));
+    }
+    for notice in notices.into_iter().take(room) {
+        store(cx, Arc::new(notice), priority, cx.facts.now);
+    }
+    Ok(())
+}
+
+/// Writes under a new key and reads nothing, so that a bulk change never conflicts with the mailer.
+fn store(cx: &mut Context<'_>, notice: Arc<NoticeV1>, priority: Priority, due_at: UnixMillis) {
+    let key = priority.key(due_at, u64::from_be_bytes(cx.random.bytes()));
+    cx.view.put(key, Record::Notice(notice));
+}
+
+/// Keeps self-service notices working during a rolling upgrade.
+fn push_to_outbox(cx: &mut Context<'_>, notices: &[NoticeV1]) -> Result<(), Stop> {
+    for notice in notices {
+        let id = fresh_id(cx, 0)?;
+        let email = find_owner(cx, notice, &mut BTreeSet::new())
+            .and_then(|user| user.map_or(Ok(None), |user| compose_notice(cx, &user, notice, &id)));
+        match email {
+            Ok(Some(email)) => enqueue(cx, email, DeliveryMode::Background)?,
+            Ok(None) | Err(Stop::Refuse(_)) => {}
+            Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
+        }
+    }
+    Ok(())
+}
+
+#[must_use]
+pub fn queue_len(state: &dyn StateRead) -> usize {
+    state.index_len(&IndexKey::Notices)
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NoticeId(Key, Priority);
+
+/// Returns the next batch of notices that are due, most urgent first.
+#[must_use]
+pub fn due_notices(state: &dyn StateRead, now: UnixMillis) -> Vec<NoticeId> {
+    let mut due = Vec::new();
+    for priority in [Priority::OwnChange, Priority::SingleChange, Priority::Bulk] {
+        let last = priority.key(now, u64::MAX);
+        state.scan(&priority.key(UnixMillis(0), 0), &mut |key, _| {
+            if *key > last || due.len() >= BATCH_SIZE_MAX {
+                return ControlFlow::Break(());
+            }
+            due.push(NoticeId(key.clone(), priority));
+            ControlFlow::Continue(())
+        });
+    }
+    due
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NoticeResult {
+    Sent,
+    /// The user no longer exists, has no address, or is not to be notified.
+    Skipped,
+    /// The notice is tried again later.
+    Deferred(String),
+    Failed(String),
+}
+
+/// Composes one second's worth of emails. A notice without an email is returned with its result.
+#[derive(Clone, Copy, Debug)]
+pub struct PrepareNotices;
+
+impl Request for PrepareNotices {
+    type Reply = Vec<(NoticeId, Result<OutgoingMessage, NoticeResult>)>;
+
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let state = cx.view.untracked_state();
+        let mut emails_left = cx.view.configuration().settings.notices_per_minute().div_ceil(60);
+        let (mut batch, mut unavailable) = (Vec::new(), BTreeSet::new());
+        for id in due_notices(state, cx.facts.now) {
+            let Some(Record::Notice(notice)) = state.record(&id.0).map(|slot| slot.record) else { continue };
+            let email = match prepare(cx, &notice, &mut unavailable) {
+                Err(Stop::Refuse(refusal)) => Err(NoticeResult::Deferred(refusal.to_string())),
+                email => email?.ok_or(NoticeResult::Skipped),
+            };
+            emails_left -= u32::from(email.is_ok());
+            batch.push((id, email));
+            if emails_left == 0 {
+                break;
+            }
+        }
+        Ok(batch)
+    }
+}
+
+fn prepare(
+    cx: &mut Context<'_>,
+    notice: &NoticeV1,
+    unavailable: &mut BTreeSet<ResolverSpec>,
+) -> Result<Option<OutgoingMessage>, Stop> {
+    cx.simulated_client = Some(notice.client.to_string());
+    let Some(user) = find_owner(cx, notice, unavailable)? else { return Ok(None) };
+    let id = TransactionId::from(notice.changed_at.0.to_string());
+    let Some(email) = compose_notice(cx, &user, notice, &id)? else { return Ok(None) };
+    let providers = existing_providers(cx, email.channel, &email.providers);
+    Ok(Some(OutgoingMessage { id, channel: email.channel, providers, content: email.content }))
+}
+
+/// `unavailable` collects the resolvers that failed, so that a batch waits for each of them only once.
+fn find_owner(
+    cx: &mut Context<'_>,
+    NoticeV1 { owner, realm, .. }: &NoticeV1,
+    unavailable: &mut BTreeSet<ResolverSpec>,
+) -> Result<Option<KnownUser>, Stop> {
+    let has_failed = unavailable.contains(&owner.resolver);
+    match if has_failed { UserLookup::Unavailable } else { user_by_id(cx, owner)? } {
+        UserLookup::Entry(entry) => Ok(Some(KnownUser::new(entry, owner.clone(), realm.clone(), ""))),
+        UserLookup::Absent => Ok(None),
+        UserLookup::Unavailable => {
+            unavailable.insert(owner.resolver.clone());
+            Err(Refusal::Other(format!("resolver {} is unavailable", name_of(&owner.resolver))).into())
+        }
+    }
+}
+
+/// Records the results of a batch. Each notice that is given up gets an audit row.
+#[derive(Clone, Debug, Default)]
+pub struct FinishNotices(pub Vec<(NoticeId, NoticeResult)>);
+
+impl Request for FinishNotices {
+    type Reply = ();
+
+    const AUDITED: bool = false;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let now = cx.facts.now;
+        for (NoticeId(key, priority), result) in &self.0 {
+            let Some(Record::Notice(notice)) = cx.view.get(key) else { continue };
+            cx.view.delete(key.clone());
+            let age = now.seconds().saturating_sub(notice.changed_at.seconds());
+            match result {
+                NoticeResult::Sent | NoticeResult::Skipped => {}
+                // Waiting as long as the notice is old doubles the delay with each attempt.
+                NoticeResult::Deferred(_) if age < GIVE_UP_SECONDS => {
+                    store(
+                        cx,
+                        notice,
+                        *priority,
+                        now.plus_seconds(age.clamp(RETRY_SECONDS_MIN, RETRY_SECONDS_MAX)),
+                    );
+                }
+                NoticeResult::Deferred(error) | NoticeResult::Failed(error) => cx.rows.push(AuditRowV1 {
+                    realm: notice.realm.as_str().into(),
+                    serial: notice.serials.first().map_or("", Serial::as_str).into(),
+                    action_detail: format!(
+                        "event: {}, user ID: {}",
+                        notice.event.name(),
+                        notice.owner.user_id
+                    )
+                    .into(),
+                    info: format!("failed to notify the owner: {error}").into(),
+                    ..AuditRowV1::default()
+                }),
+            }
+        }
+        Ok(())
+    }
+}

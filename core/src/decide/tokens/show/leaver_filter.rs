@@ -1,0 +1,108 @@
+//! The filter keywords `/:orphaned:/` and `/:unused 180d:/`.
+//!
+//! They are keywords because an older node ignores an unknown parameter, and would list every token as orphaned.
+
+use std::collections::BTreeSet;
+
+use super::Candidate;
+use super::owner_names::OwnerIds;
+use crate::context::Context;
+use crate::decide::directory::departed::{Logins, complete_roster};
+use crate::decide::usage::idle::{IdlePeriod, stored_mark};
+use crate::decision::{Refusal, Stop};
+use crate::record::{DirectoryProblem, Key, TokenHead};
+use crate::resolver_name::{is_local_admin_resolver, name_of};
+use crate::settings::leavers::parse_period;
+use crate::state::StateRead;
+use crate::user::{ResolverSpec, UserId};
+
+const ORPHANED: &str = "/:orphaned:/";
+const UNUSED: &str = "/:unused";
+
+#[derive(Clone, Copy)]
+pub(super) enum LeaverFilter {
+    Orphaned,
+    Unused(IdlePeriod),
+}
+
+pub(super) fn needs_rosters(filter: Option<&str>) -> bool {
+    filter == Some(ORPHANED)
+}
+
+impl LeaverFilter {
+    /// Returns `None` if `filter` is not one of these keywords.
+    pub(super) fn parse(cx: &mut Context<'_>, filter: Option<&str>) -> Result<Option<Self>, Refusal> {
+        let Some(period) = filter.and_then(|text| text.strip_prefix(UNUSED)?.strip_suffix(":/")) else {
+            return Ok(needs_rosters(filter).then_some(Self::Orphaned));
+        };
+        let seconds = parse_period(period).ok_or_else(|| {
+            Refusal::invalid("unused", "expected a duration of at least one day, such as 180d")
+        })?;
+        let period = IdlePeriod::new(
+            cx.view.untracked_state(),
+            &cx.view.configuration().settings,
+            seconds,
+            cx.facts.now,
+        );
+        let problem =
+            "cannot tell which tokens are unused: login times are not recorded; turn on token.last_access";
+        period.map(|period| Some(Self::Unused(period))).ok_or_else(|| Refusal::Other(problem.to_owned()))
+    }
+
+    /// Applies the part of the filter that needs no resolver.
+    pub(super) fn may_match(self, state: &dyn StateRead, serial: &str, token: &TokenHead<'_>) -> bool {
+        match self {
+            Self::Orphaned => token.owner.is_some(),
+            Self::Unused(period) => {
+                period.appears_unused(token, &state.usage(&serial.into()), stored_mark(state, serial))
+            }
+        }
+    }
+}
+
+/// Returns the serials of the tokens whose owner has left. Fails if the resolver of any owner cannot tell.
+pub(super) fn orphans_among<'a>(
+    cx: &mut Context<'_>,
+    mut found: Vec<Candidate<'a>>,
+) -> Result<BTreeSet<&'a str>, Stop> {
+    let mut owners = OwnerIds::default();
+    for owner in found.iter().filter_map(|candidate| candidate.owner) {
+        owners.add(owner.resolver.as_str(), owner.user_id.as_str());
+    }
+    for (spec, ids) in &mut owners.0 {
+        retain_departed(cx, spec, ids)?;
+    }
+    let departed: BTreeSet<_> = owners.iter().map(|(spec, id)| (spec.as_str(), id.as_str())).collect();
+    found.retain(|token| {
+        token.owner.is_some_and(|owner| departed.contains(&(owner.resolver.as_str(), owner.user_id.as_str())))
+    });
+    Ok(found.iter().map(|token| token.serial).collect())
+}
+
+fn retain_departed(
+    cx: &mut Context<'_>,
+    spec: &ResolverSpec,
+    ids: &mut BTreeSet<UserId>,
+) -> Result<(), Stop> {
+    if is_local_admin_resolver(spec) {
+        ids.retain(|id| cx.view.get(&Key::Admin(id.as_str().into())).is_none());
+        return Ok(());
+    }
+    let unknown = |problem: DirectoryProblem| {
+        let (resolver, problem) = (name_of(spec), problem.name());
+        Refusal::Other(format!(
+            "cannot tell which tokens are orphaned: the user list of resolver {resolver} is {problem}"
+        ))
+    };
+    let roster = match complete_roster(cx, spec)? {
+        // An administrator deleted the resolver, and its users with it.
+        Err(DirectoryProblem::Undefined) => return Ok(()),
+        roster => roster.map_err(unknown)?,
+    };
+    ids.retain(|id| roster.find(id.as_str()).is_none());
+    if !ids.is_empty() {
+        let logins = Logins::look_up(cx, spec, ids)?.ok_or_else(|| unknown(DirectoryProblem::Unavailable))?;
+        ids.retain(|id| logins.get(id).is_none());
+    }
+    Ok(())
+}
