@@ -6,8 +6,9 @@ use crate::context::{Context, Request};
 use crate::decide::policy_lookup::realm_of_owner;
 use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::revocation::revoke_inactive;
+use crate::decide::tokens::undo_journal;
 use crate::decision::Stop;
-use crate::record::{Key, LeaverMarkV1, Record};
+use crate::record::{Key, LeaverMarkV1, OperationV1, Record, UndoAction};
 use crate::resolver_name::name_of;
 use crate::time::UnixMillis;
 use crate::user::RealmName;
@@ -46,6 +47,10 @@ impl Request for ApplyChanges {
                 Step::Keep => cx.view.delete(mark),
             }
             count += 1;
+        }
+        for (step, action) in [(Step::Disable, UndoAction::Disable), (Step::Remove, UndoAction::Remove)] {
+            let id = format!("leavers-{}-{:x}", step.name(), self.as_of.0).into();
+            undo_journal::record_as(cx, &OperationV1 { id, actor: "leavers".into(), resolver: None }, action);
         }
         Ok(count)
     }

@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::revocation::has_new_credential;
-use super::revocation::is_enrolled;
+use super::revocation::{has_new_credential, is_enrolled};
 use crate::context::Context;
 use crate::decide::messages::notice_queue::{self, Priority};
 use crate::decide::messages::notifications::may_notify;
@@ -33,7 +32,8 @@ pub(crate) fn notify_owners(cx: &mut Context<'_>) -> Result<(), Stop> {
         return Ok(());
     }
     let changes = cx.view.token_changes().into_iter().flat_map(|change| classify(cx, change));
-    let occurrences: Vec<Occurrence> = changes.chain(new_locks(cx)).collect();
+    let occurrences: Vec<Occurrence> =
+        changes.chain(cx.view.pending_records().filter_map(|write| new_lock(cx, write))).collect();
     if occurrences.is_empty() {
         return Ok(());
     }
@@ -112,7 +112,9 @@ fn classify(cx: &Context<'_>, TokenChange { serial, before, after }: TokenChange
                 [Some(TokenEvent::Replaced), None]
             } else {
                 let switch = if after.active { TokenEvent::Enabled } else { TokenEvent::Disabled };
-                let pin = has_new_pin(cx, &serial, &before, &after).then_some(TokenEvent::PinChanged);
+                let has_new_pin = has_new_pin(cx, &serial, &before, &after)
+                    || plaintexts_differ(cx, &serial, before.user_pin.as_ref(), after.user_pin.as_ref());
+                let pin = has_new_pin.then_some(TokenEvent::PinChanged);
                 [(before.active != after.active).then_some(switch), pin]
             };
             events.into_iter().flatten().map(|event| (event, serial.clone(), after.clone())).collect()
@@ -124,45 +126,36 @@ fn classify(cx: &Context<'_>, TokenChange { serial, before, after }: TokenChange
     }
 }
 
-/// Key rotation changes a ciphertext but not its content, and replacing a foreign hash keeps the salt.
-fn has_new_pin(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &TokenV1) -> bool {
-    let open = |pin: &Sealed| cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), pin).ok();
-    let differs = |old: Option<&Sealed>, new: Option<&Sealed>| {
-        old != new
-            && !old
-                .and_then(open)
-                .zip(new.and_then(open))
-                .is_some_and(|(old, new)| constant_time_eq(&old, &new))
-    };
-    let ((old_salt, old), (new_salt, new)) =
-        (salt_or_ciphertext(&before.pin), salt_or_ciphertext(&after.pin));
-    old_salt != new_salt || differs(old, new) || differs(before.user_pin.as_ref(), after.user_pin.as_ref())
-}
-
-const fn salt_or_ciphertext(pin: &Pin) -> (Option<[u8; 16]>, Option<&Sealed>) {
-    match pin {
-        Pin::Unset => (None, None),
-        Pin::Hashed(hash) => (Some(hash.salt), None),
-        Pin::Foreign(foreign) => (Some(foreign.salt), None),
-        Pin::Reversible(sealed) => (None, Some(sealed)),
+/// Neither a key rotation nor the replacement of a foreign hash counts as a new PIN.
+pub(crate) fn has_new_pin(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &TokenV1) -> bool {
+    match (&before.pin, &after.pin) {
+        (Pin::Foreign(old), Pin::Foreign(new)) => old.salt != new.salt,
+        (Pin::Foreign(old), Pin::Hashed(new)) => old.salt != new.salt,
+        (Pin::Reversible(old), Pin::Reversible(new)) => plaintexts_differ(cx, serial, Some(old), Some(new)),
+        (old, new) => old != new,
     }
 }
 
-fn new_locks<'c>(cx: &'c Context<'_>) -> impl Iterator<Item = Occurrence> + 'c {
+fn plaintexts_differ(cx: &Context<'_>, serial: &Serial, old: Option<&Sealed>, new: Option<&Sealed>) -> bool {
+    let open = |pin: &Sealed| cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), pin).ok();
+    old != new
+        && !old.and_then(open).zip(new.and_then(open)).is_some_and(|(old, new)| constant_time_eq(&old, &new))
+}
+
+/// Returns the lock that a write causes, if any.
+fn new_lock(cx: &Context<'_>, (key, record): (&Key, &Record)) -> Option<Occurrence> {
+    let (event, serial) = match (key, record) {
+        (Key::Usage(serial), Record::Usage(usage)) if usage.fail_count > 0 => (TokenEvent::Locked, serial),
+        (Key::UnfamiliarFailures(serial), _) => (TokenEvent::LockedElsewhere, serial),
+        _ => return None,
+    };
     let (state, now) = (cx.view.untracked_state(), cx.facts.now);
-    let written: Vec<_> = cx
-        .view
-        .pending_records()
-        .filter_map(|write| {
-            let (Key::Usage(serial), Record::Usage(usage)) = write else { return None };
-            (usage.fail_count > 0).then_some((serial, usage))
-        })
-        .collect();
-    written.into_iter().filter_map(move |(serial, after)| {
-        let Record::Token(token) = state.record(&Key::Token(serial.clone()))?.record else { return None };
-        let before = state.usage(serial);
-        let is_locked = |usage| Lock::from_usage(token.fail_count_max, usage, now) != Lock::Unlocked;
-        (token.active && is_locked(after) && !is_locked(&before))
-            .then(|| (TokenEvent::Locked, serial.clone(), token.clone()))
-    })
+    let Record::Token(token) = state.record(&Key::Token(serial.clone()))?.record else { return None };
+    let limit = token.fail_count_max;
+    let is_locked = |record: &Record| {
+        matches!(record, Record::Usage(usage) if Lock::from_usage(limit, usage, now) != Lock::Unlocked)
+            || matches!(record, Record::UnfamiliarFailures(failures) if failures.is_locked(limit, now))
+    };
+    let is_new = is_locked(record) && !state.record(key).is_some_and(|slot| is_locked(&slot.record));
+    (is_new && token.active).then(|| (event, serial.clone(), token))
 }

@@ -5,10 +5,10 @@
 use std::collections::BTreeSet;
 
 use crate::context::Context;
+use crate::decide::tokens::owner_notices::has_new_pin;
 use crate::decide::tokens::revocation::has_new_credential;
 use crate::decide::tokens::undo_journal::{entries_of, supersede};
-use crate::record::{Key, Pin, Record, TokenV1};
-use crate::secret::{Purpose, constant_time_eq};
+use crate::record::{Key, Record};
 use crate::user::Serial;
 use crate::view::TokenChange;
 
@@ -47,17 +47,4 @@ fn journaled_serials(cx: &mut Context<'_>) -> BTreeSet<Serial> {
         _ => None,
     };
     keys.iter().filter_map(serial_of).collect()
-}
-
-/// Neither a key rotation nor the replacement of a foreign hash counts as a new PIN.
-fn has_new_pin(cx: &Context<'_>, serial: &Serial, before: &TokenV1, after: &TokenV1) -> bool {
-    match (&before.pin, &after.pin) {
-        (Pin::Foreign(old), Pin::Foreign(new)) => old.salt != new.salt,
-        (Pin::Foreign(old), Pin::Hashed(new)) => old.salt != new.salt,
-        (Pin::Reversible(old), Pin::Reversible(new)) => {
-            let open = |sealed| cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed).ok();
-            !open(old).zip(open(new)).is_some_and(|(old, new)| constant_time_eq(&old, &new))
-        }
-        (old, new) => old != new,
-    }
 }

@@ -38,7 +38,7 @@ impl Site {
     }
 
     /// Returns the sorted subjects of the notices sent to hans since the last call.
-    pub(super) fn notices(&mut self) -> Vec<String> {
+    pub(crate) fn notices(&mut self) -> Vec<String> {
         let subject = |message: OutgoingMessage| {
             assert_eq!(message.content.to, "hans@example.org");
             let MessageBody::Notice(text) = &message.content.wording else { panic!("not a notice") };

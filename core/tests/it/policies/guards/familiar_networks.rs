@@ -253,3 +253,11 @@ fn a_user_keeps_sixteen_networks_and_those_in_use_stay() {
     site.wait(60 * DAY);
     assert_eq!(site.familiar_networks(), ["host10"]);
 }
+
+#[test]
+fn owner_is_told_once_about_the_lock() {
+    let mut site = protected_site();
+    site.add_provider("email", "mail");
+    site.guess_from(ATTACKER, 30);
+    assert_eq!(site.notices(), ["A login method was locked for unfamiliar networks after failed logins"]);
+}
