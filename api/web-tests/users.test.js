@@ -1,6 +1,7 @@
 // Tests the user list, the search and invitation jobs against OpenLDAP and an SMTP server. The tests build on each other.
 
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
@@ -102,4 +103,21 @@ test("a directory that cuts its list short is reported, but can still be searche
   await assert.rejects(cluster.call("/admin/invitations/start", { realm: "branch" }), /only some of its users/);
   await page.goto(`${site}/manage/users?realm=branch&q=jm`);
   assert.equal(page.url(), `${site}/manage/users/branch/jm`);
+});
+
+test("the token list finds the tokens of a user who has left", async () => {
+  const file = join(cluster.dir, "temps");
+  const setUsers = async (...logins) => {
+    writeFileSync(file, logins.map((login, id) => `${login}:x:${id}:1:::\n`).join(""));
+    await cluster.call("/system/setResolver", { name: "temps", type: "passwdresolver", fileName: file });
+  };
+  await setUsers("stays", "leaves");
+  await cluster.call("/system/setRealm", { realm: "temps", resolvers: "passwdresolver.temps" });
+  for (const user of ["stays", "leaves"]) await cluster.call("/admin/init", { type: "spass", serial: `T-${user}`, user, realm: "temps", pin: "1" });
+  await setUsers("stays");
+  await page.goto(`${site}/manage/tokens`);
+  await admin.press("Find orphaned tokens");
+  await page.waitForURL(/orphaned/);
+  await admin.expectText("T-leaves");
+  assert.equal(await page.getByText("T-stays").count(), 0);
 });

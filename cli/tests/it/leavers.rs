@@ -139,6 +139,8 @@ async fn only_a_complete_directory_and_an_approval_retire_a_token() {
     office.wait_for_metric("tessera_leavers_halted", true);
     let audit = office.query("audit search -n 200").to_string();
     assert!(audit.contains("leavers/halt") && audit.contains("leavers/disable"), "{audit}");
+    office.run("undo restore --by leavers --since 1h");
+    assert!(is_orphan_active());
 
     slapd.kill().await.unwrap();
     assert!(office.fail("leavers run").contains("unavailable"));

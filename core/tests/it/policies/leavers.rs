@@ -5,6 +5,8 @@ use tessera_core::decide::leavers::apply::ApplyChanges;
 use tessera_core::decide::leavers::plan::{ConfirmCandidates, FindCandidates, Plan};
 use tessera_core::decide::leavers::schedule::TrackRecording;
 use tessera_core::decide::tokens::show::ShowTokens;
+use tessera_core::decide::undo::filter::UndoFilter;
+use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::record::{DirectoryProblem, TokenType};
 
 use super::cases;
@@ -65,6 +67,19 @@ cases! {
         assert!(!site.state.token("H1").active);
         assert_eq!([site.retire_after(29), site.retire_after(1)], ["", "remove H1"]);
         assert!(!site.token_exists("H1") && site.state.token("E1").active);
+    }
+
+    removal_can_be_undone_without_reviving_used_otps(site) {
+        site.check("hans", &pin_and_otp(0), true).leave_directory("hans");
+        assert_eq!([site.retire_after(0), site.retire_after(30)], ["disable H1", "remove H1"]);
+        site.add_user("res1", "hans", &[("email", "hans@example.org")]);
+        site.add_provider("email", "mail");
+        let filter = UndoFilter { serial: Some("H1".into()), ..UndoFilter::default() };
+        site.state.run(&RestoreTokens { filter, ..RestoreTokens::default() }).unwrap();
+        assert_eq!(site.notices(), ["A login method was added"]);
+        assert_eq!(site.retire_after(1), "");
+        site.switch_tokens("H1", true);
+        site.check("hans", &pin_and_otp(0), false).check("hans", &pin_and_otp(1), true);
     }
 
     returning_owner_cancels_the_removal(site) {
