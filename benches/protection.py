@@ -2,14 +2,19 @@
 """Measure the login rate with one syslog sink and the protections, relative to the rate without them.
 
 Both configurations alternate on one three-node cluster, and their order changes in each round. The receiver only counts
-lines. Takes about two minutes. Requires `cargo build --release -p tessera -p tessera-benches`.
+lines. Two bursts of wrong logins follow, under the default timeouts. Takes about two minutes.
+Requires `cargo build --release -p tessera -p tessera-benches`.
 """
 
 import argparse
+import asyncio
 import json
+import resource
 import socket
 import tempfile
 import threading
+import time
+from collections import Counter
 from contextlib import suppress
 from pathlib import Path
 from statistics import median
@@ -17,6 +22,7 @@ from statistics import median
 from servers import RELEASE, Cluster, cluster, wait_for
 
 CLIENTS = 64
+BURST = 1000
 SWITCHES = ("protection.familiar_networks", "protection.block_spraying")
 
 
@@ -56,6 +62,28 @@ def measure(nodes: Cluster, receiver: Receiver, seconds: int, protected: bool) -
     return logins / seconds
 
 
+async def guess(port: int, user: str, station: str) -> str:
+    """Send a wrong login and return the HTTP status."""
+    reader, writer = await asyncio.open_connection("127.0.0.1", port)
+    writer.write(f"GET /validate/check?user={user}&realm=bench&pass=0&calling_station_id={station} HTTP/1.0\r\n\r\n".encode())
+    reply = await reader.read()
+    writer.close()
+    return reply.split()[1].decode()
+
+
+async def bursts(nodes: Cluster, port: int) -> None:
+    resource.setrlimit(resource.RLIMIT_NOFILE, (2 * BURST, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
+    for key, value in (dict.fromkeys(SWITCHES, "True") | {"protection.gateways": "127.0.0.1"}).items():
+        nodes.run("config", "set", key, value)
+    why = ("why", "bench000000", "--realm=bench", "--json")
+    nodes.run("token", "set", json.loads(nodes.run(*why))["tokens"][0]["serial"], "--fail-limit=10")
+    for name, user in (("one user", "bench000000"), ("many users", "user{}")):
+        start = time.monotonic()
+        statuses = await asyncio.gather(*(guess(port + n % 3, user.format(n), "203.0.113.66") for n in range(BURST)))
+        print(f"{BURST} guesses at {name}: {time.monotonic() - start:.2f} s, statuses {dict(Counter(statuses))}")
+    print("counted for the one user:", json.loads(nodes.run(*why))["unfamiliar_failures"][0]["attempts"])
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=10)
@@ -72,7 +100,8 @@ def main() -> None:
             rates = {protected: measure(nodes, receiver, args.seconds, protected) for protected in order}
             ratios.append(rates[True] / rates[False])
             print(f"| {number} | {rates[False]:,.0f} | {rates[True]:,.0f} | {ratios[-1]:.3f} |", flush=True)
-    print(f"\nmedian ratio {median(ratios):.3f}, range {min(ratios):.3f} to {max(ratios):.3f}")
+        print(f"\nmedian ratio {median(ratios):.3f}, range {min(ratios):.3f} to {max(ratios):.3f}")
+        asyncio.run(bursts(nodes, args.port))
 
 
 if __name__ == "__main__":
