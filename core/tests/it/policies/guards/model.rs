@@ -7,9 +7,13 @@
 //! * The thief gets no login, session, seed or token, except in an explicitly named realm where hans has no token.
 //! * The number of successful logins by hans never exceeds the number of confirmations.
 //! * Undoing a token change revives no used OTP.
+//! * Guesses from unfamiliar networks are bounded, and neither lock out hans nor get a gateway blocked.
+//! * Neither the thief nor another user can use the calls for undo, configuration files, event sinks and blocks.
 //!
 //! Set `TESSERA_MODEL_WORLDS` to change the number of configurations, and `TESSERA_MODEL_SEED` to get different ones.
 
+mod guesser;
+mod intruder;
 mod mistake;
 mod owner;
 mod thief;
@@ -36,10 +40,12 @@ fn password_alone_never_grants_access() {
         let mut world = World::generate(seed);
         let (mut owner, mut thief) = (owner::Owner::default(), thief::Thief::default());
         for _ in 0..STEPS {
-            match world.random_below(20) {
+            match world.random_below(22) {
                 0 => world.change_outage(),
                 1..9 => owner.act(&mut world),
                 19 => mistake::make_and_undo(&mut world),
+                20 => guesser::attack(&mut world),
+                21 => intruder::try_admin_call(&mut world),
                 _ => thief.act(&mut world),
             }
         }
@@ -47,7 +53,10 @@ fn password_alone_never_grants_access() {
     }
     // Guard against a vacuous pass in which every request is rejected.
     let expected = [
+        "a source is blocked",
+        "a token is locked for unfamiliar networks",
         "a used token is restored",
+        "an administrative call is denied",
         "the old server is fooled",
         "the other hans logs in to the partners realm",
         "the owner logs in with CHAP",

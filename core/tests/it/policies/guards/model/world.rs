@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 use tessera_core::facts::Random;
+use tessera_core::settings::protection::SPRAYING_USERS;
 
 use crate::policies::guards::*;
 use crate::policies::migration::slow_pin;
@@ -51,6 +52,11 @@ impl World {
         world.generate_realms();
         world.generate_tokens();
         world.generate_policies();
+        if world.random_below(4) > 0 {
+            world.site.enable_protection();
+            world.site.state.set(SPRAYING_USERS, "3");
+            world.log("the protections are on".to_owned());
+        }
         world
     }
 
