@@ -163,6 +163,8 @@ pub(crate) enum Familiarity {
 pub struct LoginObservations {
     /// `None` if the request checks no credential or the protections are off.
     pub(crate) origin: Option<LoginOrigin>,
+    /// A RADIUS gateway's own addresses, which differ from the client's behind a proxy or NAT.
+    pub(crate) nas_addresses: [Option<IpAddr>; 2],
     /// The user who was looked up last.
     pub(crate) user: Option<(Owner, Familiarity)>,
     pub(crate) failure: Option<FailureReason>,

@@ -10,8 +10,8 @@ use tessera_api_http::request_id::RequestId;
 use tessera_api_http::throttle::{self, LimitState, RejectionDelay, guarded};
 use tessera_core::algo::chap::{self, ChapResponse};
 use tessera_core::algo::radius::dictionary::{
-    CALLING_STATION_ID, EAP_MESSAGE, ERROR_CAUSE, NAS_IDENTIFIER, PROXY_STATE, REPLY_MESSAGE, STATE,
-    USER_NAME, USER_PASSWORD,
+    CALLING_STATION_ID, EAP_MESSAGE, ERROR_CAUSE, NAS_IDENTIFIER, NAS_IP_ADDRESS, NAS_IPV6_ADDRESS,
+    PROXY_STATE, REPLY_MESSAGE, STATE, USER_NAME, USER_PASSWORD,
 };
 use tessera_core::algo::radius::reply_attribute::ReplyAttribute;
 use tessera_core::algo::radius::{
@@ -93,6 +93,13 @@ impl AdmittedRequest {
             state: non_empty(STATE),
             calling_station: non_empty(CALLING_STATION_ID),
             nas_identifier: packet.get_text(NAS_IDENTIFIER),
+            nas_addresses: [
+                packet.get(NAS_IP_ADDRESS).and_then(|value| <[u8; 4]>::try_from(value).ok()).map(Into::into),
+                packet
+                    .get(NAS_IPV6_ADDRESS)
+                    .and_then(|value| <[u8; 16]>::try_from(value).ok())
+                    .map(Into::into),
+            ],
             idempotency_key: Some(HEXLOWER.encode(&key.finalize())),
         }
     }

@@ -29,6 +29,10 @@ async fn set_up(server: &Server) -> Admin<'_> {
 
 /// Sends a thousand wrong logins at once, spread over all nodes, while alice logs in at each node.
 async fn attack(cluster: &TestCluster, user_and_station: fn(usize) -> (String, String)) {
+    // Open the resolver first. Requests would wait for that one by one, and time out on a busy machine.
+    for server in &cluster.servers {
+        server.post("/validate/check_s", "user=nobody&pass=0").await.value();
+    }
     let guesses = cluster.servers.iter().cycle().zip(0..1000).map(async |(server, number)| {
         let (user, station) = user_and_station(number);
         let reply = log_in(server, &user, "000000", &station).await;

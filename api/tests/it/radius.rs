@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use http::StatusCode;
 use tessera_api::{Api, ApiSettings, Limits, ServerState, services};
-use tessera_core::algo::radius::dictionary::USER_NAME;
+use tessera_core::algo::radius::dictionary::{CALLING_STATION_ID, NAS_IP_ADDRESS, USER_NAME};
 use tessera_core::algo::radius::{ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, PacketBuilder};
 use tokio::sync::watch;
 
@@ -49,6 +49,44 @@ async fn radius_guessing_throttles_the_user_not_the_client() {
     }
     assert_eq!(admin.get("/admin/show?serial=H1").await.value()["data"][0]["LinOtp.FailCount"], 3);
     assert!(admin.get("/manage/audit").await.text().contains("vpn (127.0.0.1)"));
+    phase.send_replace(ServerState::Stopped);
+    radius_task.await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn radius_guessing_affects_neither_the_owners_network_nor_the_nas() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.enroll("H1", "user=alice").await;
+    admin
+        .post("/system/setRadiusClient", &format!("name=vpn&address=127.0.0.1&secret={SECRET}"))
+        .await
+        .value();
+    admin.post("/system/setConfig", "protection.spraying_users=2").await.value();
+    let (_, mut radius) =
+        services(Api { node: server.node.clone(), settings: rate_limited_settings() }).unwrap();
+    let client = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
+    client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
+    let (phase, serving) = watch::channel(ServerState::Normal);
+    let radius_task = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
+
+    let (home, attacker, nas) = ("198.51.100.7", "203.0.113.66", "192.0.2.9");
+    let mut logins = vec![("alice", OTPS[0], home), ("a", "x", nas), ("b", "x", nas), ("a", "x", attacker)];
+    logins.extend([("alice", "000000", attacker); 5]);
+    logins.push(("alice", OTPS[1], home));
+    for (number, (user, otp, station)) in (0..).zip(logins) {
+        let mut request = PacketBuilder::new(ACCESS_REQUEST, number, [number; 16], SECRET.as_bytes());
+        request.add(USER_NAME, user.as_bytes()).unwrap();
+        request.add(CALLING_STATION_ID, station.as_bytes()).unwrap();
+        request.add(NAS_IP_ADDRESS, &[192, 0, 2, 9]).unwrap();
+        request.add_password(otp.as_bytes()).unwrap();
+        client.send(&request.finish()).await.unwrap();
+        let mut reply = [0; 2];
+        tokio::time::timeout(TEST_TIMEOUT, client.recv(&mut reply)).await.unwrap().unwrap();
+        assert_eq!(reply, [if station == home { ACCESS_ACCEPT } else { ACCESS_REJECT }, number]);
+    }
+    let sources = &admin.get("/system/getBlockedSources").await.value()["sources"];
+    assert!(sources[0]["source"] == attacker && sources[1].is_null(), "{sources}");
     phase.send_replace(ServerState::Stopped);
     radius_task.await.unwrap();
 }

@@ -2,6 +2,7 @@
 
 pub const USER_NAME: u8 = 1;
 pub const USER_PASSWORD: u8 = 2;
+pub const NAS_IP_ADDRESS: u8 = 4;
 pub const FRAMED_IP_ADDRESS: u8 = 8;
 pub const REPLY_MESSAGE: u8 = 18;
 /// Links a response to its challenge.
@@ -23,5 +24,6 @@ pub const ACCT_OUTPUT_GIGAWORDS: u8 = 53;
 pub const EAP_MESSAGE: u8 = 79;
 /// An HMAC over the packet.
 pub const MESSAGE_AUTHENTICATOR: u8 = 80;
+pub const NAS_IPV6_ADDRESS: u8 = 95;
 pub const ERROR_CAUSE: u8 = 101;
 pub const FRAMED_IPV6_ADDRESS: u8 = 168;

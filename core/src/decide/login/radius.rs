@@ -1,5 +1,7 @@
 //! RADIUS logins and their responses.
 
+use std::net::IpAddr;
+
 use super::authorize::LoginUser;
 use super::chap;
 use super::check_request::{Check, CredentialForm};
@@ -42,6 +44,8 @@ pub struct RadiusLogin {
     /// The Calling-Station-Id attribute.
     pub calling_station: Option<String>,
     pub nas_identifier: Option<String>,
+    /// The NAS-IP-Address and NAS-IPv6-Address attributes.
+    pub nas_addresses: [Option<IpAddr>; 2],
     /// Deduplication key, which is the same for all retransmissions of a request.
     pub idempotency_key: Option<String>,
 }
@@ -74,6 +78,7 @@ impl Request for RadiusLogin {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         cx.nas = self.nas_identifier.as_deref().map(NasKey::new);
+        cx.login.nas_addresses = self.nas_addresses;
         let realm = find_radius_client(&cx.view.configuration(), &self.radius_client)?
             .record
             .realm

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use crate::context::Context;
 use crate::login_origin::Familiarity;
-use crate::record::{FamiliarNetworksV1, Key, LoginNetwork, Record, TokenType};
+use crate::record::{FamiliarNetworksV1, Key, LoginNetwork, Record, TokenType, TokenV1};
 use crate::state::StateRead;
 use crate::time::UnixMillis;
-use crate::token::forward;
-use crate::user::Owner;
+use crate::token_info::{self, FORWARD_SERIAL};
+use crate::user::{Owner, Serial};
 
 /// Networks per user. A new one replaces the one that expires first.
 const NETWORKS_MAX: usize = 16;
@@ -60,8 +60,7 @@ pub(super) fn learn(cx: &mut Context<'_>) -> Option<(Owner, LoginNetwork)> {
     if look_up(cx, owner)? == (Familiarity::Familiar { needs_renewal: false }) {
         return None;
     }
-    let token_type =
-        forward::find(cx, &token).ok()?.map_or(token.token_type, |target| target.token.token_type);
+    let token_type = forward_target(cx, &token).map_or(token.token_type, |(_, target)| target.token_type);
     // These types are static passwords, which prove no possession.
     if matches!(token_type, TokenType::Spass | TokenType::Pw) {
         return None;
@@ -73,4 +72,11 @@ pub(super) fn learn(cx: &mut Context<'_>) -> Option<(Owner, LoginNetwork)> {
     networks.drain(..networks.len().saturating_sub(NETWORKS_MAX));
     cx.view.put(key(owner), Record::FamiliarNetworks(Arc::new(FamiliarNetworksV1 { networks })));
     Some((owner.clone(), network))
+}
+
+pub(crate) fn forward_target(cx: &mut Context<'_>, token: &TokenV1) -> Option<(Serial, Arc<TokenV1>)> {
+    let serial =
+        token_info::text(&token.info, FORWARD_SERIAL).filter(|_| token.token_type == TokenType::Forward);
+    let serial = Serial::from(serial?);
+    cx.view.token(&serial).map(|target| (serial, target))
 }

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::user::UserParams;
 use crate::decide::pin::store_device_pin;
+use crate::decide::protection::{self, unfamiliar};
 use crate::decide::rights::token_selection::audit_serials;
 use crate::decide::selfservice::pin_rule::set_pin;
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
@@ -15,6 +17,7 @@ use crate::decide::tokens::lifecycle::hashed_pin;
 use crate::decide::tokens::resync::Resync;
 use crate::decide::tokens::undo_journal;
 use crate::decide::tokens::verify_enrollment::is_unverified;
+use crate::decide::usage::lockout;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::selfservice::{
     DELETE, DISABLE, ENABLE, RESET, RESYNC, SET_DESCRIPTION, SET_MOTP_PIN, SET_OTP_PIN, UNASSIGN,
@@ -106,6 +109,29 @@ impl SelfServiceAction for ChangeToken {
     }
 }
 
+/// A resync needs only the password and can unlock the token, so from an unfamiliar network it counts as a guess.
+fn resync_within_limit(
+    cx: &mut Context<'_>,
+    session: &Session,
+    (serial, token): (&Serial, &TokenV1),
+    first: &SecretText,
+    second: &SecretText,
+) -> Result<bool, Stop> {
+    let auth = session.auth_context(cx);
+    if !protection::admit(cx, auth, token.owner.as_ref()) {
+        return Ok(false);
+    }
+    if lockout::reject_if_unfamiliar(cx, auth.user, (serial, token))? {
+        cx.note(&format!("{serial}: {}", FailureReason::UnfamiliarNetwork.sentence()));
+        return Ok(false);
+    }
+    let is_match = resync(cx, serial, first, second)?;
+    if !is_match && unfamiliar::applies(cx, token) {
+        lockout::record_unfamiliar_failure(cx, auth.user, (serial, token))?;
+    }
+    Ok(is_match)
+}
+
 fn disable(cx: &mut Context<'_>, serial: &Serial) {
     change_token(cx, serial, |token| token.active = false);
     // An administrator may already have disabled the token. Undoing that must not enable it now.
@@ -158,15 +184,16 @@ impl ChangeToken {
                 change_token(cx, serial, |token| token.description = text);
             }
             Change::Resync(first, second) => {
-                return resync(
+                return resync_within_limit(
                     cx,
-                    serial,
+                    session,
+                    (serial, token),
                     require_param(first.as_ref(), "otp1")?,
                     require_param(second.as_ref(), "otp2")?,
                 );
             }
             Change::ResyncAnyToken(first, second) => {
-                if !token.active || !resync(cx, serial, first, second)? {
+                if !token.active || !resync_within_limit(cx, session, (serial, token), first, second)? {
                     return Ok(false);
                 }
                 if session.is_permitted(cx, RESET.name)? {

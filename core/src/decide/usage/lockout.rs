@@ -7,7 +7,7 @@
 //!
 //! The lock state lives in the usage record's `info` map. Older nodes preserve these entries and keep the token locked.
 
-use crate::decide::protection::unfamiliar;
+use crate::decide::protection::{familiar, unfamiliar};
 use crate::policy::value::LockDuration;
 use std::sync::Arc;
 
@@ -174,7 +174,7 @@ fn audit_lock(cx: &mut Context<'_>, action: &str, (serial, token): (&Serial, &To
 }
 
 /// Like [`record_failure`], for the counter of unfamiliar networks.
-fn record_unfamiliar_failure(
+pub(crate) fn record_unfamiliar_failure(
     cx: &mut Context<'_>,
     user: Option<&KnownUser>,
     (serial, token): (&Serial, &TokenV1),
@@ -209,6 +209,21 @@ pub(crate) fn reject_if_unfamiliar(
     if cx.login.is_from_phone || !token.is_usable() || !unfamiliar::applies(cx, token) {
         return Ok(false);
     }
+    if count_if_locked(cx, user, (serial, token))? {
+        return Ok(true);
+    }
+    // A forward token must not add to the guesses at its target.
+    match familiar::forward_target(cx, token) {
+        Some((serial, target)) => count_if_locked(cx, None, (&serial, &target)),
+        None => Ok(false),
+    }
+}
+
+fn count_if_locked(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    (serial, token): (&Serial, &TokenV1),
+) -> Result<bool, Stop> {
     let stored = unfamiliar::load(cx, serial);
     let Some(mut failures) = stored.filter(|failures| failures.is_locked(token.fail_count_max, cx.facts.now))
     else {

@@ -3,7 +3,8 @@
 use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
 use tessera_core::decide::login::transaction::CheckTransaction;
 use tessera_core::decide::rights::token_selection::Selection;
-use tessera_core::decide::tokens::lifecycle::Reset;
+use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
+use tessera_core::decide::tokens::lifecycle::{Remove, Reset};
 use tessera_core::settings::protection;
 use tessera_core::txn::Outcome;
 
@@ -260,4 +261,90 @@ fn owner_is_told_once_about_the_lock() {
     site.add_provider("email", "mail");
     site.guess_from(ATTACKER, 30);
     assert_eq!(site.notices(), ["A login method was locked for unfamiliar networks after failed logins"]);
+}
+
+#[test]
+fn an_attacker_gets_28_guesses_on_the_first_day_and_3_on_each_later_day() {
+    let mut site = protected_site();
+    for (counter, checked) in [(1, 28), (2, 31), (3, 34), (4, 37)] {
+        site.guess_from(ATTACKER, 10);
+        for _ in 0..24 * 4 {
+            site.wait(15 * 60);
+            site.guess_from(ATTACKER, 4);
+        }
+        assert_eq!(site.unfamiliar_attempts().1, checked);
+        assert!(site.log_in_from(HOME, "hans", &pin_and_otp(counter)));
+    }
+}
+
+#[test]
+fn a_lock_or_block_does_not_turn_the_user_into_one_without_a_token() {
+    for is_blocked in [false, true] {
+        let mut site = protected_site();
+        if is_blocked {
+            site.spray(ATTACKER, 0..20);
+        } else {
+            site.guess_from(ATTACKER, 10);
+        }
+        site.enroll("STOCK", "", "", "r1");
+        site.policy(policy_with_action("passthru, passOnNoToken"));
+        site.policy(policy_with_action("autoenrollment=totp, autoassignment").name("E").scope("enrollment"));
+        site.allow(RECOMMENDED_POLICY);
+        site.state.set("PassOnUserNoToken", "True");
+        for pass in [PASSWORD, &[PASSWORD, HOTP_CODES[0]].concat()] {
+            site.assert_no_challenge(&with_calling_station(request("hans", pass), ATTACKER));
+        }
+        let session = site.with_client(ATTACKER).start_sign_in(SessionKind::Portal, "hans", "", false);
+        assert_eq!(session.map(|(_, stage)| stage), (!is_blocked).then_some(SessionStage::Password));
+    }
+}
+
+#[test]
+fn cached_and_repeated_logins_make_no_network_familiar() {
+    for (policy, key) in [("auth_cache=1h", None), ("otppin=0", Some("key".to_owned()))] {
+        let mut site = site();
+        site.policy(policy_with_action(policy)).with_client(HOME);
+        let check = Check { idempotency_key: key, ..request("hans", &pin_and_otp(0)) };
+        assert!(site.state.run(&check).unwrap().accepted);
+        site.enable_protection();
+        assert!(site.state.run(&check).unwrap().accepted);
+        assert!(site.familiar_networks().is_empty());
+    }
+}
+
+#[test]
+fn a_forward_token_adds_no_guesses_at_its_target() {
+    let mut site = protected_site();
+    site.init(&Init { forward_serial: Some("H1".to_owned()), ..device_init_request("forward", "W1", "r1") })
+        .unwrap();
+    for serial in ["H1", "W1"].repeat(5) {
+        assert_eq!(site.with_client(ATTACKER).check_s(serial, WRONG), Ok(false));
+    }
+    assert_eq!(site.check_s("W1", &pin_and_otp(1)), Ok(false));
+    assert_eq!(site.unfamiliar_attempts(), (11, 10));
+    assert_eq!(site.with_client(HOME).check_s("W1", &pin_and_otp(1)), Ok(true));
+}
+
+#[test]
+fn resyncs_from_an_unfamiliar_network_share_the_limit() {
+    let mut site = protected_site();
+    site.allow("mfa_login, resync, reset");
+    let (session, _) = site.start_sign_in(SessionKind::Portal, "hans", "", false).unwrap();
+    let mut resync = |from, second: &str| {
+        let change = Change::ResyncAnyToken(HOTP_CODES[5].into(), second.into());
+        site.with_client(from).run_action(&session, ChangeToken { serial: None, change }).unwrap()
+    };
+    assert!((0..10).all(|_| !resync(ATTACKER, "000000")));
+    assert!(!resync(ATTACKER, HOTP_CODES[6]));
+    assert!(resync(HOME, HOTP_CODES[6]));
+}
+
+#[test]
+fn the_counters_are_removed_with_the_token() {
+    let mut site = protected_site();
+    site.guess_from(ATTACKER, 11);
+    let keys = [Key::UnfamiliarFailures("H1".into()), Key::LockedAttempts("H1".into())];
+    assert!(keys.iter().all(|key| site.state.record(key).is_some()));
+    site.state.run(&Remove { serials: vec!["H1".to_owned()], ..Remove::default() }).unwrap();
+    assert!(keys.iter().all(|key| site.state.record(key).is_none()));
 }

@@ -14,7 +14,7 @@ use super::*;
 use crate::policies::site::{pin_and_otp, request};
 
 impl Site {
-    fn spray(&mut self, station: &str, users: std::ops::Range<usize>) {
+    pub(super) fn spray(&mut self, station: &str, users: std::ops::Range<usize>) {
         for user in users {
             assert!(!self.log_in_from(station, &format!("user{user}"), "Winter2026"));
         }
