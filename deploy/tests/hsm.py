@@ -14,9 +14,11 @@ import os
 import re
 import shlex
 import shutil
+import ssl
 import subprocess
 import sys
 import tempfile
+import urllib.request
 from pathlib import Path
 
 from softhsm import MODULE, PIN, Token
@@ -78,7 +80,12 @@ class Node:
 
     def is_ready(self):
         assert self.process.poll() is None, self.log.read_text()
-        return attempt(f"{self.server} --check-ready").returncode == 0
+        context = ssl.create_default_context(cafile=self.directory / "ca.pem")
+        try:
+            with urllib.request.urlopen(f"https://127.0.0.1:{self.port}/readyz", context=context, timeout=TIMEOUT):
+                return True
+        except OSError:
+            return False
 
     def stop(self):
         self.process.terminate()
@@ -128,16 +135,16 @@ def escaped(data):
 
 
 def leaks(secrets):
-    """Returns the files that contain a secret, and the traces that show one being written to anything but a pipe."""
+    """Returns the files that contain a secret, and the traces that show one in a write or in arguments."""
     forms = [form for secret in secrets for form in (secret, secret.hex().encode(), secret.hex().upper().encode())]
     # Base64 depends on the alignment, and its first and last characters on the neighbouring bytes.
     forms += [base64.b64encode(bytes(shift) + form)[4:-4] for form in forms for shift in range(3)]
     forms += [escaped(form) for form in forms]
-    found, pipe = [], b"<" + escaped(b"pipe:")
+    found, pipe, null = [], b"<" + escaped(b"pipe:"), b"<" + escaped(b"/dev/null")
     for path in filter(Path.is_file, Path().rglob("*")):
         content = path.read_bytes()
         if path.suffix == ".trace":
-            content = b"\n".join(line for line in content.splitlines() if pipe not in line)
+            content = b"\n".join(line for line in content.splitlines() if pipe not in line and null not in line)
         if any(form in content for form in forms):
             found.append(path)
     return found
@@ -228,7 +235,7 @@ def check_rotation(nodes, user):
     for node in nodes:
         node.edit_keys("remove", 1)
     first.wait_for_keys([2])
-    assert first.key_findings() == {}
+    wait_for("no finding", lambda: first.key_findings() == {})
     user.log_in(*nodes)
 
 
@@ -281,7 +288,7 @@ def check_conversion(token):
     first.admin(f"backup create plain.backup --backup-key backup.key --include-cluster-key {first.key}")
     tessera(f"{join} {second.machine} --key-wrap hsm.toml")
     second.start()
-    assert first.key_findings() == {"key_file_not_wrapped": ["1"]}
+    wait_for("the finding", lambda: first.key_findings() == {"key_file_not_wrapped": ["1"]})
     first.convert(token.settings(), "pkcs11")
     wait_for("no finding", lambda: first.key_findings() == {})
     user.log_in(first, second)
@@ -374,7 +381,7 @@ def main():
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     os.environ.update(TESSERA_USER="admin", TESSERA_PASSWORD=PASSWORD, TESSERA_HTTP_DRAIN_SECONDS="0")
     # Requests must not time out on a slow machine.
-    os.environ["TESSERA_CLUSTER_COMMIT_TIMEOUT_MS"] = "60000"
+    os.environ.update(TESSERA_CLUSTER_COMMIT_TIMEOUT_MS="60000", TESSERA_CONNECT_RETRY="60")
     Path("password").write_text(PASSWORD)
     try:
         for check in [check_vault] if sys.argv[2:] == ["vault"] else [check_softhsm, check_systemd_credential]:

@@ -5,6 +5,7 @@
 #include <p11-kit-1/p11-kit/pkcs11.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 static CK_FUNCTION_LIST *real, proxy;
@@ -26,15 +27,17 @@ static CK_RV log_in(CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, 
     /* Like a vendor's library in debug mode. */
     for (int output = 1; output <= 2; output++) dprintf(output, "PIN %.*s", (int)length, pin);
     if (access(DIRECTORY "/crash", F_OK) == 0) abort();
-    if (access(DIRECTORY "/hang", F_OK) == 0) {
-        record("hang");
-        while (access(DIRECTORY "/hang", F_OK) == 0) usleep(100000);
-    }
     return real->C_Login(session, user, pin, length);
 }
 
 CK_RV C_GetFunctionList(CK_FUNCTION_LIST **list) {
     record("load");
+    if (access(DIRECTORY "/hang", F_OK) == 0) {
+        record("hang");
+        while (access(DIRECTORY "/hang", F_OK) == 0) usleep(100000);
+    }
+    /* SoftHSM rewrites its token file at each login, which makes concurrent processes fail. */
+    flock(fileno(fopen(DIRECTORY "/calls", "r")), LOCK_EX);
     ((CK_C_GetFunctionList)dlsym(dlopen(MODULE, RTLD_NOW), "C_GetFunctionList"))(&real);
     proxy = *real;
     proxy.C_GetTokenInfo = token_info;
