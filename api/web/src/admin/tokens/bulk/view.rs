@@ -41,7 +41,7 @@ impl DeleteDialog<'_> {
             (hidden_input("back", self.return_url))
             @match self.search {
                 Some([text, filter]) => { (hidden_input("all", "true")) (hidden_input("q", text)) (hidden_input("show", filter)) }
-                None => { @for serial in self.serials { (hidden_input("serial", serial)) } }
+                None => { @for serial in self.serials { (hidden_input("serial[]", serial)) } }
             }
             @if count >= CONFIRM_COUNT_THRESHOLD {
                 (field("number", &say!(language, "Type {count} to confirm", "Geben Sie zur Bestätigung {count} ein"), "",
