@@ -42,8 +42,7 @@ test("an administrator finds a blocked address among many and unblocks it", asyn
   }
   await admin.press("Protection");
   await admin.expectText("50 of 51");
-  await admin.fill("Address", ATTACKER);
-  await admin.press("Search$");
+  await admin.search(ATTACKER);
   await admin.expectText("1 of 1");
   assert.deepEqual(await inspect(page, "protection-blocked", DEVICES[0]), []);
   await admin.press("Unblock");

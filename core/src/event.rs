@@ -22,7 +22,7 @@ pub const SCHEMA_VERSION: u32 = 1;
 /// Leaves room for the syslog header within rsyslog's default limit of 8,096 bytes.
 pub const EVENT_BYTES_MAX: usize = 7500;
 /// Limits on the bytes per field, tried in turn. With the last one, an event fits even if every byte is escaped.
-const FIELD_LIMITS: [usize; 4] = [usize::MAX, 2000, 400, 100];
+const FIELD_LIMITS: [usize; 4] = [usize::MAX, 2000, 400, 90];
 
 /// An audit row that borrows its strings from the stored bytes.
 pub type EventRow<'a> = GenericAuditRow<&'a str>;
@@ -76,6 +76,17 @@ impl<'a> Event<'a> {
                 return;
             }
         }
+    }
+
+    /// Returns the end user's address as the client reported it. The released row format has no column for it, so a login
+    /// records it in the row's first note.
+    fn station(&self) -> Option<&'a str> {
+        let note = self.row.info.split(';').next()?;
+        let note = match note.strip_prefix("gateway ") {
+            Some(rest) => rest.split_once(", ")?.1,
+            None => note,
+        };
+        note.strip_prefix("called from ")
     }
 
     fn shortened(&self, limit: usize) -> Self {

@@ -29,6 +29,7 @@ pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
         (" duser=", row.user),
         (" suser=", row.administrator),
         (client_key, row.client),
+        (" flexString1Label=station flexString1=", event.station().unwrap_or_default()),
         (" dvchost=", row.server),
         (" cs1Label=realm cs1=", row.realm),
         (" cs2Label=serial cs2=", row.serial),

@@ -28,6 +28,8 @@ struct Data<'a> {
     token_type: &'a str,
     administrator: &'a str,
     client: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    station: Option<&'a str>,
     node: &'a str,
     request_id: &'a str,
     detail: &'a str,
@@ -63,6 +65,7 @@ pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
             token_type: row.token_type,
             administrator: row.administrator,
             client: row.client,
+            station: event.station(),
             node: row.server,
             request_id: row.request_id,
             detail: row.action_detail,

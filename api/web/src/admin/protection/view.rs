@@ -58,11 +58,14 @@ impl ProtectionPage<'_> {
     fn search(&self, language: Language) -> Markup {
         let (shown, total) = (self.rows.len(), self.total);
         html! {
-            form.buttons method="get" {
-                input.input type="search" name="q" value=(self.query) aria-label=(language.say("Address", "Adresse"));
-                button.button { (language.say("Search", "Suchen")) }
-                span.soft { (say!(language, "{shown} of {total}", "{shown} von {total}")) }
+            form.filters role="search" {
+                div.search {
+                    (Icon::Search)
+                    input.input type="search" name="q" value=(self.query) aria-label=(language.say("Search", "Suchen"))
+                        placeholder=(language.say("Address", "Adresse"));
+                }
             }
+            p.soft.small { (say!(language, "{shown} of {total}", "{shown} von {total}")) }
         }
     }
 

@@ -6,7 +6,9 @@ use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::admins::session::AdminLogin;
 use tessera_core::decide::login::diagnosis::DiagnosisReason;
 use tessera_core::decide::system::blocked_sources::{ListBlockedSources, UnblockSource};
+use tessera_core::event::{Event, EventRow};
 use tessera_core::facts::ClientKind;
+use tessera_core::record::SinkFormat;
 use tessera_core::settings::protection;
 
 use super::familiar_networks::{ATTACKER, GATEWAY, HOME, protected_site};
@@ -170,4 +172,22 @@ fn a_full_list_of_blocks_keeps_the_existing_ones() {
     assert!(site.state.last_audit().info.contains("failed to block 203.0.113.67"));
     assert_eq!(site.blocked_sources().len(), 10_000);
     assert!(!site.log_in_from(ATTACKER, "hans", &pin_and_otp(1)));
+}
+
+#[test]
+fn login_events_name_the_end_users_address() {
+    let mut site = protected_site();
+    for entry in LOGIN_ENTRY_POINTS {
+        for station in [Some(ATTACKER), None] {
+            site.log_in_at(
+                entry,
+                with_calling_station(request("hans", "wrong"), station.unwrap_or_default()),
+            );
+            let row = EventRow { info: site.state.last_audit().info.as_str(), ..EventRow::default() };
+            let mut json = Vec::new();
+            Event::from_row("cluster", 1, row).write(SinkFormat::Json, &mut json);
+            let event: serde_json::Value = serde_json::from_slice(&json).unwrap();
+            assert_eq!(event["data"]["station"].as_str(), station, "{entry:?}");
+        }
+    }
 }
