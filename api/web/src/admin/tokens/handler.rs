@@ -179,6 +179,10 @@ impl Search {
         if self.query.is_empty() || self.query.starts_with("/:") || call.page_request.is_fragment {
             return None;
         }
+        // A redirect would lose the flash message and its undo link.
+        if Flash::read(call).is_some() {
+            return None;
+        }
         if let Some(serial) = &self.otp_match {
             return Some(token_url(serial.as_str()));
         }

@@ -140,9 +140,9 @@ impl ListPage<'_> {
                         "Um viele einzelne Änderungen auf einmal rückgängig zu machen, geben Sie Administrator und Beginn an.")) }
                     div.undo-filter {
                         (input("administrator", "Administrator", "text", filter.administrator.as_deref().unwrap_or_default()))
+                        (field("change", language.say("Change", "Änderung"), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
                         (input("from", language.say("From (UTC)", "Ab (UTC)"), "datetime-local", &time(filter.since)))
                         (input("to", language.say("Before (UTC)", "Vor (UTC)"), "datetime-local", &time(filter.before)))
-                        (field("change", language.say("Change", "Änderung"), "", None, &dropdown("change", &kinds, filter.action.map_or("", UndoAction::name))))
                         (input("serial", language.say("Serial", "Seriennummer"), "text", filter.serial.as_ref().map_or("", Serial::as_str)))
                     }
                     div.buttons { button.button { (language.say("Find changes", "Änderungen suchen")) } }
