@@ -6,7 +6,7 @@ use super::describe::{USER_COUNT, USER_DIGEST, current, is_imported};
 use super::document;
 use super::item::{Item, ItemId, Kind};
 use super::masking::masked;
-use super::transaction::{ChangeOptions, ChangeReport, Plan};
+use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
 use crate::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 use crate::context::{Context, Request};
 use crate::decide::cluster::bootstrap::initial_setting;
@@ -62,6 +62,7 @@ impl Request for ApplyConfig {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
+    const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
         let mut plan = Plan { targets: document::parse(self.document.expose())?, ..Plan::default() };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::describe::current;
 use super::history::{self, Details};
 use super::item::{ItemChange, Kind};
-use super::transaction::{ChangeOptions, ChangeReport, Plan};
+use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
 use crate::context::{Context, Request};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -29,6 +29,7 @@ impl Request for RollbackConfig {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
     const NEEDS_READ_BARRIER: bool = true;
     const NEEDS_LONG_TIMEOUT: bool = true;
+    const QUESTIONS_MAX: usize = QUESTIONS_MAX;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ChangeReport, Stop> {
         let newest = history::required_extent(cx)?.current;

@@ -15,11 +15,19 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::rights::{escalation, has_all_rights};
 use crate::decision::{Refusal, Stop};
+use crate::facts::{LongList, Question};
 use crate::policy::PolicySet;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{IndexKey, Key};
 use crate::size_limits;
 use crate::user::ResolverName;
+
+/// A larger plan takes a list permit, which makes the node decide it outside the threads that serve logins.
+const SMALL_PLAN_MAX: usize = 100;
+/// A changed resolver is loaded once for itself and once for its realms.
+const RESOLVER_LOADS_MAX: usize = 400;
+/// Leaves room for the user lookups of the guards.
+pub(super) const QUESTIONS_MAX: usize = 1024;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ChangeOptions {
@@ -64,6 +72,18 @@ enum Phase {
     RemoveDefaults,
 }
 
+impl Phase {
+    /// Returns true if a step must see the previous step of its phase. Reloading after every step would be quadratic.
+    fn depends_on_itself(self, cx: &mut Context<'_>) -> bool {
+        // The first realm becomes the default, as does the first provider.
+        (self == Self::Realms && cx.view.configuration().settings.default_realm().is_none())
+            || matches!(
+                self,
+                Self::RenameResolvers | Self::Aliases | Self::Providers | Self::RemoveDefaultProviders
+            )
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Plan {
     pub(super) targets: Targets,
@@ -87,6 +107,7 @@ impl Plan {
             )
             .into());
         }
+        self.limit_work(cx)?;
         // Reporting a secret as unchanged confirms a guess. For other callers it counts as a write, which the guards judge.
         let may_compare_secrets = self.is_rollback || has_all_rights(cx)?;
         let before = cx.view.configuration();
@@ -126,6 +147,17 @@ impl Plan {
         Ok(ChangeReport { version, items, warnings: self.warnings })
     }
 
+    fn limit_work(&self, cx: &Context<'_>) -> Result<(), Stop> {
+        let loads =
+            cx.facts.answers.iter().filter(|(question, _)| matches!(question, Question::LoadResolver { .. }));
+        if loads.count() > RESOLVER_LOADS_MAX {
+            let problem =
+                format!("the change involves more than {} resolvers; split it", RESOLVER_LOADS_MAX / 2);
+            return Err(Refusal::Other(problem).into());
+        }
+        if self.targets.len() > SMALL_PLAN_MAX { cx.acquire_permit(LongList::Tokens, None) } else { Ok(()) }
+    }
+
     fn write_all(
         &mut self,
         cx: &mut Context<'_>,
@@ -151,12 +183,7 @@ impl Plan {
             if id.kind == Kind::Resolver && phase != Phase::RenameResolvers {
                 self.warnings.extend(imported_users_warning(id, target, stored.as_ref()));
             }
-            // Reloading after each of a thousand policies would take minutes, and they do not depend on each other.
-            let is_independent = matches!(
-                phase,
-                Phase::Settings | Phase::RemoveLeaves | Phase::RadiusClients | Phase::Policies
-            );
-            if last_phase != Some(phase) || !is_independent {
+            if last_phase != Some(phase) || phase.depends_on_itself(cx) {
                 let policies = (phase < Phase::Policies).then(|| before.policies.clone());
                 let configuration = load_pending(cx, policies);
                 cx.view.override_configuration(Arc::new(configuration));

@@ -92,7 +92,7 @@ impl HistoryView<'_> {
     fn origin(&self, change: &ChangeSummary) -> Markup {
         html! {
             p.soft {
-                (localize(self.zone, self.now, change.at).render_long(self.language))
+                (localize(self.zone, self.now, change.at).render_with_day(self.language))
                 " · " (action_label(self.language, &change.action).unwrap_or(&change.action))
                 @for part in change.administrator.iter().chain(&change.client).filter(|part| !part.is_empty()) { " · " (part) }
             }

@@ -9,6 +9,7 @@
 //! * Undoing a token change revives no used OTP.
 //! * Guesses from unfamiliar networks are bounded, and neither lock out hans nor get a gateway blocked.
 //! * Neither the thief nor another user can use the calls for undo, configuration files, event sinks and blocks.
+//! * All of this still holds after a configuration rollback.
 //!
 //! Set `TESSERA_MODEL_WORLDS` to change the number of configurations, and `TESSERA_MODEL_SEED` to get different ones.
 
@@ -18,6 +19,7 @@ mod mistake;
 mod owner;
 mod thief;
 mod world;
+mod wrong_file;
 
 use self::world::World;
 
@@ -39,7 +41,10 @@ fn password_alone_never_grants_access() {
     for seed in (0..worlds).map(|world| first.wrapping_add(world)) {
         let mut world = World::generate(seed);
         let (mut owner, mut thief) = (owner::Owner::default(), thief::Thief::default());
-        for _ in 0..STEPS {
+        for step in 0..STEPS {
+            if step == STEPS / 2 {
+                wrong_file::apply_and_roll_back(&mut world);
+            }
             match world.random_below(22) {
                 0 => world.change_outage(),
                 1..9 => owner.act(&mut world),
