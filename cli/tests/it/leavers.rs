@@ -53,7 +53,7 @@ impl Office {
     fn start(temp: &Path, nodes: u16, ldap_port: u16) -> Self {
         let office = Self(DevCluster::start(temp, "site", nodes));
         office.run(&format!(
-            "resolver add staff --type ldap --server ldap://127.0.0.1:{ldap_port} --base dc=example --plain"
+            "resolver add staff --type ldap --server ldap://127.0.0.1:{ldap_port} --base dc=example --set EnforceTLS=False"
         ));
         office.run("realm set office --resolver staff");
         office.run("realm default office");

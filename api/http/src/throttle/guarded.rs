@@ -88,6 +88,10 @@ impl<R: Request> Request for GuardedRequest<'_, R> {
         R::on_delivery_failure(reply, challenge)
     }
 
+    fn needs_long_timeout(&self) -> bool {
+        self.request.needs_long_timeout()
+    }
+
     fn queue_key(&self) -> Option<String> {
         self.request.queue_key()
     }
