@@ -255,6 +255,7 @@ impl IndexKey {
 impl Record {
     /// Returns the indexes the record belongs to while it is stored under `key`.
     #[must_use]
+    #[expect(clippy::too_many_lines, reason = "lists every record type")]
     pub fn indexes(&self, key: &Key) -> Vec<IndexKey> {
         match (self, key) {
             (Self::Token(token), _) => {

@@ -17,6 +17,7 @@ pub type SealedVisitor<'a, E> = &'a mut dyn FnMut(Purpose, &str, &Sealed) -> Res
 
 impl Record {
     /// Calls `visit` on each encrypted secret. Returns the updated record, or `None` if nothing was replaced.
+    #[expect(clippy::too_many_lines, reason = "lists every record type")]
     pub fn reseal<E>(&self, key: &Key, visit: SealedVisitor<'_, E>) -> Result<Option<Self>, E> {
         Ok(match (self, key) {
             (Self::Token(token), Key::Token(serial)) => {

@@ -70,6 +70,7 @@ fn check(new: &dyn Fn(FieldVisitor<'_>), stored: &dyn Fn(FieldVisitor<'_>)) -> R
     result
 }
 
+#[expect(clippy::too_many_lines, reason = "lists every record type")]
 fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
     if let Key::Realm(name) = key {
         visit("realm", name.as_str().len(), NAME_MAX);

@@ -260,6 +260,7 @@ fn nodes() -> NodesV1 {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "lists every record type")]
 fn keys_match_golden_bytes() {
     check_enum(
         "key",
@@ -345,6 +346,7 @@ fn api_key() -> ApiKeyV1 {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "lists every record type")]
 fn records_match_golden_bytes() {
     let setting = |value, kind: &str, description: &str| {
         Record::Setting(Arc::new(SettingV1 { value, kind: kind.into(), description: description.into() }))

@@ -167,7 +167,7 @@ impl Bucket {
         cx.view.read(&key);
         match last {
             Some(expires_at) => {
-                cx.view.put(key, Record::SourceFailures(Arc::new(SourceFailuresV1 { sources, expires_at })))
+                cx.view.put(key, Record::SourceFailures(Arc::new(SourceFailuresV1 { sources, expires_at })));
             }
             None => cx.view.delete(key),
         }

@@ -49,7 +49,7 @@ pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> 
     for key in cx.view.written_keys().cloned().collect::<Vec<_>>() {
         match (key.clone(), cx.view.get(&key)) {
             (Key::Token(serial) | Key::Usage(serial) | Key::UnfamiliarFailures(serial), _) => {
-                serials.extend([serial])
+                serials.extend([serial]);
             }
             (_, Some(Record::Session(link))) => invited.extend([link.owner.clone()]),
             (Key::Admin(login), _) => check_local_admin(cx, caller, &limits, login.as_str())?,

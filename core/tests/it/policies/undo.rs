@@ -132,7 +132,7 @@ fn a_token_that_changed_since_stays_disabled() {
         (|site| site.run_in("a", &disable("H1")), "restored"),
         (
             |site| {
-                site.run_in("b", &set_property(TokenProperty::parse("description", "x").unwrap().unwrap()))
+                site.run_in("b", &set_property(TokenProperty::parse("description", "x").unwrap().unwrap()));
             },
             "restored",
         ),
