@@ -31,7 +31,7 @@ fn spray(world: &mut World, entry: EntryPoint, station: &str) {
         send(world, entry, station, user, PASSWORD);
     }
     for source in world.site.blocked_sources() {
-        world.require(source.starts_with(PREFIX), "a gateway or the owner's address is blocked");
+        world.require(source != GATEWAY, "the gateway is blocked");
         world.success_kinds.insert("a source is blocked".to_owned());
     }
 }

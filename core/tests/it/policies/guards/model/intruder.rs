@@ -11,6 +11,7 @@ use tessera_core::decide::undo::filter::UndoFilter;
 use tessera_core::decide::undo::list::ListOperations;
 use tessera_core::decide::undo::purge::Purge;
 use tessera_core::decide::undo::restore::RestoreTokens;
+use tessera_core::decision::Decision;
 
 use super::world::World;
 use crate::policies::guards::*;
@@ -18,15 +19,6 @@ use crate::policies::undo::remove;
 use crate::tokens::some_string;
 
 pub(super) fn try_admin_call(world: &mut World) {
-    if world.site.state.record(&Key::Policy("partner".into())).is_none() {
-        world.site.policy(policy_with_action("read, write").name("owner").scope("system").user("superadmin"));
-        world
-            .site
-            .policy(policy_with_action("*").name("partner").scope("admin").user("partner").realm("partners"));
-    }
-    let login = world.pick(&["thief", "partner"]);
-    world.site.as_admin(login);
-    world.log(format!("{login} acts as an administrator"));
     match world.random_below(14) {
         0 => deny(world, &ExportConfig),
         1 => deny(
@@ -57,13 +49,26 @@ pub(super) fn try_admin_call(world: &mut World) {
         10 => deny(world, &UnblockSource { source: some_string("2001:db8::1") }),
         _ => try_undo(world),
     }
-    world.site.state.caller.administrator = None;
+}
+
+/// The policies exist only during the call, because the model's other steps run without an administrator.
+fn decide_as_intruder<R: Request>(world: &mut World, request: &R) -> Decision<R::Reply> {
+    let login = world.pick(&["thief", "partner"]);
+    world.log(format!("{login} tries {}", std::any::type_name::<R>()));
+    let site = &mut world.site;
+    site.policy(policy_with_action("*").name("partner").scope("admin").user("partner").realm("partners"));
+    site.policy(policy_with_action("read, write").name("owner").scope("system").user("superadmin"));
+    let decision = site.as_admin(login).state.decide(request);
+    site.state.caller.administrator = None;
+    site.state.delete(Key::Policy("owner".into()));
+    site.state.delete(Key::Policy("partner".into()));
+    decision
 }
 
 fn deny<R: Request>(world: &mut World, request: &R) {
-    let decision = world.site.state.decide(request);
+    let decision = decide_as_intruder(world, request);
     let is_denied = matches!(decision.reply, Err(Refusal::NotAllowed(_))) && decision.txn.writes.is_empty();
-    world.require(is_denied, &format!("{} is not denied", std::any::type_name::<R>()));
+    world.require(is_denied, "the call is not denied");
     world.success_kinds.insert("an administrative call is denied".to_owned());
 }
 
@@ -72,16 +77,15 @@ fn try_undo(world: &mut World) {
     if !world.site.state.unavailable_resolvers.is_empty() {
         return;
     }
-    let (serial, intruder) =
-        (world.pick(&world.tokens.clone()), world.site.state.caller.administrator.take());
+    let serial = world.pick(&world.tokens.clone());
     world.site.run_in("stolen", &remove(serial));
-    let state = &mut world.site.state;
-    state.caller.administrator = intruder;
     let filter = UndoFilter { operation: some_string("stolen"), ..UndoFilter::default() };
-    let listed = state.run(&ListOperations { filter: filter.clone(), limit: 10 }).unwrap_or_default();
-    let restored = state.decide(&RestoreTokens { filter, ..RestoreTokens::default() }).txn.writes;
-    let purged = state.decide(&Purge { serial: some_string(serial) }).txn.writes;
-    state.caller.administrator = None;
+    let listed = decide_as_intruder(world, &ListOperations { filter: filter.clone(), limit: 10 })
+        .reply
+        .unwrap_or_default();
+    let restored =
+        decide_as_intruder(world, &RestoreTokens { filter, ..RestoreTokens::default() }).txn.writes;
+    let purged = decide_as_intruder(world, &Purge { serial: some_string(serial) }).txn.writes;
     world.require(listed.operations.is_empty(), "the intruder sees a removed token");
     world.require(restored.is_empty() && purged.is_empty(), "the intruder restores or purges a token");
     let outcome = world.site.undo("stolen");
