@@ -12,6 +12,7 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -179,8 +180,12 @@ def check_administration():
     tessera("audit export --csv", document("audit.csv"))
     assert "OATH1" in Path("wine/drive_c", DOCUMENTS, "audit.csv").read_text()
     assert document("none.csv") in tessera("token import", document("none.csv"), code=1)
-    tessera("key status")
-    tessera("audit verify")
+    exported = tessera("config export")
+    tessera("config set DefaultMaxFailCount 7")
+    tessera("config apply --prune", document("tessera.toml", exported))
+    assert tomllib.loads(tessera("config export")) == tomllib.loads(exported)
+    for line in ("key status", "audit verify", "config history", "undo list", "sink list", "protection list"):
+        json.loads(tessera(line, "--json"))
 
 
 def check_terminal():
