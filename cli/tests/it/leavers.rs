@@ -53,7 +53,8 @@ impl Office {
     fn start(temp: &Path, nodes: u16, ldap_port: u16) -> Self {
         let office = Self(DevCluster::start(temp, "site", nodes));
         office.run(&format!(
-            "resolver add staff --type ldap --server ldap://127.0.0.1:{ldap_port} --base dc=example --set EnforceTLS=False"
+            "resolver add staff --type ldap --server ldap://127.0.0.1:{ldap_port} --base dc=example \
+             --account= --set EnforceTLS=False"
         ));
         office.run("realm set office --resolver staff");
         office.run("realm default office");
@@ -139,7 +140,7 @@ async fn only_a_complete_directory_and_an_approval_retire_a_token() {
     office.wait_for_metric("tessera_leavers_halted", true);
     let audit = office.query("audit search -n 200").to_string();
     assert!(audit.contains("leavers/halt") && audit.contains("leavers/disable"), "{audit}");
-    office.run("undo restore --by leavers --since 1h");
+    office.run("undo restore --by leavers --since 1h --yes");
     assert!(is_orphan_active());
 
     slapd.kill().await.unwrap();
