@@ -221,8 +221,11 @@ class Pod:
             target = root / mount["mountPath"].lstrip("/")
             target.mkdir(parents=True, exist_ok=True)
         (root / "proc").mkdir()
+        (root / "dev").mkdir()
+        (root / "dev/null").touch()
         self.bind(root, root, read_only=True)
         self.bind("/proc", root / "proc", read_only=True)
+        self.bind("/dev/null", root / "dev/null", read_only=False)
         for mount in container.get("volumeMounts", []):
             source = self.volume(mount["name"])
             self.bind(source, root / mount["mountPath"].lstrip("/"), read_only=mount.get("readOnly", False))
