@@ -106,15 +106,15 @@ test("a directory that cuts its list short is reported, but can still be searche
 });
 
 test("the token list finds the tokens of a user who has left", async () => {
-  const file = join(cluster.dir, "temps");
-  const setUsers = async (...logins) => {
+  const setUsers = async (logins, options = {}) => {
+    const file = join(cluster.dir, logins.join("-"));
     writeFileSync(file, logins.map((login, id) => `${login}:x:${id}:1:::\n`).join(""));
-    await cluster.call("/system/setResolver", { name: "temps", type: "passwdresolver", fileName: file });
+    await cluster.call("/system/setResolver", { name: "temps", type: "passwdresolver", fileName: file, ...options });
   };
-  await setUsers("stays", "leaves");
+  await setUsers(["stays", "leaves"]);
   await cluster.call("/system/setRealm", { realm: "temps", resolvers: "passwdresolver.temps" });
   for (const user of ["stays", "leaves"]) await cluster.call("/admin/init", { type: "spass", serial: `T-${user}`, user, realm: "temps", pin: "1" });
-  await setUsers("stays");
+  await setUsers(["stays"], { previous_name: "temps" });
   await page.goto(`${site}/manage/tokens`);
   await admin.press("Find orphaned tokens");
   await page.waitForURL(/orphaned/);
