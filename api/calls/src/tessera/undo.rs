@@ -117,7 +117,7 @@ pub(crate) async fn restore(call: Call) -> Result<Reply, Failure> {
         match token.skipped {
             None => value.restored.push(RestoredToken { serial, owner: &token.owner }),
             Some(reason) => {
-                value.skipped.push(SkippedToken { serial, code: reason.code(), reason: reason.to_string() })
+                value.skipped.push(SkippedToken { serial, code: reason.code(), reason: reason.to_string() });
             }
         }
     }
