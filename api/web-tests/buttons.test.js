@@ -162,7 +162,7 @@ test("undo a bulk deletion and a script's calls, then purge a token", async () =
   for (const serial of serials) await cluster.call("/admin/remove", { serial });
   await openAndPress("/manage/undo?serial=OOPS1", "Purge", "Purge$");
   await admin.expectText("OOPS1 purged");
-  assert.equal((await cluster.call("/admin/undo/list", { serial: "OOPS1" })).changes, 0);
+  assert.deepEqual((await cluster.call("/admin/undo/restore", { serial: "OOPS1" })).restored, []);
 });
 
 test("change a setting and undo the change", async () => {
