@@ -359,7 +359,10 @@ mod tests {
 
     #[test]
     fn label_search_finds_actions() {
-        assert_eq!(actions_matching("Token disabled"), ["admin/disable", "userservice/disable"]);
+        assert_eq!(
+            actions_matching("Token disabled"),
+            ["admin/disable", "userservice/disable", "leavers/disable"]
+        );
         assert!(actions_matching("entsperrt").contains(&"admin/reset".to_owned()));
         assert_eq!(reasons_matching("unbekannter"), ["*User not found"]);
         for text in ["ab", "isabled", "alice", ""] {

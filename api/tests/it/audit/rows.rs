@@ -23,6 +23,17 @@ const AUDITED_PREFIXES: [&str; 14] = [
     "/manage/userview_flexi",
 ];
 
+const UNAUDITED_PATHS: [&str; 3] =
+    ["/userservice/pre_context", "/system/previewLostRights", "/admin/undo/list"];
+
+fn action_of(url: &str) -> &str {
+    match url {
+        "/admin/undo/restore" => "undo/restore",
+        "/system/unblockSource" => "protection/unblock",
+        _ => &url[1..],
+    }
+}
+
 /// Calls every documented endpoint, mostly without its required parameters. Audited calls must write exactly one row;
 /// other calls write one only if rejected.
 pub(super) async fn every_call_writes_one_row(server: &Server) {
@@ -53,12 +64,16 @@ pub(super) async fn every_call_writes_one_row(server: &Server) {
                     Some(HistoryRow::Audit(row)) => Some((row.action.to_string(), row.success.into())),
                     _ => None,
                 })
+                // One of the calls starts the leavers job, which reports later.
+                .filter(|(action, _)| !action.starts_with("leavers/"))
                 .collect();
             let audited = AUDITED_PREFIXES.iter().any(|prefix| path.starts_with(prefix))
-                && !["/userservice/pre_context", "/system/previewLostRights"].contains(&path.as_str());
+                && !UNAUDITED_PATHS.contains(&path.as_str());
             let right = match rows.as_slice() {
                 [] => !audited,
-                [(action, success)] => *action == url[1..] && (audited || *success == Value::Bool(false)),
+                [(action, success)] => {
+                    *action == action_of(&url) && (audited || *success == Value::Bool(false))
+                }
                 _ => false,
             };
             if !right {

@@ -32,6 +32,7 @@ pub(super) const EXAMPLES: &str = "Examples:
   tessera resolver add files --type passwd --file users --in-cluster
 
 Use --set to pass any other parameter by its API name.
+
 Existing SCIM and Entra ID resolvers keep the settings that you omit.";
 
 /// The values of `--type`.

@@ -82,6 +82,8 @@ cases! {
     }
 
     nothing_is_stored_for_regular_users_or_in_a_mixed_version_cluster(site) {
+        // Unlike a real cluster, this test lowers the format level, which undo entries must not outlive.
+        site.state.set("undo.retention_days", "0");
         site.state.put(Key::FormatLevel, Record::FormatLevel(GUARDS_LEVEL));
         let key = Key::SignedOut(site.state.token("H1").owner.as_ref().unwrap().key_text());
         site.set_active("H1", false);

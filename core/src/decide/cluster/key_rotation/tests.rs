@@ -76,9 +76,9 @@ fn old_key_is_not_needed_after_rotation() {
     assert!(check(&mut state, &format!("1234{}", OTPS[1])), "must work before re-encryption");
 
     let done = reseal_all(&mut state);
-    // Four secrets are re-encrypted: the seed, the administrator's password, the session signing key and the audit log
-    // signing key.
-    assert_eq!(done, ResealCounts { done: 4, unreadable: 0 });
+    // Five secrets are re-encrypted: the seed, the administrator's password, the session signing key, the audit log
+    // signing key and one change in the configuration history.
+    assert_eq!(done, ResealCounts { done: 5, unreadable: 0 });
     let after = ClusterKeyUsage::scan(&state);
     assert_eq!(after.required_keys().collect::<Vec<_>>(), [KeyId(2)]);
     assert_eq!(after.pin_keys, [KeyId(1)]);
@@ -190,8 +190,8 @@ fn batches_run_in_order_and_skip_corrupt_secrets() {
         batches += 1;
         after = Some(last);
     }
-    // Five records are re-encrypted: two tokens, the administrator and the two signing keys. The corrupt token is
-    // skipped.
-    assert_eq!((resealed, batches), (ResealCounts { done: 5, unreadable: 1 }, 6));
+    // Six records are re-encrypted: two tokens, the administrator, the two signing keys and one configuration change.
+    // The corrupt token is skipped.
+    assert_eq!((resealed, batches), (ResealCounts { done: 6, unreadable: 1 }, 7));
     assert_eq!(ClusterKeyUsage::scan(&state).sealed.get(&KeyId(1)), Some(&1));
 }

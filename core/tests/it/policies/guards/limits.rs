@@ -84,6 +84,8 @@ fn message_quota_spans_channels_and_excludes_failed_deliveries() {
 #[test]
 fn notifications_are_rate_limited() {
     let mut site = site();
+    // Sends the notices about the site's own tokens.
+    site.notices();
     site.state.delete(Key::Token("H1".into()));
     site.allow("enrollTOTP, fresh_factor=0");
     let session = site.sign_in(SessionKind::Userservice, "hans");
@@ -91,8 +93,7 @@ fn notifications_are_rate_limited() {
         let params = Box::new(Init { token_type: Some("totp".to_owned()), ..Init::default() });
         site.run_action(&session, EnrollmentStep::Enroll(params)).unwrap();
     }
-    site.state.deliver_unclaimed_messages();
-    assert_eq!(site.state.messages.len(), 30);
+    assert_eq!(site.notices().len(), 30);
 }
 
 #[test]
