@@ -57,6 +57,17 @@ pub(crate) fn unseal_secrets<S: AsRef<[u8]>>(action: &str, open: impl Fn(&Sealed
     rewrite(action, |url| Ok::<_, Infallible>(unseal(url))).unwrap_or_else(|_| action.to_owned())
 }
 
+/// Returns the URLs that carry an encrypted secret.
+pub(crate) fn sealed_urls(action: &str) -> Vec<String> {
+    let mut urls = Vec::new();
+    let collect = |url: &str| {
+        urls.extend(parse_sealed_secret(url).map(|_| url.to_owned()));
+        Ok::<_, Infallible>(None)
+    };
+    // A malformed action forwards nothing.
+    rewrite(action, collect).map(|_| urls).unwrap_or_default()
+}
+
 /// A server named by `forward_server`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Server {

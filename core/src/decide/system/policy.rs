@@ -17,11 +17,12 @@ use std::sync::Arc;
 
 use crate::configuration::Configuration;
 use crate::context::{Context, RADIUS_OPTIONS_LEVEL, Request, can_seal_urls, format_level};
+use crate::decide::rights::require_all_rights;
 use crate::decide::stored::settings::mark_modified;
 use crate::decision::{Refusal, Stop};
 use crate::policy::admin_lockout::lockout_risk;
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, seal_secrets};
+use crate::policy::forward_server::{ForwardError, SEAL_CONTEXT, seal_secrets, sealed_urls};
 use crate::policy::validate::{InvalidAction, check_actions, normalize_policy};
 use crate::policy::{Policy, PolicyChanges, Scope, import_export};
 use crate::record::{Key, PolicyV1, Record};
@@ -159,12 +160,24 @@ impl PolicyWriter {
                 invalid("this RADIUS syntax can be used once all nodes run this version".to_owned()).into()
             );
         }
+        self.check_sealed_urls(cx, &policy.record.action)?;
         let action = seal(cx, &policy.record.action)?;
         cx.note(&format!("name: {name}, scope: {}, action: {action}", policy.fields.scope));
         let record = Arc::new(PolicyV1 { action: action.into(), ..PolicyV1::clone(&policy.record) });
         cx.view.put(Key::Policy(name.clone()), Record::Policy(record.clone()));
         self.changed.insert(name.clone(), Some(Arc::new(Policy::compile(name, record))));
         Ok(())
+    }
+
+    /// Anyone who may read policies sees `encsecret`. Attached to another URL, it would send the secret there.
+    fn check_sealed_urls(&self, cx: &mut Context<'_>, action: &str) -> Result<(), Stop> {
+        let is_stored = |url: &String| {
+            self.configuration.policies.iter().any(|policy| sealed_urls(&policy.record.action).contains(url))
+        };
+        if sealed_urls(action).iter().all(is_stored) {
+            return Ok(());
+        }
+        require_all_rights(cx, "use an encsecret with a new URL")
     }
 
     /// Deletes a policy. Returns false if it does not exist.

@@ -3,6 +3,7 @@
 use tessera_core::decide::admins::local_accounts::AddAdmin;
 use tessera_core::decide::admins::roles::{AddAdminWithRole, RoleParams};
 use tessera_core::decide::config::DiffConfig;
+use tessera_core::decide::system::policy::GetPolicy;
 
 use super::*;
 
@@ -56,6 +57,22 @@ fn a_limited_administrator_is_judged_by_the_rights_before_the_change() {
             .iter()
             .all(|change| change.administrator.is_none() && change.client.is_none())
     );
+}
+
+#[test]
+fn only_an_owner_can_send_a_stored_forwarding_secret_to_another_server() {
+    let mut state = with_roles();
+    apply(&mut state, &json!({ "policies": { "eve": policy("system", "read, write", "eve") } })).unwrap();
+    sign_in(&mut state, "eve");
+    let policies = state.run(&GetPolicy::default()).unwrap();
+    let action = &policies.iter().find(|policy| policy.name.as_str() == "forward").unwrap().record.action;
+    let copy = |action: &str| json!({ "policies": { "copy": { "scope": "authentication", "realm": "lab", "action": action } } });
+    let redirected = copy(&action.replace("old.example", "eve.example"));
+    assert_rejected(&mut state, request(&redirected), "encsecret with a new URL");
+    apply(&mut state, &copy(action)).unwrap();
+    apply(&mut state, &copy("forward_server=radius://eve.example/?secret=her-own")).unwrap();
+    sign_in(&mut state, "admin");
+    apply(&mut state, &redirected).unwrap();
 }
 
 #[test]
