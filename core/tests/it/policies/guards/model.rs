@@ -8,7 +8,7 @@
 //! * The number of successful logins by hans never exceeds the number of confirmations.
 //! * Undoing a token change revives no used OTP.
 //! * Guesses from unfamiliar networks are bounded, and neither lock out hans nor get a gateway blocked.
-//! * Neither the thief nor another user can use the calls for undo, configuration files, event sinks and blocks.
+//! * Neither the thief nor another user can use the calls for undo, configuration files, event sinks, blocks and leavers.
 //! * All of this still holds after a configuration rollback.
 //!
 //! Set `TESSERA_MODEL_WORLDS` to change the number of configurations, and `TESSERA_MODEL_SEED` to get different ones.

@@ -5,6 +5,7 @@ use tessera_core::context::Request;
 use tessera_core::decide::config::{
     ApplyConfig, ChangeOptions, DiffConfig, ExportConfig, ListConfigHistory, RollbackConfig, RollbackTarget,
 };
+use tessera_core::decide::leavers::schedule::{AuthorizePlan, RequestRun, ShowStatus};
 use tessera_core::decide::system::blocked_sources::{ListBlockedSources, UnblockSource};
 use tessera_core::decide::system::sinks::{ListSinks, RemoveSink, SetSink, TestSink};
 use tessera_core::decide::undo::filter::UndoFilter;
@@ -19,7 +20,7 @@ use crate::policies::undo::remove;
 use crate::tokens::some_string;
 
 pub(super) fn try_admin_call(world: &mut World) {
-    match world.random_below(14) {
+    match world.random_below(17) {
         0 => deny(world, &ExportConfig),
         1 => deny(
             world,
@@ -47,6 +48,9 @@ pub(super) fn try_admin_call(world: &mut World) {
         8 => deny(world, &TestSink("siem".into())),
         9 => deny(world, &ListBlockedSources),
         10 => deny(world, &UnblockSource { source: some_string("2001:db8::1") }),
+        11 => deny(world, &ShowStatus),
+        12 => deny(world, &AuthorizePlan),
+        13 => deny(world, &RequestRun { approved: None }),
         _ => try_undo(world),
     }
 }
