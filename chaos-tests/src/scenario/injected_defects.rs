@@ -34,6 +34,9 @@ const KILLS_MAX: usize = 20;
 /// Number of times that the leader's responses are dropped.
 const ROUNDS: usize = 6;
 
+/// A round triggers the defect only if the follower has a login in flight, so more rounds may be needed.
+const ROUNDS_MAX: usize = 40;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DefectInjected {
     /// Control run without the defect.
@@ -187,25 +190,26 @@ async fn kill_all_under_load(
 pub async fn dropped_reply_table(injected: DefectInjected) -> Result<ScenarioReport> {
     let body = async |cluster: &mut Cluster, rng: &mut SeededRng, summary: &mut ScenarioReport| {
         let node_clients = cluster.node_clients().await?;
-        let leader = cluster.wait_for_leader().await?;
-        let follower = node_clients
-            .iter()
-            .find(|client| client.node != Some(leader))
-            .context("there is no follower")?
-            .clone();
-        let targets = std::slice::from_ref(&follower);
         let users = load::enroll_hotp(&node_clients, "AGAIN", 96, rng).await?;
         let guess_targets = load::enroll_hotp(&node_clients, "GUESSED", 16, rng).await?;
         let mut clients = Load::default();
         for chunk in users.chunks(6) {
-            clients.spawn_logins(chunk.to_vec(), targets);
+            clients.spawn_logins(chunk.to_vec(), &node_clients);
         }
         for chunk in guess_targets.chunks(2) {
-            clients.spawn_wrong_otp_logins(chunk.to_vec(), targets);
+            clients.spawn_wrong_otp_logins(chunk.to_vec(), &node_clients);
         }
         wait_for_requests(&clients).await?;
-        for _ in 0..ROUNDS {
-            drop_responses(cluster, leader, follower.node.unwrap_or_default()).await;
+        for round in 0..ROUNDS_MAX {
+            let is_exposed = || !no_false_rejection::violations(&cluster.history().record()).is_empty();
+            if round >= ROUNDS && (injected == DefectInjected::No || is_exposed()) {
+                break;
+            }
+            // On a busy machine, the previous round may have caused an election.
+            let leader = cluster.wait_for_leader().await?;
+            let follower =
+                cluster.ids().into_iter().find(|id| *id != leader).context("there is no follower")?;
+            drop_responses(cluster, leader, follower).await;
             // The next round needs requests in flight.
             cluster.wait_for_logins(1).await?;
         }
