@@ -6,6 +6,8 @@ mod cluster;
 mod leavers;
 mod policy;
 mod provider;
+#[cfg(test)]
+mod reference;
 
 use schemars::JsonSchema;
 use serde::Serialize;

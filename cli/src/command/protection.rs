@@ -12,8 +12,16 @@ use crate::output::{self, Format};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Protection {
     /// List the blocked sources.
+    ///
+    /// Requires read access in scope `system`. The audit log records each block as `protection/block`, and the logins
+    /// that it rejects with the reason `source_blocked`.
+    ///
+    /// At most 10,000 sources are blocked at once; further ones are not blocked until a block ends. The cluster watches
+    /// up to 8,192 failing sources, and makes room by forgetting those with the fewest failures.
     List,
     /// Lift the block on a source.
+    ///
+    /// Requires write access in scope `system`, and is audited as `protection/unblock`.
     #[command(after_help = "Example:\n  tessera protection unblock 203.0.113.66")]
     Unblock {
         /// Source as listed, or any address in it

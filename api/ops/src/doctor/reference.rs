@@ -1,0 +1,179 @@
+//! Generates the manual's list of findings from one example of each.
+
+use std::collections::BTreeSet;
+
+use tessera_api_http::language::Language;
+use tessera_core::decide::system::doctor::{
+    Administrators, AffectedTokens, Certificate, Finding, PolicyRisk, SafeDefault,
+};
+use tessera_core::fields::ignored_settings::{IgnoredSetting, Reason};
+use tessera_core::record::Channel;
+use tessera_core::time::UnixMillis;
+
+use super::{Description, describe};
+
+const INTRODUCTION: &str = "\
+<!-- Generated from api/ops/src/doctor/reference.rs. Do not edit; see CONTRIBUTING.md. -->
+# Doctor findings
+
+This page lists everything that [`tessera doctor`](../operations/security.md#check-the-cluster) can report, with example
+names in the messages and commands. Codes are never renamed, but the wording may change.
+
+Inactive policies are ignored. An active policy is reported even if it applies to only some users, addresses or times.
+";
+
+/// A finding, and a note on any conditions that its message does not state.
+type Example = (Finding, &'static str);
+
+fn settings() -> Vec<Example> {
+    let off = |setting| Finding::SafeDefaultOff { setting, is_relevant: false };
+    vec![
+        (Finding::PassOnUserNotFound, ""),
+        (Finding::PassOnUserNoToken, ""),
+        (off(SafeDefault::UserserviceFactor), "It is serious if a self-service policy is active."),
+        (off(SafeDefault::PasskeyOrigins), "It is serious if a policy sets `fido2_rp_id`."),
+        (off(SafeDefault::AdminTokenPin), "It is serious if a policy sets `otppin` for all realms."),
+    ]
+}
+
+fn policies() -> Vec<Example> {
+    let policy = |risk, action: &str| Finding::Policy {
+        name: "example".into(),
+        risk,
+        actions: vec![action.into()],
+        has_no_other_actions: false,
+        shared_resolver: None,
+    };
+    let shared = "It is serious if the policy names a realm that shares a resolver with another realm, \
+        because it then also applies to users whose token is in the other realm.";
+    let without_mfa = PolicyRisk::EnrollmentWithoutMfa { new_policy: "selfservice_mfa".into() };
+    vec![
+        (
+            policy(PolicyRisk::Passthru { lists_logins: false }, "passthru"),
+            "It is a warning if the policy lists individual logins and names no realm that shares a resolver \
+             with another. The action `*` in scope `authentication` includes `passthru`.",
+        ),
+        (policy(PolicyRisk::PassOnNoToken, "passOnNoToken"), ""),
+        (policy(PolicyRisk::AutoassignmentWithoutPassword, "autoassignment_without_password"), ""),
+        (policy(PolicyRisk::Autoenrollment, "autoenrollment"), shared),
+        (policy(PolicyRisk::SelfservicePassOnNoToken, "mfa_passOnNoToken"), shared),
+        (policy(without_mfa, "assign, enrollTOTP"), shared),
+        (
+            policy(PolicyRisk::StepUpDisabled { has_mfa_login: false }, "fresh_factor"),
+            "It is a warning if `mfa_login` is set. Only `fresh_factor=0` is reported.",
+        ),
+        (policy(PolicyRisk::StaticEnrollment, "enrollPW, enrollSPASS"), ""),
+        (policy(PolicyRisk::SharedPairingKey, "partition"), ""),
+        (
+            policy(PolicyRisk::NondefaultOtpParameters, "totp_hashlib"),
+            "A self-service policy sets SHA-256, SHA-512, 8 digits or 60 seconds.",
+        ),
+    ]
+}
+
+fn administrators() -> Vec<Example> {
+    let alice = || Administrators::Local(vec!["alice".into()]);
+    vec![
+        (
+            Finding::AdminMfaMissing { administrators: alice(), new_policy: "admin_mfa".into() },
+            "`mfa_login` must apply to every user in `linotp_admins`, from every address and at all times.",
+        ),
+        (
+            Finding::AdminMfaOverridden { administrators: alice(), policy: "example".into() },
+            "A policy that matches at least as closely turns `mfa_login` off.",
+        ),
+        (
+            Finding::AdminWithoutToken(alice()),
+            "Only enabled, fully enrolled tokens other than `spass` and `pw` count.",
+        ),
+        (Finding::AdminListingFailed("staff".into()), ""),
+    ]
+}
+
+fn tokens() -> Vec<Example> {
+    let affected = || AffectedTokens { count: 3, serials: Vec::new() };
+    let serials = "The message lists up to 20 serials if you have the `show` permission in all realms.";
+    vec![
+        (Finding::UnlimitedPairing(affected()), serials),
+        (Finding::StaticTokens(affected()), serials),
+        (Finding::LeaversHalted { planned: 400, assigned: 1000 }, ""),
+        (Finding::LeaversSkippedResolver("staff".into()), ""),
+    ]
+}
+
+fn connections() -> Vec<Example> {
+    let settings = vec![IgnoredSetting { key: "PREFERRED_HTTPLIB".into(), reason: Reason::LinotpOnly }];
+    vec![
+        (Finding::UnsignedRadius("vpn".into()), "Clients that use TLS are exempt."),
+        (
+            Finding::PlainHttp { nodes: vec![1], is_loopback: false },
+            "It is a warning if `http.url` has a loopback address.",
+        ),
+        (Finding::IgnoredProviderSettings { channel: Channel::Sms, name: "example".into(), settings }, ""),
+    ]
+}
+
+fn cluster() -> Vec<Example> {
+    let expiring = |certificate| Finding::CertificateExpiry {
+        certificate,
+        nodes: vec![1],
+        expires_at: UnixMillis::from_seconds(1_900_000_000),
+        days_left: 20,
+    };
+    let expiry = "It appears 30 days before the [certificate](../operations/certificates.md) expires, \
+        and is serious in the last 7 days.";
+    vec![
+        (expiring(Certificate::Ca), expiry),
+        (expiring(Certificate::Https), expiry),
+        (
+            expiring(Certificate::Node),
+            "It appears 30 days before expiry, and is serious in the last 7 days. After `tessera setup`, \
+             nodes renew their own certificates, so look in the node's log for why that failed.",
+        ),
+        (Finding::KeyFileUnreadable(vec![1]), ""),
+        (Finding::KeyFileNotWrapped(vec![1]), ""),
+        (Finding::NoRecentBackup(Some(UnixMillis::from_seconds(1_780_000_000))), ""),
+        (
+            Finding::NoSpareVoter { voters: 3, unreachable_nodes: vec![2] },
+            "If the cluster has fewer than three voters, [add nodes](../operations/nodes.md).",
+        ),
+        (Finding::NodesUnreachable(vec![4]), ""),
+    ]
+}
+
+/// Returns the string literals in `Finding::code`, whose exhaustive match has to name every new finding.
+fn all_codes() -> BTreeSet<&'static str> {
+    let source = include_str!("../../../../core/src/decide/system/doctor/finding.rs");
+    let (_, rest) = source.split_once("fn code(").unwrap();
+    let (body, _) = rest.split_once("\n    }\n").unwrap();
+    body.split('"').skip(1).step_by(2).collect()
+}
+
+fn render((finding, note): &Example) -> String {
+    let Description { message, fix, command, .. } = describe(finding, Language::English);
+    let severity = format!("**{:?}.** {note}", finding.severity());
+    let (code, severity, fix) = (finding.code(), severity.trim_end(), fix.replace('[', r"\["));
+    let command = command.map(|line| format!("\n```sh\n{line}\n```\n")).unwrap_or_default();
+    format!("\n### `{code}`\n\n> {message}\n\n{severity}\n\n**Fix:** {fix}\n{command}")
+}
+
+#[test]
+fn doctor_reference_is_current() {
+    let mut page = INTRODUCTION.to_owned();
+    let mut documented = BTreeSet::new();
+    for (title, examples) in [
+        ("Settings", settings()),
+        ("Policies", policies()),
+        ("Administrators", administrators()),
+        ("Tokens", tokens()),
+        ("Clients and providers", connections()),
+        ("Cluster", cluster()),
+    ] {
+        page.extend(["\n## ", title, "\n"]);
+        page.extend(examples.iter().map(render));
+        documented.extend(examples.iter().map(|(finding, _)| finding.code()));
+    }
+    assert_eq!(documented, all_codes(), "every finding needs an example in this file");
+    expect_test::expect_file![concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/doctor.md")]
+        .assert_eq(&page);
+}
