@@ -32,6 +32,9 @@ mod protection;
 mod provider;
 mod radius;
 mod realm;
+#[cfg(test)]
+#[cfg(feature = "server")]
+mod reference;
 mod report;
 mod resolver;
 mod self_enrollment;
@@ -91,6 +94,9 @@ enum Command {
     /// Log in and save the session for later commands.
     Login(login::Login),
     /// End the saved session.
+    ///
+    /// No other saved session becomes the default: the next command needs `--url`, `tessera login --use` or a new
+    /// login.
     Logout(login::Logout),
     /// Bootstrap a cluster, manage its nodes and show its status.
     #[command(subcommand)]
@@ -110,11 +116,20 @@ enum Command {
     /// Check the configuration and cluster for problems, and suggest fixes.
     Doctor(doctor::Doctor),
     /// Explain why a user cannot log in.
+    ///
+    /// With `--json`, `last_login.reason` holds the reason code of the last login, or `null`.
     Why(why::WhyArgs),
     /// Enroll and manage tokens.
     #[command(subcommand)]
     Token(token::Token),
     /// Restore deleted tokens and undo token changes.
+    ///
+    /// Tessera keeps the last 8 changes of each token, and 3 MiB of copies per transaction (about 6,000 deleted OATH
+    /// tokens). Users' own deletions are listed as made by `selfservice`, unless 10 changes to that user's tokens are
+    /// already kept.
+    ///
+    /// The copies are held in memory, encrypted like tokens. Key rotations, backups and `--advance-counters` include
+    /// them.
     #[command(subcommand)]
     Undo(undo::Undo),
     /// Migrate from LinOTP, privacyIDEA or eduMFA.
@@ -155,6 +170,9 @@ enum Command {
     #[command(subcommand)]
     Config(config::Config),
     /// Show or install a LinOTP subscription file.
+    ///
+    /// The file is for information only: Tessera needs no subscription, and an exceeded one blocks nothing. Its
+    /// signature is verified if the setting `license.public_key` holds the vendor's public key in PEM format.
     #[command(subcommand)]
     Support(subscription::Support),
     /// Print a shell completion script.
@@ -266,7 +284,7 @@ mod tests {
         }
     }
 
-    /// Every command in docs/cli.md.
+    /// Typical uses of the commands in the manual.
     const DOCUMENTED_COMMANDS: &[&str] = &[
         "tessera setup --host otp1 --radius --alias otp --admin-password-file - --json",
         "tessera setup join otp1:7480 --token-file token --no-radius",

@@ -22,14 +22,29 @@ pub(crate) enum Config {
     /// Delete a configuration entry, restoring its default.
     Delete(Delete),
     /// List changes to settings, policies, realms and the rest of the configuration.
+    ///
+    /// The history keeps the latest 1,000 changes or 8 MiB, whichever is less. Old values are encrypted with the
+    /// cluster key and included in key rotations and backups. Saving an unchanged item creates no version.
+    ///
+    /// You need `system` read access, and access to the audit log to see who made a change.
     #[command(after_help = "Examples:\n  tessera config history\n  tessera config history policies.vpn")]
     History(history::History),
     /// Show one change, or compare two versions.
+    ///
+    /// Secrets are masked, so if both sides of a field look equal, its secret changed. A change whose values exceed 1
+    /// MiB is recorded without them, and you cannot compare or roll back across it.
     #[command(
         after_help = "Examples:\n  tessera config diff 12\n  tessera config diff 8 12\n  tessera config diff --since 8"
     )]
     Diff(history::Diff),
     /// Restore an earlier version, or undo one change.
+    ///
+    /// The tokens of a renamed resolver follow it back to the old name. The current subscription and pairing keys are
+    /// kept. The rollback fails if it would change a managed provider, so change that provider with its password
+    /// first.
+    ///
+    /// You need `system` write access, and the Owner role wherever the same change by hand needs it. The audit action
+    /// is `config/rollback`, or `config/preview` for a dry run.
     #[command(
         after_help = "Examples:\n  tessera config rollback 8 --dry-run\n  tessera config rollback --undo 12"
     )]
@@ -38,16 +53,31 @@ pub(crate) enum Config {
     #[command(after_help = "Example:\n  tessera config export > tessera.toml")]
     Export,
     /// Apply a configuration file in one transaction.
+    ///
+    /// Each changed item is validated as by its own API call, with the permissions that you had before the change. A
+    /// dry run needs the same permissions. Unless you are an Owner, leave secrets masked, because a supplied secret
+    /// counts as a write.
+    ///
+    /// The limits are 2 MiB, 10,000 items and 200 changed resolvers. The audit action is `config/apply`.
     #[command(
         after_help = "Examples:\n  tessera config apply tessera.toml --dry-run\n  tessera config apply tessera.toml --prune"
     )]
     Apply(file::Apply),
     /// Set the logo of the web pages.
+    ///
+    /// The logo is shown 32 pixels high on a white background.
     #[command(
         after_help = "Examples:\n  tessera config logo logo.svg\n  tessera config delete branding.logo"
     )]
     Logo(branding::SetLogo),
     /// Preview or change an email template.
+    ///
+    /// All templates can use `${organization}`, `${username}` and `${realm}`. Invitations and reminders also have
+    /// `${link}`, `${validity}`, `${name}` and `${givenname}`; a missing name is replaced by the username. Notices
+    /// have `${event}`, `${serial}`, `${client}` and `${time}`.
+    ///
+    /// Templates are stored in the settings `branding.EMAIL.subject` and `branding.EMAIL.body`. The setting
+    /// `selfservice.language` selects the language of the default templates, `${validity}` and `${event}`.
     #[command(
         after_help = "Examples:\n  tessera config mail invitation\n  tessera config mail reminder --body-file reminder.txt"
     )]
@@ -69,7 +99,7 @@ pub(crate) struct Set {
     key: String,
     /// New value
     value: String,
-    /// Store the value encrypted and never display it
+    /// Store the value encrypted; `config get` then shows only the ciphertext
     #[arg(long)]
     secret: bool,
 }

@@ -17,12 +17,19 @@ use crate::output::Format;
 #[command(next_help_heading = "Connection")]
 pub(crate) struct Connection {
     /// Node URL; repeat to fail over between several nodes
+    ///
+    /// Reads, and requests that certainly did not reach a node, are retried at the next node. A change whose outcome
+    /// is unknown is not repeated.
     #[arg(long, global = true, env = "TESSERA_URL", value_delimiter = ',', value_name = "URL")]
     pub(super) url: Vec<String>,
     /// Administrator login [default: the session saved by `tessera login`]
+    ///
+    /// With `--user` and `--password`, a command logs in by itself and saves no session.
     #[arg(long, global = true, env = "TESSERA_USER", value_name = "LOGIN")]
     pub(super) user: Option<String>,
     /// Administrator password; `-` reads it from standard input
+    ///
+    /// Prefer `-` or the environment variable: arguments appear in the process list and the shell history.
     #[arg(long, global = true, env = "TESSERA_PASSWORD", hide_env_values = true, value_name = "PASSWORD")]
     pub(super) password: Option<String>,
     /// API key to use instead of an administrator login (see `tessera admin api-key create`)
@@ -36,15 +43,25 @@ pub(crate) struct Connection {
     )]
     pub(super) api_key: Option<String>,
     /// Print JSON instead of text
+    ///
+    /// A command prints one JSON value, except that `token export`, `policy export` and `audit key` keep their
+    /// formats, and the commands that program hardware print one value per device.
+    ///
+    /// Text output escapes control characters, which anyone can put into a login name. JSON and exports preserve
+    /// them.
     #[arg(long, global = true)]
     pub(super) json: bool,
     /// PEM file with CA certificates to trust instead of the public CAs; `tessera login` saves them
+    ///
+    /// Defaults to `TESSERA_CA`. Run `tessera login --ca ''` to forget the saved certificates.
     #[arg(long, global = true, value_name = "FILE", value_parser = OsStringValueParser::new().map(PathBuf::from))]
     pub(super) ca: Option<PathBuf>,
     /// Timeout for a request to one node, in seconds
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 10)]
     pub(super) timeout: u64,
     /// Seconds to keep trying while no node accepts a connection
+    ///
+    /// This never repeats a request that was sent. Use 30 for unattended jobs.
     #[arg(long, global = true, env = "TESSERA_CONNECT_RETRY", value_name = "SECONDS", default_value_t = 0)]
     pub(super) connect_retry: u64,
 }

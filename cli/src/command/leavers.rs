@@ -16,8 +16,18 @@ pub(crate) enum Leavers {
     /// Show whether the job is on, and the result of its last run.
     Status,
     /// List what the job would change now, without changing anything.
+    ///
+    /// The job leaves alone the tokens of local administrators, other administrators' unused tokens, and a current
+    /// user's tokens that someone else disabled. A token does not count as unused if it was migrated or restored, or
+    /// if recording began, within the period.
+    ///
+    /// A token is not orphaned if its owner's GUID exists in another resolver. While any resolver cannot be checked,
+    /// no orphaned token with such an ID is removed.
     Plan,
     /// Run the job now and wait for the result.
+    ///
+    /// This also works while the daily run is off. The exit code is 1 if the job halts or skips a resolver. The audit
+    /// actions are `leavers/disable`, `leavers/remove`, `leavers/keep` and `leavers/halt`.
     #[command(after_help = "To run it daily:\n  tessera config set leavers.enabled true")]
     Run {
         /// Apply this plan from `tessera leavers plan` even if it changes more than 1 % of the tokens

@@ -10,6 +10,13 @@ pub(crate) enum SelfEnrollment {
     /// Show whether self-enrollment is on.
     Status,
     /// Let users without a token sign in to the portal with their password and enroll one.
+    ///
+    /// This sets `selfservice.url` and writes three policies for all realms. `self_enrollment` admits users without a
+    /// token, and `self_enrollment_portal` lists what users may do. `self_enrollment_passkeys` sets `fido2_rp_id` to
+    /// the URL's host, unless another policy sets it for all realms.
+    ///
+    /// You can narrow their conditions and change the actions of the last two. Running the command again keeps those
+    /// edits.
     #[command(after_help = "Example:\n  tessera self-enrollment enable --public-url https://otp.example.com")]
     Enable {
         /// URL at which users reach the cluster; its host becomes the domain of passkeys [default: selfservice.url]
@@ -17,6 +24,8 @@ pub(crate) enum SelfEnrollment {
         public_url: Option<String>,
     },
     /// Require an invitation for the first token. Enrolled users can still manage their tokens.
+    ///
+    /// This deletes only the policy `self_enrollment`. Open sessions last until they expire.
     Disable,
 }
 

@@ -32,6 +32,16 @@ pub(crate) enum Undo {
         limit: u32,
     },
     /// Undo an operation, a token's last change, or an administrator's changes in a time range.
+    ///
+    /// You need the permission of the original action in the token's realm, and for a move in all its old and new
+    /// realms. Each token is audited as `undo/restore`. If the command is interrupted, run it again.
+    ///
+    /// The command explains each token that it skips, and then exits with 1. The codes in JSON are `changed`,
+    /// `later_change` (undo that change first), `already_disabled`, `owner_blocked`, `not_allowed`,
+    /// `protected_account`, `token_limit`, `resolver_unavailable`, `realm_missing` and `duplicate_passkey`.
+    ///
+    /// Sessions, enrollment links and invited users' unfinished tokens are not restored. A locked token comes back
+    /// locked, but deleting it or changing its owner resets its count of failures from unfamiliar networks.
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore(Restore),
 }

@@ -8,7 +8,7 @@ use crate::dev_cluster::DevCluster;
 use crate::policies::{OTPS, SEED, USERS};
 use crate::support::{TIMEOUT_ARG, stderr, stdout, tessera};
 
-const MANUAL: &str = include_str!("../../../docs/config-file.md");
+const MANUAL: &str = include_str!("../../../docs/guides/config-file.md");
 /// TOML cannot express null.
 const PROVIDER: &str = r#"
 [email_providers.mail]

@@ -38,10 +38,13 @@ pub(crate) struct EditMail {
     /// Email to preview or change
     #[arg(value_parser = MailKind::ALL.map(MailKind::name))]
     kind: String,
-    /// New subject
+    /// New subject, up to 200 characters
     #[arg(long, value_name = "TEXT")]
     subject: Option<String>,
     /// Text file with the new body
+    ///
+    /// The limit is 5,000 characters. An invitation or reminder must contain `${link}` with a space or line break on
+    /// both sides.
     #[arg(long, value_name = "FILE")]
     body_file: Option<PathBuf>,
     /// Restore the default subject and body

@@ -11,6 +11,9 @@ pub(super) struct ChangeFlags {
     #[arg(long)]
     dry_run: bool,
     /// Proceed even if administrators could be locked out or would lose all restrictions
+    ///
+    /// You need this if you could no longer change the configuration, if no local Owner would remain, or if a
+    /// permission scope would lose its last policy.
     #[arg(long)]
     enforce: bool,
     /// Remove realms and resolvers even if they have tokens

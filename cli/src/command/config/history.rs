@@ -81,6 +81,8 @@ pub(crate) struct Rollback {
     #[arg(id = "number", value_name = "VERSION")]
     version: u64,
     /// Instead, revert only the change that created VERSION
+    ///
+    /// This fails if one of its items has changed again.
     #[arg(long)]
     undo: bool,
     #[command(flatten)]

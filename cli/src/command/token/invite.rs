@@ -9,7 +9,10 @@ use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
   tessera token invite alice --realm demo
-  tessera token invite bob --type fido2 --print";
+  tessera token invite bob --type fido2 --print
+
+The link works once, within 72 hours. A mail filter that opens it does not use it up. Sending a new link or removing \
+the token revokes it.";
 
 #[derive(Args, Debug)]
 pub(crate) struct Invite {

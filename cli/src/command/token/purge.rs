@@ -13,7 +13,11 @@ use crate::output::Format;
 pub(super) const EXAMPLES: &str = "Example:
   tessera token purge OATH0001 OATH0002
 
-The encrypted seeds remain in existing backups, and for a time in the nodes' logs and snapshots.";
+Requires the `remove` permission. The audit action is `admin/purge`.
+
+The encrypted seeds remain in existing backups and on stopped nodes. They remain in snapshots until each node has \
+taken two more, about two hours on a cluster in use. They remain in the Raft log until a snapshot covers their whole \
+16 MiB segment and 20,000 entries or 64 MiB follow it, which can take months on a quiet cluster.";
 
 #[derive(Args, Debug)]
 pub(crate) struct Purge {

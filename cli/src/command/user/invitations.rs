@@ -17,13 +17,24 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Debug, Subcommand)]
 pub(crate) enum Invitations {
     /// Invite all users who have no token and no valid link.
+    ///
+    /// A job covers one realm and up to 100,000 users with 2 MiB of usernames. Only one job per realm sends at a
+    /// time. If the leader fails, up to 25 emails are sent twice, with the same links.
+    ///
+    /// You need the permissions `userlist` and `show` in the realm, and permission to enroll the token type. The job
+    /// continues even if your account is removed. The audit action is `admin/invite`.
     #[command(after_help = "Examples:\n  tessera user invitations start --realm demo --dry-run\n  \
         tessera user invitations start --realm demo --group sales --rate 120 --wait")]
     Start(Start),
     /// List the invitation jobs.
+    ///
+    /// When its links expire, a job deletes the tokens that were never set up, and stays listed for another 30 days.
     #[command(after_help = "Example:\n  tessera user invitations list")]
     List,
     /// Show a job's progress and the users that it could not invite.
+    ///
+    /// While the directory or mail server is unavailable, the job retries every 30 seconds. A user is listed as
+    /// failed if the mail server rejects the email or defers it five times. Later bounces are not tracked.
     #[command(after_help = "Example:\n  tessera user invitations show 1 --wait")]
     Show {
         /// ID of the job
@@ -63,13 +74,13 @@ pub(crate) struct Start {
     /// Token type [default: totp]
     #[arg(long = "type", value_name = "TYPE", value_parser = ["totp", "hmac", "fido2", "push", "qr"])]
     token_type: Option<String>,
-    /// Emails per minute [default: 30]
+    /// Emails per minute for this job, at most 60,000 [default: 30]
     #[arg(long, value_name = "NUMBER")]
     rate: Option<u32>,
-    /// Days until a link expires [default: 14]
+    /// Days until a link expires, at most 30 [default: 14]
     #[arg(long, value_name = "DAYS")]
     valid_days: Option<u32>,
-    /// Number of reminders [default: 2]
+    /// Number of reminders, at most 5 [default: 2]
     #[arg(long, value_name = "NUMBER")]
     reminders: Option<u32>,
     /// Days between reminders [default: 4]
