@@ -61,6 +61,13 @@ pub(crate) struct PasswordArgs {
 #[derive(Debug, Subcommand)]
 pub(crate) enum ApiKey {
     /// Create an API key and print it once.
+    ///
+    /// A key is limited by both its scopes and its role, except that the scopes `backup`, `cluster` and `maintenance`
+    /// ignore roles and policies.
+    ///
+    /// If all administrative policies come from roles, a new key becomes an Administrator, or an Owner if it may
+    /// write in the scope `system` or `tools`. Otherwise it gets no role. To change that, use
+    /// `tessera admin role set --key-name`.
     #[command(
         after_help = "Scopes: admin, audit, backup, cluster, gettoken, maintenance, manage, monitoring, reporting, system, tools; \
         append :read for read-only access.\n\nExample:\n  \

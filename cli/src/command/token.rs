@@ -37,9 +37,19 @@ pub(crate) enum Token {
     #[command(after_help = invite::EXAMPLES)]
     Invite(invite::Invite),
     /// Import tokens from a vendor's file.
+    ///
+    /// A file may contain a million tokens and be up to 256 MiB, or a sixteenth of the node's memory if that is less.
+    /// Lines are limited to 16 KiB, serials to 40 characters and seeds to 1,024 digits. Descriptions are truncated to
+    /// 80 characters. XML with a document type is rejected.
+    ///
+    /// Logins continue during an import, and the import survives the failure of a node. A node runs two imports at a
+    /// time, or one if it has less than 2 GiB of memory. The exit code is 1 if any row fails.
     #[command(after_help = import::EXAMPLES)]
     Import(Box<import::Import>),
     /// Export the token inventory as CSV, without seeds.
+    ///
+    /// The file follows RFC 4180 and contains no PINs. As in every CSV file that Tessera writes, text that a
+    /// spreadsheet would treat as a formula is prefixed with an apostrophe.
     #[command(after_help = "Example:\n  tessera token export --realm demo --output tokens.csv")]
     Export(export::Export),
     /// List tokens.
@@ -48,18 +58,29 @@ pub(crate) enum Token {
     /// Show a token's details.
     Show(Serial),
     /// Program and enroll YubiKey devices, one at a time.
+    ///
+    /// Secrets never appear on the command line of `ykman`, except with `--print`, which is for keys that are plugged
+    /// into another machine.
     #[command(name = "program-yubikeys", after_help = program::YUBIKEY_EXAMPLES)]
     ProgramYubikeys(program::ProgramYubikeys),
     /// Initialise and enroll eToken NG-OTP devices, one at a time.
+    ///
+    /// The card's PINs are random. They are shown once and stored encrypted with the token, where `/admin/setPin` can
+    /// change them.
     #[command(name = "program-etokens", after_help = program::ETOKEN_EXAMPLES)]
     ProgramETokens(program::ProgramETokens),
     /// Enable tokens.
     #[command(after_help = lifecycle::examples("enable"))]
     Enable(Selection),
     /// Disable tokens so that they cannot be used to log in.
+    ///
+    /// Disabling an unfinished token suspends its enrollment. With `--owner`, this also ends the user's sessions and
+    /// deletes tokens that are waiting for an enrollment link.
     #[command(after_help = lifecycle::examples("disable"))]
     Disable(Selection),
     /// Delete tokens; `tessera undo` can restore them for a limited time.
+    ///
+    /// `--owner` works only while the resolver still knows the user.
     #[command(after_help = lifecycle::examples("remove"))]
     Remove(Selection),
     /// Delete tokens and their kept copies, so that they cannot be restored.
@@ -78,6 +99,11 @@ pub(crate) enum Token {
     #[command(after_help = "Example:\n  tessera token otp DOTP0001 --count 31")]
     Otp(next_otps::NextOtpsArgs),
     /// Disable a lost token and replace it with a temporary password, email or SMS token.
+    ///
+    /// The replacement is named `lost<serial>` and has the lost token's owner, realms and PIN. By default, its
+    /// password has ten letters and digits and is valid until the end of the tenth day (UTC). The policy actions
+    /// `lostTokenPWLen`, `lostTokenPWContents` and `lostTokenValid` change that. Running the command again generates
+    /// a new password.
     #[command(
         after_help = "Examples:\n  tessera token lost OATH0001\n  tessera token lost OATH0001 --by sms"
     )]
@@ -111,9 +137,14 @@ pub(crate) enum Token {
     #[command(name = "copy-owner", after_help = "Example:\n  tessera token copy-owner OATH0001 OATH0002")]
     CopyOwner(properties::CopyArgs),
     /// Identify a token by one of its OTPs.
+    ///
+    /// This searches the next ten OTPs of every hmac, totp, motp, dpw and yubikey token. With many tokens, use the
+    /// filters to speed it up.
     #[command(after_help = "Example:\n  tessera token find 755224 --realm demo")]
     Find(lookup::Find),
     /// Show when a time-based token generated an OTP.
+    ///
+    /// You can search up to 31 days back. The OTP is not consumed.
     #[command(after_help = "Example:\n  tessera token when TOTP0001 94287082 --window 7d")]
     When(lookup::OtpTimeArgs),
     /// Show the details of a token's owner.
@@ -127,6 +158,8 @@ pub(crate) enum Token {
     #[command(after_help = "Example:\n  tessera token verify TOTP0001 755224")]
     Verify(Verify),
     /// Test a login with a PIN and OTP; this consumes the OTP.
+    ///
+    /// This needs no administrator login. The exit code is 1 if the login is rejected.
     #[command(after_help = "Examples:\n  tessera token check --owner alice --realm demo 1234755224\n  \
         tessera token check --serial OATH0001 1234755224")]
     Check(Check),

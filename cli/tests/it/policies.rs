@@ -1,13 +1,17 @@
 //! End-to-end policy tests on a three-node cluster. Each policy is set on one node and tested with a login on another.
 //! See `core/tests/it/policies` for detailed tests of each policy.
 
+use std::process::Command;
+
 use serde_json::{Value, json};
 use tessera_client::{Client, Method, passwd_resolver_spec};
 use tokio::task::spawn_blocking;
 
 use crate::dev_cluster::{DevCluster, PASSWORD};
-use crate::support::{ClosedPort, WAIT_TIMEOUT};
+use crate::support::{ClosedPort, TIMEOUT_ARG, WAIT_TIMEOUT, stderr};
 use crate::upstream::check_remote_tokens;
+
+const GUIDE: &str = include_str!("../../../docs/guides/policies.md");
 
 /// The seed from RFC 4226 appendix D with its first OTPs, and a second seed with its first OTPs.
 pub(crate) const SEED: &str = "3132333435363738393031323334353637383930";
@@ -316,6 +320,42 @@ async fn check_admin_permissions(env: &mut Fixture) {
         let refused = env.post(node, "/system/delPolicy", &[("name", "S")]).await.unwrap_err();
         assert!(refused.contains("410"), "{refused}");
     }
+}
+
+/// Runs the guide's commands as printed, on a cluster that has no policies for administrators yet.
+#[test]
+fn following_the_guide_never_locks_the_reader_out() {
+    let temp = tempfile::tempdir().unwrap();
+    let mut cluster = DevCluster::start(temp.path(), "cluster", 1);
+    let users = temp.path().join("users");
+    std::fs::write(&users, USERS.replace("hans", "alice")).unwrap();
+    cluster.run_ok(&["resolver", "add-passwd", "staff", users.to_str().unwrap()]);
+    cluster.run_ok(&["realm", "set", "office", "--resolver", "staff"]);
+    cluster.run_ok(&["token", "init", "--serial", "ALICE1", "--owner", "alice", "--realm", "office"]);
+    assert_eq!(cluster.run_for_json(&["policy", "list", "--scope", "admin"]), json!([]));
+
+    for block in GUIDE.split("```").skip(1).step_by(2) {
+        let commands = block.strip_prefix("sh\n").expect("every block in the guide must be runnable");
+        let script = format!("tessera() {{ \"$PROGRAM\" \"$@\" {TIMEOUT_ARG}; }}\n{commands}");
+        let output = Command::new("/bin/sh")
+            .args(["-ec", &script])
+            .current_dir(temp.path())
+            .env_clear()
+            .env("PROGRAM", env!("CARGO_BIN_EXE_tessera"))
+            .env("XDG_STATE_HOME", temp.path())
+            .env("TESSERA_URL", &cluster.urls[0])
+            .env("TESSERA_USER", "admin")
+            .env("TESSERA_PASSWORD", PASSWORD)
+            .output()
+            .unwrap();
+        let errors = stderr(&output);
+        assert!(output.status.success() && !errors.contains("warning"), "{commands}{errors}");
+        assert!(cluster.run_ok(&["token", "list"]).contains("ALICE1"), "{commands}");
+    }
+    assert!(cluster.run_ok(&["policy", "list", "--scope", "admin"]).contains("unlock"));
+    cluster.run_ok(&["token", "lost", "ALICE1"]);
+    cluster.run_ok(&["cluster", "status"]);
+    cluster.stop();
 }
 
 /// A second cluster authenticates logins forwarded by the first. Also covers remote tokens.

@@ -3,6 +3,9 @@
 //! Each action has a constant with its name, value type, allowed values, and the description shown by `getPolicyDef`
 //! and the manual. Decisions pass these constants to [`crate::policy::query`] instead of spelling out names.
 //! Unimplemented actions are defined too, so that they can be validated, stored and listed.
+//!
+//! The admin UI shows the description, so keep it to a sentence or two. Put anything more under a `# Details` heading
+//! in the action's doc comment. Only the manual shows that part.
 
 pub mod access;
 pub mod admin;
@@ -16,6 +19,9 @@ use std::marker::PhantomData;
 
 use super::scope::Scope;
 use super::value::ValueType;
+
+/// Separates an action's description from its details.
+const DETAILS_HEADING: &str = "# Details";
 
 /// A policy action whose value is read as a `T`.
 #[derive(Debug)]
@@ -55,8 +61,17 @@ impl Definition {
     /// Returns the description as plain text.
     #[must_use]
     pub fn description(&self) -> String {
-        let lines: Vec<&str> = self.doc.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+        let summary = self.doc.split_once(DETAILS_HEADING).map_or(self.doc, |(summary, _)| summary);
+        let lines: Vec<&str> = summary.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
         lines.join(" ").replace('`', "")
+    }
+
+    /// Returns the Markdown paragraphs that the manual prints after the description, if there are any.
+    #[must_use]
+    pub fn details(&self) -> Option<String> {
+        let (_, details) = self.doc.split_once(DETAILS_HEADING)?;
+        let lines: Vec<&str> = details.trim().lines().map(str::trim).collect();
+        Some(lines.join("\n"))
     }
 }
 
@@ -156,6 +171,15 @@ mod tests {
             }
         }
         assert!(count > 170, "only {count} actions are defined");
+    }
+
+    #[test]
+    fn details_are_not_part_of_the_description() {
+        let plain = Definition { doc: " Sets `a`.\n", ..*find(Scope::Audit, "view").unwrap() };
+        assert_eq!(plain.details(), None);
+        let detailed = Definition { doc: " Sets `a`.\n\n # Details\n\n See `b`.\n\n More.\n", ..plain };
+        assert_eq!(detailed.description(), "Sets a.");
+        assert_eq!(detailed.details().unwrap(), "See `b`.\n\nMore.");
     }
 
     #[test]

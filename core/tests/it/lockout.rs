@@ -371,7 +371,7 @@ proptest! {
     }
 }
 
-/// The worst case described in docs/tokens.md: one guess every minute for a year.
+/// The worst case described in docs/reference/tokens.md: one guess every minute for a year.
 #[test]
 fn attacker_gets_28_guesses_on_day_one_then_three_per_day() {
     let mut state = state();

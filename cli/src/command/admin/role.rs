@@ -48,6 +48,9 @@ pub(crate) struct HolderArgs {
     /// Local administrator; with --resolver, a directory user, or '*' for all
     login: Option<String>,
     /// Directory group
+    ///
+    /// Membership is read from `memberOf`. Tessera does not check that the group exists. If the user cache is on, a
+    /// change of membership applies when the cache entry expires.
     #[arg(long, value_name = "DN", requires = "resolver")]
     group: Option<String>,
     /// Resolver of the user or group

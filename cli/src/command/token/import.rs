@@ -47,8 +47,25 @@ enum OwnerFormat {
 #[derive(Args, Debug)]
 pub(crate) struct Import {
     /// Token file
+    ///
+    /// A CSV file may be separated by commas, semicolons or tabs, and may have a header row and `#` comments. Seeds
+    /// may be hexadecimal or base32. If no hash is given, the seed's length determines it. The fifth column of an
+    /// HOTP token is its counter, unless it is 0, 30 or 60.
+    ///
+    /// If a file has no serials, they are derived from the owner and the key. Counters, drift and used OTPs are
+    /// imported where the format records them.
     file: PathBuf,
     /// File format [default: detected]
+    ///
+    /// `dpw` files always need this option.
+    ///
+    /// With `pskc`, MACs are verified, and a device's additional keys get the serial `SERIAL_KEYID`. With
+    /// `yubikeycsv`, the last key written to a slot is used. With `otpauth`, the account becomes the owner and the
+    /// issuer the description.
+    ///
+    /// With `pam-oath`, the password becomes the PIN. With `google-authenticator`, scratch codes become a `tan`
+    /// token. With `keycloak`, the tokens of disabled users are disabled, and a reported line is the user's position
+    /// in the file.
     #[arg(long, value_name = "FORMAT")]
     format: Option<FileFormat>,
     /// Realm to import the tokens into [default: none]
@@ -58,10 +75,15 @@ pub(crate) struct Import {
     #[arg(long)]
     dry_run: bool,
     /// Import nothing if any row fails
+    ///
+    /// This includes rows that exceed the realm's `tokencount` policy. Without this option, the realm is filled up to
+    /// its limit and the remaining rows are reported.
     #[arg(long)]
     strict: bool,
     /// Allow OTP lengths other than 6 and 8, and time steps other than 30 and 60 seconds [default for LinOTP's
     /// formats]
+    ///
+    /// This allows 4 to 10 digits and 10 to 86,400 seconds. LinOTP's formats include PSKC and OATH CSV.
     #[arg(long)]
     nonstandard: bool,
     /// Import the tokens as disabled
@@ -71,6 +93,10 @@ pub(crate) struct Import {
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// How to interpret user names in the file; tokens are assigned to these users with the file's PINs
+    ///
+    /// Owners come from a column named `user`, `login`, `owner` or `upn`, and are looked up in `--realm`. Files for
+    /// Microsoft Entra need `without-domain` if your users log in without one. A policy for random PINs overrides the
+    /// `pin` column. A token that gets a new seed keeps its owner and PIN unless the file names others.
     #[arg(long, value_enum, value_name = "HOW", default_value_t = OwnerFormat::AsWritten)]
     owners: OwnerFormat,
     /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)

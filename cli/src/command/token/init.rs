@@ -45,13 +45,21 @@ pub(crate) struct Init {
     #[arg(long = "type", value_name = "TYPE", value_parser = TYPES)]
     token_type: Option<String>,
     /// Serial number [default: generated]
+    ///
+    /// A generated serial starts with a prefix for the type: OATH (hmac), TOTP, LSMO (motp), KIPW (pw), LSSP (spass),
+    /// DOTP (dpw), UBAM (yubikey), UBCM (yubico), LSO2 (ocra2), LSSM (sms), LSEM (email), KIVO (voice), FIDO2, U2F,
+    /// KIPT (push), LSQR (qr), KITN (tan), LSRE (remote), LSRA (radius) or LSFW (forward).
     #[arg(long)]
     serial: Option<String>,
     /// Seed in hexadecimal or base32, or an otpauth:// URI; for `dpw` tokens, the secret text;
     /// for `pw` tokens, the password
+    ///
+    /// A password may have up to 255 characters. For `yubikey` tokens, pass the AES key as 32 hexadecimal digits.
     #[arg(long, value_name = "SEED", conflicts_with = "genkey")]
     otpkey: Option<String>,
     /// Generate the seed on the server and show it once; required to replace an existing token's seed
+    ///
+    /// An HOTP or TOTP seed is as long as its hash: 20, 32 or 64 bytes.
     #[arg(long)]
     genkey: bool,
     /// Keep the token pending until `token verify` confirms an OTP; until then it does not count as the
@@ -59,6 +67,8 @@ pub(crate) struct Init {
     #[arg(long)]
     verify: bool,
     /// OTP length
+    ///
+    /// HOTP and TOTP tokens support 6 or 8 digits.
     #[arg(long, value_name = "NUMBER")]
     digits: Option<u32>,
     /// Hash algorithm: sha1, sha256 or sha512
@@ -83,6 +93,8 @@ pub(crate) struct Init {
 #[derive(Args, Debug)]
 struct TypeOptions {
     /// totp: time step in seconds
+    ///
+    /// The step is 30 or 60 seconds. The token's `CountWindow` is measured in steps.
     #[arg(long, value_name = "SECONDS")]
     time_step: Option<u32>,
     /// PIN to enter on the device, for `motp` and `ocra2` tokens
@@ -92,6 +104,9 @@ struct TypeOptions {
     #[arg(long)]
     once: bool,
     /// yubikey: public ID, the modhex prefix of every OTP
+    ///
+    /// An empty value means that the key types no prefix, so its OTPs have 32 characters. Without this option, they
+    /// must have 48 characters, or as many as `--digits` says.
     #[arg(long, value_name = "MODHEX")]
     public_uid: Option<String>,
     /// forward: serial number of the token that checks the OTPs
@@ -107,12 +122,20 @@ struct TypeOptions {
     #[arg(long, value_name = "ADDRESS")]
     email: Option<String>,
     /// ocra2: OCRA suite, such as OCRA-1:HOTP-SHA256-8:QN08
+    ///
+    /// All suites of RFC 6287 are supported. The default is the setting `OcraDefaultSuite`, or else
+    /// `OCRA-1:HOTP-SHA256-8:C-QN08`. An existing token keeps its suite.
     #[arg(long, value_name = "SUITE")]
     suite: Option<String>,
     /// ocra2: start a rollout and show the shared secret for the app
+    ///
+    /// The token stays disabled until you run the command again with `--genkey` and `--activation-code`.
     #[arg(long, requires = "genkey")]
     shared_secret: bool,
     /// ocra2: continue a rollout with the app's activation code
+    ///
+    /// This derives the key, enables the token and issues a challenge. The correct response completes the rollout.
+    /// After three wrong responses (`OcraMaxChallengeRequests`), repeat this step.
     #[arg(long, value_name = "CODE", conflicts_with = "shared_secret")]
     activation_code: Option<String>,
     /// ocra2: message for the challenge in the second rollout phase

@@ -87,6 +87,9 @@ pub(crate) struct Selection {
     #[command(flatten)]
     owner: OwnerOptions,
     /// Select tokens with this text in their serial, type, description or owner
+    ///
+    /// A token must match all criteria. The tokens are listed once and then changed one by one, even across a change
+    /// of leader. Any that fail are named, and the exit code is 1. Scripts must pass `--yes` or `--dry-run`.
     #[arg(long, value_name = "TEXT")]
     filter: Option<String>,
     /// Select tokens of this type

@@ -19,9 +19,17 @@ pub(crate) struct List {
     #[arg(long, value_name = "TEXT")]
     filter: Option<String>,
     /// Show only tokens whose owner no longer exists
+    ///
+    /// The owner must be missing both from the resolver's complete user list and from a lookup by ID. The command
+    /// fails if that list is unavailable, truncated or empty. In that case, use `--realm` to check other realms. A
+    /// large directory may need `--timeout 60`.
     #[arg(long, conflicts_with_all = ["filter", "unused"])]
     orphaned: bool,
     /// Show only assigned tokens without a login for this long, such as 180d
+    ///
+    /// This requires the setting `token.last_access`. A token without a recorded login appears only once that setting
+    /// has been on for the whole period. Assigning, enabling or re-enrolling a token restarts the period. Recovery
+    /// codes are never listed, and offline logins count only when the laptop fetches new codes.
     #[arg(long, value_name = "DURATION", conflicts_with = "filter")]
     unused: Option<String>,
     /// Column to sort by, by its API name: `TokenSerialnumber`, `TokenType`, `FailCount`, `CreationDate`, …

@@ -20,7 +20,7 @@ impl NextOtpsArgs {
         let values = match client.next_otps(&self.serial, self.count).await {
             Err(ClientError::Status { code: 404 }) => anyhow::bail!(
                 "OTP retrieval is disabled: `gettoken` is in the servers' http.disabled_controllers; \
-                 see docs/tokens.md"
+                 see docs/reference/tokens.md"
             ),
             result => result?,
         };

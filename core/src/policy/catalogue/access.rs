@@ -77,10 +77,22 @@ actions! { GET_TOKEN in GetToken;
 actions! { NOTIFICATION in Notification;
     /// The provider (`email::<provider>`) that notifies users of an automatically enrolled token. The token gets a
     /// random PIN.
+    ///
+    /// # Details
+    ///
+    /// The provider emails the PIN once the first OTP has been delivered.
     AUTOENROLLMENT: Text = "autoenrollment";
     /// The provider that notifies users of a new token: `email::<provider>`.
+    ///
+    /// # Details
+    ///
+    /// This sends the `added` notice even if `notifications.events` omits it.
     ENROLLMENT: Text = "enrollment";
     /// The provider that notifies users of a new PIN: `email::<provider>`.
+    ///
+    /// # Details
+    ///
+    /// This sends the `pin` notice even if `notifications.events` omits it.
     SET_PIN: Text = "setPin";
 }
 

@@ -17,6 +17,13 @@ actions! { DEFINITIONS in Authentication;
     OTP_SEPARATOR: OtpSeparator = "otp_separator";
     /// Space-separated protocols that RADIUS clients may use besides PAP. They work only for HOTP and TOTP tokens that
     /// either have no PIN or store their PIN encrypted.
+    ///
+    /// # Details
+    ///
+    /// These protocols do not work with directory passwords, challenges, push, tokens other than HOTP and TOTP,
+    /// forwarding, automatic resynchronization or the rules for users without a token. At most 100 OTPs ahead are
+    /// tried. If the protocol is not allowed or the user has no suitable token, the login is rejected without
+    /// counting a failure. `mschapv2` replies carry 128-bit MPPE keys, or error 691.
     RADIUS_CHAP: WordList = "radius_chap", ListOf(&["chap", "mschapv2"]);
     /// Users without a token log in with their resolver password.
     PASSTHRU: bool = "passthru";
@@ -26,9 +33,35 @@ actions! { DEFINITIONS in Authentication;
     /// realm.
     MFA_LOGIN: bool = "mfa_login";
     /// Space-separated token types that issue a challenge when only the PIN is sent; '*' means all types.
+    ///
+    /// # Details
+    ///
+    /// The client answers with the OTP and the reply's `transactionid` or `state`, at any node but through the same
+    /// entry point. Sending the PIN and OTP together still works. A wrong response always raises the fail counter.
+    /// With `otppin=ignore_pin`, any input triggers a challenge, and also counts as a failure if it could have been
+    /// an OTP.
+    ///
+    /// A `forward` token is challenged if its own type or its target's is listed. Listing `remote` or `radius` relays
+    /// the other server's challenges.
     CHALLENGE_RESPONSE: Text = "challenge_response";
     /// Space-separated servers to forward logins to: `radius://host:port/?secret=...`, http:// or https:// URLs. The
     /// secret is stored encrypted and shown as encsecret.
+    ///
+    /// # Details
+    ///
+    /// The user's local tokens are ignored. An HTTP server receives all request parameters, and its `detail` reaches
+    /// the client unchanged. Add `?verify_ssl_certificate=false` to accept any certificate.
+    ///
+    /// A RADIUS server receives a PAP request, and the `State` of its challenge becomes the `transactionid`.
+    /// Percent-encode commas, spaces, `&` and `%` in the secret. Add `&require_message_authenticator=yes` to reject
+    /// unsigned replies.
+    ///
+    /// The next server is tried if one is unreachable, returns HTTP 502 or 503, or sends no RADIUS reply within its
+    /// share of the timeout. A late Access-Accept still counts. Unresponsive servers are tried last until they answer
+    /// again.
+    ///
+    /// A password in a URL is encrypted too. An `encsecret` works only on the same cluster, and only an Owner may use
+    /// it with a URL that no stored policy has.
     FORWARD_SERVER: Text = "forward_server";
     /// Logins are forwarded only for users without a token.
     FORWARD_ON_NO_TOKEN: bool = "forward_on_no_token";
@@ -36,20 +69,54 @@ actions! { DEFINITIONS in Authentication;
     /// over later.
     FORWARD_LEARN: bool = "forward_learn";
     /// How many seconds to wait for `forward_server`. The default is 3.6.
+    ///
+    /// # Details
+    ///
+    /// The timeout covers all servers together, and your clients must wait longer. Without this action, a server that
+    /// timed out three times in a row gets only 1.5 seconds, unless it has been slow before. A whole HTTP request is
+    /// limited to four times `commit_timeout_ms`, or 20 seconds by default.
     FORWARD_TIMEOUT: i64 = "forward_timeout", Range(1, 15);
     /// The URL that receives responses from OCRA2 apps. Add more URLs as `qrtanurl.<id>`.
+    ///
+    /// # Details
+    ///
+    /// The placeholders are `<serial>`, `<transactionid>`, `<user>` and `<password>`. The last two come from the
+    /// request parameters `callback.user` and `callback.password`. A request selects a URL with `callback.id`, or
+    /// none with `no_callback`. The same applies to `qrtanurl_init`.
     QRTANURL: Text = "qrtanurl";
     /// The URL that receives rollout confirmations from OCRA2 apps. Add more URLs as `qrtanurl_init.<id>`.
     QRTANURL_INIT: Text = "qrtanurl_init";
     /// Space-separated token types for which clients receive offline authentication data.
+    ///
+    /// # Details
+    ///
+    /// A client that sends `use_offline=true` receives the token's public key in `detail.offline`, or in
+    /// `offline_info` from `/validate/check_status`.
+    ///
+    /// The Windows and PAM plugins of privacyIDEA receive a passkey's public key (`fido2`) or hashes of the next 100
+    /// OTPs (`hmac`). Refills end when the token is disabled or locked, or gets a new PIN or owner.
     SUPPORT_OFFLINE: WordList = "support_offline", ListOf(&["qr", "u2f", "forward", "fido2", "hmac"]);
     /// How long and how many times a client may reuse the PIN and OTP of a successful login, such as 10s/2. The maximum
     /// is one day.
+    ///
+    /// # Details
+    ///
+    /// Without a count, as in `8h`, reuse is unlimited for that time. It applies to RADIUS, PAM and
+    /// `/validate/check`, for the same user, client address and Calling-Station-Id, but never to a challenge
+    /// response, a push or an empty password. The cluster stores a keyed hash. Blocking the token or changing the
+    /// PIN, password or cluster key ends the reuse at once.
     AUTH_CACHE: AuthCache = "auth_cache";
     /// How long a token stays locked after too many failures: seconds, or a duration such as 15m. 0 disables automatic
     /// unlocking.
     ///
     /// The duration doubles with each consecutive lock, up to one day.
+    ///
+    /// # Details
+    ///
+    /// This overrides the setting `DefaultLockEnds`. The policy is matched against the token's owner, or against the
+    /// realms of an unassigned token. An existing lock keeps its duration, but an indefinite lock gets one at the
+    /// next login attempt. If the policy cannot be evaluated, the failure still counts and the lock is indefinite for
+    /// now.
     LOCK_ENDS: LockDuration = "lock_ends";
     /// A token that has reached its usage limit or the end of its validity is disabled at the next attempt.
     DISABLE_ON_AUTHENTICATION_EXCEED: bool = "disable_on_authentication_exceed";
@@ -98,25 +165,52 @@ actions! { MESSAGES in Authentication;
 actions! { APPS in Authentication;
     /// The URL that receives pairing responses for QR tokens. Enrollment requires either this URL or the SMS callback
     /// number.
+    ///
+    /// # Details
+    ///
+    /// Point it at `/validate/pair`.
     QRTOKEN_PAIRING_URL: Text = "qrtoken_pairing_callback_url";
     /// The SMS number that receives pairing responses for QR tokens.
     QRTOKEN_PAIRING_SMS: Text = "qrtoken_pairing_callback_sms";
     /// The URL that receives challenge responses for QR tokens. Either this URL or the callback SMS number must be set
     /// in order to enroll a token or issue a challenge.
+    ///
+    /// # Details
+    ///
+    /// Point it at `/validate/check_t`.
     QRTOKEN_CHALLENGE_URL: Text = "qrtoken_challenge_callback_url";
     /// The SMS number that receives challenge responses for QR tokens.
     QRTOKEN_CHALLENGE_SMS: Text = "qrtoken_challenge_callback_sms";
     /// ID of a pairing certificate. Accepted for older clients, but has no effect.
     QRTOKEN_PAIRING_CERT: Text = "qrtoken_pairing_cert";
     /// The URL that receives pairing responses for push tokens. Required for enrollment.
+    ///
+    /// # Details
+    ///
+    /// Point it at `/ttype/push` for the privacyIDEA Authenticator, or at `/validate/pair` for LinOTP's app.
+    /// Enrollment fails if it names the wrong endpoint. Unknown paths are accepted, because a proxy may rewrite them.
     PUSHTOKEN_PAIRING_URL: Text = "pushtoken_pairing_callback_url";
     /// The URL that receives challenge responses for push tokens. Required for challenges.
     PUSHTOKEN_CHALLENGE_URL: Text = "pushtoken_challenge_callback_url";
     /// How users confirm a login in the privacyIDEA Authenticator: by picking one of three buttons (presence), with a
     /// single tap (plain), or by typing a code from the phone (code), which suits VPNs.
+    ///
+    /// # Details
+    ///
+    /// The default is `presence`: the login shows a letter, and picking the wrong button ends the login. Each request
+    /// needs its own confirmation. The setting `PUSH_CHALLENGE_PROMPT` replaces the default prompt.
     PUSH_CONFIRMATION: WordList = "push_confirmation", OneOf(&["presence", "plain", "code"]);
     /// How many seconds a login waits for confirmation, for clients that cannot poll.
+    ///
+    /// # Details
+    ///
+    /// Use this with `push_confirmation=plain`, and give the client a longer timeout. With a letter or a code,
+    /// Tessera replies immediately, because the user needs to see the reply.
     PUSH_WAIT: i64 = "push_wait", Range(0, 60);
     /// A push token is disabled when its owner reports a login attempt as fraudulent.
+    ///
+    /// # Details
+    ///
+    /// The report is recorded in the audit log even without this action.
     PUSH_ALARM: bool = "push_alarm";
 }

@@ -20,6 +20,26 @@ actions! { DEFINITIONS in Authorization;
     /// The reply to a failed login includes the reason.
     DETAIL_ON_FAIL: bool = "detail_on_fail";
     /// Attributes of an Access-Accept, separated by semicolons: `Session-Timeout=3600; Class={groups}`.
+    ///
+    /// # Details
+    ///
+    /// `{groups}` sends one attribute for each group in the user's `memberOf` or `groups` field, by its short name,
+    /// and `{groups:vpn-*}` only those that match. `{memberOf}` gives full names, for directories where short names
+    /// are ambiguous. Any other user field or directory attribute works too, such as `{msRADIUSFramedIPAddress}`. An
+    /// empty field sends nothing.
+    ///
+    /// `{groups:vpn-*|join=;}` joins the values with a punctuation mark or a space; for a comma, quote the action's
+    /// value. A group whose name contains the separator is omitted and named in the audit log, because it would be
+    /// read as two groups. Elsewhere, write `;;` for a literal semicolon.
+    ///
+    /// Names and values follow FreeRADIUS's dictionaries, ignoring case, with an optional tag: `Tunnel-Type:1=VLAN`.
+    /// The common attributes of Aruba, Cisco, Fortinet, Juniper, Microsoft, Mikrotik, Palo Alto and Sonicwall are
+    /// known by name. Give others by number, such as `62`, `241.5` or `26.VENDOR.TYPE`.
+    ///
+    /// `Class`, numbered vendor attributes and unknown numbers are text unless you add a type, as in
+    /// `26.3076.2:integer=3`: `octets` (hex after `0x`), `short`, `integer`, `integer64`, `ipaddr`, `ipv4prefix`,
+    /// `ipv6addr`, `ipv6prefix` or `ifid`. Attributes that carry credentials or control the exchange, such as
+    /// `Tunnel-Password` and `State`, cannot be sent.
     RADIUS_REPLY: RadiusReply = "radius_reply";
     /// Space-separated AAGUIDs of FIDO2 authenticators that may be used to log in.
     FIDO2_ALLOWED_AUTHENTICATORS: Text = "fido2_allowed_authenticators";

@@ -21,19 +21,49 @@ actions! { DEFINITIONS in Enrollment;
     /// The token's label in an app. Placeholders: `<u>` login, `<r>` realm, `<s>` serial and `<d>` description.
     TOKENLABEL: Text = "tokenlabel";
     /// The issuer name that authenticator apps show for a token. Supports the same placeholders as `tokenlabel`.
+    ///
+    /// # Details
+    ///
+    /// Apps reject colons in the issuer and label, so `ACME: VPN` becomes `ACME VPN`, and `vpn:8443` becomes
+    /// `vpn-8443`.
     TOKENISSUER: Text = "tokenissuer";
     /// Users without a token who send the correct password get a new token and a challenge. List the types in order of
     /// preference: sms, email, totp or fido2. '*' means sms and email.
+    ///
+    /// # Details
+    ///
+    /// The password becomes the PIN unless `otppin=1` is set. A `totp` challenge has `detail.enrollment_url` and
+    /// expects the first code. A `fido2` challenge has `detail.registerrequest` and expects the JSON result of
+    /// `navigator.credentials.create`. Both expire after ten minutes.
     AUTOENROLLMENT: Text = "autoenrollment";
     /// For text-only clients: users receive an e-mail link to set up an automatically enrolled totp or fido2 token.
+    ///
+    /// # Details
+    ///
+    /// The link is valid for two hours. `/validate/simplecheck` always sends one.
     AUTOENROLLMENT_LINK: bool = "autoenrollment_link";
     /// Users without a token who send their password and an OTP get the matching unassigned token in their realm.
+    ///
+    /// # Details
+    ///
+    /// The password becomes the token's PIN. This works for `hmac`, `totp`, `motp`, `pw` and `yubikey` tokens, and
+    /// tries at most 10,000 per realm. Nothing is assigned if several tokens match or a limit such as `maxtoken` is
+    /// reached.
     AUTOASSIGNMENT: bool = "autoassignment";
     /// If a user who has no token sends an OTP, the unassigned token that matches the OTP is assigned to that user.
+    ///
+    /// # Details
+    ///
+    /// Anyone who guesses the OTP of any unassigned token gets that token, so prefer `autoassignment`. The same
+    /// limits apply.
     AUTOASSIGNMENT_WITHOUT_PASSWORD: bool = "autoassignment_without_password";
     /// The realm to take unassigned tokens from, instead of the user's realm.
     AUTOASSIGNMENT_FROM_REALM: Text = "autoassignment_from_realm";
     /// Unassigned remote tokens forward the user's entire input.
+    ///
+    /// # Details
+    ///
+    /// This lets `autoassignment` assign `remote` tokens. Their servers receive the user's login and password.
     AUTOASSIGNMENT_FORWARD: bool = "autoassignment_forward";
     /// The password does not become the PIN of a token that is assigned automatically.
     IGNORE_AUTOASSIGNMENT_PIN: bool = "ignore_autoassignment_pin";
@@ -53,6 +83,10 @@ actions! { AUTHENTICATORS in Enrollment;
     /// The app for new push tokens: linotp, which requires a push provider, or privacyidea, which does not.
     PUSH_APP: WordList = "push_app", OneOf(&["linotp", "privacyidea"]);
     /// The app id of U2F tokens.
+    ///
+    /// # Details
+    ///
+    /// This is a URL, such as `https://portal.example.com`. Without `u2f_valid_facets`, keys work only at that site.
     U2F_APP_ID: Text = "u2f_app_id";
     /// The origins that may use the app id, separated by semicolons.
     U2F_VALID_FACETS: Text = "u2f_valid_facets";
@@ -68,11 +102,23 @@ actions! { AUTHENTICATORS in Enrollment;
     FIDO2_USER_VERIFICATION: WordList = "fido2_user_verification_requirement",
         OneOf(&["required", "preferred", "discouraged"]);
     /// Whether the credential is kept on the FIDO2 authenticator.
+    ///
+    /// # Details
+    ///
+    /// Use `required` for logins without a username, because Windows and some devices otherwise store no name.
     FIDO2_RESIDENT_KEY: WordList = "fido2_resident_key_requirement", OneOf(&["required", "preferred", "discouraged"]);
     /// Space-separated types of FIDO2 authenticator that browsers offer first.
     FIDO2_AUTHENTICATOR_TYPES: WordList = "fido2_authenticator_types",
         ListOf(&["client-device", "security-key", "hybrid"]);
     /// Space-separated additional origins where passkeys may be used, such as `https://portal.example.net`.
+    ///
+    /// # Details
+    ///
+    /// Include the scheme and any port. Origins such as `null`, `http://…` and `android:…` are accepted only if
+    /// listed. For sites outside the passkey domain, route `https://<fido2_rp_id>/.well-known/webauthn` to the same
+    /// path on any node.
+    ///
+    /// List the login pages of Keycloak or ADFS here. Windows computers need no entry.
     FIDO2_ORIGINS: Text = "fido2_origins";
     /// Space-separated AAGUIDs of FIDO2 authenticators that may be enrolled. AAGUIDs are not verified, so this prevents
     /// mistakes but not deliberate spoofing.

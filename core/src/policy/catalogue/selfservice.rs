@@ -68,6 +68,11 @@ actions! { SETTINGS in Selfservice;
     /// If 0, an e-mail token must use the user's address from the resolver.
     EDIT_EMAIL: i64 = "edit_email", OneOf(&["0", "1"]);
     /// Users log in with password and OTP.
+    ///
+    /// # Details
+    ///
+    /// This action, `mfa_3_fields` and the page texts are needed before the user is known, so only a policy's client
+    /// and time limit them.
     MFA_LOGIN: bool = "mfa_login";
     /// The login page has a separate field for the OTP.
     MFA_3_FIELDS: bool = "mfa_3_fields";

@@ -1,58 +1,55 @@
-//! Checks that the table of actions in the manual matches the catalogue.
+//! Generates the manual's reference of policy actions from the catalogue.
 
 use std::fmt::Write as _;
-use std::path::Path;
 
 use tessera_core::policy::Scope;
 use tessera_core::policy::catalogue::{AllowedValues, Definition, definitions};
 use tessera_core::policy::value::ValueType;
 
-const BEGIN_MARKER: &str =
-    "<!-- actions: generated from the catalogue by `UPDATE_DOCS=1 cargo test -p tessera-core manual` -->\n";
-const END_MARKER: &str = "<!-- end of actions -->";
+const INTRODUCTION: &str = "\
+<!-- Generated from core/src/policy/catalogue. Do not edit; see CONTRIBUTING.md. -->
+# Policy actions
 
-fn values(definition: &Definition) -> String {
+These are the actions that a [policy](../guides/policies.md) can contain, by scope. Allowed values are in parentheses.
+An action without values is either on or off. [Policy matching](policy-matching.md) describes the syntax.
+";
+
+/// Describes the allowed values. Returns `None` for an action that is either on or off.
+fn values(definition: &Definition) -> Option<String> {
     let list = |texts: &[&str]| texts.iter().map(|text| format!("`{text}`")).collect::<Vec<_>>().join(", ");
-    match (definition.values, definition.kind) {
-        (AllowedValues::OneOf(texts), _) => list(texts),
-        (AllowedValues::ListOf(texts), _) => format!("some of {}", list(texts)),
+    Some(match (definition.values, definition.kind) {
+        (AllowedValues::OneOf(texts), _) => format!("one of {}", list(texts)),
+        (AllowedValues::ListOf(texts), _) => format!("any of {}", list(texts)),
         (AllowedValues::Range(least, most), _) => format!("{least} to {most}"),
-        (AllowedValues::Any, ValueType::Bool) => "on or off".to_owned(),
+        (AllowedValues::Any, ValueType::Bool) => return None,
         (AllowedValues::Any, ValueType::Int) => "number".to_owned(),
         (AllowedValues::Any, ValueType::IntOrDuration) => "number or duration".to_owned(),
         (AllowedValues::Any, ValueType::Text | ValueType::Set) => "text".to_owned(),
-    }
+    })
 }
 
-fn table() -> String {
-    let mut text = String::new();
-    for scope in Scope::ALL {
-        let mut rows = definitions(scope).peekable();
-        if rows.peek().is_none() {
-            continue;
-        }
-        writeln!(text, "\n### {scope}\n\n| action | values | meaning |\n|---|---|---|").unwrap();
-        for row in rows {
-            let description = row.description().replace('|', "\\|").replace('<', "&lt;").replace('*', "\\*");
-            writeln!(text, "| `{}` | {} | {description} |", row.name, values(row)).unwrap();
+fn write_action(page: &mut String, definition: &Definition) {
+    let values = values(definition).map(|values| format!(" ({values})")).unwrap_or_default();
+    let description = definition.description().replace('<', "&lt;").replace('*', "\\*");
+    writeln!(page, "\n* **`{}`**{values}: {description}", definition.name).unwrap();
+    if let Some(details) = definition.details() {
+        page.push('\n');
+        for line in details.lines() {
+            let indent = if line.is_empty() { "" } else { "  " };
+            writeln!(page, "{indent}{line}").unwrap();
         }
     }
-    text.push('\n');
-    text
 }
 
 #[test]
-fn the_manual_lists_every_action_of_the_catalogue() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/policies.md");
-    let manual = std::fs::read_to_string(&path).unwrap();
-    let (before, rest) =
-        manual.split_once(BEGIN_MARKER).expect("the manual lacks the start marker for the actions");
-    let (listed, after) = rest.split_once(END_MARKER).expect("the list of actions has no end marker");
-    let expected = table();
-    #[expect(clippy::disallowed_methods, reason = "lets a developer regenerate the table")]
-    if std::env::var("UPDATE_DOCS").is_ok() {
-        std::fs::write(&path, format!("{before}{BEGIN_MARKER}{expected}{END_MARKER}{after}")).unwrap();
-        return;
+fn the_policy_action_reference_is_current() {
+    let mut page = INTRODUCTION.to_owned();
+    for scope in Scope::ALL.into_iter().filter(|scope| definitions(*scope).next().is_some()) {
+        writeln!(page, "\n## {scope}").unwrap();
+        for definition in definitions(scope) {
+            write_action(&mut page, definition);
+        }
     }
-    assert_eq!(listed, expected, "run the test once with UPDATE_DOCS=1");
+    expect_test::expect_file![concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/policy-actions.md")]
+        .assert_eq(&page);
 }

@@ -38,6 +38,9 @@ enum Mode {
 #[derive(Args, Debug)]
 pub(crate) struct ProgramYubikeys {
     /// Credential type to program
+    ///
+    /// The token's serial is `UBOM<key>_<slot>` for `oath`. It starts with UBAM for `aes` (a yubikey token) and with
+    /// UBSM for `static` (a pw token).
     #[arg(long, default_value = "oath")]
     mode: Mode,
     /// Slot to program: 1 (short touch) or 2 (long touch)
