@@ -90,13 +90,19 @@ fn operation(route: &RouteSpec, method: &str, generator: &mut SchemaGenerator) -
     });
     let permission_note =
         route.access.permission().map(|right| format!("Requires the `{right}` permission."));
+    let differences = route.doc.linotp_differences;
+    let linotp_note = (!differences.is_empty()).then(|| format!("Differences from LinOTP: {differences}"));
     let description: Vec<&str> = [route.doc.notes]
         .into_iter()
         .filter(|notes| !notes.is_empty())
         .chain(permission_note.as_deref())
+        .chain(linotp_note.as_deref())
         .collect();
     if !description.is_empty() {
-        insert(&mut operation, "description", json!(description.join(" ")));
+        insert(&mut operation, "description", json!(description.join("\n\n")));
+    }
+    if let Some(other) = route.doc.extra_params {
+        insert(&mut operation, "x-other-parameters", json!(other));
     }
     if method == "post" && (route.doc.extra_params.is_some() || body_params(route).next().is_some()) {
         insert(&mut operation, "requestBody", body(route));

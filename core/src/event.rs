@@ -1,4 +1,4 @@
-//! Events: audit rows in the versioned schema that sinks receive. `docs/event-reference.md` documents it.
+//! Events: audit rows in the versioned schema that sinks receive. `docs/reference/events.md` documents it.
 
 pub mod catalogue;
 mod cef;

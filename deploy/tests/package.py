@@ -76,9 +76,9 @@ def check_lint(package):
 
 def check_stop_timeout(unit):
     """systemd's stop timeout covers the longest configurable drain time."""
-    keys = (REPOSITORY / "docs/configuration.md").read_text()
-    longest = int(re.search(r"`http\.drain_seconds`.* to (\d+) \|", keys)[1])
-    longest += int(re.search(r"`cluster\.commit_timeout_ms`.* to (\d+) \|", keys)[1]) // 1000
+    keys = (REPOSITORY / "deploy/node.example.toml").read_text()
+    longest = int(re.search(r" to (\d+)\.\n#drain_seconds =", keys)[1])
+    longest += int(re.search(r" to (\d+)\.\n#commit_timeout_ms =", keys)[1]) // 1000
     allowed = int(re.search(r"^TimeoutStopSec=(\d+)$", unit.read_text(), re.MULTILINE)[1])
     assert allowed >= longest + 30, f"a stop timeout of {allowed} s is too short to drain for {longest} s"
 

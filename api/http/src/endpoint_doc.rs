@@ -21,6 +21,8 @@ pub struct Doc {
     pub summary: &'static str,
     /// Further notes; may be empty.
     pub notes: &'static str,
+    /// How the endpoint differs from LinOTP's; may be empty.
+    pub linotp_differences: &'static str,
     pub params: &'static [&'static [Param]],
     /// The description of free-form parameters, if the endpoint accepts them.
     pub extra_params: Option<&'static str>,
@@ -106,6 +108,7 @@ impl Doc {
         Self {
             summary,
             notes: "",
+            linotp_differences: "",
             params: &[],
             extra_params: None,
             replies,
@@ -130,6 +133,12 @@ impl Doc {
     #[must_use]
     pub const fn notes(self, notes: &'static str) -> Self {
         Self { notes, ..self }
+    }
+
+    /// Describes how the endpoint differs from LinOTP's.
+    #[must_use]
+    pub const fn differs_from_linotp(self, linotp_differences: &'static str) -> Self {
+        Self { linotp_differences, ..self }
     }
 
     /// Adds endpoint-specific statuses as (code, description).

@@ -1,10 +1,13 @@
-//! Checks the endpoint table in `docs/compatibility.md` against the endpoints that a node serves.
+//! Checks that every LinOTP endpoint is either served or listed as unsupported in the manual.
 
 use std::collections::BTreeSet;
 
 use crate::server::Server;
 
-const TABLE: &str = include_str!("../../../docs/compatibility.md");
+const PAGE: &str = include_str!("../../../docs/reference/compatibility.md");
+
+/// The paths of all LinOTP endpoints, one per line.
+const LINOTP_ENDPOINTS: &str = include_str!("../data/linotp-endpoints.txt");
 
 /// The first segments of LinOTP's paths.
 const LINOTP_CONTROLLERS: [&str; 14] = [
@@ -71,7 +74,7 @@ const EXTENSIONS: &[&str] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn endpoint_table_matches_the_routes() {
+async fn every_linotp_endpoint_is_served_or_listed_as_unsupported() {
     let server = Server::with_all_endpoints().await;
     let document = server.get("/openapi.json").await.json();
     let is_linotp = |path: &str| LINOTP_CONTROLLERS.iter().any(|first| path.split('/').nth(1) == Some(first));
@@ -82,18 +85,10 @@ async fn endpoint_table_matches_the_routes() {
         .map(String::as_str)
         .filter(|path| is_linotp(path) && !EXTENSIONS.contains(path))
         .collect();
-    let rows = TABLE.lines().filter_map(|line| {
-        let (path, rest) = line.strip_prefix("| `/")?.split_once("` | ")?;
-        Some((format!("/{path}"), rest.split(" | ").next()?))
-    });
-    let mut documented = BTreeSet::new();
-    for (path, state) in rows {
-        assert!(["same", "corrected", "absent"].contains(&state), "{path}: {state}");
-        if state != "absent" {
-            documented.insert(path);
-        }
+    let section = PAGE.split("\n## ").find(|section| section.starts_with("Unsupported endpoints\n")).unwrap();
+    let mut expected: BTreeSet<&str> = LINOTP_ENDPOINTS.lines().collect();
+    for path in section.split('`').filter(|code| code.starts_with('/')) {
+        assert!(expected.remove(path), "{path} is listed as unsupported, but is not a LinOTP endpoint");
     }
-    let documented: BTreeSet<&str> = documented.iter().map(String::as_str).collect();
-    assert!(documented.len() > 60, "the table was not found");
-    assert_eq!(served, documented, "served endpoints differ from docs/compatibility.md");
+    assert_eq!(served, expected, "served endpoints differ from docs/reference/compatibility.md");
 }

@@ -17,18 +17,19 @@ use crate::tools::{python, require_program};
 /// An address outside all private networks (RFC 5737).
 const EXTERNAL_IP: Ipv4Addr = Ipv4Addr::new(203, 0, 113, 5);
 
-/// Metric families that have samples only in a multi-node cluster, with their labels.
-const MULTI_NODE_ONLY: [(&str, &[&str]); 1] = [("tessera_raft_follower_lag_entries", &["node"])];
-
-const BEGIN_MARKER: &str = "<!-- metrics: written by the test `api/tests/it/metrics.rs` -->\n";
-const END_MARKER: &str = "<!-- end of metrics -->";
+/// Metric families that have samples only with several nodes or an event sink, with their labels.
+const WITHOUT_SAMPLES: [(&str, &[&str]); 3] = [
+    ("tessera_raft_follower_lag_entries", &["node"]),
+    ("tessera_sink_failing", &["sink"]),
+    ("tessera_sink_lag_seconds", &["sink"]),
+];
 
 /// A metric parsed from `/metrics`.
 #[derive(Debug, Default)]
-struct Family {
-    kind: String,
-    help: String,
-    labels: BTreeSet<String>,
+pub(crate) struct Family {
+    pub(crate) kind: String,
+    pub(crate) help: String,
+    pub(crate) labels: BTreeSet<String>,
 }
 
 fn workspace_root() -> PathBuf {
@@ -189,28 +190,18 @@ async fn metrics_do_not_distinguish_failed_logins() {
     }
 }
 
-async fn metric_families() -> BTreeMap<String, Family> {
+pub(crate) async fn metric_families() -> BTreeMap<String, Family> {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
     admin.enroll("H1", "user=alice").await;
     server.post("/validate/check", "user=alice&pass=755224").await;
     let mut families = parse(&read_metrics_with_key(&server, &key(&admin, "monitoring").await).await.text());
-    for (name, labels) in MULTI_NODE_ONLY {
+    for (name, labels) in WITHOUT_SAMPLES {
         let family = families.get_mut(name).unwrap();
-        assert!(family.labels.is_empty(), "{name} has samples; remove it from MULTI_NODE_ONLY");
+        assert!(family.labels.is_empty(), "{name} has samples; remove it from WITHOUT_SAMPLES");
         family.labels = labels.iter().map(|label| (*label).to_owned()).collect();
     }
     families
-}
-
-fn table(families: &BTreeMap<String, Family>) -> String {
-    let mut text = "| metric | type | labels | meaning |\n|---|---|---|---|\n".to_owned();
-    for (name, family) in families {
-        let labels: Vec<String> = family.labels.iter().map(|label| format!("`{label}`")).collect();
-        let row = format!("| `{name}` | {} | {} | {} |\n", family.kind, labels.join(", "), family.help);
-        text.push_str(&row);
-    }
-    text
 }
 
 /// Returns the metrics named in a Prometheus expression.
@@ -234,20 +225,6 @@ async fn metric_names_are_valid_and_documented() {
             assert!(!name.contains(bad_suffix), "{name}: base units only");
         }
     }
-    let page = read("docs/monitoring.md");
-    let (before, rest) =
-        page.split_once(BEGIN_MARKER).expect("the page should have the table's start marker");
-    let (old, after) = rest.split_once(END_MARKER).expect("the page should have the table's end marker");
-    let new = table(&families);
-    if old != new && std::env::var_os("TESSERA_UPDATE_DOCS").is_some() {
-        std::fs::write(
-            workspace_root().join("docs/monitoring.md"),
-            format!("{before}{BEGIN_MARKER}{new}{END_MARKER}{after}"),
-        )
-        .unwrap();
-        return;
-    }
-    assert_eq!(old, new, "docs/monitoring.md is stale: run this test with TESSERA_UPDATE_DOCS=1");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -285,9 +262,13 @@ async fn dashboard_and_alerts_use_metrics_that_exist() {
     {
         assert!(alerts.contains(name), "no alert for {name}");
     }
-    assert!(read("docs/operations.md").contains("\n## Nodes that differ\n"), "the alerts name this section");
-    for name in metric_names(&read("docs/operations.md")) {
-        assert!(exists(family_of(name, &exists)), "docs/operations.md: there is no metric {name}");
+    let troubleshooting = read("docs/operations/troubleshooting.md");
+    assert!(troubleshooting.contains("\n## Diverged nodes\n"), "the alerts name this section");
+    for entry in std::fs::read_dir(workspace_root().join("docs/operations")).unwrap() {
+        let path = entry.unwrap().path();
+        // `tessera_api=debug` is a log filter, not a metric.
+        let page = std::fs::read_to_string(&path).unwrap().replace("tessera_api=", "");
+        check(path.to_str().unwrap(), &page);
     }
 }
 

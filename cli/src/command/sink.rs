@@ -18,13 +18,20 @@ pub(crate) enum Sink {
     /// Update an event sink; omitted settings are kept.
     Set(Box<SinkOptions>),
     /// List event sinks with their lag and last error.
+    ///
+    /// Metrics that are read without an API key identify a sink by its position in this list.
     List,
     /// Send a test event.
+    ///
+    /// The test event comes from the node that you are connected to, whereas real events come from the leader.
     Test {
         /// Event sink name
         name: String,
     },
     /// Remove an event sink.
+    ///
+    /// A sink that is up to date still receives the `config.sink` event of its own removal or pause. Sending stops at
+    /// the first error, or after ten seconds.
     Remove {
         /// Event sink name
         name: String,
@@ -38,12 +45,19 @@ pub(crate) struct SinkOptions {
     /// Event sink name
     name: String,
     /// URL with scheme tls or tcp for syslog, https or http for a webhook
+    ///
+    /// The URL is stored unencrypted and is visible to auditors, so put credentials in `--authorization-file`. When you
+    /// change the URL or the CA, supply each stored secret again or `--clear` it.
     #[arg(long, value_name = "URL")]
     to: Option<String>,
     /// Event types, such as 'login.*,!login.success'; empty for all
+    ///
+    /// `!` excludes a type. `!other` leaves out most page views and listings.
     #[arg(long, value_delimiter = ',')]
     types: Option<Vec<String>>,
     /// Send only events of these realms; empty for all events
+    ///
+    /// Configuration changes and many actions by serial number name no realm, so this filter drops them.
     #[arg(long, value_delimiter = ',')]
     realms: Option<Vec<String>>,
     /// Syslog message format [default: json]
@@ -53,6 +67,8 @@ pub(crate) struct SinkOptions {
     #[arg(long, value_parser = ["octet-counting", "newline"])]
     framing: Option<String>,
     /// Events per webhook request, 1 to 1000 [default: 100]
+    ///
+    /// A payload has the type `batch` and lists the events in `data`. With a size of 1, the payload is the event itself.
     #[arg(long, value_name = "COUNT")]
     batch_size: Option<u32>,
     /// File containing the webhook's signing secret; `-` reads standard input
@@ -71,6 +87,8 @@ pub(crate) struct SinkOptions {
     #[arg(long, value_name = "SETTING", value_delimiter = ',')]
     clear: Vec<Clearable>,
     /// Resume or pause delivery
+    ///
+    /// A paused sink keeps its position in the audit log.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     enabled: Option<bool>,
 }

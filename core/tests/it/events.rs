@@ -1,26 +1,20 @@
 //! The event schema, its formats, and the rules for saving sinks.
 
-use std::fmt::Write as _;
-
-use serde_json::Value;
-use tessera_core::audit::reason::FailureReason;
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
 use tessera_core::decide::system::sinks::{RemoveSink, SetSink};
 use tessera_core::decision::Refusal;
 use tessera_core::event::destination::{Destination, UrlError};
 use tessera_core::event::webhook::{Payload, signing_key};
-use tessera_core::event::{Event, EventRow, catalogue, syslog};
+use tessera_core::event::{Event, EventRow, syslog};
 use tessera_core::record::{Key, SinkFilterV1, SinkFormat, SinkFraming, SinkSecret};
 use tessera_core::state::StateRead as _;
 use tessera_core::time::UnixMillis;
 
 use crate::state::TestState;
 
-const REFERENCE: &str = include_str!("../../../docs/event-reference.md");
-
 /// The example in the reference.
-fn row() -> EventRow<'static> {
+pub(crate) fn row() -> EventRow<'static> {
     EventRow {
         at: UnixMillis(1_795_293_000_007),
         action: "validate/check",
@@ -36,58 +30,12 @@ fn row() -> EventRow<'static> {
     }
 }
 
-fn event(row: EventRow<'_>) -> Event<'_> {
+pub(crate) fn event(row: EventRow<'_>) -> Event<'_> {
     Event::from_row("0f8b6d5e-3c1a-4b7e-9a51-7d6d2f2c1b10", 42, row)
 }
 
-fn syslog_line(row: EventRow<'_>, format: SinkFormat) -> String {
+pub(crate) fn syslog_line(row: EventRow<'_>, format: SinkFormat) -> String {
     String::from_utf8(syslog::frames(&[event(row)], format, SinkFraming::Newline)).unwrap()
-}
-
-#[test]
-fn events_match_the_documented_examples() {
-    let example = |start| REFERENCE.split_once(start).unwrap().1.split_once("```").unwrap().0;
-    let sent: Value = serde_json::from_slice(&Payload::single(&event(row())).body).unwrap();
-    assert_eq!(sent, serde_json::from_str::<Value>(example("```json\n")).unwrap());
-    assert_eq!(syslog_line(row(), SinkFormat::Cef), example("```text\n"));
-}
-
-#[test]
-fn the_reference_lists_every_type_and_reason() {
-    const MARKER: &str = "<!-- generated from here on -->\n";
-    let mut tables =
-        "\n## Types\n\n| type | severity | meaning | audit actions |\n|---|---|---|---|\n".to_owned();
-    for kind in catalogue::all() {
-        assert!(kind.code.len() <= 32 && !kind.title.contains(['|', '\\']), "{kind:?}");
-        let actions: Vec<_> = kind.actions.iter().map(|action| format!("`{action}`")).collect();
-        writeln!(
-            tables,
-            "| `{}` | {} | {} | {} |",
-            kind.code,
-            kind.severity.name(),
-            kind.title,
-            actions.join(", ")
-        )
-        .unwrap();
-    }
-    tables.push_str("\n## Reasons\n\n| reason | detail |\n|---|---|\n");
-    for reason in FailureReason::ALL {
-        writeln!(tables, "| `{}` | {} |", reason.code(), reason.sentence().replace("{}", "…")).unwrap();
-    }
-    let path = "../docs/event-reference.md";
-    let page = std::fs::read_to_string(path).unwrap();
-    let (introduction, listed) = page.split_once(MARKER).unwrap();
-    for code in listed.lines().filter_map(|line| line.split('`').nth(1)) {
-        assert!(
-            tables.contains(&format!("\n| `{code}` |")),
-            "the code {code} must not be renamed or removed"
-        );
-    }
-    #[expect(clippy::disallowed_methods, reason = "lets a developer regenerate the tables")]
-    if std::env::var("UPDATE_DOCS").is_ok() {
-        return std::fs::write(path, format!("{introduction}{MARKER}{tables}")).unwrap();
-    }
-    assert_eq!(listed, tables, "run the test once with UPDATE_DOCS=1");
 }
 
 #[test]

@@ -14,6 +14,7 @@ mod challenge;
 mod config;
 mod enroll;
 mod events;
+mod events_reference;
 mod idempotency;
 mod import;
 mod import_batch;

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::panic, reason = "test helpers may panic, like tests")]
 
 mod backup;
+mod configuration_reference;
 mod key_wrap;
 mod start;
 mod upgrade;

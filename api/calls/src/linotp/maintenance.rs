@@ -11,11 +11,15 @@ use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::system::maintenance::SetLogLevel;
 
 pub(crate) const SET_LOG_LEVEL: Doc = Doc::new("Sets the log level of all nodes.", &[value::<bool>()])
-    .notes("Uses Python's levels: 10 debug, 20 info, 30 warning, 40 error, 50 off. 0 clears the setting.")
+    .notes(
+        "Uses Python's levels: 10 debug, 20 info, 30 warning, 40 error, 50 off. 0 clears the setting. \
+         Only rejected calls are audited.",
+    )
     .with_params(&[&[
         optional("loggerName", Text, "log target, such as `tessera_raft`; all targets if omitted"),
         optional("level", Number, "the level (default: 0)"),
-    ]]);
+    ]])
+    .differs_from_linotp("Logger names are Tessera's modules.");
 
 pub(crate) async fn set_log_level(call: Call) -> Result<Reply, Failure> {
     let logger = call.params.text("loggerName").unwrap_or_default().to_owned();
@@ -40,7 +44,8 @@ struct Config {
 
 pub(crate) const CHECK_STATUS: Doc =
     Doc::new("Checks whether the replicated store is available.", &[value_with_detail::<bool, Status>()])
-        .statuses(&[(500, "The store is unavailable.")]);
+        .statuses(&[(500, "The store is unavailable.")])
+        .notes("Only rejected calls are audited.");
 
 pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;

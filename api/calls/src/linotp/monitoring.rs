@@ -93,7 +93,11 @@ struct ConfigCounts {
     netto: usize,
 }
 
-pub(crate) const CONFIG: Doc = Doc::new("Counts configuration entries.", &[value::<ConfigCounts>()]);
+pub(crate) const CONFIG: Doc = Doc::new("Counts configuration entries.", &[value::<ConfigCounts>()])
+    .differs_from_linotp(
+        "`total` counts the entries that `/system/getConfig` lists. The configuration is always reported \
+         as in sync.",
+    );
 
 pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
     let found = call.run(CountConfig).await?;
@@ -121,7 +125,8 @@ struct Encryption {
 }
 
 pub(crate) const STORAGE_ENCRYPTION: Doc =
-    Doc::new("Checks whether secrets are encrypted at rest.", &[value::<Encryption>()]);
+    Doc::new("Checks whether secrets are encrypted at rest.", &[value::<Encryption>()])
+        .differs_from_linotp("The check writes nothing.");
 
 pub(crate) async fn storage_encryption(call: Call) -> Result<Reply, Failure> {
     let encryption = call.run(CheckEncryption).await?;

@@ -125,15 +125,17 @@ pub(crate) async fn period(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Period { realms: realms.iter().map(row).collect(), period }))
 }
 
-pub(crate) const DELETE_ALL_DOC: Doc =
-    Doc::new("Deletes reports.", &[value::<u64>()]).with_params(&[&[REALMS, STATUS]]);
+pub(crate) const DELETE_ALL_DOC: Doc = Doc::new("Deletes reports.", &[value::<u64>()])
+    .with_params(&[&[REALMS, STATUS]])
+    .differs_from_linotp("The rows are hidden permanently, and removed later by audit log retention.");
 
 pub(crate) async fn delete_all(call: Call) -> Result<Reply, Failure> {
     delete(&call, &DELETE_ALL, UnixMillis(u64::MAX)).await
 }
 
 pub(crate) const DELETE_BEFORE_DOC: Doc = Doc::new("Deletes reports older than a date.", &[value::<u64>()])
-    .with_params(&[&[required("date", Text, "earliest date to keep, `YYYY-MM-DD`"), REALMS, STATUS]]);
+    .with_params(&[&[required("date", Text, "earliest date to keep, `YYYY-MM-DD`"), REALMS, STATUS]])
+    .differs_from_linotp("The rows are hidden permanently, and removed later by audit log retention.");
 
 pub(crate) async fn delete_before(call: Call) -> Result<Reply, Failure> {
     let before = date_param(&call.params, "date")?

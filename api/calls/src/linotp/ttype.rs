@@ -34,7 +34,12 @@ pub(crate) const PUSH: Doc = Doc::new(
     &[value_with_detail::<AnyJson, Members<AnyJson>>(), Content::Failure, Content::Other("text/html")],
 )
 .statuses(&[(400, "The app's request is invalid.")])
-.notes("GET lists a phone's pending requests. The phone signs every request, so no session is required.")
+.notes(
+    "GET lists a phone's pending requests. The phone signs every request, so no session is required. \
+     Phones that were paired with eduMFA use the path `/ttype/edupush`. If the reply is lost, the \
+     app can repeat its pairing request at any node while the QR code is valid, but only with the \
+     same key.",
+)
 .with_params(&[PARAMS]);
 
 #[derive(Serialize, JsonSchema)]

@@ -34,7 +34,24 @@ const CREDENTIAL: &[Param] = &[
 ];
 
 pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDEA's format.", ENVELOPE)
-    .notes("With the `detail_on_fail` policy, `detail.reason` is a stable code for `detail.message`.")
+    .notes(
+        "With the `detail_on_fail` policy, `detail.reason` is a stable code for `detail.message`.\n\n\
+         In an accepted login, `detail.username` repeats the request's `user`, because ADFS compares the \
+         two; without `user` it is the owner's login name. `user-realm` and `user-resolver` say where \
+         the user was found, `serial`, `type` and `otplen` describe the token, and the \
+         `detail_on_success` policy adds the user's attributes as `user`.\n\n\
+         A name is split at `@` only if the suffix is a realm. Some plugins URL-encode names and \
+         passwords twice, so the `User-Agent` decides about a second decoding. It is always done for \
+         FreeRADIUS. It is never done for JSON bodies, `radiuscheck`, Windows, ADFS, PAM, SimpleSAMLphp, \
+         the LDAP proxy, common HTTP tools or a missing `User-Agent`. For other callers it is done if \
+         the value looks encoded, and `+` is a space only beside an escape, or from the plugins for \
+         Keycloak up to 1.8 and Shibboleth up to 1.3. As with privacyIDEA, an unknown caller therefore \
+         fails with a twice-encoded password whose only special character is a space, or a once-encoded \
+         one that contains an escape such as `%21`.\n\n\
+         `otponly` consumes the OTP of an HOTP, TOTP, mOTP, YubiKey or `tan` token. It requires the \
+         `triggerchallenge` permission for the owner, and is ignored without a service account's token. \
+         A passkey's owner must be in the realm that the request names, or else in the default realm.",
+    )
     .with_params(&[USER, TOKEN_FILTER_PARAMS, TRANSACTION_PARAMS, CREDENTIAL])
     .extra_params("a field of the passkey assertion");
 
@@ -140,8 +157,9 @@ pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
     Ok(answer(&call, false, "CHALLENGE", &json!(Detail::new(&passkey::begin(&call).await?))))
 }
 
-pub(crate) const POLL: Doc =
-    Doc::new("Checks whether a phone has answered a challenge.", ENVELOPE).with_params(&[TRANSACTION_PARAMS]);
+pub(crate) const POLL: Doc = Doc::new("Checks whether a phone has answered a challenge.", ENVELOPE)
+    .with_params(&[TRANSACTION_PARAMS])
+    .notes("Poll at the entry point that opened the challenge. The calling station does not have to match.");
 
 pub(crate) async fn poll(call: Call) -> Result<Reply, Failure> {
     let confirmed =

@@ -28,7 +28,11 @@ fn success_reply(call: &Call, value: &Value, detail: &Value) -> Reply {
 }
 
 pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's service account.", ENVELOPE)
-    .notes("Send the token in the `Authorization` header without a scheme. It is valid only under `/privacyidea`.")
+    .notes(
+        "Send the token in the `Authorization` header without a scheme. It is valid only under \
+         `/privacyidea`. A node with `admin` in `http.disabled_controllers` does not serve service \
+         accounts.",
+    )
     .with_params(&[&[
         required("username", Text, "administrator username"),
         required("password", Secret, "password"),

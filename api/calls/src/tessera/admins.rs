@@ -30,12 +30,17 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(admins))
 }
 
-pub(crate) const ADD: Doc = Doc::new("Creates a local administrator.", &[value::<bool>()]).with_params(&[&[
-    USERNAME_PARAM,
-    PASSWORD,
-    optional("role", roles::ROLE_NAMES, "the role; omit to rely on policies"),
-    roles::REALMS,
-]]);
+pub(crate) const ADD: Doc = Doc::new("Creates a local administrator.", &[value::<bool>()])
+    .with_params(&[&[
+        USERNAME_PARAM,
+        PASSWORD,
+        optional("role", roles::ROLE_NAMES, "the role; omit to rely on policies"),
+        roles::REALMS,
+    ]])
+    .notes(
+        "During an upgrade, use the path `/admins/roles/add`, because version 0.2.0 ignores `role` in \
+         `/admins/add`.",
+    );
 
 pub(crate) async fn add(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password");

@@ -192,7 +192,8 @@ pub(crate) const APPLY: Doc =
             ],
             CHANGE_OPTIONS,
         ])
-        .upload();
+        .upload()
+        .notes("The structure is that of the configuration file, in JSON and without references.");
 
 pub(crate) async fn apply(mut call: Call) -> Result<Reply, Failure> {
     let document = match call.params.take_file("file") {

@@ -78,7 +78,11 @@ struct Comparison {
 }
 
 pub(crate) const COMPARE: Doc = Doc::new("Compares state across all nodes.", &[value::<Comparison>()])
-    .with_params(&[&[optional("limit", Number, "seconds to wait for slow nodes")]]);
+    .with_params(&[&[optional("limit", Number, "seconds to wait for slow nodes")]])
+    .notes(
+        "Creates a checkpoint and waits up to `limit` seconds (1 to 15) for each node's digest. \
+         `complete` is true if all nodes have answered.",
+    );
 
 /// Creates a checkpoint and compares the state of all nodes at that point. Waits up to `limit` seconds.
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
@@ -146,7 +150,11 @@ pub(crate) const HISTORY: Doc =
         .with_params(&[&[
             optional("from", Number, "first row to verify"),
             optional("row", Number, "only return the hash of this row"),
-        ]]);
+        ]])
+        .notes(
+            "Checks the hash chain and the signatures of up to 20,000 rows. `fault` is null if they are \
+             intact.",
+        );
 
 /// Recomputes a batch of this node's audit log hash chain, starting at row `from`. With `row`, returns that row's hash
 /// instead. Works without quorum.

@@ -28,7 +28,7 @@ const POLICY_LIMITS: BatchLimits = BatchLimits { items: 2000, mebibytes: 1 };
 /// the log.
 const TRANSACTION_BYTES: usize = MIB;
 
-const FILE: Param = required("file", File, "a JSON array, as described in the migration reference");
+const FILE: Param = required("file", File, "a JSON array, in the format given in the description");
 const DRY_RUN: Param = optional("dry_run", Flag, "only report what would change");
 
 struct BatchLimits {
@@ -59,7 +59,18 @@ struct TokenComparison {
 
 pub(crate) const TOKENS: Doc =
     Doc::new("Creates or updates up to 500 tokens from another server.", &[value::<Vec<MigrationResult>>()])
-        .notes("Counters only move forward. Changes and deletions that were made in Tessera are kept.")
+        .notes(
+            "Counters only move forward. Changes and deletions that were made in Tessera are kept.\n\n\
+             `file` is a JSON array of at most 16 MiB. It contains secrets, so send it only over HTTPS. A \
+             token has `serial`, `token_type`, `description`, `active`, `created_at`, `seed` (hex), \
+             `device_pin`, `pin`, `owner` (`resolver` and `user_id`), `realms`, `digits`, `count_window`, \
+             `sync_window`, `fail_count_max`, `info` (LinOTP's token info keys) and `usage` (`next_counter`, \
+             `fail_count`, `time_shift`, `count_auth`, `count_auth_success`, `last_match_at` and \
+             `last_success_at`). Times are Unix seconds.\n\n\
+             `pin` is `\"unset\"`, `{\"plain\": PIN}` or `{\"hashed\": HASH}`, and a `pw` token may have \
+             `\"password_hash\": HASH` instead of `seed`. `HASH` is `{\"salted_sha256\": {\"salt\": HEX, \
+             \"digest\": HEX}}` or `{\"crypt\": {\"hash\": \"$argon2id$…\", \"pepper\": \"\"}}`.",
+        )
         .with_params(&[&[FILE, DRY_RUN]])
         .upload();
 
@@ -79,7 +90,11 @@ pub(crate) const COMPARE: Doc = Doc::new(
     &[value::<Vec<TokenComparison>>()],
 )
 .with_params(&[&[FILE]])
-.upload();
+.upload()
+.notes(
+    "`file` is as for `/migration/tokens`. The reply names the fields that differ, never their \
+     values.",
+);
 
 pub(crate) async fn compare(call: Call) -> Result<Reply, Failure> {
     let tokens: Vec<SourceToken> = read_batch(&call.params, &TOKEN_LIMITS)?;
@@ -106,7 +121,11 @@ pub(crate) const ADMINS: Doc = Doc::new(
     &[value::<Vec<MigrationResult>>()],
 )
 .with_params(&[&[FILE, DRY_RUN]])
-.upload();
+.upload()
+.notes(
+    "`file` is a JSON array of up to 500 administrators and 1 MiB. Each is `{\"username\": NAME, \
+     \"password\": HASH}`, with `HASH` as for `/migration/tokens`.",
+);
 
 pub(crate) async fn admins(call: Call) -> Result<Reply, Failure> {
     let admins: Vec<SourceAdmin> = read_batch(&call.params, &ADMIN_LIMITS)?;
@@ -117,7 +136,11 @@ pub(crate) async fn admins(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const POLICIES: Doc =
     Doc::new("Writes another server's policies in one transaction.", &[value::<Vec<MigrationResult>>()])
-        .notes("Nothing is written if any policy fails, or if the policies would lock the caller out.")
+        .notes(
+            "Nothing is written if any policy fails, or if the policies would lock the caller out. `file` is \
+             a JSON array of up to 2,000 policies and 1 MiB. Each has `name`, `scope`, `action`, `realm`, \
+             `active`, and optionally `user`, `client` and `time`.",
+        )
         .with_params(&[&[FILE, DRY_RUN]])
         .upload();
 

@@ -59,7 +59,8 @@ pub(crate) const CHECK_STATUS: Doc = Doc::new("Lists token challenges.", &[value
         SERIAL,
         USER,
         &[optional("open", Flag, "include closed challenges; has no effect with `user`")],
-    ]);
+    ])
+    .differs_from_linotp("The permission is checked in the tokens' realms.");
 
 /// Error replies use `id` 0.
 pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {

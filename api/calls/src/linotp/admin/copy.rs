@@ -25,7 +25,8 @@ pub(crate) async fn copy_token_pin(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const COPY_TOKEN_USER: Doc =
     Doc::new("Copies the owner and realms from one token to another.", &[value::<bool>()])
-        .with_params(&[COPY_PARAMS]);
+        .with_params(&[COPY_PARAMS])
+        .differs_from_linotp("You need the permission in every realm that the token leaves or enters.");
 
 pub(crate) async fn copy_token_user(call: Call) -> Result<Reply, Failure> {
     call.run(CopyUser(copy_params(&call))).await?;

@@ -18,9 +18,16 @@ struct EndedSessions {
     administrator: bool,
 }
 
-pub(crate) const END_SESSIONS: Doc = Doc::new("Ends all sessions of a user or an administrator.", &[value::<EndedSessions>()])
-    .notes("Requires the `disable` permission in the user's realm. The caller's own session stays valid. Tessera extension.")
-    .with_params(&[USER]);
+pub(crate) const END_SESSIONS: Doc =
+    Doc::new("Ends all sessions of a user or an administrator.", &[value::<EndedSessions>()])
+        .notes(
+            "Requires the `disable` permission in the user's realm. The caller's own session stays valid. \
+             Tessera extension.\n\n\
+             For an administrator, pass `realm=linotp_admins`. This also ends tokens from \
+             `/privacyidea/auth` and sign-ins that are waiting for a second factor. API keys are not \
+             affected.",
+        )
+        .with_params(&[USER]);
 
 pub(crate) async fn end_sessions(call: Call) -> Result<Reply, Failure> {
     let SignOutSummary { sessions, links, administrator } =

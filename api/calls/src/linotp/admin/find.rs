@@ -29,7 +29,11 @@ pub(crate) const GET_SERIAL_BY_OTP: Doc =
             optional("type", Text, "filter by token type"),
             optional("realm", Text, "filter by realm"),
             optional("assigned", OneOf(&["0", "1"]), "only unassigned (0) or assigned (1) tokens"),
-        ]]);
+        ]])
+        .differs_from_linotp(
+            "The OTP stays valid. The search skips tokens outside your permissions, static passwords, tokens \
+             whose OTPs are sent, and tokens that another server checks.",
+        );
 
 pub(crate) async fn get_serial_by_otp(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp");
@@ -93,7 +97,8 @@ pub(crate) const TOTP_LOOKUP: Doc = Doc::new(
         required("otp", Secret, "the OTP"),
         optional("window", Text, "time span to search in each direction (default: `24h`)"),
     ],
-]);
+])
+.differs_from_linotp("The window is at most 31 days.");
 
 /// Error replies use `id` 0.
 pub(crate) async fn totp_lookup(mut call: Call) -> Result<Reply, Failure> {

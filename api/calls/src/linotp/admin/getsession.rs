@@ -17,8 +17,16 @@ pub(crate) const GETSESSION: Doc = Doc::new(
     "Starts an administrator session using HTTP Basic authentication.",
     &[value_with_detail::<bool, Message>(), value_with_detail::<bool, Rejection>()],
 )
-.notes("Sets the same cookies as `/admin/login`, plus `admin_session`, which later calls must pass as `session`.")
-.statuses(&[(401, "The username or password is missing or wrong, or the account requires a second factor.")]);
+.notes(
+    "Sets the same cookies as `/admin/login`, plus `admin_session`, which later calls must pass as \
+     `session`. A 401 has a `detail.reason`: `bad_credentials`, `otp_required` or \
+     `basic_auth_required`.",
+)
+.statuses(&[(401, "The username or password is missing or wrong, or the account requires a second factor.")])
+.differs_from_linotp(
+    "This endpoint works as it did before LinOTP 3.2, but only with Basic authentication. Enable it \
+     with `getsession` in `http.compatibility`.",
+);
 
 pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("admin/login");

@@ -132,8 +132,25 @@ pub(crate) const INIT: Doc = Doc::new(
     "Enrolls a token.",
     &[value_with_detail::<bool, Detail<'_>>(), Content::Other("image/png"), Content::Other("text/html")],
 )
-.notes("If the serial number exists, that token is reinitialised. Its type must match.")
-.with_params(&[COMMON_PARAMS, USER, SEED_PARAMS, TYPE_PARAMS, UPSTREAM_PARAMS, QR_PARAMS]);
+.notes(
+    "If the serial number exists, that token is reinitialised. Its type must match. `timeWindow` is \
+     stored but has no effect.\n\n\
+     A `fido2` token takes two calls. The first, with `user`, returns `detail.registerrequest` for \
+     `PublicKeyCredential.parseCreationOptionsFromJSON` and `navigator.credentials.create`, and may \
+     be repeated. The token stays disabled until a second call sends the same `serial` and the \
+     browser's JSON as `attestationResponse`.\n\n\
+     A `u2f` token takes `phase=registration1`, which returns `detail.registerrequest`, and then \
+     `phase=registration2` with the same `serial` and `pin` and the key's response as `otpkey`.",
+)
+.with_params(&[COMMON_PARAMS, USER, SEED_PARAMS, TYPE_PARAMS, UPSTREAM_PARAMS, QR_PARAMS])
+.differs_from_linotp(
+    "`enable` takes a boolean. A generated `hmac` seed is as long as its hash. The `userpin` and \
+     `sopin` of an eToken NG-OTP are stored with the token. The error for a missing TOTP seed names \
+     the right parameter.\n\n\
+     `type=pw` with an empty `otpkey` is error 905: use `spass` for a token that needs only a PIN. A \
+     pairing URL that leads to the wrong endpoint is rejected. Colons are removed from the issuer \
+     and label in `otpauth` URLs.",
+);
 
 pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
     let mut request = read(&mut call)?;

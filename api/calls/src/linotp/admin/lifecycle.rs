@@ -25,11 +25,10 @@ fn count_reply(count: ChangeCount) -> Reply {
 const COUNT_REPLY: Content = value_with_detail::<u64, Message>();
 const NEW_PIN: Param = optional("pin", Secret, "a new PIN");
 
-pub(crate) const REMOVE: Doc = Doc::new("Removes tokens.", &[COUNT_REPLY]).with_params(&[
-    &[optional("serial", List, "serial numbers")],
-    USER,
-    OPERATION,
-]);
+pub(crate) const REMOVE: Doc = Doc::new("Removes tokens.", &[COUNT_REPLY])
+    .with_params(&[&[optional("serial", List, "serial numbers")], USER, OPERATION])
+    .notes("Also ends the owners' sessions and enrollment links.")
+    .differs_from_linotp("A copy is kept for `/admin/undo/restore`.");
 
 pub(crate) async fn remove(mut call: Call) -> Result<Reply, Failure> {
     join_operation(&mut call)?;
@@ -37,15 +36,19 @@ pub(crate) async fn remove(mut call: Call) -> Result<Reply, Failure> {
     Ok(count_reply(call.run(request).await?))
 }
 
-pub(crate) const ENABLE: Doc =
-    Doc::new("Enables tokens.", &[COUNT_REPLY]).with_params(&[SERIAL, USER]).listing();
+pub(crate) const ENABLE: Doc = Doc::new("Enables tokens.", &[COUNT_REPLY])
+    .with_params(&[SERIAL, USER])
+    .listing()
+    .differs_from_linotp("Accepts a user and wildcards, as `/admin/disable` does.");
 
 pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
     set_active(call, true).await
 }
 
-pub(crate) const DISABLE: Doc =
-    Doc::new("Disables tokens.", &[COUNT_REPLY]).with_params(&[SERIAL, USER, OPERATION]).listing();
+pub(crate) const DISABLE: Doc = Doc::new("Disables tokens.", &[COUNT_REPLY])
+    .with_params(&[SERIAL, USER, OPERATION])
+    .listing()
+    .notes("Also ends the owners' sessions and enrollment links.");
 
 pub(crate) async fn disable(mut call: Call) -> Result<Reply, Failure> {
     join_operation(&mut call)?;

@@ -80,7 +80,13 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional("otplen", Number, "OTP length for `duo-csv` (default: 6)"),
     optional("transportkey", Secret, "ignored"),
 ]])
-.upload();
+.upload()
+.differs_from_linotp(
+    "Counters in the file are imported. A row with an impossible OTP length or time step fails. \
+     YubiKeys whose public IDs start alike get distinct serial numbers. An existing token is left \
+     unchanged if it has the same seed, and rejected if it is in a realm outside your permissions. A \
+     full realm is error -311 with the line number, not 413.",
+);
 
 pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let Some(permit) = call.shared.acquire_import_permit().await else { return Ok(Reply::busy()) };

@@ -12,16 +12,32 @@ use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin};
 use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
 use tessera_core::secret::SecretText;
 
-pub(crate) const LOGIN: Doc =
-    Doc::new("Starts an administrator session.", &[value_with_detail::<bool, Message>(), value_with_detail::<bool, Rejection>()])
-        .notes("Sets the cookies `access_token_cookie` and `csrf_access_token`, plus copies with cluster-specific names.")
-        .with_params(&[&[
-            required("username", Text, "username"),
-            required("password", Secret, "password"),
-            optional("otp", Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
-            optional("transactionid", Text, "transaction ID of the challenge being answered"),
-        ]])
-        .statuses(&[(401, "The username or password is wrong, or an OTP is required.")]);
+pub(crate) const LOGIN: Doc = Doc::new(
+    "Starts an administrator session.",
+    &[value_with_detail::<bool, Message>(), value_with_detail::<bool, Rejection>()],
+)
+.notes(
+    "Sets the cookies `access_token_cookie` and `csrf_access_token`, plus copies with \
+     cluster-specific names. The copies let a browser sign in to two clusters on one host, and other \
+     clients can ignore them. A 401 has a `detail.reason`: `bad_credentials` or `otp_required`.\n\n\
+     The session ends on all nodes when the administrator is removed, gets a new password or is \
+     disabled or expired in Active Directory, or when their resolver leaves the admin realm. Each \
+     node asks the resolver at most every ten seconds, and sessions continue while it is down.\n\n\
+     A new password is detected by the stored hash or, in LDAP, by `pwdLastSet`, `krbLastPwdChange` \
+     or `pwdChangedTime`. The fallback is `modifyTimestamp`, with which any change to the entry ends \
+     the session. If the service account can read none of these, a new password goes unnoticed.",
+)
+.with_params(&[&[
+    required("username", Text, "username"),
+    required("password", Secret, "password"),
+    optional("otp", Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
+    optional("transactionid", Text, "transaction ID of the challenge being answered"),
+]])
+.statuses(&[(401, "The username or password is wrong, or an OTP is required.")])
+.differs_from_linotp(
+    "The cookies have `SameSite=Lax`, so other sites can link to a page but cannot post with the \
+     session.",
+);
 
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password").unwrap_or_default();

@@ -9,7 +9,8 @@ use tessera_api_http::reply::{self, Message, Reply};
 use tessera_core::decide::admins::session::RevokeSession;
 
 pub(crate) const LOGOUT: Doc =
-    Doc::new("Ends the session on all nodes.", &[value_with_detail::<bool, Message>()]);
+    Doc::new("Ends the session on all nodes.", &[value_with_detail::<bool, Message>()])
+        .differs_from_linotp("Renewed copies of the session cookie become invalid too.");
 
 pub(crate) async fn logout(mut call: Call) -> Result<Reply, Failure> {
     let reply = reply::success(true, 1, Some(Message::new("Logout successful")));

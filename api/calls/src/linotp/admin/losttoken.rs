@@ -31,7 +31,12 @@ pub(crate) const LOSTTOKEN: Doc =
                 optional("email", Text, "email address; defaults to the owner's"),
                 optional("mobile", Text, "phone number; defaults to the owner's"),
             ],
-        ]);
+        ])
+        .differs_from_linotp(
+            "The end date is in UTC. An earlier replacement that has moved to a realm outside your \
+             permissions is left unchanged. `type=email` or `sms` without a provider is error -311, because \
+             the replacement would be unusable.",
+        );
 
 pub(crate) async fn losttoken(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;

@@ -13,7 +13,12 @@ use tessera_core::decide::tokens::token_realm::SetTokenRealms;
 pub(crate) const GET_TOKEN_OWNER: Doc =
     Doc::new("Shows the owner of a token.", &[value::<BTreeMap<String, String>>()])
         .notes("Returns the user's attributes from the resolver, or none if the token is unassigned.")
-        .with_params(&[ONE_SERIAL]);
+        .with_params(&[ONE_SERIAL])
+        .differs_from_linotp(
+            "Password hashes are never returned. The permission is checked in the token's realms, not the \
+             request's. An owner who no longer exists is reported by ID, and an unreachable resolver is an \
+             error.",
+        );
 
 pub(crate) async fn get_token_owner(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(call.run(TokenOwner { serial: call.params.get_owned("serial") }).await?))
@@ -28,7 +33,8 @@ pub(crate) const TOKEN_REALM: Doc = Doc::new("Replaces the realms of a token.", 
             "realms, as a list or comma-separated; an empty string removes the token from all realms",
         )],
         OPERATION,
-    ]);
+    ])
+    .differs_from_linotp("Moving a token that is in no realm requires the permission for all realms.");
 
 pub(crate) async fn token_realm(mut call: Call) -> Result<Reply, Failure> {
     join_operation(&mut call)?;

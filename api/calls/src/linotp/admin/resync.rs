@@ -19,7 +19,11 @@ pub(crate) const RESYNC: Doc = Doc::new("Resyncs tokens using two consecutive OT
             optional("challenge1", Text, "the challenge for `otp1`"),
             optional("challenge2", Text, "the challenge for `otp2`"),
         ],
-    ]);
+    ])
+    .notes(
+        "An OCRA2 token also needs `challenge1` and `challenge2`, or two challenges that were issued \
+         before.",
+    );
 
 pub(crate) async fn resync(mut call: Call) -> Result<Reply, Failure> {
     let otp1 = otp(&mut call.params, "otp1")?;

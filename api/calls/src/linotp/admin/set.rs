@@ -37,7 +37,11 @@ pub(crate) const SET: Doc = Doc::new("Changes token properties.", &[value::<Memb
             optional("phone", Text, "phone number"),
         ],
     ])
-    .listing();
+    .listing()
+    .differs_from_linotp(
+        "Every property except the PIN requires the `set` permission. Windows above 100,000 and hash \
+         functions other than SHA are rejected.",
+    );
 
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
@@ -63,7 +67,8 @@ fn parse_property_changes(params: &Params) -> Result<Vec<TokenProperty>, Refusal
 
 pub(crate) const SET_PIN: Doc =
     Doc::new("Sets the PIN that is typed into the token itself.", &[value::<Members<u64>>()])
-        .with_params(&[ONE_SERIAL, CARD_PINS]);
+        .with_params(&[ONE_SERIAL, CARD_PINS])
+        .notes("To set the PIN that precedes the OTP, use `pin` of `/admin/set`.");
 
 const CARD_PINS: &[Param] = &[
     optional("userpin", Secret, "the PIN; required unless the token is on a smart card"),

@@ -17,7 +17,11 @@ pub(crate) const SET_VALIDITY: Doc =
             optional("countAuthSuccessMax", Text, "maximum number of successful logins"),
             optional("validityPeriodStart", Text, "start of the validity period, as a Unix timestamp"),
             optional("validityPeriodEnd", Text, "end of the validity period, as a Unix timestamp"),
-        ]]);
+        ]])
+        .differs_from_linotp(
+            "Requires the `set` permission. `tokens` as a plain string is one serial number. Dates after \
+             2068 are rejected, because they would be read as the previous century.",
+        );
 
 /// Replies with the serials from the request. Error replies use `id` 0.
 pub(crate) async fn set_validity(mut call: Call) -> Result<Reply, Failure> {

@@ -121,7 +121,14 @@ pub(crate) const SHOW: Doc =
                 ),
             ],
         ])
-        .listing();
+        .listing()
+    .notes(
+        "A token has `LinOtp.LockedUntil` if its lock expires automatically.",
+    )
+    .differs_from_linotp(
+        "A page beyond the last one gets a clear error message. CSV output doubles apostrophes within a \
+         value and escapes formulas.",
+    );
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let csv = call.params.text("outform") == Some("csv");

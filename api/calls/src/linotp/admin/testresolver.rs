@@ -11,9 +11,20 @@ use tessera_core::record::ResolverKind;
 use tessera_core::resolver_failure::ResolverFailure;
 
 pub(crate) const TESTRESOLVER: Doc = Doc::new("Tests a resolver's connection.", &[value::<Value>()])
-    .notes("A failed test has a `cause`: a stable code such as `credentials_refused` or `no_response`.")
+    .notes(
+        "A failed test has a `cause`: a stable code such as `credentials_refused` or `no_response`. The \
+         other codes are `anonymous_bind_refused`, `certificate_name_mismatch`, \
+         `unknown_certificate_authority`, `certificate_expired`, `certificate_invalid`, `tls_failed`, \
+         `unknown_host`, `connection_refused`, `base_dn_not_found`, `database_not_found`, \
+         `table_not_found` (also for a missing column), `file_not_found`, `permission_denied`, \
+         `no_usable_line` and `other`. If several servers fail, the most specific cause is reported.",
+    )
     .with_params(&[&[required("name", Text, "the resolver")]])
-    .listing();
+    .listing()
+    .differs_from_linotp(
+        "The reply also names SQL columns that do not exist and, in `note`, LDAP attributes that no user \
+         has. The users of a passwd file are counted.",
+    );
 
 pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
     let outcome = call.run(TestResolver { name: call.params.get_owned("name") }).await?;

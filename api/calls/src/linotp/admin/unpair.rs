@@ -8,7 +8,8 @@ use tessera_core::decide::tokens::unpair::Unpair;
 
 pub(crate) const UNPAIR: Doc =
     Doc::new("Unpairs a token from its app.", &[value::<bool>(), Content::FalseStatus])
-        .with_params(&[SERIAL, USER]);
+        .with_params(&[SERIAL, USER])
+        .differs_from_linotp("The next phone needs a new pairing URL from `/admin/init`.");
 
 /// Unpairs a token. The reply never says why a request was rejected; only the audit log does.
 pub(crate) async fn unpair(call: Call) -> Result<Reply, Failure> {

@@ -82,7 +82,7 @@ struct LastLogin {
 
 pub(crate) const WHY: Doc =
     Doc::new("Explains why a user cannot log in.", &[value::<LoginDiagnosisResponse>()])
-        .notes("Tessera extension.")
+        .notes("Tessera extension. `last_login` is included only if you may read the audit log.")
         .with_params(&[
             USER,
             &[optional(

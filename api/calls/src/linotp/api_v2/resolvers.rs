@@ -59,7 +59,11 @@ pub(crate) const USERS: Doc = Doc::new("Searches for users in a resolver.", &[va
     ])
     .extra_params(ATTRIBUTE_FILTER_DOC)
     .statuses(NOT_FOUND)
-    .listing();
+    .listing()
+    .differs_from_linotp(
+        "An unknown resolver is 404, and an invalid parameter is an error with status 200. LinOTP \
+         returns 500 for both. `pageSize=0` returns all users.",
+    );
 
 /// Maps an unknown user or resolver to 404.
 fn map_not_found(failure: Failure) -> Failure {
@@ -100,7 +104,8 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const USER: Doc = Doc::new("Shows a user from a resolver.", &[value::<User>()])
     .with_params(&[&[RESOLVER, path_param("user", "ID of the user in the resolver")]])
-    .statuses(NOT_FOUND);
+    .statuses(NOT_FOUND)
+    .differs_from_linotp("An unknown resolver is 404.");
 
 pub(crate) async fn user(call: Call) -> Result<Reply, Failure> {
     let request = ResolverUser {

@@ -229,7 +229,8 @@ pub(crate) const LIST_TOKENS: Doc = Doc::new("Lists tokens.", &[value::<Paged<To
             optional("realm", Text, "filter by realm name or pattern"),
         ],
     ])
-    .listing();
+    .listing()
+    .differs_from_linotp("Owners from a passwd file also have their resolver's name and class.");
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let (show, page) = parse_request(&call)?;
@@ -247,7 +248,8 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const GET: Doc = Doc::new("Shows a token.", &[value::<Token>(), value::<EmptyObject>()])
     .notes("Returns an empty object if the token does not exist.")
-    .with_params(&[&[path_param("serial", "serial number")]]);
+    .with_params(&[&[path_param("serial", "serial number")]])
+    .differs_from_linotp("An owner from a passwd file also has the resolver's name and class.");
 
 /// Returns an empty object for a token that does not exist, or that the administrator may not see.
 pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {

@@ -79,7 +79,11 @@ pub(crate) const AUDITLOG: Doc = Doc::new("Lists audit log rows, newest first.",
         optional("client", Text, FILTER_DOC),
         optional("logLevel", Text, FILTER_DOC),
         optional("clearanceLevel", Text, FILTER_DOC),
-    ]]);
+    ]])
+    .differs_from_linotp(
+        "The differences of `/audit/search` apply. Row numbers have gaps, because signatures and reports \
+         are numbered too.",
+    );
 
 pub(crate) async fn auditlog(call: Call) -> Result<Reply, Failure> {
     let page = call.params.number("page")?.unwrap_or(0);

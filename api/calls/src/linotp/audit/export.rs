@@ -2,7 +2,7 @@
 //! the audit log.
 //!
 //! Each line is a JSON object: the starting position in the chain, then the rows with their hashes.
-//! `tessera audit verify --file` checks the export; docs/operations.md explains how to verify it with other tools.
+//! `tessera audit verify --file` checks the export; see `docs/operations/audit-log.md`.
 
 use data_encoding::HEXLOWER;
 use http::HeaderValue;

@@ -92,25 +92,39 @@ const FILTERS: &[Param] = &[
 ];
 
 pub(crate) const SEARCH: Doc =
-    Doc::new("Searches the audit log.", &[bare_json::<Page>(), Content::Other("text/csv")]).with_params(&[
-        FILTERS,
-        filter::PARAMS,
-        &[
-            optional(
-                "query",
-                Text,
-                "pattern for the column named in `qtype`; the filters above are then ignored",
-            ),
-            optional("qtype", Text, "column to search, or `extsearch` for `column=pattern;column=pattern`"),
-            optional("page", Text, "page number, starting at 1; omit `page` and `rp` for all rows"),
-            optional("rp", Text, "rows per page (default: 15)"),
-            optional("sortname", Text, "column to sort by (default: `number`)"),
-            optional("sortorder", Text, "`asc` or `desc`"),
-            optional("outform", Text, "`json` or `csv`"),
-            optional("headers", Text, "if present, include the column names"),
-            optional("delimiter", Text, "accepted but ignored"),
-        ],
-    ]);
+    Doc::new("Searches the audit log.", &[bare_json::<Page>(), Content::Other("text/csv")])
+        .with_params(&[
+            FILTERS,
+            filter::PARAMS,
+            &[
+                optional(
+                    "query",
+                    Text,
+                    "pattern for the column named in `qtype`; the filters above are then ignored",
+                ),
+                optional(
+                    "qtype",
+                    Text,
+                    "column to search, or `extsearch` for `column=pattern;column=pattern`",
+                ),
+                optional("page", Text, "page number, starting at 1; omit `page` and `rp` for all rows"),
+                optional("rp", Text, "rows per page (default: 15)"),
+                optional("sortname", Text, "column to sort by (default: `number`)"),
+                optional("sortorder", Text, "`asc` or `desc`"),
+                optional("outform", Text, "`json` or `csv`"),
+                optional("headers", Text, "if present, include the column names"),
+                optional("delimiter", Text, "accepted but ignored"),
+            ],
+        ])
+        .notes(
+            "A node runs two searches at a time, and others wait. Replies of more than 1,000 rows are \
+             streamed. In JSON, a failed login has its reason code in `rows[].reason`.",
+        )
+        .differs_from_linotp(
+            "`total` counts the matching rows, also with `or`. Patterns are case-insensitive, and an unknown \
+             column is an error. `sig_check` is `OK` if the next signature verifies the row. CSV output puts \
+             no space before a value and escapes formulas.",
+        );
 
 pub(crate) async fn search(call: Call) -> Result<Reply, Failure> {
     let (query, page) = parse_query(&call.params)?;

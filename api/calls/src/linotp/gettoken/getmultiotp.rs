@@ -26,7 +26,10 @@ pub(crate) const GETMULTIOTP: Doc =
                 required("count", Number, "number of OTPs"),
                 optional("view", Text, "`1` for a printable page"),
             ],
-        ]);
+        ])
+    .differs_from_linotp(
+        "TOTP values follow the device's clock. `curTime` is ignored, because it would defeat the limit.",
+    );
 
 pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
     // A non-numeric value is reported as a missing count.

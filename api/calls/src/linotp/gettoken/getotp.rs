@@ -14,7 +14,11 @@ use super::{disable_caching, map_failure};
 pub(crate) const GETOTP: Doc =
     Doc::new("Returns a token's current OTP.", &[value::<OtpResponse<'_>>(), value::<NoUniqueToken<'_>>()])
         .notes("Must be enabled in the node settings, the system configuration and a policy.")
-        .with_params(&[SERIAL, USER]);
+        .with_params(&[SERIAL, USER])
+        .differs_from_linotp(
+            "Requires the `getotp` permission. `curTime` is ignored, because it would reveal the OTP for any \
+             time.",
+        );
 
 #[derive(Serialize, JsonSchema)]
 struct OtpResponse<'a> {

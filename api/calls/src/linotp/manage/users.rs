@@ -19,7 +19,11 @@ const COLUMNS: [&str; 8] =
 pub(crate) const USER_VIEW: Doc = Doc::new("Lists users in table format.", &[value::<Table<Vec<String>>>()])
     .notes("`qtype` is the name of an attribute.")
     .with_params(&[GRID_PARAMS, &[optional("realm", Text, "realm name; omit for the default realm")]])
-    .listing();
+    .listing()
+    .differs_from_linotp(
+        "`sortname` is optional. Without `realm`, the default realm's users are listed, where LinOTP \
+         lists none.",
+    );
 
 pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
     let grid = GridQuery::read(&call.params)?;

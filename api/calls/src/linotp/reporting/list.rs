@@ -67,8 +67,8 @@ struct Paging {
 }
 
 pub(crate) const SHOW_DOC: Doc =
-    Doc::new("Lists the reports.", &[streamed::<ReportEntry>(), Content::Other("text/csv")]).with_params(&[
-        &[
+    Doc::new("Lists the reports.", &[streamed::<ReportEntry>(), Content::Other("text/csv")])
+        .with_params(&[&[
             REALMS,
             optional("status", Text, "comma-separated states (default: all)"),
             optional("date", Text, "earliest report date, `YYYY-MM-DD`"),
@@ -77,8 +77,12 @@ pub(crate) const SHOW_DOC: Doc =
             optional("page", Number, "page number, starting at 1; omit for all rows"),
             optional("pagesize", Number, "reports per page (default: 50)"),
             optional("outform", OneOf(&["json", "csv"]), "reply format"),
-        ],
-    ]);
+        ]])
+        .notes("Reports are written only where a policy of the scope `reporting` asks for them.")
+        .differs_from_linotp(
+            "Columns that Tessera does not use are empty. Without `page`, all rows are returned. CSV is \
+             formatted as in `/audit/search`.",
+        );
 
 pub(crate) async fn show(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;

@@ -39,14 +39,31 @@ impl From<WallTime> for PolicyClock {
 
 pub(crate) const SET_CONFIG: Doc =
     Doc::new("Sets configuration entries.", &[value_with_detail::<Members<bool>, PolicyClock>()])
-        .notes("Pass a single entry as `key` and `value`, or several entries as one parameter each.")
+        .notes(
+            "Pass a single entry as `key` and `value`, or several entries as one parameter each. For \
+             `policy_time_zone`, `detail.policy_clock` is the current time in that zone.\n\n\
+             Older clients can write a resolver field by field, with keys such as \
+             `ldapresolver.LDAPURI.staff` (not for SCIM or Entra ID). An incomplete resolver finds no users. \
+             Send the password last: changing the server or a TLS setting clears it, unless the field is new \
+             and no realm uses the resolver yet.\n\n\
+             The keys `SMSProvider` and `SMSProviderConfig`, or `EmailProvider` and `EmailProviderConfig`, \
+             from before LinOTP 2.9 define the provider `imported_default`. Its class and JSON are \
+             validated, and it exists only while its configuration key does. Its timeout is 10 seconds, \
+             regardless of `SMSProviderTimeout`.",
+        )
         .with_params(&[&[
             optional("key", Text, "name of a single entry"),
             optional("value", Text, "the value"),
             optional("type", Text, "`password` stores the value encrypted"),
             optional("description", Text, "the description"),
         ]])
-        .extra_params("sets the configuration entry of the same name");
+        .extra_params("sets the configuration entry of the same name")
+        .differs_from_linotp(
+            "All keys share one namespace. Secrets are masked in the reply and the audit log, and a masked \
+             or empty secret keeps the stored value. Realms, policies and providers must be changed through \
+             their own endpoints, and `sql_data_model_version` is read-only. Resolver names and token \
+             defaults are validated as in `/system/setResolver` and `/system/setDefault`.",
+        );
 
 pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -66,13 +83,18 @@ pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const SET_DEFAULT: Doc =
-    Doc::new("Sets the defaults for new tokens.", &[value::<Members<bool>>()]).with_params(&[&[
-        optional("DefaultMaxFailCount", Number, "failed logins before a token is locked"),
-        optional("DefaultSyncWindow", Number, "resync window"),
-        optional("DefaultCountWindow", Number, "look-ahead window"),
-        optional("DefaultOtpLen", Number, "OTP length"),
-        optional("DefaultResetFailCount", Flag, "whether a successful login resets the fail counter"),
-    ]]);
+    Doc::new("Sets the defaults for new tokens.", &[value::<Members<bool>>()])
+        .with_params(&[&[
+            optional("DefaultMaxFailCount", Number, "failed logins before a token is locked"),
+            optional("DefaultSyncWindow", Number, "resync window"),
+            optional("DefaultCountWindow", Number, "look-ahead window"),
+            optional("DefaultOtpLen", Number, "OTP length"),
+            optional("DefaultResetFailCount", Flag, "whether a successful login resets the fail counter"),
+        ]])
+        .differs_from_linotp(
+            "Values are validated: the failure limit is at least 1, windows are 1 to 100,000, OTPs have 4 to \
+             10 digits, and `DefaultResetFailCount` is a boolean.",
+        );
 
 pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
     let names = call.run(SetDefault { parameters: param_map(&call.params) }).await?;
@@ -80,7 +102,12 @@ pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<AnyJson>>()])
-    .with_params(&[&[optional("key", Text, "return only this entry")]]);
+    .with_params(&[&[optional("key", Text, "return only this entry")]])
+    .notes(
+        "Policies appear as `Policy.NAME.action` and so on. Providers appear as `SMSProvider.NAME`, with \
+         `.Timeout` and the encrypted `.Config`.",
+    )
+    .differs_from_linotp("Resolver passwords are not returned in any form.");
 
 pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
     let request =
@@ -94,7 +121,8 @@ pub(crate) async fn get_config(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const DEL_CONFIG: Doc = Doc::new("Removes a configuration entry.", &[value::<Members<bool>>()])
-    .with_params(&[&[required("key", Text, "entry name")]]);
+    .with_params(&[&[required("key", Text, "entry name")]])
+    .differs_from_linotp("The restrictions of `/system/setConfig` apply.");
 
 pub(crate) async fn del_config(call: Call) -> Result<Reply, Failure> {
     let key = call.run(DelConfig { key: call.params.get_owned("key") }).await?;

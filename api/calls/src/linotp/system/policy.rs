@@ -120,7 +120,11 @@ pub(crate) const SET_POLICY: Doc =
             optional("time", Text, "time windows"),
             optional("active", Flag, "whether the policy is active"),
             ENFORCE,
-        ]]);
+        ]])
+        .differs_from_linotp(
+            "`active` also accepts `1`, `yes` and `on`. Time windows can span midnight, and those that can \
+             never match are rejected. `otppin` and text actions are rejected without a value.",
+        );
 
 pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -176,7 +180,8 @@ pub(crate) const GET_POLICY: Doc =
                 optional("display_inactive", Text, "if not empty, include inactive policies"),
                 optional("export", OneOf(&["true"]), "return an importable file"),
             ],
-        ]);
+        ])
+        .differs_from_linotp("You can append a file name to the path, as LinOTP's documentation describes.");
 
 /// Old clients append a file name when exporting.
 pub(crate) const GET_POLICY_FILE: Doc = GET_POLICY.with_params(&[
@@ -243,15 +248,17 @@ fn row(policy: &Policy) -> Row<'_> {
 }
 
 pub(crate) const POLICIES_FLEXI: Doc =
-    Doc::new("Lists policies in table format.", &[Content::Other("text/html")]).with_params(&[
-        FILTER,
-        &[
-            optional("sortname", Text, "column to sort by (default: `name`)"),
-            optional("sortorder", OneOf(&["asc", "desc"]), "sort direction"),
-            optional("page", Number, "page number, starting at 1"),
-            optional("rp", Number, "policies per page; 0 for all"),
-        ],
-    ]);
+    Doc::new("Lists policies in table format.", &[Content::Other("text/html")])
+        .with_params(&[
+            FILTER,
+            &[
+                optional("sortname", Text, "column to sort by (default: `name`)"),
+                optional("sortorder", OneOf(&["asc", "desc"]), "sort direction"),
+                optional("page", Number, "page number, starting at 1"),
+                optional("rp", Number, "policies per page; 0 for all"),
+            ],
+        ])
+        .differs_from_linotp("`sortname` is optional.");
 
 pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);
@@ -271,13 +278,15 @@ pub(crate) async fn policies_flexi(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const CHECK_POLICY: Doc =
-    Doc::new("Lists the policies that allow an action.", &[value::<Permission>()]).with_params(&[&[
-        required("user", Text, "username"),
-        required("realm", Text, "the user's realm"),
-        required("scope", Text, "scope"),
-        required("action", Text, "action"),
-        required("client", Text, "the client's address, `nas:IDENTIFIER`, or both"),
-    ]]);
+    Doc::new("Lists the policies that allow an action.", &[value::<Permission>()])
+        .with_params(&[&[
+            required("user", Text, "username"),
+            required("realm", Text, "the user's realm"),
+            required("scope", Text, "scope"),
+            required("action", Text, "action"),
+            required("client", Text, "the client's address, `nas:IDENTIFIER`, or both"),
+        ]])
+        .notes("Send all five parameters, even if they are empty.");
 
 pub(crate) async fn check_policy(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);
@@ -326,7 +335,11 @@ pub(crate) const EXPLAIN_POLICY: Doc =
                 "draft policies in `getPolicy` export format, evaluated without being stored; requires write \
                  permission",
             ),
-        ]]);
+        ]])
+        .notes(
+            "A draft takes the place of the stored policy with the same name. Drafts require write \
+             permission because their conditions can query any user attribute. Tessera extension.",
+        );
 
 /// This endpoint is a Tessera extension; LinOTP does not have it.
 pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
@@ -418,7 +431,11 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
         "policy file contents for a dry run, used instead of `file`; reports what would change",
     ),
     optional("encoding", Text, "encoding of a non-Unicode file, such as `windows-1252`"),
-]]);
+]])
+.differs_from_linotp(
+    "Policies are validated as in `/system/setPolicy`. Keys are case-insensitive, and unknown keys \
+     are rejected.",
+);
 
 /// Replies in XML for uploads and in JSON otherwise. A preview sends the file in a different parameter, so that a
 /// server without preview support does not import it by mistake.

@@ -77,7 +77,12 @@ pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message prov
         optional("config", Secret, "provider settings as a JSON object"),
         optional("default", Flag, "make this the default provider for its type"),
         MANAGED_PASSWORD_PARAM,
-    ]]);
+    ]])
+    .differs_from_linotp(
+        "The class, timeout and JSON are validated. If you change the server, you must send the password \
+         again. `SERVER_CERTIFICATE` may contain the certificates themselves, and also applies to mail \
+         servers. A proxy given as one URL is used for both HTTP and HTTPS.",
+    );
 
 pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
     let target = provider_params(&mut call);
@@ -98,7 +103,8 @@ pub(crate) const GET_PROVIDER: Doc = Doc::new(
     "Lists the providers of a type, with passwords masked.",
     &[value::<Members<ProviderResponse>>()],
 )
-.with_params(&[&[TYPE, optional("name", Text, "filter by name"), MANAGED_PASSWORD_PARAM]]);
+.with_params(&[&[TYPE, optional("name", Text, "filter by name"), MANAGED_PASSWORD_PARAM]])
+.differs_from_linotp("LinOTP returns the passwords. Masking them reformats `Config`.");
 
 pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
     let target = provider_params(&mut call);
@@ -110,7 +116,8 @@ pub(crate) async fn get_provider(mut call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const DEL_PROVIDER: Doc =
     Doc::new("Removes a provider unless a policy refers to it.", &[value_with_detail::<bool, Message>()])
-        .with_params(&[&[TYPE, NAME, MANAGED_PASSWORD_PARAM]]);
+        .with_params(&[&[TYPE, NAME, MANAGED_PASSWORD_PARAM]])
+        .differs_from_linotp("Every provider in a policy's list is protected from removal.");
 
 pub(crate) async fn del_provider(mut call: Call) -> Result<Reply, Failure> {
     let target = provider_params(&mut call);
@@ -133,7 +140,10 @@ pub(crate) const TEST_PROVIDER: Doc = Doc::new("Tests a provider.", &[value_with
         "Without `to`, checks connectivity and credentials. With `to`, sends a message, which requires permission to \
          write the configuration.",
     )
-    .with_params(&[&[TYPE, NAME, optional("to", Text, "phone number or address to send a test message to")]]);
+    .with_params(&[&[TYPE, NAME, optional("to", Text, "phone number or address to send a test message to")]])
+    .differs_from_linotp(
+        "Every provider type can be tested, not only voice.",
+    );
 
 pub(crate) async fn test_provider(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;

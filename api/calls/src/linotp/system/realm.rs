@@ -44,7 +44,8 @@ fn listing(realms: Vec<RealmView>) -> Reply {
 const NAME: Param = required("realm", Text, "realm name");
 
 pub(crate) const GET_REALMS: Doc = Doc::new("Lists realms.", &[value::<Members<Realm>>()])
-    .with_params(&[&[optional("realm", Text, "realm to return; an unknown name returns all realms")]]);
+    .with_params(&[&[optional("realm", Text, "realm to return; an unknown name returns all realms")]])
+    .differs_from_linotp("The reply includes each realm's `aliases`, if it has any.");
 
 pub(crate) async fn get_realms(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetRealms { realm: call.params.get_owned("realm") }).await?))
@@ -57,9 +58,19 @@ pub(crate) async fn get_default_realm(call: Call) -> Result<Reply, Failure> {
     Ok(listing(call.run(GetDefaultRealm).await?))
 }
 
-pub(crate) const SET_REALM: Doc = Doc::new("Creates or updates a realm.", &[value::<bool>()]).with_params(&[
-    &[NAME, required("resolvers", List, "resolver specifications, as a list or comma-separated")],
-]);
+pub(crate) const SET_REALM: Doc = Doc::new("Creates or updates a realm.", &[value::<bool>()])
+    .with_params(&[&[
+        NAME,
+        required("resolvers", List, "resolver specifications, as a list or comma-separated"),
+    ]])
+    .notes(
+        "The specification of a passwd resolver named `files` is \
+         `useridresolver.PasswdIdResolver.IdResolver.files`. `/system/getResolver` returns it as `spec`.",
+    )
+    .differs_from_linotp(
+        "The first realm other than the admin realm becomes the default. Local administrators always \
+         stay in the admin realm.",
+    );
 
 pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -82,8 +93,9 @@ struct DelRealmResult {
     result: bool,
 }
 
-pub(crate) const DEL_REALM: Doc =
-    Doc::new("Removes a realm.", &[value::<DelRealmResponse>()]).with_params(&[&[NAME]]);
+pub(crate) const DEL_REALM: Doc = Doc::new("Removes a realm.", &[value::<DelRealmResponse>()])
+    .with_params(&[&[NAME]])
+    .differs_from_linotp("Removing the default realm also clears the default.");
 
 pub(crate) async fn del_realm(call: Call) -> Result<Reply, Failure> {
     let result = call.run(DelRealm { realm: call.params.get_owned("realm") }).await?;

@@ -70,7 +70,17 @@ pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, updates or renames a res
         optional("readonly", Flag, "whether Tessera manages the resolver's users"),
     ]])
     .extra_params("a type-specific parameter, such as `fileName` or `LDAPURI`")
-    .listing();
+    .listing()
+    .notes(
+        "A name needs at least four characters. A rename updates the realms and up to 10,000 tokens in \
+         the same transaction. If the connection fails, `result.error.cause` has one of the codes of \
+         `/admin/testresolver`.",
+    )
+    .differs_from_linotp(
+        "SQL resolvers support PostgreSQL, MySQL, MariaDB and SQLite, but not ODBC. Changing `Where` \
+         requires the password, and no `salt` column is needed. The path of an SQLite file goes in \
+         `Database`, not in `User`.",
+    );
 
 pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -115,7 +125,8 @@ fn resolver_list_reply(resolvers: Vec<ResolverView>) -> Reply {
 
 pub(crate) const GET_RESOLVER: Doc =
     Doc::new("Shows a resolver.", &[value::<ResolverResponse>(), value::<MissingResolver>()])
-        .with_params(&[&[RESOLVER]]);
+        .with_params(&[&[RESOLVER]])
+        .differs_from_linotp("Passwords are returned empty instead of encrypted.");
 
 pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();

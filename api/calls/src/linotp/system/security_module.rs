@@ -29,7 +29,12 @@ struct ModuleState {
 
 pub(crate) const SETUP_SECURITY_MODULE: Doc =
     Doc::new("Checks whether secrets can be decrypted.", &[value::<SecurityModule>()])
-        .with_params(&[&[optional("hsm_id", OneOf(MODULES), "the module to unlock")]]);
+        .with_params(&[&[optional("hsm_id", OneOf(MODULES), "the module to unlock")]])
+        .notes("Does not contact the HSM.")
+        .differs_from_linotp(
+            "The module is `default`, `pkcs11` or `command`. A running node is always unlocked, so \
+             `password` is ignored.",
+        );
 
 pub(crate) async fn setup_security_module(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();

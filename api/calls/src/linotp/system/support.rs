@@ -25,7 +25,8 @@ struct Reason {
 
 pub(crate) const IS_SUPPORT_VALID: Doc =
     Doc::new("Checks whether the subscription is valid.", &[value_with_detail::<bool, Reason>()])
-        .notes("Returns true if no subscription file is installed.");
+        .notes("Returns true if no subscription file is installed.")
+        .differs_from_linotp("A subscription never blocks an enrollment.");
 
 pub(crate) async fn is_support_valid(call: Call) -> Result<Reply, Failure> {
     Ok(match call.run(IsSupportValid).await? {
@@ -35,12 +36,14 @@ pub(crate) async fn is_support_valid(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const SET_SUPPORT: Doc =
-    Doc::new("Installs a subscription file.", &[value::<bool>(), Content::Other("text/xml")]).with_params(&[
-        &[
+    Doc::new("Installs a subscription file.", &[value::<bool>(), Content::Other("text/xml")])
+        .with_params(&[&[
             required("license", Text, "the file, as text or as an upload"),
             optional("format", OneOf(&["xml"]), "reply format"),
-        ],
-    ]);
+        ]])
+        .differs_from_linotp(
+            "The signature is verified only if the `license.public_key` setting has keys. None are built in.",
+        );
 
 /// Supports `format=xml` for forms that display the reply in a frame.
 pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {

@@ -23,7 +23,11 @@ pub(crate) const MIGRATE_RESOLVER: Doc = Doc::new(
     &[value::<MigrationResponse>()],
 )
 .with_params(&[&[required("from", Text, "source resolver"), required("to", Text, "target resolver")]])
-.listing();
+.listing()
+.notes(
+    "Waits for long token listings, and returns 503 if one does not finish within 8 seconds. The \
+     same applies when you change a resolver's ID attribute.",
+);
 
 pub(crate) async fn migrate_resolver(call: Call) -> Result<Reply, Failure> {
     let request = MigrateResolver { from: call.params.get_owned("from"), to: call.params.get_owned("to") };

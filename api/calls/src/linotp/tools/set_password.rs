@@ -22,7 +22,8 @@ pub(crate) const SET_PASSWORD: Doc = Doc::new(
 .with_params(&[&[
     required("old_password", Secret, "current password"),
     required("new_password", Secret, "new password, at least 8 characters"),
-]]);
+]])
+.differs_from_linotp("Requires only the old password, and no permission.");
 
 pub(crate) async fn set_password(mut call: Call) -> Result<Reply, Failure> {
     let (old, new) = (call.params.take_secret("old_password"), call.params.take_secret("new_password"));

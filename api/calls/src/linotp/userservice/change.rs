@@ -41,7 +41,8 @@ async fn run(call: &Call, change: Change, key: &str) -> Result<Reply, Failure> {
     }
 }
 
-pub(crate) const ENABLE: Doc = token_doc("Enables one of the user's tokens.");
+pub(crate) const ENABLE: Doc = token_doc("Enables one of the user's tokens.")
+    .differs_from_linotp("A token whose enrollment is unfinished cannot be enabled.");
 
 pub(crate) async fn enable(call: Call) -> Result<Reply, Failure> {
     run(&call, Change::Enable, "enable token").await
@@ -118,11 +119,13 @@ pub(crate) async fn set_token_description(call: Call) -> Result<Reply, Failure> 
         .await
 }
 
-pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", REPLIES).with_params(&[
-    SESSION,
-    ONE_SERIAL,
-    &[optional("description", Text, "the description"), optional("pin", Secret, "the PIN")],
-]);
+pub(crate) const ASSIGN: Doc = Doc::new("Assigns an unassigned token to the user.", REPLIES)
+    .with_params(&[
+        SESSION,
+        ONE_SERIAL,
+        &[optional("description", Text, "the description"), optional("pin", Secret, "the PIN")],
+    ])
+    .differs_from_linotp("Setting a PIN requires `setOTPPIN`, and the PIN rules apply.");
 
 pub(crate) async fn assign(mut call: Call) -> Result<Reply, Failure> {
     let params = &mut call.params;

@@ -109,14 +109,20 @@ fn user_attributes(user: &KnownUser) -> BTreeMap<&str, &str> {
 
 pub(crate) const USERINFO: Doc =
     Doc::new("Returns the user's attributes from the resolver.", &[value::<BTreeMap<String, String>>()])
-        .with_params(&[SESSION]);
+        .with_params(&[SESSION])
+        .differs_from_linotp("Requires the second factor, as `/userservice/context` does.");
 
 pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(user_attributes(&require_account(&call, "userinfo").await?.user)))
 }
 
 pub(crate) const TOKENS: Doc = Doc::new("Lists the user's own tokens.", &[value::<Vec<AnyJson>>()])
-    .with_params(&[SESSION, &[optional("active", Flag, "filter by enabled state")]]);
+    .with_params(&[SESSION, &[optional("active", Flag, "filter by enabled state")]])
+    .differs_from_linotp(
+        "`active=false` lists disabled tokens. Pending tokens are listed only after the second factor, \
+         and `TokenInfo` omits anything that could complete an enrollment. `LinOtp.IdResolver` is the \
+         resolver's name.",
+    );
 
 pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
     let active = call.params.flag("active")?;

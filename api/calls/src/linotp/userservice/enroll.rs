@@ -24,7 +24,11 @@ pub(crate) const ENROLL: Doc = Doc::new("Enrolls a token for the user.", init::I
         ],
         QR_PARAMS,
     ])
-    .extra_params("same parameters as `/admin/init`; owner, realm, scope and state are ignored");
+    .extra_params("same parameters as `/admin/init`; owner, realm, scope and state are ignored")
+    .differs_from_linotp(
+        "An existing serial number is rejected, and so is a `forward` token that points to another \
+         user's token. A supplied seed is ignored for `sms` and `email`.",
+    );
 
 pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     let (options, form) = (Box::new(enroll_params::read(&mut call)?), ReplyFormat::read(&call.params)?);
@@ -37,7 +41,11 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const BEGIN_PASSKEY: Doc =
     Doc::new("Returns fresh passkey creation options for a token.", &[value_with_detail::<bool, AnyJson>()])
-        .with_params(&[SESSION, ONE_SERIAL]);
+        .with_params(&[SESSION, ONE_SERIAL])
+        .differs_from_linotp(
+            "A token that already has its passkey is rejected. The current `fido2_rp_id` is used, so that no \
+             passkey is created for a domain that you have given up.",
+        );
 
 pub(crate) async fn begin_passkey(call: Call) -> Result<Reply, Failure> {
     Ok(init::enrollment_json(

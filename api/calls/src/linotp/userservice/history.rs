@@ -33,7 +33,8 @@ pub(crate) const HISTORY: Doc =
             SESSION,
             &[optional("page", Text, "page number, starting at 1"), optional("rp", Text, "rows per page")],
         ])
-        .extra_params("same parameters as `/audit/search`");
+        .extra_params("same parameters as `/audit/search`")
+        .differs_from_linotp("The limit of 500 rows is Tessera's own.");
 
 pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let (query, page) = search::parse_query(&call.params)?;

@@ -39,7 +39,15 @@ pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one 
             optional("data", Text, "ignored: the server chooses the challenge text"),
             optional("content_type", Text, "ignored"),
         ],
-    ]);
+    ])
+    .differs_from_linotp(
+        "Only the user's own tokens are accepted. Every step is bound to the client's address and \
+         invalidates the previous cookie. The final reply has no `detail`, and polls are not audited.\n\n\
+         `session` alone issues a new challenge once the previous one has expired. So does `serial` \
+         without `otp` and `transactionid`, which lets users switch tokens. An empty `otp` is rejected \
+         without counting a failure, because it is not a guess. Only `qr` tokens can answer at \
+         `/validate/check_t`.",
+    );
 
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let otp = call.params.take_secret("otp");
@@ -135,7 +143,8 @@ pub(crate) const AUTH: Doc = Doc::new(
     optional("username", Text, "alias of `login`"),
     optional("realm", Text, "the user's realm"),
     optional("password", Secret, "base32-encoded OTP and password, separated by a colon"),
-]]);
+]])
+.differs_from_linotp("`passthru` and `passOnNoToken` do not apply.");
 
 pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
     let both = call.params.take_secret("password").unwrap_or_else(|| SecretText::from(":"));
@@ -159,7 +168,8 @@ pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
     })
 }
 
-pub(crate) const LOGOUT: Doc = Doc::new("Ends a user's session on all nodes.", &[value::<bool>()]);
+pub(crate) const LOGOUT: Doc = Doc::new("Ends a user's session on all nodes.", &[value::<bool>()])
+    .differs_from_linotp("The cookie is cleared.");
 
 pub(crate) async fn logout(call: Call) -> Result<Reply, Failure> {
     let secret =

@@ -30,7 +30,8 @@ pub(crate) const VERIFY: Doc = Doc::new(
         optional("serial", Text, "token serial number"),
         optional("otp", Secret, "the OTP or challenge response"),
     ],
-]);
+])
+.differs_from_linotp("Only the named token is checked.");
 
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let (serial, transaction) =
@@ -113,7 +114,8 @@ pub(crate) const STATUS: Doc = Doc::new(
     SESSION,
     TRANSACTION_PARAMS,
     &[optional("use_offline", Text, "if present, include offline login data")],
-]);
+])
+.differs_from_linotp("Calls are not audited.");
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     let transaction = Some(call.params.transaction().unwrap_or_default().to_owned());

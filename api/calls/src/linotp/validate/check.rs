@@ -58,11 +58,37 @@ pub(super) const OPTIONS: &[Param] = &[
 pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECK_REPLIES)
     .notes(
         "Every failure returns `false`. `detail.transactionid` indicates a challenge. With the \
-         `detail_on_fail` policy, `detail.error` explains a failure and `detail.reason` is its stable code.",
+         `detail_on_fail` policy, `detail.error` explains a failure and `detail.reason` is its stable \
+         code. An unreadable resolver also gives `false`, and an error in the node's log. The `detail` \
+         of a forwarded login is passed on unchanged.\n\n\
+         Spaces are ignored around the username, in and after the OTP, and between PIN and OTP. They \
+         count in PINs, in passwords and in anything that another server checks. With `otppin=1`, a \
+         space before the OTP belongs to the password.\n\n\
+         Accented letters in usernames and PINs match in both NFC and NFD. Input that is not UTF-8 is \
+         read as Windows-1252. A `pass` that contains U+FFFD is rejected without counting a failure, \
+         because the client has lost a character.\n\n\
+         `data` is limited to 511 bytes for phones and 2,048 bytes otherwise. LinOTP's app shows it \
+         unchanged, because it signs it. An answer to a challenge may omit `realm` only if it comes from \
+         the address that opened the challenge. A retry with an `Idempotency-Key` waits until the \
+         challenge's message has been sent, and gets no challenge if sending failed. A reply that \
+         contains a seed is not kept under an `Idempotency-Key`.\n\n\
+         For a passkey, pass `detail.signrequest` (for a U2F key in a browser, `detail.publicKey`) to \
+         `navigator.credentials.get`, and send the resulting JSON, at most 64 KiB, as the transaction's \
+         `pass`.\n\n\
+         An OCRA2 challenge is built from `data` or `challenge`, or is random. `challenge_type` is `raw` \
+         (the default), `random` or `hash`, and `ocra_session` holds the session information. The reply \
+         includes a signed `lseqr://req` URL. Only suites with a counter or time accept challenge, PIN \
+         and response in one request, because others could be replayed. For a `qr` token, `data` is the \
+         text that the app shows.",
     )
     .with_params(&[USER, OPTIONS, QR_PARAMS, passkey::ASSERTION])
     .extra_params("an option specific to the token type")
-    .idempotent();
+    .idempotent()
+    .differs_from_linotp(
+        "With `user`, `serial` must be exactly one of that user's tokens, so that one known token cannot \
+         log in as anyone. LinOTP rejects stray spaces, NFD and Windows-1252, and counts a failure. A \
+         request during a challenge's blocking time gets its own transaction.",
+    );
 
 pub(crate) async fn check(mut call: Call) -> Result<Reply, Failure> {
     if call.params.non_empty("credential_id").is_some() {

@@ -22,7 +22,13 @@ pub(crate) const CHECK_S: Doc = Doc::new(
 )
 .with_params(&[USER, OPTIONS, QR_PARAMS])
 .extra_params("an option specific to the token type")
-.idempotent();
+.idempotent()
+.differs_from_linotp(
+    "With `user`, the reply does not reveal whether the user exists, and another user's `serial` is \
+     rejected. An assigned token is also rejected if the user is unknown or ambiguous, or the \
+     resolver is down.",
+)
+.notes("With `data`, an OCRA2 token issues a challenge without its PIN.");
 
 pub(crate) async fn check_s(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");

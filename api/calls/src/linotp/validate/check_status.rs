@@ -40,7 +40,12 @@ struct Token<'a> {
 
 pub(crate) const CHECK_STATUS: Doc =
     Doc::new("Returns the status of challenges.", &[value_with_detail::<bool, Members<AnyJson>>()])
-        .notes("`true` means that challenges exist; `detail.transactions` lists them by ID. A login is complete when one is `closed` with `valid_tan`.")
+        .notes(
+            "`true` means that challenges exist; `detail.transactions` lists them by ID. A login is complete \
+             when one is `closed` with `valid_tan`. Poll at the entry point that opened the challenge. The \
+             calling station does not have to match. For a push token, poll until the phone has answered, \
+             then send the transaction with an empty `pass` to complete one login.",
+        )
         .with_params(&[
             TRANSACTION_PARAMS,
             USER,
@@ -49,7 +54,8 @@ pub(crate) const CHECK_STATUS: Doc =
                 optional("serial", Text, "restrict to this serial number"),
                 optional("use_offline", Text, "if present, include offline login data"),
             ],
-        ]);
+        ])
+        .differs_from_linotp("Only challenges that were opened at `/validate` are shown.");
 
 pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");

@@ -44,7 +44,8 @@ pub(crate) const CHECK_T: Doc = Doc::new(
     ],
     QR_PARAMS,
 ])
-.extra_params("an option specific to the token type");
+.extra_params("an option specific to the token type")
+.differs_from_linotp("If a transaction has several challenges, a wrong answer counts against all of them.");
 
 pub(crate) async fn check_t(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");

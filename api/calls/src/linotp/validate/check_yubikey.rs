@@ -18,7 +18,11 @@ pub(crate) const CHECK_YUBIKEY: Doc =
             Secret,
             "PIN followed by the YubiKey OTP, which identifies the token",
         )]])
-        .extra_params("an option specific to the token type");
+        .extra_params("an option specific to the token type")
+        .notes(
+            "The digits before the OTP select the token `UBAM<digits>`, with an optional suffix `_0`, `_1` \
+             or `_2`.",
+        );
 
 pub(crate) async fn check_yubikey(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");

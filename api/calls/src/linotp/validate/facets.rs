@@ -37,7 +37,8 @@ pub(crate) const FACETS: Doc = Doc::new(
     "Lists the trusted U2F facets of the default realm.",
     &[bare_with_media_type::<TrustedFacetList>(MEDIA_TYPE)],
 )
-.notes("Set by the `u2f_valid_facets` policy.");
+.notes("Set by the `u2f_valid_facets` policy.")
+.differs_from_linotp("This endpoint is enabled by default.");
 
 pub(crate) async fn facets(call: Call) -> Result<Reply, Failure> {
     facets_reply(&call, None).await

@@ -39,13 +39,24 @@ pub(crate) struct Detail<'a> {
     transaction_id: &'a str,
 }
 
-pub(crate) const INITIALIZE: Doc =
-    Doc::new("Issues a challenge for a usernameless passkey login.", &[value_with_detail::<bool, Detail<'_>>(), Content::Failure])
-        .notes("Send the response to `/validate/check`. Nothing is stored, and `value` is false because no user has logged in yet.")
-        .with_params(&[&[
-            optional("type", OneOf(&["passkey"]), "the challenge type"),
-            optional("realm", Text, "realm that determines the domain; omit for the default"),
-        ]]);
+pub(crate) const INITIALIZE: Doc = Doc::new(
+    "Issues a challenge for a usernameless passkey login.",
+    &[value_with_detail::<bool, Detail<'_>>(), Content::Failure],
+)
+.notes(
+    "Send the response to `/validate/check`. Nothing is stored, and `value` is false because no user \
+     has logged in yet.\n\n\
+     Call `navigator.credentials.get` with `challenge` and `rpId` from `detail.passkey`, without \
+     `allowCredentials`, and with `userVerification` set to `required`, because the passkey is the \
+     only factor. Send `transaction_id`, `credential_id`, `clientDataJSON`, `authenticatorData`, \
+     `signature` and `userHandle` to `/validate/check`, which returns `username`, `realm` and \
+     `serial` in `detail`. Any `user`, `realm` or `serial` that you send must match the passkey. \
+     `userHandle` is optional if you send `user` or `serial`.",
+)
+.with_params(&[&[
+    optional("type", OneOf(&["passkey"]), "the challenge type"),
+    optional("realm", Text, "realm that determines the domain; omit for the default"),
+]]);
 
 pub(crate) async fn initialize(call: Call) -> Result<Reply, Failure> {
     Ok(reply::success(false, 1, Some(Detail::new(&begin(&call).await?))))

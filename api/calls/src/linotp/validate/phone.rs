@@ -10,8 +10,12 @@ use super::response::login_failed;
 
 pub(crate) const PAIR: Doc =
     Doc::new("Pairs a token with the calling app.", &[value::<bool>(), Content::FalseStatus])
-        .notes("On success, `status` is `true` but `value` is still `false`.")
-        .with_params(&[&[required("pairing_response", Text, "the app's key, encrypted for the server")]]);
+        .notes(
+            "On success, `status` is `true` but `value` is still `false`. If the reply is lost, the app can \
+             repeat its pairing request at any node while the QR code is valid, but only with the same key.",
+        )
+        .with_params(&[&[required("pairing_response", Text, "the app's key, encrypted for the server")]])
+        .differs_from_linotp("An unfinished pairing can be repeated, but only with the same key.");
 
 pub(crate) async fn pair(call: Call) -> Result<Reply, Failure> {
     match call.run(Pair { response: call.params.get_owned("pairing_response") }).await {
@@ -33,7 +37,8 @@ pub(crate) async fn accept(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const REJECT: Doc = Doc::new("Declines a login from the `push` token app.", &[value::<bool>()])
     .notes("`true` means that the rejection was recorded.")
-    .with_params(&[TRANSACTION_PARAMS, SIGNATURE_PARAMS]);
+    .with_params(&[TRANSACTION_PARAMS, SIGNATURE_PARAMS])
+    .differs_from_linotp("Declining the first request does not enable the token.");
 
 pub(crate) async fn reject(call: Call) -> Result<Reply, Failure> {
     decide(&call, false).await

@@ -24,9 +24,16 @@ pub(crate) const SAMLCHECK: Doc = Doc::new(
     "Checks a user's OTP and returns their attributes.",
     &[value_with_detail::<SamlCheckValue, Members<AnyJson>>(), value_with_detail::<bool, Members<AnyJson>>()],
 )
-.notes("`attributes` is populated when `allowSamlAttributes` is `True` and the login succeeds.")
+.notes(
+    "`attributes` is populated when `allowSamlAttributes` is `True` and the login succeeds. They are \
+     `username`, `surname`, `givenname`, `email`, `phone` and `mobile`.",
+)
 .with_params(&[USER, OPTIONS])
-.extra_params("an option specific to the token type");
+.extra_params("an option specific to the token type")
+.differs_from_linotp(
+    "If an `authorization` policy rejects a correct OTP, the OTP is consumed and `value` is still an \
+     object.",
+);
 
 pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
     let request = CheckSaml(check::read(&mut call));

@@ -16,7 +16,8 @@ pub(crate) const SMSPIN: Doc =
     Doc::new("Sends an OTP by SMS if the PIN is correct.", &[value_with_detail::<bool, Members<AnyJson>>()])
         .notes("`true` means that the SMS is being sent.")
         .with_params(&[USER, OPTIONS])
-        .extra_params("an option specific to the token type");
+        .extra_params("an option specific to the token type")
+        .differs_from_linotp("The challenge is returned in `detail`, not in `id`.");
 
 pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {
     let request = Check { token_type: Some(TOKEN_TYPE.to_owned()), ..check::read(&mut call) };

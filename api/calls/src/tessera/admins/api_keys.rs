@@ -45,7 +45,15 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const CREATE: Doc = Doc::new("Creates an API key.", &[value::<CreatedKey<'_>>()])
-    .notes("Send the key as `Authorization: Bearer <key>`. No login or CSRF token is needed.")
+    .notes(
+        "Send the key as `Authorization: Bearer <key>`. No login or CSRF token is needed. The key is \
+         shown only once.\n\n\
+         A scope is the first segment of a path: `admin`, `audit`, `cluster`, `gettoken`, `maintenance`, \
+         `manage`, `monitoring`, `reporting`, `system` or `tools`. With `:read`, it covers only \
+         endpoints that accept GET. `/api/v2` endpoints use the scope of their older equivalent, and \
+         `/metrics` uses `monitoring`. The scope `backup` covers only `/cluster/backup` and \
+         `/cluster/backup/verified`.",
+    )
     .with_params(&[&[
         required("name", Text, "key name, as used in policies and the audit log"),
         required(

@@ -22,6 +22,10 @@ const ARCHIVE: HeaderValue = HeaderValue::from_static("application/vnd.tessera.a
 pub(crate) const BACKUP: Doc = Doc::new(
     "Streams a backup of the entire state.",
     &[Content::Other("application/vnd.tessera.archive"), value::<bool>()],
+)
+.notes(
+    "`tessera backup create` encrypts this stream into a file. The stream is incomplete without its \
+     last part. A node serves one backup at a time.",
 );
 
 pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {

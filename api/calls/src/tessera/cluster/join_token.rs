@@ -23,7 +23,11 @@ pub(crate) const ISSUE_JOIN_TOKEN: Doc = Doc::new("Issues a join token for a new
     .with_params(&[&[
         optional("replaces", Number, "the member that the new node replaces"),
         optional("lifetime", Number, "token lifetime in seconds"),
-    ]]);
+    ]])
+    .notes(
+        "The token is shown only once. It is valid for an hour by default, and for a week at most. Each \
+         call allocates a new node ID.",
+    );
 
 pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
     let replaces = call.params.number("replaces")?;

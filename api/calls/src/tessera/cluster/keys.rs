@@ -50,7 +50,11 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ROTATE: Doc = Doc::new("Rotates to a new cluster key.", &[value::<Members<u32>>()])
-    .with_params(&[&[optional("key", Number, "key ID; defaults to this node's newest key")]]);
+    .with_params(&[&[optional("key", Number, "key ID; defaults to this node's newest key")]])
+    .notes(
+        "All members must be reachable and have the key. Poll `/cluster/keys` until `stale`, the number \
+         of secrets under other keys, is 0. The call is safe to repeat.",
+    );
 
 /// Switches to a key that all nodes hold. The leader then re-encrypts existing secrets; [`status`] shows the progress.
 /// Idempotent.

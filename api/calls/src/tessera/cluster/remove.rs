@@ -18,8 +18,13 @@ struct RemovalStatus {
     begun: bool,
 }
 
-pub(crate) const REMOVE: Doc =
-    Doc::new("Removes a member from the cluster.", &[value::<RemovalStatus>()]).with_params(&[&[NODE]]);
+pub(crate) const REMOVE: Doc = Doc::new("Removes a member from the cluster.", &[value::<RemovalStatus>()])
+    .with_params(&[&[NODE]])
+    .notes(
+        "Returns once the removal has started, and `/cluster/status` shows its progress. A removal that \
+         would lose quorum is error -311. The call is safe to repeat: `begun` is `false` if the node was \
+         already removed.",
+    );
 
 /// Removes a member, unless the reachable nodes would then lose quorum. A leader transfers leadership first.
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
@@ -29,7 +34,11 @@ pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const LEAVE: Doc = Doc::new("Removes this node from the cluster.", &[value::<RemovalStatus>()])
-    .with_params(&[&[optional("on_stop", Flag, "remain a member until the node receives SIGTERM")]]);
+    .with_params(&[&[optional("on_stop", Flag, "remain a member until the node receives SIGTERM")]])
+    .notes(
+        "The node immediately reports not ready, serves clients for another `http.drain_seconds`, and \
+         stops.",
+    );
 
 /// Drains this node's clients, then removes and stops the node.
 pub(crate) async fn leave(call: Call) -> Result<Reply, Failure> {

@@ -79,7 +79,8 @@ pub(crate) const TOKEN: Doc = Doc::new(
 .with_params(&[&[
     optional("replaces", Number, "the member that the new node replaces"),
     optional("lifetime", Number, "token lifetime in seconds"),
-]]);
+]])
+.notes("The token is valid for an hour by default, and for a day at most.");
 
 pub(crate) async fn token(call: Call) -> Result<Reply, Failure> {
     let config = call.shared.node.config();

@@ -17,7 +17,8 @@ struct SnapshotStarted {
 
 pub(crate) const SNAPSHOT: Doc =
     Doc::new("Triggers a snapshot on cluster members.", &[value::<Vec<SnapshotStarted>>()])
-        .with_params(&[&[optional("node", Number, "node ID; all nodes if omitted")]]);
+        .with_params(&[&[optional("node", Number, "node ID; all nodes if omitted")]])
+        .notes("Returns once the snapshots have started. The call is safe to repeat.");
 
 pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     let store = call.shared.node.store();

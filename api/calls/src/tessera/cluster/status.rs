@@ -64,7 +64,8 @@ struct Status {
     warnings: Vec<String>,
 }
 
-pub(crate) const STATUS: Doc = Doc::new("Shows the members of the cluster.", &[value::<Status>()]);
+pub(crate) const STATUS: Doc = Doc::new("Shows the members of the cluster.", &[value::<Status>()])
+    .notes("Reports this node's view, and also works without quorum.");
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;

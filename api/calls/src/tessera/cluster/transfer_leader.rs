@@ -17,8 +17,9 @@ struct Leader {
     milliseconds: u64,
 }
 
-pub(crate) const TRANSFER: Doc =
-    Doc::new("Transfers leadership to a member.", &[value::<Leader>()]).with_params(&[&[NODE]]);
+pub(crate) const TRANSFER: Doc = Doc::new("Transfers leadership to a member.", &[value::<Leader>()])
+    .with_params(&[&[NODE]])
+    .notes("Returns once the member is the leader. The call is safe to repeat.");
 
 pub(crate) async fn transfer(call: Call) -> Result<Reply, Failure> {
     let node = node_param(&call)?;

@@ -102,7 +102,8 @@ impl From<TokenChange> for TokenChangeRow {
 pub(crate) const CHANGES: Doc =
     Doc::new("Lists token counters and the changes since the migration.", &[value::<TokenChanges>()])
         .with_params(&[&[optional("after", Text, "the `next` value of the previous page")]])
-        .listing();
+        .listing()
+        .notes("A page has 1,000 tokens. Unused TANs are listed as their salts.");
 
 pub(crate) async fn changes(call: Call) -> Result<Reply, Failure> {
     let changes =
