@@ -6,6 +6,8 @@
 
 pub mod ignored_settings;
 pub mod provider;
+#[cfg(test)]
+mod reference;
 pub mod resolver;
 pub mod secret_masking;
 
@@ -65,6 +67,8 @@ pub struct Field {
     pub label: &'static str,
     /// An explanation or example; may be empty.
     pub help: &'static str,
+    /// Further Markdown text for the manual's reference pages; may be empty. Forms do not show it.
+    pub details: &'static str,
 }
 
 impl Field {
@@ -78,6 +82,7 @@ impl Field {
             is_destination: false,
             label,
             help: "",
+            details: "",
         }
     }
 
@@ -109,6 +114,10 @@ impl Field {
 
     const fn help(self, help: &'static str) -> Self {
         Self { help, ..self }
+    }
+
+    const fn details(self, details: &'static str) -> Self {
+        Self { details, ..self }
     }
 
     /// Returns the default value, or an empty string if there is none.

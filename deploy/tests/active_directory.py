@@ -1,4 +1,4 @@
-"""Runs the recipe in docs/active-directory.md against a Samba domain controller, then tests logins.
+"""Runs the recipe in docs/guides/active-directory.md against a Samba domain controller, then tests logins.
 
 Usage, as root: active_directory.py PROGRAM. Everything runs in private namespaces.
 """
@@ -101,7 +101,7 @@ class Site:
 def follow_recipe(site, dc):
     dc.add_user("anna", msRADIUSFramedIPAddress=-1062731510)
     dc.add_group("VPN", "Domain Users")
-    blocks = re.findall(r"```sh\n(.*?)```", (REPOSITORY / "docs/active-directory.md").read_text(), re.DOTALL)
+    blocks = re.findall(r"```sh\n(.*?)```", (REPOSITORY / "docs/guides/active-directory.md").read_text(), re.DOTALL)
     output = run("bash", "-ec", "".join(blocks), env=site.env, cwd=site.directory, stdin=subprocess.DEVNULL)
     assert int(dc.read("tessera", "userAccountControl")) & 0x10000, "the password must not expire"
     assert "nothing prevents anna in realm office" in output, output

@@ -17,13 +17,20 @@ pub(crate) enum Provider {
     /// Show a provider's settings, with passwords masked.
     Show(NameArgs),
     /// Create or update a provider and test it; prompts for missing settings.
+    ///
+    /// Settings that you omit keep their values. Enter the password again when you change the server, port, proxy,
+    /// TLS settings, CA certificate, or OAuth endpoint or scope.
     #[command(after_help = add::EXAMPLES)]
     Add(Box<add::Add>),
     /// Set the provider to use when no policy selects one.
     SetDefault(NameArgs),
     /// Remove a provider that no policy uses.
+    ///
+    /// The default provider can only be removed if it is the last of its type.
     Remove(Remove),
     /// Test a provider's connection and credentials, or send a test message.
+    ///
+    /// Without `--to`, nothing is sent.
     #[command(after_help = "Example:\n  tessera provider test gateway --to +49170111")]
     Test(Test),
 }

@@ -19,11 +19,20 @@ pub(crate) enum Realm {
     #[command(after_help = "Example:\n  tessera realm set demo --resolver files --resolver staff")]
     Set(Set),
     /// Show, add or remove a realm's aliases, such as its Windows domain.
+    ///
+    /// An alias must be unique among all realms and aliases, and is deleted with its realm. A realm can have 100
+    /// aliases, but `linotp_admins` can have none.
+    ///
+    /// Aliases work in login names and as the realm of a request. In policies, imports, reports and audit searches,
+    /// use the realm's own name.
     #[command(
         after_help = "Examples:\n  tessera realm alias demo --add CORP --add corp.example\n  tessera realm alias demo"
     )]
     Alias(Alias),
     /// Delete a realm; its tokens are kept but removed from the realm.
+    ///
+    /// The realm `linotp_admins` and its resolver `LinOTP_local_admins` hold the administrators, and cannot be
+    /// deleted or separated.
     #[command(after_help = "Example:\n  tessera realm delete demo")]
     Delete(Delete),
     /// Show, set or clear the default realm, used when a login does not specify one.

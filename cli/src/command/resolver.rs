@@ -18,9 +18,17 @@ pub(crate) enum Resolver {
     /// Show a resolver's parameters.
     Show(NameArgs),
     /// Create or update a resolver and test it; prompts for missing settings.
+    ///
+    /// If the test fails, the resolver is still saved, and the exit code is 1.
     #[command(after_help = add::EXAMPLES)]
     Add(Box<add::Add>),
     /// Test a resolver's connection to its directory, database or file.
+    ///
+    /// Nodes skip an unreachable LDAP or SQL server for 60 seconds, and longer after each further failure, up to
+    /// two hours. This command tries the server immediately. It also reports mapped attributes and columns that are
+    /// missing.
+    ///
+    /// If the test fails, the exit code is 1 and `--json` prints `name`, `cause` and `error`.
     Test(NameArgs),
     /// Create or update a resolver for a passwd-format file.
     #[command(

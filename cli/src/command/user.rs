@@ -29,6 +29,9 @@ const LISTED_REMOVALS_MAX: usize = 10;
 #[derive(Debug, Subcommand)]
 pub(crate) enum User {
     /// List the users in a realm or resolver.
+    ///
+    /// In searches of SQL resolvers, `*` matches any text and `.` matches one character. The operators `>=`, `<=`,
+    /// `>` and `<` compare values.
     #[command(
         after_help = "Examples:\n  tessera user list --realm demo\n  tessera user list --name 'a*'\n  \
         tessera user list --realm demo --match 'email=*@example.com'\n  \
@@ -36,12 +39,25 @@ pub(crate) enum User {
     )]
     List(List),
     /// List users with their enrollment status.
+    ///
+    /// A user with a usable token in this realm is enrolled. Otherwise the user is locked (a token is locked),
+    /// disabled (all tokens are disabled or expired), invited (has a valid link) or not enrolled.
+    ///
+    /// This command always reads the directory. The admin UI caches the list, but not the statuses: it reloads a
+    /// list older than a minute in the background and drops an unused one after an hour.
     #[command(after_help = status::EXAMPLES)]
     Status(status::Status),
     /// Email enrollment links to many users.
     #[command(subcommand)]
     Invitations(invitations::Invitations),
     /// Replace the users of a managed resolver with those in a file.
+    ///
+    /// The file may be UTF-8 or UTF-16, separated by commas, semicolons or tabs. Nothing is imported if a line
+    /// lacks an ID or login, a quote is not closed, or a spreadsheet has rounded or reformatted an ID. To give a
+    /// user a new ID, import the file once without that user. An empty file requires `--yes`.
+    ///
+    /// Users are stored encrypted, in at most 3 MiB. Reading stops at 200,000 rows or 4,000,000 fields, and files
+    /// over 1 MiB wait for running token imports. The resolver itself can only be renamed or deleted.
     #[command(
         after_help = "Example:\n  tessera user import staff.csv --resolver staff --plaintext-passwords --dry-run\n\n\
         The default column order is username, userid, surname, givenname, email, phone, mobile, password. \
@@ -49,6 +65,9 @@ pub(crate) enum User {
     )]
     Import(Import),
     /// End all sessions of a user or administrator.
+    ///
+    /// Also cancels the enrollments that the user has started and clears logins cached by `auth_cache`. Tokens and
+    /// links from the helpdesk stay valid. Requires the `disable` permission in the realm.
     #[command(
         after_help = "Examples:\n  tessera user end-sessions alice --realm demo\n  tessera user end-sessions eve --realm linotp_admins"
     )]
@@ -74,6 +93,8 @@ pub(crate) struct Import {
     #[arg(long, value_name = "ENCODING")]
     encoding: Option<String>,
     /// Treat the passwords in the file as plain text rather than hashes
+    ///
+    /// Supported hashes include sha512-crypt, sha256-crypt, bcrypt, phpass and `{SSHA}`.
     #[arg(long)]
     plaintext_passwords: bool,
     /// CSV: treat the first line as a header

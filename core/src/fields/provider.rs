@@ -42,7 +42,12 @@ pub fn supported_fields(class: ProviderClass) -> impl Iterator<Item = &'static F
 const URL: Field = Field::new("URL", Text, "Gateway URL")
     .required()
     .role(Role::Server)
-    .help("For example https://sms.example.com/send");
+    .help("For example https://sms.example.com/send")
+    .details(
+        "Credentials in the URL are percent-decoded, so write `%` as `%25`. Only redirects that \
+         preserve the message are followed: 307, 308, and those of a GET request that keep its \
+         parameters.",
+    );
 const USERNAME: Field = Field::new("USERNAME", Text, "Username")
     .role(Role::Account)
     .help("Leave empty if the server requires no login.");
@@ -58,15 +63,24 @@ const SUPPRESS_PREFIX_FIELD: Field =
 const CA: Field = Field::new("SERVER_CERTIFICATE", Multiline, "CA certificate")
     .advanced()
     .role(Role::CaCertificate)
-    .help("PEM format. If empty, each node uses its system trust store.");
+    .help("PEM format. If empty, each node uses its system trust store.")
+    .details(
+        "If set, only this CA is trusted. The value `false` turns off all checks, so anyone on the \
+         network path can read codes and credentials.",
+    );
 const CLIENT_CERTIFICATE: Field =
     Field::new("CLIENT_CERTIFICATE_FILE", Multiline, "Client certificate and key")
         .advanced()
         .role(Role::ClientCertificate)
-        .help("PEM text, or the path of a PEM file on every node. Only needed if the server requires it.");
+        .help("PEM text, or the path of a PEM file on every node. Only needed if the server requires it.")
+        .details(
+            "Include the intermediate CAs and the unencrypted key. A file is read again for each message.",
+        );
 const TIMEOUT: Field = Field::new("TIMEOUT", Text, "Timeout").advanced();
-const HELLO_NAME: Field =
-    Field::new("HELLO_NAME", Text, "EHLO name").advanced().help("Defaults to the node's host name.");
+const HELLO_NAME: Field = Field::new("HELLO_NAME", Text, "EHLO name")
+    .advanced()
+    .help("Defaults to the node's host name.")
+    .details("If that name has no domain, the sender's domain is used.");
 const API_URL: Field = Field::new("API_URL", Text, "API base URL").role(Role::Server).advanced();
 const FROM: Field = Field::new("FROM", Text, "Sender")
     .required()
@@ -77,14 +91,25 @@ const FROM: Field = Field::new("FROM", Text, "Sender")
 pub const MAX_CONNECTIONS: Field = Field::new("MAX_CONNECTIONS", Number, "Concurrent connections per node")
     .with_default("3")
     .advanced()
-    .help("Additional messages wait for a free connection.");
+    .help("Additional messages wait for a free connection.")
+    .details(
+        "The limit applies per mail account. If all nodes together exceed the server's limit, \
+         deferred messages are retried. Notices and invitations use at most two connections, which \
+         leaves one for OTPs.",
+    );
 pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, "OAuth token endpoint")
     .mark_as_destination()
     .advanced()
-    .help("Set this to log in with OAuth instead of a password, as Microsoft 365 requires.");
+    .help("Set this to log in with OAuth instead of a password, as Microsoft 365 requires.")
+    .details(
+        "The endpoint and the mail server must use TLS, except on a loopback address, and \
+         `SERVER_CERTIFICATE` applies to both. Access tokens are kept in memory and renewed \
+         automatically.",
+    );
 pub const OAUTH_CLIENT_ID: Field = Field::new("OAUTH_CLIENT_ID", Text, "OAuth client ID").advanced();
-pub const OAUTH_CLIENT_SECRET: Field =
-    Field::new("OAUTH_CLIENT_SECRET", Secret, "OAuth client secret").advanced();
+pub const OAUTH_CLIENT_SECRET: Field = Field::new("OAUTH_CLIENT_SECRET", Secret, "OAuth client secret")
+    .advanced()
+    .details("Certificate credentials are not supported.");
 pub const OAUTH_SCOPE: Field = Field::new("OAUTH_SCOPE", Text, "OAuth scope")
     .with_default("https://outlook.office365.com/.default")
     .mark_as_destination()
@@ -122,14 +147,21 @@ const HTTP_SMS: &[Field] = &[
     Field::new("SMS_PHONENUMBER_KEY", Text, "Parameter for the phone number").with_default("phone"),
     Field::new("SMS_TEXT_KEY", Text, "Parameter for the text").with_default("sms"),
     Field::new("RETURN_SUCCESS", Text, "Success response prefix")
-        .help("If empty, every response with status 2xx counts as success."),
+        .help("If empty, every response with status 2xx counts as success.")
+        .details(
+            "Set only one of the four `RETURN_` rules. A status other than 2xx always counts as a \
+             failure.",
+        ),
     Field::new("RETURN_FAIL", Text, "Failure response prefix").advanced(),
     Field::new("RETURN_SUCCESS_REGEX", Text, "Success response regex").advanced(),
     Field::new("RETURN_FAIL_REGEX", Text, "Failure response regex").advanced(),
     Field::new("PARAMETER", Mapping, "Additional parameters").advanced(),
     HEADERS,
     Field::new("HTTP_Method", Choice(&["POST", "GET"]), "HTTP method").with_default("POST").advanced(),
-    Field::new("AUTH_TYPE", Choice(&["basic", "digest"]), "Authentication").with_default("basic").advanced(),
+    Field::new("AUTH_TYPE", Choice(&["basic", "digest"]), "Authentication")
+        .with_default("basic")
+        .advanced()
+        .details("With `digest`, an empty request is sent first to obtain the challenge."),
     MSISDN,
     SUPPRESS_PREFIX_FIELD,
     PROXY,
@@ -162,7 +194,7 @@ const TWILIO_SMS: &[Field] = &[
     API_URL.with_default("https://api.twilio.com"),
     Field::new("ACCOUNT_SID", Text, "Account SID").required().role(Role::Account),
     Field::new("AUTH_TOKEN", Secret, "Auth token").required().role(Role::Password),
-    FROM,
+    FROM.details("A Messaging Service SID also works."),
     Field::new("KEY_SID", Text, "API key SID")
         .advanced()
         .help("If set, enter the key's secret as the auth token."),
@@ -217,7 +249,11 @@ const SMPP_SMS: &[Field] = &[
         .role(Role::Server)
         .help("For example smsc.example.com"),
     Field::new("port", Number, "Port").mark_as_destination().with_default("5100"),
-    Field::new("system_id", Text, "System ID").required().role(Role::Account),
+    Field::new("system_id", Text, "System ID").required().role(Role::Account).details(
+        "Each node opens one session and keeps it for at most three seconds, so nodes can take turns. \
+         Under steady load, ask the carrier for one session per node, or messages wait for seconds. A \
+         busy SMS centre is retried every half second.",
+    ),
     Field::new("password", Secret, "Password").role(Role::Password),
     Field::new("source_addr", Text, "Sender")
         .role(Role::Sender)
@@ -229,7 +265,10 @@ const SMPP_SMS: &[Field] = &[
     Field::new("source_addr_npi", Number, "Sender's numbering plan").advanced(),
     Field::new("dest_addr_ton", Number, "Recipient's type of number").advanced(),
     Field::new("dest_addr_npi", Number, "Recipient's numbering plan").advanced(),
-    Field::new("target_encoding", Text, "Text encoding").with_default("ISO8859-1").advanced(),
+    Field::new("target_encoding", Text, "Text encoding").with_default("ISO8859-1").advanced().details(
+        "An SMS holds 140 characters, or 134 per part of a longer text. Text outside ISO 8859-1 is \
+         sent as UCS-2, with 70 characters per SMS.",
+    ),
     MSISDN,
     SUPPRESS_PREFIX_FIELD,
 ];
@@ -253,10 +292,16 @@ const SMTP_EMAIL: &[Field] = &[
         .required()
         .role(Role::Server)
         .help("For example mail.example.com"),
-    Field::new("START_TLS", Switch, "Use STARTTLS").role(Role::StartTls),
+    Field::new("START_TLS", Switch, "Use STARTTLS").role(Role::StartTls).details(
+        "Nothing is sent to a server that does not offer it. `tessera provider add` turns it on by \
+         default.",
+    ),
     Field::new("USE_SSL", Switch, "Use implicit TLS").role(Role::ImplicitTls),
-    Field { key: "SMTP_USER", ..USERNAME },
-    Field::new("SMTP_PASSWORD", Secret, "Password").role(Role::Password),
+    Field { key: "SMTP_USER", ..USERNAME }
+        .details("With OAuth, this is the mailbox and defaults to the sender."),
+    Field::new("SMTP_PASSWORD", Secret, "Password")
+        .role(Role::Password)
+        .details("The mechanisms `PLAIN` and `LOGIN` are supported."),
     Field::new("EMAIL_FROM", Text, "Sender address").with_default("linotp@example.com").role(Role::Sender),
     Field::new("EMAIL_SUBJECT", Text, "Subject").help("A policy can override this."),
     Field::new("SMTP_PORT", Number, "Port")
@@ -265,7 +310,12 @@ const SMTP_EMAIL: &[Field] = &[
         .help("If empty: 587 with STARTTLS, 465 with implicit TLS, otherwise 25."),
     Field::new("TEMPLATE", Multiline, "Template")
         .advanced()
-        .help("A complete e-mail that contains ${otp}, or file://otp.eml."),
+        .help("A complete e-mail that contains ${otp}, or file://otp.eml.")
+        .details(
+            "Files are read from `node.mail_template_dir` on every node. Other placeholders include \
+             `${serial}` and `${givenname}`. Missing headers are added, and non-ASCII text is allowed \
+             anywhere.",
+        ),
     HELLO_NAME,
     MAX_CONNECTIONS,
     OAUTH_URL,
@@ -289,7 +339,10 @@ const CUSTOM_VOICE: &[Field] = &[
 ];
 
 const DEFAULT_PUSH: &[Field] = &[
-    Field::new("push_url", Text, "Push service URL").required().role(Role::Server),
+    Field::new("push_url", Text, "Push service URL")
+        .required()
+        .role(Role::Server)
+        .details("The app's vendor provides it. A list of URLs is tried in order."),
     Field { key: "access_certificate", ..CLIENT_CERTIFICATE },
     Field { key: "proxy", ..PROXY },
     Field { key: "server_certificate", ..CA },

@@ -24,79 +24,185 @@ const CA_CERTIFICATE: Field = Field::new("CACERTIFICATE", Multiline, "CA certifi
 const PASSWD: &[Field] = &[
     Field::new("fileName", Text, "File")
         .required()
-        .help("A passwd-format file. Must exist on every node unless its contents are stored."),
+        .help("A passwd-format file. Must exist on every node unless its contents are stored.")
+        .details(
+            "Changes to the file are detected automatically, and the metric `tessera_passwd_file_hash` \
+             shows whether all nodes have the same copy. The comment field holds the full name, room, \
+             mobile number, phone number and email address, in that order. A login that appears with two \
+             different IDs is rejected.",
+        ),
     Field::new("content", Secret, "File contents")
         .advanced()
-        .help("Stored in the cluster and used instead of the file."),
+        .help("Stored in the cluster and used instead of the file.")
+        .details(
+            "The contents are encrypted and limited to about 700 KB. To update them, run `tessera \
+             resolver add` with `--in-cluster` again.",
+        ),
 ];
 
 const LDAP: &[Field] = &[
     Field::new("LDAPURI", Text, "Servers")
         .required()
         .role(Role::Server)
-        .help("Comma-separated URIs, such as ldaps://dc1.example.com"),
+        .help("Comma-separated URIs, such as ldaps://dc1.example.com")
+        .details(
+            "The first server that responds is used, and every address of a host name is tried. A search \
+             that takes more than a second or two is repeated on a new connection, to another server if \
+             possible. A user's password is never sent twice, because a typo would count twice towards \
+             the directory's lockout. A login therefore fails if the connection breaks during the \
+             password check.",
+        ),
     Field::new("LDAPBASE", Text, "Base DN").required().help("For example dc=example,dc=com"),
     Field::new("BINDDN", Text, "Bind DN")
         .may_be_empty()
         .role(Role::Account)
-        .help("The service account. Leave empty for an anonymous bind."),
-    Field::new("BINDPW", Secret, "Bind password").may_be_empty().role(Role::Password),
+        .help("The service account. Leave empty for an anonymous bind.")
+        .details(
+            "The account only needs read access. In OpenLDAP, let it page through all users, or long \
+             lists are truncated: `limits dn.exact=\"cn=otp,dc=example,dc=com\" size=500 \
+             size.prtotal=unlimited`.",
+        ),
+    Field::new("BINDPW", Secret, "Bind password").may_be_empty().role(Role::Password).details(
+        "Enter it again when you change `LDAPURI`, `LDAPBASE`, `BINDDN` or a TLS parameter. This \
+         keeps an administrator who does not know the password from redirecting it. A rejected \
+         password is retried after ten seconds.",
+    ),
     Field::new("LOGINNAMEATTRIBUTE", Text, "Username attribute")
         .required()
         .advanced()
-        .help("For example uid or sAMAccountName"),
+        .help("For example uid or sAMAccountName")
+        .details(
+            "If it has several values, policies and the audit log use the one in the entry's DN, or else \
+             the first in alphabetical order. The resolver checks for disabled and expired Active \
+             Directory accounts if this parameter, `UIDTYPE` or a filter names `sAMAccountName`, \
+             `userPrincipalName` or `objectGUID`.",
+        ),
     Field::new("LDAPFILTER", Text, "User filter")
         .required()
         .advanced()
-        .help("Finds one user; %s is replaced with the username."),
-    Field::new("LDAPSEARCHFILTER", Text, "Search filter").required().advanced().help("Must match all users."),
+        .help("Finds one user; %s is replaced with the username.")
+        .details("In filters, `%(now)s` is the current time in the directory's format."),
+    Field::new("LDAPSEARCHFILTER", Text, "Search filter")
+        .required()
+        .advanced()
+        .help("Must match all users.")
+        .details(
+            "For example `(uid=*)(objectClass=inetOrgPerson)`. In Active Directory, user lists omit \
+             computers, managed service accounts, trust accounts and built-in accounts, unless this \
+             filter contains `(objectClass=computer)`. Such accounts can still be named and use tokens.",
+        ),
     Field::new("USERINFO", Mapping, "Attribute mapping")
         .required()
         .advanced()
-        .help("Maps user fields to LDAP attributes."),
+        .help("Maps user fields to LDAP attributes.")
+        .details(
+            "The usual fields are `username`, `email`, `mobile`, `phone`, `givenname` and `surname`. One \
+             of several values is chosen as for `LOGINNAMEATTRIBUTE`. Attributes that policies refer to \
+             need no mapping, but the service account must be able to read them. Password attributes are \
+             never read.",
+        ),
     Field::new("UIDTYPE", Text, "Unique ID attribute")
         .with_default("DN")
         .advanced()
-        .help("An attribute that never changes, such as entryUUID or objectGUID."),
-    Field::new("EnforceTLS", Switch, "Use STARTTLS").with_default("True").role(Role::StartTls),
-    Field::new("only_trusted_certs", Switch, "Verify the server certificate").with_default("True"),
+        .help("An attribute that never changes, such as entryUUID or objectGUID.")
+        .details(
+            "`--type ldap` selects `entryUUID`, and `--type ad` selects `objectGUID`. Tokens belong to \
+             this ID, so the attribute must have a single value. With several, the first one returned is \
+             used, and a user's tokens are not found if the order changes. If you change this parameter, \
+             tokens move to the new IDs of the same logins.",
+        ),
+    Field::new("EnforceTLS", Switch, "Use STARTTLS").with_default("True").role(Role::StartTls).details(
+        "Encrypts `ldap://` connections before anything is sent. Turn it off only for tests, because \
+         users' passwords are then readable on the network.",
+    ),
+    Field::new("only_trusted_certs", Switch, "Verify the server certificate").with_default("True").details(
+        "Turn it off only for tests. The certificate needs the server's name among its subject \
+         alternative names. A self-signed certificate must not be marked as a CA: create it with \
+         `-addext basicConstraints=CA:FALSE`.",
+    ),
     CA_CERTIFICATE,
-    Field::new("NOREFERRALS", Switch, "Do not follow referrals").with_default("False").advanced(),
-    Field::new("PROXY", Switch, "The server is an Active Directory proxy").with_default("False").advanced(),
-    Field::new("TIMEOUT", Text, "Timeout").with_default("-1").advanced().help("In seconds."),
+    Field::new("NOREFERRALS", Switch, "Do not follow referrals").with_default("False").advanced().details(
+        "This has no effect. Referrals are never followed, because the service account's password \
+         would be sent wherever they point.",
+    ),
+    Field::new("PROXY", Switch, "The server is an Active Directory proxy")
+        .with_default("False")
+        .advanced()
+        .details("Turn it on for a proxy that does not support `<guid=…>` lookups."),
+    Field::new("TIMEOUT", Text, "Timeout").with_default("-1").advanced().help("In seconds.").details(
+        "Use `CONNECT;RESPONSE` for separate timeouts. A login never waits longer than four seconds.",
+    ),
     Field::new("SIZELIMIT", Number, "Size limit")
         .with_default("500")
         .advanced()
-        .help("Maximum number of entries to fetch in a test; 0 for no limit."),
+        .help("Maximum number of entries to fetch in a test; 0 for no limit.")
+        .details("User lists are read in pages of a quarter of this size."),
 ];
 
 // The connector checks `Driver` (unless `Connect` is set), `Table` and `Map` when it loads the resolver.
 const SQL: &[Field] = &[
-    Field::new("Driver", Choice(&["postgresql", "mysql", "sqlite"]), "Database type"),
+    Field::new("Driver", Choice(&["postgresql", "mysql", "sqlite"]), "Database type")
+        .details("Use `mysql` for MariaDB. A suffix such as `+mysqldb` is ignored."),
     Field::new("Server", Text, "Server")
         .role(Role::Server)
-        .help("For example db.example.com or db.example.com:5433"),
+        .help("For example db.example.com or db.example.com:5433")
+        .details(
+            "The default is `localhost`, and a path selects a Unix socket. PgBouncer works in any \
+             `pool_mode` except `statement`.",
+        ),
     Field::new("Port", Text, "Port").advanced(),
-    Field::new("Database", Text, "Database").help("The name of the database, or the file for SQLite."),
+    Field::new("Database", Text, "Database")
+        .help("The name of the database, or the file for SQLite.")
+        .details("A SQLite file must be the same on every node."),
     Field::new("User", Text, "User").role(Role::Account),
-    Field::new("Password", Secret, "Password").may_be_empty().role(Role::Password),
-    Field::new("conParams", Text, "Connection parameters").advanced().help("For example sslmode=verify-full"),
+    Field::new("Password", Secret, "Password").may_be_empty().role(Role::Password).details(
+        "The user and password are percent-decoded, so write `%` as `%25`. Enter the password again \
+         when you change the connection, `Table` or `Where`. A rejected password is retried after ten \
+         seconds.",
+    ),
+    Field::new("conParams", Text, "Connection parameters")
+        .advanced()
+        .help("For example sslmode=verify-full")
+        .details(
+            "Join `sslmode`, `sslrootcert` and `unix_socket` with `&`; other parameters are ignored. By \
+             default, the connection uses TLS 1.2 or later if possible, and is otherwise unencrypted. The \
+             mode `require` insists on encryption, `verify-full` also verifies the certificate, and \
+             `disable` turns TLS off.",
+        ),
     Field::new("Connect", Text, "Connection URL")
         .advanced()
         .help("An alternative to the separate fields. Must not contain the password."),
-    Field::new("Table", Text, "Table"),
+    Field::new("Table", Text, "Table").details(
+        "A table or view, optionally with its schema, such as `hr.people`. Its collation decides \
+         whether logins are case-sensitive. Table and column names are quoted, and logins and search \
+         patterns are sent as bound values.",
+    ),
     Field::new("Map", Mapping, "Column mapping")
-        .help("Maps user fields to columns; userid and username are required."),
-    Field::new("Where", Text, "Filter").advanced().help("An SQL condition that users must meet."),
+        .help("Maps user fields to columns; userid and username are required.")
+        .details(
+            "Missing columns are skipped. The `password` column is only needed if policies check \
+             passwords, and is never shown or searched. It may hold these hashes: sha512-crypt, \
+             sha256-crypt, sha1-crypt, md5-crypt, bcrypt, `bcrypt-sha256`, phpass, WordPress's `$wp$2y$`, \
+             `{SSHA}`, `{SHA}`, `{SMD5}`, `{MD5}`, `{CRYPT}`, `{PKCS5S2}`, MySQL's `PASSWORD()`, DES and \
+             BSDi crypt. A salt must be part of the hash. Other schemes never match.",
+        ),
+    Field::new("Where", Text, "Filter")
+        .advanced()
+        .help("An SQL condition that users must meet.")
+        .details("For example `active = 1`."),
     Field::new("Limit", Number, "Row limit")
         .with_default("1000")
         .advanced()
-        .help("Maximum number of users to list; 0 for no limit."),
+        .help("Maximum number of users to list; 0 for no limit.")
+        .details("`tessera resolver add` sets it to 0."),
     Field::new("Encoding", Text, "Encoding").with_default("utf-8").advanced(),
     Field::new("CACERTIFICATE", Multiline, "CA certificate")
         .advanced()
         .role(Role::CaCertificate)
-        .help("PEM."),
+        .help("PEM.")
+        .details(
+            "Turns on certificate verification. This CA is trusted in addition to the system trust store.",
+        ),
 ];
 
 pub const CHECK_PASSWORDS: Field =
@@ -105,28 +211,50 @@ pub const CHECK_PASSWORDS: Field =
     );
 const GROUP_NAMES: Field = Field::new("GROUP_NAMES", Mapping, "Group names")
     .advanced()
-    .help("Maps names for policies to group IDs: vpn = ID. Display names are then ignored.");
+    .help("Maps names for policies to group IDs: vpn = ID. Display names are then ignored.")
+    .details("You can name up to 200 groups.");
 const ATTRIBUTES: Field = Field::new("ATTRIBUTES", Mapping, "Attribute mapping")
     .advanced()
     .help("Adds or replaces user fields, such as description = displayName");
-const PROXY_URL: Field =
-    Field::new("PROXY_URL", Text, "Proxy").advanced().help("For example http://proxy.example.com:3128");
+const PROXY_URL: Field = Field::new("PROXY_URL", Text, "Proxy")
+    .advanced()
+    .help("For example http://proxy.example.com:3128")
+    .details("It is used for HTTPS. Proxy authentication is not supported.");
 
 const SCIM: &[Field] = &[
     Field::new("URL", Text, "Base URL")
         .required()
         .role(Role::Server)
-        .help("For example https://id.example.com/scim/v2"),
+        .help("For example https://id.example.com/scim/v2")
+        .details("Omit `/Users`. HTTPS is required, except on a loopback address."),
     Field::new("USERNAME", Text, "Username")
         .role(Role::Account)
         .help("For HTTP Basic authentication. Leave empty for a bearer token."),
-    Field::new("SECRET", Secret, "Bearer token or password").may_be_empty().role(Role::Password),
-    CHECK_PASSWORDS,
+    Field::new("SECRET", Secret, "Bearer token or password")
+        .may_be_empty()
+        .role(Role::Password)
+        .details("Enter it again when you change the URL, username, CA certificate or proxy."),
+    CHECK_PASSWORDS.details(
+        "Tessera sends the filter `userName eq \"…\" and password eq \"…\"` in the body of `POST \
+         /Users/.search`. It then repeats the search with a wrong password, which must find nothing, \
+         so a server that ignores the condition authenticates no one. Any change of \
+         `meta.lastModified` counts as a password change and ends an administrator's sessions.",
+    ),
     Field::new("GROUP_LOOKUP", Choice(&["nested", "direct", "attribute"]), "Group lookup")
         .with_default("nested")
-        .advanced(),
+        .advanced()
+        .details(
+            "Groups are read at each login once a policy or role refers to them. Many servers leave \
+             `User.groups` empty, so `direct` also searches `/Groups` for `members.value eq \"ID\"`, \
+             which costs two requests. `nested` adds one request per group. `attribute` reads only \
+             `User.groups`.",
+        ),
     GROUP_NAMES,
-    ATTRIBUTES,
+    ATTRIBUTES.details(
+        "Names, the email address and phone numbers are mapped by default. Map any other attribute \
+         that a policy needs, with a path such as `name.formatted`, `emails[type eq \"home\"]` or \
+         `SCHEMA_URN:department`.",
+    ),
     CA_CERTIFICATE,
     PROXY_URL,
 ];
@@ -144,13 +272,34 @@ const ENTRA: &[Field] = &[
     Field::new("CLIENT_ID", Text, "Application (client) ID")
         .required()
         .role(Role::Account)
-        .help("Needs the application permissions User.Read.All and GroupMember.Read.All."),
-    Field::new("CLIENT_SECRET", Secret, "Client secret").required().role(Role::Password),
-    CHECK_PASSWORDS,
-    GROUP_NAMES.help("Maps names for policies to group IDs: vpn = ID. Display names are never used."),
-    ATTRIBUTES,
-    Field::new("GRAPH_URL", Text, "Microsoft Graph URL").required().advanced(),
-    Field::new("LOGIN_URL", Text, "Sign-in URL").required().advanced(),
+        .help("Needs the application permissions User.Read.All and GroupMember.Read.All.")
+        .details("Groups with hidden membership also need `Member.Read.Hidden`."),
+    Field::new("CLIENT_SECRET", Secret, "Client secret").required().role(Role::Password).details(
+        "Enter it again when you change the tenant, client ID, a URL or the CA certificate. \
+         Certificate credentials are not supported.",
+    ),
+    CHECK_PASSWORDS.details(
+        "The check uses the OAuth password grant (ROPC), and needs admin consent for the delegated \
+         permission `User.Read`. If Entra ID issues no token, the node logs the AADSTS error code. \
+         Wrong passwords count towards Entra ID's lockout, so Tessera takes the same \
+         [precautions](passwords.md) as for LDAP.",
+    ),
+    GROUP_NAMES
+        .help("Maps names for policies to group IDs: vpn = ID. Display names are never used.")
+        .details(
+            "You can name up to 200 groups. In RADIUS replies, `{groups}` yields these names and the IDs \
+             of other groups. The user list can only be filtered by named groups, and fails to load until \
+             you remove a deleted group from this mapping.",
+        ),
+    ATTRIBUTES.details("Use Microsoft Graph's property names."),
+    Field::new("GRAPH_URL", Text, "Microsoft Graph URL").required().advanced().details(
+        "The CLI and the admin UI fill in `https://graph.microsoft.com`. Change it for a national \
+         cloud.",
+    ),
+    Field::new("LOGIN_URL", Text, "Sign-in URL").required().advanced().details(
+        "The CLI and the admin UI fill in `https://login.microsoftonline.com`. Change it for a \
+         national cloud.",
+    ),
     CA_CERTIFICATE,
     PROXY_URL,
 ];

@@ -29,7 +29,7 @@ pub enum ProviderClass {
 }
 
 /// Each class with its channel and accepted names. SMS class names may also be qualified with a module or package.
-const CLASSES: [(ProviderClass, Channel, &[&str]); 11] = [
+pub(crate) const CLASSES: [(ProviderClass, Channel, &[&str]); 11] = [
     (ProviderClass::HttpSms, Channel::Sms, &["HttpSMSProvider"]),
     (ProviderClass::RestSms, Channel::Sms, &["RestSMSProvider"]),
     (ProviderClass::SmtpSms, Channel::Sms, &["SmtpSMSProvider"]),

@@ -90,6 +90,9 @@ pub(crate) struct Add {
     #[arg(long, value_name = "FILE")]
     ca_certificate: Option<PathBuf>,
     /// PEM file with a TLS client certificate, its chain and its private key
+    ///
+    /// The contents are stored with the provider. If an SMTP provider cannot load its certificate, its test fails,
+    /// but a login logs a warning and tries without the certificate.
     #[arg(long, value_name = "FILE")]
     client_certificate: Option<PathBuf>,
     /// Email: OAuth token endpoint, to log in with XOAUTH2 instead of a password
@@ -99,9 +102,18 @@ pub(crate) struct Add {
     #[arg(long, value_name = "ID")]
     oauth_client_id: Option<String>,
     /// Timeout in seconds, or connect and read timeouts separated by a comma
+    ///
+    /// `RestSMSProvider` uses its `TIMEOUT` setting instead. So do SMTP and SMPP providers, if it is set.
     #[arg(long, value_name = "SECONDS")]
     seconds: Option<String>,
     /// Additional setting by its API name, such as `MSISDN=true`; may be repeated
+    ///
+    /// An empty value counts as unset. A setting is rejected if it is unknown, has the wrong type or lacks a
+    /// prerequisite. In scripts, `--set NAME=` skips the prompt for a required setting.
+    ///
+    /// Some ineffective settings are accepted, and `tessera doctor` lists them: those already stored, those that
+    /// another overrides, a password without a username, and LinOTP's `timeout`, `TIMEOUT`, `PREFERRED_HTTPLIB` and
+    /// `raise_exception`.
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_setting)]
     set: Vec<(String, Value)>,
     /// Remove a setting; may be repeated

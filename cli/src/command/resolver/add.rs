@@ -20,7 +20,7 @@ pub(super) const EXAMPLES: &str = "Examples:
       --server ldaps://dc1.corp.example,ldaps://dc2.corp.example \\
       --base dc=corp,dc=example --account 'cn=otp,cn=Users,dc=corp,dc=example'
   tessera resolver add staff --type ldap --server ldap://ldap.example \\
-      --base dc=example --account '' --ca-certificate ca.pem
+      --base dc=example --account '' --ca-certificate ldap-ca.pem
   tessera resolver add portal --type sql --driver postgresql \\
       --server db.example --database portal --account otp \\
       --table users --map email=mail
@@ -93,15 +93,22 @@ pub(crate) struct Add {
     #[arg(long, value_name = "ID")]
     tenant: Option<String>,
     /// SCIM, Entra: name a group for policies; may be repeated
+    ///
+    /// `--group NAME=` removes a name.
     #[arg(long, value_name = "NAME=ID", value_parser = parse_key_value)]
     group: Vec<(String, String)>,
     /// SCIM, Entra: check users' passwords with the server
     #[arg(long)]
     check_passwords: bool,
     /// Map a user field to an attribute or column, such as `email=mail`; may be repeated
+    ///
+    /// SQL columns default to the field's name, except that `userid` is read from `id`. Use an empty name, as in
+    /// `phone=`, if there is no such column.
     #[arg(long, value_name = "FIELD=NAME", value_parser = parse_key_value)]
     map: Vec<(String, String)>,
     /// Additional parameter by its API name, such as `SIZELIMIT=1000`; may be repeated
+    ///
+    /// In scripts, `--set NAME=` skips the prompt for a required parameter.
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_key_value)]
     set: Vec<(String, String)>,
     /// Skip the connection test

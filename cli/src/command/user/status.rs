@@ -19,9 +19,15 @@ pub(crate) struct Status {
     #[arg(long)]
     realm: Option<String>,
     /// Only members of this directory group
+    ///
+    /// LDAP groups come from `memberOf`, `member`, `uniqueMember` and `memberUid`, and include nested groups. In an
+    /// SQL resolver, map a column with comma-separated names to the field `groups`.
     #[arg(long)]
     group: Option<String>,
     /// Only users whose name, username or email address contains these words
+    ///
+    /// Also matches phone numbers and `alice@office`. Both Muller and Mueller find Müller. Accounts that are
+    /// disabled in Active Directory appear only in searches.
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
     /// Only users with this status

@@ -5,6 +5,8 @@ mod challenges;
 mod integrations;
 mod linotp_compat;
 mod protection;
+#[cfg(test)]
+mod reference;
 mod security;
 mod system;
 pub(crate) mod table;
@@ -42,6 +44,8 @@ pub(crate) struct SettingSpec {
     pub(crate) fallback: &'static str,
     names: [&'static str; 2],
     help: [&'static str; 2],
+    /// Further Markdown text for the manual's reference page; may be empty. The form does not show it.
+    details: &'static str,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +61,10 @@ pub(crate) struct Group {
 const VALIDITY_SUFFIX: &str = "ChallengeValidityTime";
 
 impl SettingSpec {
+    const fn details(self, details: &'static str) -> Self {
+        Self { details, ..self }
+    }
+
     pub(crate) const fn name(&self, language: Language) -> &'static str {
         let [english, german] = self.names;
         language.say(english, german)
@@ -161,7 +169,7 @@ const fn setting(
     names: [&'static str; 2],
     help: [&'static str; 2],
 ) -> SettingSpec {
-    SettingSpec { key, kind, fallback, names, help }
+    SettingSpec { key, kind, fallback, names, help, details: "" }
 }
 
 const COUNT: SettingType = SettingType::Number(0, i64::MAX);

@@ -20,9 +20,18 @@ pub(super) const LOGINS: Group = Group {
             "True",
             ["Split usernames at @", "Benutzernamen am @ trennen"],
             [
-                "Treats alice@office as user “alice” in realm “office”. Other usernames use the default realm.",
-                "alice@office steht für „alice“ im Realm „office“. Für andere Namen gilt der Standard-Realm.",
+                "Treats alice@office as user “alice” in realm “office”. Other usernames use the \
+                 default realm.",
+                "alice@office steht für „alice“ im Realm „office“. Für andere Namen gilt der \
+                 Standard-Realm.",
             ],
+        )
+        .details(
+            "A user whose full login is `alice@corp.example` takes precedence over `alice`, unless the \
+             domain is the realm's own name and the request has no realm. The name then means `alice`, or \
+             is rejected as ambiguous if the other user is in Active Directory. If this setting is off, \
+             the whole name is looked up first, and `@realm` is split off only if that fails and the \
+             request has no realm.",
         ),
         setting(
             "AutoResync",
@@ -30,7 +39,8 @@ pub(super) const LOGINS: Group = Group {
             "False",
             ["Resync tokens automatically", "Token automatisch synchronisieren"],
             [
-                "If a token is too far ahead, entering two consecutive codes resyncs it and logs the user in.",
+                "If a token is too far ahead, entering two consecutive codes resyncs it and logs \
+                 the user in.",
                 "Zwei aufeinanderfolgende Codes synchronisieren ein Token, das zu weit voraus ist, und melden \
                  den Benutzer an.",
             ],
@@ -52,6 +62,9 @@ pub(super) const LOGINS: Group = Group {
             "False",
             ["Record each token’s last login", "Letzte Anmeldung je Token speichern"],
             ["Adds a column to the token list.", "Fügt der Token-Liste eine Spalte hinzu."],
+        )
+        .details(
+            "The CLI reports it as `last_success_at`. A format such as `%Y-%m-%d` records only the day.",
         ),
         setting(
             "PassOnUserNoToken",
@@ -73,6 +86,11 @@ pub(super) const LOGINS: Group = Group {
                 "Any input is accepted for a username that is not in any resolver.",
                 "Für Benutzernamen, die in keinem Resolver stehen, wird jede Eingabe akzeptiert.",
             ],
+        )
+        .details(
+            "A name with an unrecognized domain or realm is not accepted if any realm has that user, with \
+             or without the domain. However, `alice@lab` is accepted if the realm `lab` has no `alice`, \
+             so assign a realm to clients that ignore the domain.",
         ),
         setting(
             "allowSamlAttributes",
@@ -101,20 +119,26 @@ pub(super) const SELF_SERVICE: Group = Group {
             "",
             ["Public URL", "Öffentliche URL"],
             ["For example https://otp.example.com", "Zum Beispiel https://otp.example.com"],
-        ),
+        )
+        .details("Enrollment links need this setting."),
         setting(
             "selfservice.language",
             SettingType::Choice(&[("en", ["English", "Englisch"]), ("de", ["German", "Deutsch"])]),
             "en",
             ["Email language", "Sprache der E-Mails"],
             ["", ""],
-        ),
+        )
+        .details("Applies to emails with links and to security notices."),
         setting(
             "selfservice.auth_expiry",
             SettingType::Duration,
             "1h",
             ["Session lifetime", "Sitzungsdauer"],
             ["", ""],
+        )
+        .details(
+            "Activity does not extend a session. A user can have 16 sessions, and a further one ends the \
+             oldest.",
         ),
         setting(
             "selfservice.realmbox",
@@ -122,6 +146,7 @@ pub(super) const SELF_SERVICE: Group = Group {
             "False",
             ["Show a realm selector at sign-in", "Realm-Auswahl bei der Anmeldung anzeigen"],
             ["", ""],
-        ),
+        )
+        .details("Without it, users outside the default realm type `login@realm`."),
     ],
 };

@@ -16,7 +16,8 @@ pub(super) const CHALLENGES: Group = Group {
                 "How long a user has to complete the second step.",
                 "So lange hat ein Benutzer Zeit für den zweiten Schritt.",
             ],
-        ),
+        )
+        .details("`<Type>ChallengeValidityTime` overrides it for one token type."),
         setting(
             "EmailChallengeValidityTime",
             POSITIVE,

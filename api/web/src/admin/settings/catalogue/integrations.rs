@@ -62,6 +62,10 @@ pub(super) const RESOLVERS: Group = Group {
                 "Speeds up token lists. Logins always query the resolver.",
                 "Beschleunigt Token-Listen. Anmeldungen fragen immer den Resolver ab.",
             ],
+        )
+        .details(
+            "Each node caches up to 100,000 results or about 128 MiB, and clears its cache when it is \
+             full. Changing a resolver clears the cached results on all nodes.",
         ),
         setting(
             "user_lookup_cache.expiration",
@@ -104,6 +108,12 @@ pub(super) const VALIDATION_SERVERS: Group = Group {
                 "Comma-separated. Leave empty to use api.yubico.com.",
                 "Durch Kommas getrennt. Leer lassen für api.yubico.com.",
             ],
+        )
+        .details(
+            "Yubico's servers require HTTPS. Certificates must come from a public CA or one that the \
+             machine trusts, and `HTTPS_PROXY` and `NO_PROXY` apply. Only a signed `OK`, `BAD_OTP` or \
+             `REPLAYED_OTP` is final. After any other reply, or 1.5 seconds without one, the next server \
+             is queried too.",
         ),
         setting(
             "remote.verify_ssl_certificate",
@@ -118,7 +128,8 @@ pub(super) const VALIDATION_SERVERS: Group = Group {
             "LinOTP",
             ["RADIUS NAS identifier", "NAS-Identifier für RADIUS"],
             ["", ""],
-        ),
+        )
+        .details("The name that Tessera sends to external RADIUS servers."),
         setting(
             "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR",
             SettingType::Choice(&[
@@ -128,6 +139,11 @@ pub(super) const VALIDATION_SERVERS: Group = Group {
             "auto",
             ["Require signed RADIUS responses", "Signierte RADIUS-Antworten verlangen"],
             ["Checks the Message-Authenticator attribute.", "Prüft das Attribut Message-Authenticator."],
+        )
+        .details(
+            "Applies to forwarded logins and `radius` tokens. Old servers do not sign, so with `auto`, a \
+             node requires the attribute from a server's first signed reply until the node restarts. A \
+             rejected reply is logged and counts as no reply.",
         ),
     ],
 };

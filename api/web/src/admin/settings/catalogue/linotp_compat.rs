@@ -16,13 +16,18 @@ pub(crate) const LINOTP_COMPAT: [SettingSpec; 15] = [
         "0",
         ["Seconds between messages", "Sekunden zwischen Nachrichten"],
         ["", ""],
-    ),
+    )
+    .details("This has no effect."),
     setting(
         "totp.timeWindow",
         COUNT,
         "180",
         ["TOTP time window (seconds)", "TOTP-Zeitfenster (Sekunden)"],
         ["", ""],
+    )
+    .details(
+        "This value is only displayed. The token's look-ahead window determines how much clock drift \
+         is accepted.",
     ),
     setting(
         "remote.server",
@@ -83,5 +88,6 @@ pub(crate) const LINOTP_COMPAT: [SettingSpec; 15] = [
         "False",
         ["Use system certificates", "System-Zertifikate verwenden"],
         ["", ""],
-    ),
+    )
+    .details("This has no effect."),
 ];

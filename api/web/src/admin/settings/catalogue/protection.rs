@@ -70,6 +70,7 @@ pub(crate) const PROTECTION: Group = Group {
                 "PAM hosts and applications that may report a user’s address. They are never blocked.",
                 "PAM-Hosts und Anwendungen, die Benutzeradressen melden dürfen. Sie werden nie blockiert.",
             ],
-        ),
+        )
+        .details("They send the address in the `calling_station_id` parameter."),
     ],
 };

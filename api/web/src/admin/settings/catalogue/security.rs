@@ -19,7 +19,8 @@ pub(crate) const SECURITY: Group = Group {
                 "If off, a password alone is enough to replace a token.",
                 "Aus: Zum Ersetzen eines Tokens genügt das Passwort.",
             ],
-        ),
+        )
+        .details("An upgraded cluster may not have this setting, in which case `tessera doctor` warns you."),
         setting(
             "security.passkey_origins",
             SettingType::Switch,
@@ -29,7 +30,8 @@ pub(crate) const SECURITY: Group = Group {
                 "If off, a passkey works on any subdomain of its domain.",
                 "Andernfalls gilt ein Passkey für jede Subdomain seiner Domain.",
             ],
-        ),
+        )
+        .details("An upgraded cluster may not have this setting, in which case `tessera doctor` warns you."),
         setting(
             "security.admin_token_pin",
             SettingType::Switch,
@@ -39,13 +41,18 @@ pub(crate) const SECURITY: Group = Group {
                 "If off, an otppin policy for all realms applies to them too.",
                 "Andernfalls gilt eine Realm-übergreifende otppin-Richtlinie auch für sie.",
             ],
-        ),
+        )
+        .details("An upgraded cluster may not have this setting, in which case `tessera doctor` warns you."),
         setting(
             "security.max_push_prompts",
             POSITIVE,
             "10",
             ["Maximum unconfirmed push prompts", "Limit für unbestätigte Push-Anfragen"],
             ["Per user, per 15 minutes.", "Je Benutzer in 15 Minuten."],
+        )
+        .details(
+            "At the limit, other tokens keep working. Answering a challenge or resetting the token \
+             clears the count. The maximum is 1000.",
         ),
         setting(
             "security.max_messages",
@@ -53,7 +60,8 @@ pub(crate) const SECURITY: Group = Group {
             "10",
             ["Maximum unanswered SMS, emails and calls", "Limit für unbeantwortete SMS, E-Mails und Anrufe"],
             ["Per user, per hour.", "Pro Benutzer und Stunde."],
-        ),
+        )
+        .details("The maximum is 1000."),
         setting(
             "security.max_open_challenges",
             POSITIVE,
@@ -63,13 +71,15 @@ pub(crate) const SECURITY: Group = Group {
                 "Per user. At the limit, a new challenge replaces an older one.",
                 "Je Benutzer. Ist das Limit erreicht, ersetzt eine neue Challenge eine ältere.",
             ],
-        ),
+        )
+        .details("The maximum is 1000."),
         setting(
             "security.pairing_time",
             SettingType::Duration,
             "1h",
             ["Pairing timeout for the LinOTP app", "Zeit zum Koppeln der LinOTP-App"],
             ["", ""],
-        ),
+        )
+        .details("Applies to `qr` and `push` tokens."),
     ],
 };

@@ -13,7 +13,8 @@ pub(super) const AUDIT_LOG: Group = Group {
             "0",
             ["Retention (days)", "Aufbewahrung (Tage)"],
             ["Use 0 to keep events indefinitely.", "0 bedeutet unbegrenzt."],
-        ),
+        )
+        .details("Older rows are removed about once an hour."),
         setting(
             "audit.retention_rows",
             COUNT,
@@ -23,7 +24,8 @@ pub(super) const AUDIT_LOG: Group = Group {
                 "Use 0 for no limit. Ten million events take about 3 GB.",
                 "0 bedeutet unbegrenzt. Zehn Millionen Ereignisse belegen etwa 3 GB.",
             ],
-        ),
+        )
+        .details("The log may exceed the limit by a tenth."),
     ],
 };
 
@@ -48,7 +50,8 @@ pub(super) const UNDO: Group = Group {
             "200000",
             ["Maximum number of kept changes", "Maximale Anzahl aufbewahrter Änderungen"],
             ["Further changes are permanent.", "Weitere Änderungen sind endgültig."],
-        ),
+        )
+        .details("Use 0 to keep nothing."),
     ],
 };
 
@@ -66,8 +69,14 @@ pub(super) const TIME: Group = Group {
         ["Time zone", "Zeitzone"],
         [
             "Used for times in policies. Pages use the browser’s zone if it is known.",
-            "Gilt für Zeiten in Richtlinien. Die Seiten verwenden die Zone des Browsers, sofern sie bekannt ist.",
+            "Gilt für Zeiten in Richtlinien. Die Seiten verwenden die Zone des Browsers, sofern sie \
+             bekannt ist.",
         ],
+    )
+    .details(
+        "Use an IANA name such as `Europe/Berlin` for daylight saving time. `UTC+1` is one hour ahead \
+         of UTC. The zone database is built in, so if a country changes its rules before you upgrade, \
+         set a POSIX rule such as `CET-1CEST,M3.5.0,M10.5.0/3`.",
     )],
 };
 
@@ -140,6 +149,10 @@ pub(super) const CLUSTER: Group = Group {
                 "Leadership moves to a healthy voter with this node.zone. Leave empty for any zone.",
                 "Ein fehlerfreier Knoten mit dieser node.zone wird Leader. Leer: keine Vorgabe.",
             ],
+        )
+        .details(
+            "It moves once that voter has been healthy for 20 seconds, even after a manual transfer. \
+             While the zone is down, any node can lead.",
         ),
         setting(
             "autopilot.promote_after",
@@ -150,7 +163,8 @@ pub(super) const CLUSTER: Group = Group {
                 "How long a new node must be in sync before promotion.",
                 "So lange muss ein Knoten zuvor synchron sein.",
             ],
-        ),
+        )
+        .details("A node is in sync while it is reachable and fewer than 100 log entries behind."),
         setting(
             "autopilot.remove_dead_after",
             SettingType::Duration,
@@ -160,13 +174,15 @@ pub(super) const CLUSTER: Group = Group {
                 "Removal is permanent. Use 0 to never remove nodes.",
                 "Das Entfernen ist endgültig. 0 bedeutet nie.",
             ],
-        ),
+        )
+        .details("A node is removed only if a majority of the remaining voters is reachable."),
         setting(
             "autopilot.voters_min",
             POSITIVE,
             "3",
             ["Minimum voters after removal", "Mindestzahl verbleibender Knoten"],
             ["", ""],
-        ),
+        )
+        .details("An unreachable node is removed automatically only if at least this many voters remain."),
     ],
 };

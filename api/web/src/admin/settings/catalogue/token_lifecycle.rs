@@ -19,6 +19,13 @@ pub(super) const NOTICES: Group = Group {
                 "all, none, or some of added, removed, disabled, enabled, locked, pin",
                 "all, none oder eine Auswahl aus added, removed, disabled, enabled, locked, pin",
             ],
+        )
+        .details(
+            "`added` covers assignment, completed enrollment and a new seed, phone number or address. \
+             `removed` covers deletion, unassignment, reassignment and unpairing. `locked` includes locks \
+             for unfamiliar networks. One request causes one email per user and event, listing up to ten \
+             serials. Key rotation, `tessera migrate` and moving tokens between resolvers send nothing. \
+             `none` also discards queued notices as they come due.",
         ),
         setting(
             "notifications.per_minute",
@@ -26,6 +33,12 @@ pub(super) const NOTICES: Group = Group {
             "60",
             ["Notices per minute", "Hinweise pro Minute"],
             ["Stay below your mail server’s limit.", "Bleiben Sie unter dem Limit Ihres Mailservers."],
+        )
+        .details(
+            "Users' own changes are sent first and bulk changes last. A user gets at most one `locked` \
+             notice a day, and 30 notices an hour for their own changes. The queue holds about 200,000 \
+             notices, and one transaction can add 2,500. If the hourly or queue limit drops a notice, the \
+             audit entry of the change says so.",
         ),
     ],
 };

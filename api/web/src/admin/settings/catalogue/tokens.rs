@@ -20,10 +20,13 @@ pub(super) const NEW_TOKENS: Group = Group {
             "LinOTP",
             ["Organization name", "Name der Organisation"],
             [
-                "Shown in the portal and in emails. Apps show it as the issuer, unless a policy overrides it.",
-                "Erscheint im Portal und in E-Mails. Apps zeigen ihn als Aussteller, sofern keine Richtlinie anderes festlegt.",
+                "Shown in the portal and in emails. Apps show it as the issuer, unless a policy \
+                 overrides it.",
+                "Erscheint im Portal und in E-Mails. Apps zeigen ihn als Aussteller, sofern keine \
+                 Richtlinie anderes festlegt.",
             ],
-        ),
+        )
+        .details("A new cluster starts with the domain of its nodes."),
         setting(
             "totp.timeStep",
             SettingType::Choice(&[
