@@ -1,4 +1,4 @@
-"""Runs the examples in docs/extending.md, and the recipe in docs/scim.md against scim2-server.
+"""Runs the examples in docs/guides/extending.md, and the recipe in docs/guides/scim.md against scim2-server.
 
 Usage, as root: extensions.py PROGRAM. Everything runs in private namespaces.
 """
@@ -21,6 +21,7 @@ from active_directory import SIGN_IN_FAILED, URL, VPN, Site
 from package import REPOSITORY, run
 from tools import TIMEOUT, require, wait_for
 
+GUIDES = REPOSITORY / "docs/guides"
 SCIM_PORT = 8100
 SCIM_URL = f"http://127.0.0.1:{SCIM_PORT}/v2"
 BEARER_TOKEN = "token-of-the-scim-server"
@@ -42,7 +43,7 @@ def start_server(site, port, *command):
 
 
 def code_blocks(page):
-    return re.findall(r"```(\w+)\n(.*?)```", (REPOSITORY / "docs" / page).read_text(), re.DOTALL)
+    return re.findall(r"```(\w+)\n(.*?)```", (GUIDES / page).read_text(), re.DOTALL)
 
 
 def shell(site, script):
@@ -50,15 +51,14 @@ def shell(site, script):
 
 
 def examples_work_as_printed(site):
+    create_secret, *recipes = (code for _, code in code_blocks("extending.md"))
+    programs = re.findall(r"deploy/examples/\w+\.py", (GUIDES / "extending.md").read_text())
+    shell(site, create_secret)
     outputs = []
-    for language, code in code_blocks("extending.md"):
-        if language == "sh":
-            outputs.append(shell(site, code))
-        else:
-            name = code.splitlines()[0].removeprefix("# ")
-            (site.directory / name).write_text(code)
-            start_server(site, int(re.search(r'"127.0.0.1", (\d+)', code)[1]), "python3", name)
-    _, users, token, _ = outputs
+    for program, recipe in zip(programs, recipes, strict=True):
+        start_server(site, int(re.search(r"127\.0\.0\.1:(\d+)", recipe)[1]), "python3", REPOSITORY / program)
+        outputs.append(shell(site, recipe))
+    users, token, _ = outputs
     assert "works: 2 users\n" in users and "maria" in users and "omar" not in users, users
     assert re.search(r'"value": ?true', token), token
     for credential, expected in [("1234493817", False), ("0000205566", False), ("1234000000", False), ("1234205566", True)]:

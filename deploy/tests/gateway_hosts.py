@@ -22,7 +22,7 @@ KEYLESS = 24
 LONG_TIMEOUT = "timeout=120"
 UNAVAILABLE = "Authentication service cannot retrieve authentication info"
 REFUSED, ACCEPTED, BROKEN = "Authentication failure", "successfully authenticated", "Error in service module"
-NODE = f"url=https://otp1.example.com:7480 CA_file=/etc/ssl/tessera/ca.pem {LONG_TIMEOUT}"
+NODE = f"url=https://otp1.example.com:7480 CA_file=/etc/ssl/tessera/https-ca.pem {LONG_TIMEOUT}"
 # Relays ssh's prompts to the test, one per line, and returns the test's answers.
 ASKPASS = """#!/bin/sh
 printf 'prompt %s' "$1" | tr '\\n' '\\t' >&2; echo >&2
@@ -31,7 +31,7 @@ IFS= read -r answer; printf '%s\\n' "$answer"
 
 
 def blocks(page, kind):
-    return re.findall(rf"```{kind}\n(.*?)```", (REPOSITORY / "docs" / page).read_text(), re.DOTALL)
+    return re.findall(rf"```{kind}\n(.*?)```", (REPOSITORY / "docs/guides" / page).read_text(), re.DOTALL)
 
 
 class SshHost:
@@ -45,14 +45,14 @@ class SshHost:
         self.syslog = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.syslog.bind(str(root / "dev/log"))
         threading.Thread(target=self.keep_log, daemon=True).start()
-        for source, target in [(package, "pam.deb"), (nodes.ca, "ca.pem"), (nodes.hosts, "etc/hosts")]:
+        for source, target in [(package, "pam.deb"), (nodes.ca, "https-ca.pem"), (nodes.hosts, "etc/hosts")]:
             shutil.copy(source, root / target)
         (root / "askpass").write_text(ASKPASS)
         (root / "etc/pam.d/tessera").write_text("".join(blocks("ssh.md", "pam")))
         (root / "etc/ssh/sshd_config.d/10-tessera.conf").write_text("".join(blocks("ssh.md", "sshd")))
         self.run(f"""
             dpkg --install --no-triggers /pam.deb
-            install -D -m 644 /ca.pem /etc/ssl/tessera/ca.pem
+            install -D -m 644 /https-ca.pem /etc/ssl/tessera/https-ca.pem
             for user in {" ".join(HOST_USERS)}; do id $user || useradd -d / $user; echo $user:{PASSWORD} | chpasswd; done
             groupadd -f emergency; usermod -aG emergency boss; usermod -aG emergency carla
             sed -i 's/@include common-auth/@include tessera/; /pam_loginuid/d' /etc/pam.d/sshd
@@ -117,7 +117,7 @@ class SshHost:
 class Radius:
     def __init__(self, host):
         shutil.copytree(REPOSITORY / "deploy/freeradius", host.root / "deploy/freeradius")
-        steps = blocks("gateways.md", "sh")[0].splitlines()
+        steps = blocks("other-clients.md", "sh")[0].splitlines()
         host.run("\n".join(step for step in steps if not step.startswith("apt ") and "systemctl" not in step))
         start_freeradius(["chroot", host.root, "freeradius"], host.root / "radius.log")
 

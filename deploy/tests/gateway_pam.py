@@ -167,7 +167,7 @@ def dummy_passwords(nodes, host):
 
 
 def pam_radius(nodes, host):
-    """Follows "Through RADIUS" in `docs/ssh.md`, with this test's addresses."""
+    """Follows "Through RADIUS" in `docs/guides/ssh.md`, with this test's addresses."""
     source, (address, port) = "127.0.0.30", RADIUS[0]
     (command,) = (block for block in blocks("ssh.md", "sh") if block.startswith("tessera radius"))
     secret = nodes.tessera(*shlex.split(command.replace("192.0.2.30", source))[1:]).strip()

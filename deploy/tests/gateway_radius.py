@@ -211,7 +211,8 @@ def openvpn(nodes, host):
     (host.root / "prompted").write_text(f"hugo\n{nodes.password_of('hugo')}\n")
     nodes.policy("tunnel", "authentication", "auth_cache=8h", "hugo")
     both = (
-        f"chroot {host.root} openvpn --dev null --ca /ca.pem --cert /{nodes.pem.name} --key /{nodes.key.name} --verb 3 --ping 1"
+        f"chroot {host.root} openvpn --dev null --ca /https-ca.pem --cert /{nodes.pem.name} --key /{nodes.key.name}"
+        " --verb 3 --ping 1"
     )
     (host.root / "etc/pam.d/openvpn").write_text("@include tessera\naccount required pam_permit.so\n")
     server = "--tls-server --dh none --local 127.0.0.1 --plugin openvpn-plugin-auth-pam.so openvpn --log /vpn.log"

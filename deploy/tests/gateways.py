@@ -2,7 +2,7 @@
 """Tests RADIUS clients, sshd, OpenVPN, FreeRADIUS and third-party plug-ins against three nodes: gateways.py PROGRAM
 
 Everything runs in a private network namespace on a disposable overlay of this system. The PAM module is installed from its
-Debian package and configured with the snippets in `docs/ssh.md`.
+Debian package and configured with the snippets in `docs/guides/ssh.md`.
 
 Requires the dependencies of `package.py`, OpenSSH, OpenVPN, pamtester, oathtool, eapol_test, FreeRADIUS with the `rest`
 module, libpam-radius-auth, and Python's `cryptography`.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows `docs/openvpn.md` and `docs/ocserv.md`, and connects with the real clients: vpn.py PROGRAM
+"""Follows `docs/guides/openvpn.md` and `docs/guides/ocserv.md`, and connects with the real clients: vpn.py PROGRAM
 
 Everything runs in private namespaces on a disposable overlay of this system. Requires root and /dev/net/tun.
 """
@@ -118,7 +118,7 @@ def firewalls(page, otp):
 
 
 def scenario(program, directory):
-    pages = {test: (REPOSITORY / f"docs/{test.__name__}.md").read_text() for test in (openvpn, ocserv, firewalls)}
+    pages = {test: (REPOSITORY / f"docs/guides/{test.__name__}.md").read_text() for test in (openvpn, ocserv, firewalls)}
     vpn_site.enter_overlay(program, directory)
     try:
         vpn_site.set_up_network()
@@ -127,7 +127,7 @@ def scenario(program, directory):
         otp = vpn_site.enroll_users()
         for test, page in pages.items():
             test(page, otp)
-            print(f"the commands in docs/{test.__name__}.md work", flush=True)
+            print(f"the commands in docs/guides/{test.__name__}.md work", flush=True)
         recorded = tessera("audit search --limit=1000 --json") + (LOGS / "node").read_text()
         assert not [secret for secret in ("SCRV1:", *PASSWORDS.values()) if secret in recorded]
     except AssertionError:

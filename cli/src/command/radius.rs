@@ -25,6 +25,10 @@ pub(crate) enum ClientCommand {
     /// Update a RADIUS client; omitted settings are kept.
     Set(ClientOptions),
     /// List RADIUS clients and recently dropped packets.
+    ///
+    /// Each node knows only the packets that it dropped itself. It also logs them and counts them in
+    /// `tessera_radius_dropped_total`, where the reason `unreadable_secret` means that it failed to decrypt the
+    /// client's secret.
     List,
     /// Simulate a login from a RADIUS client and show the reply.
     #[command(after_help = "Prompts for the PIN and OTP, or reads them from standard input. The OTP is \
@@ -56,24 +60,49 @@ pub(crate) struct ClientOptions {
     /// RADIUS client name, as shown in the audit log
     name: String,
     /// Source address or network of the client; may be repeated
+    ///
+    /// If the networks of two clients overlap, the matching client with the smaller network is used.
     #[arg(long)]
     address: Vec<String>,
     /// Realm of the client's users [default: taken from the user name]
+    ///
+    /// Only users of this realm can log in, with or without a domain in their name.
     #[arg(long)]
     realm: Option<String>,
     /// File containing the shared secret; `-` reads it from standard input
+    ///
+    /// The secret must have at least 16 characters. Whitespace around it is ignored.
     #[arg(long, value_name = "FILE")]
     secret_file: Option<String>,
     /// Use RADIUS over TLS, with a client certificate for this host name
+    ///
+    /// Set `radius.tls_listen` and `radius.client_ca_file` on the nodes. The device needs the fixed secret `radsec`
+    /// and a certificate from that CA with this subject alternative name. Revocation lists are not read, so remove
+    /// the client to revoke its access.
     #[arg(long, value_name = "HOST")]
     certificate: Option<String>,
     /// Accept requests without a Message-Authenticator attribute
+    ///
+    /// This is meant for old devices on a trusted network, and does not apply to proxied requests. Anyone who can
+    /// spoof the device's address can cause failed logins, and an attacker on the network path can change the
+    /// NAS-Identifier.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     allow_unsigned: Option<bool>,
     /// Match only requests with this NAS-Identifier; empty for any
+    ///
+    /// Identifiers are compared in full, ignoring case. A client without an identifier takes all other logins from
+    /// the address. If there is no such client, they are dropped, or rejected over TLS. Status-Server and accounting
+    /// requests need no matching identifier if they use the secret of one of up to 16 clients at the address.
     #[arg(long, value_name = "ID")]
     nas_identifier: Option<String>,
     /// Write the start and end of sessions to the audit log
+    ///
+    /// Accounting requests are acknowledged on every RADIUS port even without this option. With it, Start, Stop,
+    /// Accounting-On and Accounting-Off are first recorded as `radius/accounting`, which needs a quorum. Interim
+    /// updates and requests without the client's NAS-Identifier are not recorded.
+    ///
+    /// Do not use these rows for billing. A retransmission to another node adds a second row, and each node records
+    /// at most 600 events per client and minute. It counts the rest in `tessera_api_turned_away_total`.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     record_accounting: Option<bool>,
 }
