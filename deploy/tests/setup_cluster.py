@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/setup.md on machines with the Debian package that package.py has built. Needs root."""
+"""Runs docs/get-started/production.md on machines with the Debian package that package.py has built. Needs root."""
 
 import http.server
 import itertools
@@ -16,11 +16,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from package import REPOSITORY, run
+from page_blocks import blocks_in_order
 from setup_machines import Machine, create_network, install
 from tools import require, wait_for
 
-CREATE, JOIN, FIRST_LOGIN, NEW_TOKEN = (
-    block.strip() for block in re.findall(r"```sh\n(.*?)```", (REPOSITORY / "docs/setup.md").read_text(), re.DOTALL)
+INSTALL, CREATE, JOIN, NEW_TOKEN, ENROLL, LOGIN = blocks_in_order(
+    "get-started/production.md", "install", "create", "join", "new-token", "enroll", "login"
 )
 PASSWORD = "correct-horse-battery"
 OWN_CERTIFICATE = (
@@ -43,11 +44,13 @@ def in_parallel(function, *arguments):
 
 
 class Gateway:
-    """A RADIUS client with alice's token."""
+    """A RADIUS client with an HOTP token for alice, which allows many logins in a row."""
 
     def __init__(self, first):
-        (first.home / "users").write_text("alice:*:1001:1001::/home/alice:/bin/sh\n")
-        output = first.run(FIRST_LOGIN)
+        output = first.run(
+            "tessera token init --type hmac --owner alice --realm office --pin 1234\n"
+            "tessera radius client add vpn --address 192.0.2.10 --realm office"
+        )
         self.seed, self.secret = re.search(r"secret=(\w+)", output)[1], output.split()[-1]
         self.counter = itertools.count()
 
@@ -78,6 +81,13 @@ def create_cluster(first, second, third):
         patterns = " ".join(f"-e {secret}" for secret in [PASSWORD, *(token.split(".")[0] for token in tokens)])
         assert not machine.attempt(f"grep -rl {patterns} /etc/tessera /var/lib/tessera /run/tessera.log").stdout
     return tokens
+
+
+def check_first_login(first):
+    seed = re.search(r"secret=(\w+)", first.run(ENROLL))[1]
+    login = LOGIN.replace("CODE", run("oathtool", "--totp", "--base32", seed).strip())
+    assert '"value": true' in first.run(login)
+    assert '"value": false' in first.run(login)
 
 
 def check_bad_tokens(first, spare, used):
@@ -255,6 +265,7 @@ def check_renewal(machines, gateway):
 def check_all(machines):
     first, second, third, fourth, fifth = machines
     tokens = create_cluster(first, second, third)
+    check_first_login(first)
     gateway = Gateway(first)
     for machine in (first, second, third):
         gateway.log_in(machine)
@@ -281,7 +292,7 @@ def main():
             sys.exit(subprocess.run(command, env={**os.environ, "TESSERA_SETUP_DIRECTORY": directory}, check=False).returncode)
     package = max((REPOSITORY / "target/debian").glob("tessera_*.deb"), key=lambda path: path.stat().st_mtime)
     create_network()
-    layer = install(package, Path(os.environ["TESSERA_SETUP_DIRECTORY"]))
+    layer = install(package, INSTALL, Path(os.environ["TESSERA_SETUP_DIRECTORY"]))
     machines = [Machine(number, layer) for number in range(1, 6)]
     try:
         check_all(machines)

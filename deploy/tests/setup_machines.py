@@ -33,19 +33,22 @@ def create_network():
     run("ip", "address", "add", "192.0.2.10/24", "dev", "lan")
 
 
-def install(package, directory):
-    """Installs the package on an overlay, and returns the layer with the changes."""
+def add_script(root, name, text):
+    (root / "usr/local/bin" / name).write_text(text)
+    (root / "usr/local/bin" / name).chmod(0o755)
+
+
+def install(package, command, directory):
+    """Installs the package on an overlay with the given command, and returns the layer with the changes."""
     root = mount_overlay(directory)
-    (root / "tmp/tessera.deb").write_bytes(package.read_bytes())
-    run("chroot", root, "sh", "-ec", "rm -f /var/lib/man-db/auto-update; dpkg --install /tmp/tessera.deb")
+    add_script(root, "sudo", '#!/bin/sh\nexec "$@"\n')
+    (root / "download").mkdir()
+    (root / "download" / package.name).write_bytes(package.read_bytes())
+    # There is no network from which to fetch the recommended time daemon.
+    (root / "etc/apt/apt.conf.d/99tessera-test").write_text('APT::Install-Recommends "false";\n')
+    run("chroot", root, "sh", "-ec", f"rm -f /var/lib/man-db/auto-update; cd /download; {command}", env=ENVIRONMENT)
     unit = run("chroot", root, "cat", "/lib/systemd/system/tessera.service")
-    scripts = {
-        "systemctl": SYSTEMCTL.format(**dict(re.findall(r"^(\w+)=(.*)$", unit, re.MULTILINE))),
-        "sudo": '#!/bin/sh\nexec "$@"\n',
-    }
-    for name, text in scripts.items():
-        (root / "usr/local/bin" / name).write_text(text)
-        (root / "usr/local/bin" / name).chmod(0o755)
+    add_script(root, "systemctl", SYSTEMCTL.format(**dict(re.findall(r"^(\w+)=(.*)$", unit, re.MULTILINE))))
     for name in ("run/systemd/system", "home/operator"):
         (root / name).mkdir(parents=True, exist_ok=True)
     # It could be a link that leads out of the overlay.

@@ -36,7 +36,8 @@ const FINAL_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
         nodes use consecutive ports. If a node exits, the command to restart it is printed. Ctrl-C stops \
         all nodes; their data is kept for the next `tessera dev`.\n\nThe data directory contains \
         cluster.json, with process IDs, URLs and administrator credentials, and each node's log in \
-        node-<i>/node.log."
+        node-<i>/node.log.\n\nOf the node configuration variables, only TESSERA_HTTP_COMPATIBILITY, \
+        TESSERA_HTTP_DISABLED_CONTROLLERS and TESSERA_CLUSTER_COMMIT_TIMEOUT_MS are passed on to the nodes."
 )]
 pub(crate) struct Dev {
     /// Number of nodes [default: 1, or the size of the existing cluster]
@@ -58,6 +59,8 @@ pub(crate) struct Dev {
     #[arg(long, value_name = "PASSWORD")]
     admin_password: Option<String>,
     /// Do not create the demo realms, users, tokens and helpdesk account
+    ///
+    /// Every demo user has the password `demo` and the PIN 1234. The demo portal asks for no second factor.
     #[arg(long)]
     no_demo: bool,
 }

@@ -21,16 +21,38 @@ use super::connection::{Connection, block_on};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Migrate {
     /// Read the old database and report what a migration would do, without changing anything.
+    ///
+    /// Also works without a cluster, but then cannot find name conflicts or values that the server rejects. The
+    /// report contains no secrets.
     Check(transfer::Transfer),
     /// Migrate tokens, configuration, policies and administrators. Safe to interrupt and repeat.
+    ///
+    /// Requires the Owner role or, in a cluster without a local Owner, `read` and `write` in the scope `system`
+    /// and `import` in the scope `admin` for all realms. API keys cannot migrate. All nodes must run this
+    /// version.
+    ///
+    /// Stops if a resolver is unreachable, or if Tessera rejects a provider that --accept does not cover.
+    /// Policies are written together or not at all. Tokens are validated as for `token import --nonstandard`,
+    /// and enrollment policies do not apply.
     Run(transfer::Run),
     /// Compare every token of the old server with Tessera's copy.
+    ///
+    /// Uses up no OTP. Exits with 1 if tokens differ in more than their usage.
     Compare(source::Source),
     /// Migrate new and changed tokens and advance counters, without changing the configuration.
+    ///
+    /// Also invalidates the TANs used on the old server. Exits with 1 afterwards if a loss is not accepted.
     Sync(transfer::Transfer),
     /// Show how many logins Tessera would have accepted on its own, and how many old PIN hashes remain.
+    ///
+    /// The share excludes logins that Tessera cannot check: passkeys, push, QR, OCRA, email and voice
+    /// challenges, tokens that another server checks, and policies such as `passthru`. It ignores policies that
+    /// allow challenges, token types or serials. A user's numbers expire 90 days after their last forwarded
+    /// login.
     Status,
     /// Write SQL that invalidates used OTPs on the old server, for switching back to it.
+    ///
+    /// The statements only raise counters and delete used TANs.
     Back(back::Back),
 }
 

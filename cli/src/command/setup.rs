@@ -19,7 +19,8 @@ use super::connection::{self, Connection};
     after_help = "Examples:\n  sudo tessera setup\n  \
     sudo tessera setup --host otp1.example.com --radius --admin-password-file FILE\n\n\
     Creates a cluster on this machine, starts it, and prints a join command for each additional machine. On a \
-    terminal, it prompts for any missing options."
+    terminal, it prompts for any missing options. The findings of `tessera doctor` at the end do not affect the \
+    exit code. --json prints `node`, `url`, `config`, `ready`, `tokens` and `doctor`."
 )]
 pub(crate) struct Setup {
     #[command(subcommand)]
@@ -31,10 +32,28 @@ pub(crate) struct Setup {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Set up this machine as a node of an existing cluster.
+    ///
+    /// Returns when the node is a voter. The node copies the RADIUS port, aliases and certificate lifetime from
+    /// the node that it contacts, but no other settings. With --password, the command also logs you in.
+    ///
+    /// The token contains a 160-bit secret and the SHA-256 hash of the cluster CA. The secret is sent only over
+    /// a connection verified with that CA, so a proxy that terminates TLS cannot be in between.
+    ///
+    /// An interrupted setup removes its files, but may have used up the token. After a power failure, or to
+    /// discard an existing node, stop the service and empty `/etc/tessera` and `/var/lib/tessera`.
     #[command(after_help = "Example:\n  sudo tessera setup join otp1.example.com:7480 --token TOKEN\n\n\
         Without --token or --token-file, asks for the token, which keeps it out of the process list.")]
     Join(join::Join),
     /// Create a single-use setup token and print the join command.
+    ///
+    /// Requires `read` and `write` in the scope `system`, and the rights for members, keys and backups in the
+    /// scope `cluster`. API keys cannot create setup tokens. A token begins with its node's ID, and stays valid
+    /// if its creator is deleted. The audit log records it as `admins/setup-token`, and each attempt to use it
+    /// as `cluster/setup/redeem`.
+    ///
+    /// The holder receives the cluster key file, which decrypts all secrets in a copy of the data unless an HSM
+    /// wraps it, and the cluster CA's private key, which can impersonate any node. The backup key and your own
+    /// HTTPS key are not included.
     #[command(after_help = "Examples:\n  tessera setup token\n  tessera setup token --replace 2\n\n\
         The token's holder can obtain the cluster's keys and all its data. Revoke an unused token with \
         `tessera cluster remove ID`.")]

@@ -34,19 +34,23 @@ keys:
     # -- Issuer for the CA. Defaults to a self-signed issuer that the chart creates.
     issuerRef: {}
   wrap:
-    # -- The `[key_wrap]` settings, if an HSM or KMS wraps `cluster.key`; see docs/hsm.md. Requires `keys.existingSecret`.
+    # -- The `[key_wrap]` settings, if an HSM or KMS wraps `cluster.key`; see docs/operations/cluster-key.md. Requires
+    # `keys.existingSecret`. Create the key file with `tessera key new cluster.key --config FILE`; `ci/key-wrap-values.yaml`
+    # is an example. To convert a release, wrap a copy of its key file, and delete the old Secret afterwards.
     settings: {}
     # -- Existing Secret with the PIN or other credentials, mounted in `/run/secrets/key-wrap`.
     existingSecret: ""
     # -- Environment variables for the module or command, in the format of a container's `env`.
     env: []
-    # -- Volumes with the module or command, in the format of a pod's `volumes`.
+    # -- Volumes with the module or command, in the format of a pod's `volumes`. The image has glibc but no shell, so mount
+    # the module's libraries too, or add them in a derived image.
     volumes: []
     # -- Mounts for these volumes, in the format of a container's `volumeMounts`.
     volumeMounts: []
 
 admin:
-  # -- Login name of the initial administrator. The chart's jobs also use this account. Set it before the first install.
+  # -- Login name of the initial administrator. The chart's jobs also use this account. Set it before the first install. If
+  # policies limit administrators, it needs `members` and `backup` in the scope `cluster`.
   user: admin
   # -- Existing Secret with `username` and `password`. If empty, the chart generates an immutable one with a random
   # password. Always set this for GitOps.
@@ -55,7 +59,8 @@ admin:
 http:
   tls:
     # -- Source of the HTTPS certificate: `own` (issued by the cluster CA), `secret`, `certManager`, or `off` for plain
-    # HTTP.
+    # HTTP. With `off`, passwords cross the pod network unencrypted. Clients that use an internal name such as
+    # `otp.login.svc` always get the certificate from the cluster CA. Renewed certificates are used without a restart.
     mode: own
     # -- Secret of type `kubernetes.io/tls`, for mode `secret`.
     secretName: ""
@@ -66,10 +71,10 @@ http:
   # -- Addresses and networks of proxies whose `X-Forwarded-For` header is trusted, such as the ingress controller's pods.
   trustedProxies: []
   # -- Seconds that a terminating node keeps serving while it is removed from the Service. At least 6, because two readiness
-  # probes must fail first.
+  # probes must fail first. No `preStop` hook is needed.
   drainSeconds: 10
 
-# -- Additional keys for the node configuration file, by section; see docs/configuration.md.
+# -- Additional keys for the node configuration file, by section; see docs/reference/configuration.md.
 config: {}
 # config:
 #   cluster: { timing: wan }
@@ -113,11 +118,13 @@ ingress:
   # -- Secret with the TLS certificate. If empty, the controller's default certificate is used.
   tlsSecret: ""
   # -- Add an ingress-nginx snippet that sets an idempotency key, so that a GET login retried on another node is processed
-  # only once. The controller must allow snippets.
+  # only once. The controller must allow snippets. That takes `allow-snippet-annotations` and `annotations-risk-level:
+  # Critical`. Without the snippet, send logins by POST, or the second node rejects the OTP as used.
   snippets: false
 
 gateway:
-  # -- Create an HTTPRoute for the Gateway API.
+  # -- Create an HTTPRoute for the Gateway API. The gateway must reach the nodes over HTTPS, so the chart adds a
+  # `BackendTLSPolicy` (Gateway API 1.4).
   enabled: false
   # -- Gateways to attach the route to.
   parentRefs: []
@@ -131,7 +138,7 @@ persistence:
   # -- Store data on persistent volumes. If disabled, a deleted pod loses its data and rejoins as a new node; use that only
   # for testing.
   enabled: true
-  # -- Size of each node's volume. Changing this value does not resize existing volumes; see docs/kubernetes.md.
+  # -- Size of each node's volume. Changing this value does not resize existing volumes; see docs/operations/kubernetes.md.
   size: 8Gi
   # -- Storage class. Choose a fast one, because every login waits for this disk. Defaults to the cluster's default class.
   storageClass: ""
@@ -140,7 +147,8 @@ persistence:
 antiAffinity: hard
 # -- Topology key for spreading pods across zones. Leave empty to disable spreading.
 spreadOver: topology.kubernetes.io/zone
-# -- Pod label that holds the node's zone, such as `topology.kubernetes.io/zone`; see docs/kubernetes.md.
+# -- Pod label that holds the node's zone, such as `topology.kubernetes.io/zone`. Kubernetes copies that label from hosts to
+# pods if its feature gate `PodTopologyLabelsAdmission` is on.
 zoneLabel: ""
 # -- Node selector for the pods.
 nodeSelector: {}
@@ -155,33 +163,38 @@ resources:
   limits: { memory: 2Gi }
 
 scaleDown:
-  # -- When an upgrade runs the job that makes nodes leave the cluster when their pods are deleted: `auto` (when
-  # `replicas` decreases), `always` (for Argo CD, which cannot detect that), or `never`. Rollbacks also run the job, unless
-  # this is `never`.
+  # -- When an upgrade runs the job that makes nodes leave the cluster when their pods are deleted: `auto` (when `replicas`
+  # decreases), `always` (for Argo CD, which cannot detect that), or `never`. Rollbacks also run the job, unless this is
+  # `never`. Skip the job only if the pods are lost for good. Without it, a leader with a quorum removes surplus voters
+  # within about two minutes, but never below three. Going from five to three that way tolerates no failure in the meantime.
   job: auto
 
-# -- Allow an upgrade to restart pods even if other pods are down and the cluster would temporarily lose quorum.
+# -- Allow an upgrade to restart pods even if other pods are down and the cluster would temporarily lose quorum. Kubernetes
+# restarts the highest ordinal first, even if a lower one is down. Set this only if the upgrade itself fixes that pod.
 upgradeWhileDegraded: false
 
 rbac:
   # -- Create a Role that lets the first pod record in a ConfigMap that this release has a cluster. This prevents a second,
   # empty cluster from being created if all volumes are lost. If disabled, create the ConfigMap manually; see
-  # docs/kubernetes.md.
+  # docs/operations/kubernetes.md.
   create: true
 
 networkPolicy:
   # -- Create a NetworkPolicy that restricts the cluster port to the cluster's own nodes.
   enabled: true
-  # -- Peers allowed to reach the client port, in the format of a NetworkPolicy's `from`. Defaults to all.
+  # -- Peers allowed to reach the client port, in the format of a NetworkPolicy's `from`. Defaults to all. The chart's jobs
+  # are always allowed, and retry for 30 seconds in case the policy engine admits them late.
   clients: []
 
 apply:
-  # -- Contents of a configuration file (docs/config-file.md) to apply after each install, upgrade and rollback. It is stored
-  # in a ConfigMap, so give secrets by reference.
+  # -- Contents of a configuration file (docs/guides/config-file.md) to apply after each install, upgrade and rollback. It
+  # is stored in a ConfigMap, so give secrets by reference. If Tessera rejects the file, nothing changes and the release
+  # fails; the log of the `apply` job shows why.
   file: ""
   # -- Also remove the items that the file lacks.
   prune: false
-  # -- Names of existing Secrets whose keys the file can use as `{ from_file = "KEY" }`. Keys must be unique across them.
+  # -- Names of existing Secrets whose keys the file can use as `{ from_file = "KEY" }`. Keys must be unique across them. A
+  # changed Secret takes effect with the next upgrade.
   secrets: []
 
 backup:
@@ -203,7 +216,7 @@ backup:
 
 restore:
   # -- Name of a backup file to initialise a new cluster from. Requires one replica and the release's own keys; see
-  # docs/kubernetes.md.
+  # docs/operations/kubernetes.md. An interrupted restore starts again automatically.
   file: ""
   # -- PersistentVolumeClaim that holds the backup.
   claim: ""

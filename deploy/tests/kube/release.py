@@ -69,7 +69,7 @@ class Release:
         return result.stderr if fails else result.stdout
 
     def follow(self, block, **options):
-        """Runs a block of docs/kubernetes.md."""
+        """Runs a block of the manual's Kubernetes pages."""
         return self.shell(BLOCKS[block], **options)
 
     def kubectl(self, arguments, **options):

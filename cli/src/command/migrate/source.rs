@@ -16,12 +16,23 @@ use crate::exit::UsageError;
 #[derive(Args, Debug)]
 pub(crate) struct Source {
     /// The old server's configuration file (linotp.cfg, linotp.ini, pi.cfg, edumfa.cfg), a database URL or a SQLite file
+    ///
+    /// A configuration file is never executed, so only literal values count. If it takes values from the
+    /// environment, or you work on another machine, pass a URL such as `postgresql://reader@old-db/pi` with
+    /// --key-file and --config. The account needs only `SELECT`, on all tables. Restore a dump into a database
+    /// first.
     #[arg(long, value_name = "FILE|URL")]
     from: String,
     /// The old server's configuration file, if --from names the database
+    ///
+    /// Supplies `PI_PEPPER` and `SUPERUSER_REALM`, or LinOTP's `ADMIN_REALM_NAME` and `ADMIN_RESOLVER_NAME`,
+    /// which are needed to migrate administrators.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// The old server's key file [default: from the configuration file]
+    ///
+    /// The old configuration names it in `PI_ENCFILE`, `EDUMFA_ENCFILE`, `SECRET_FILE` or `linotpSecretFile`.
+    /// The key never leaves this machine.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
     /// File with the database password; `-` reads standard input [default: `TESSERA_MIGRATE_DB_PASSWORD`]

@@ -38,6 +38,8 @@ pub(crate) struct Run {
     #[command(flatten)]
     pub(super) transfer: Transfer,
     /// Export the old audit log to this CSV file, and record its SHA-256 in Tessera's audit log
+    ///
+    /// If the configuration file names the log's public key, the key is copied to `FILE.pem`.
     #[arg(long, value_name = "FILE")]
     audit: Option<PathBuf>,
     /// Do not test the resolvers or look up the owners of the tokens

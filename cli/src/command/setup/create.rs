@@ -41,6 +41,8 @@ pub(super) struct Create {
     #[arg(long, value_name = "HOST", value_parser = parse_host)]
     alias: Vec<String>,
     /// Lifetime of node certificates in seconds; a certificate is renewed after half of its lifetime
+    ///
+    /// Below 60 days, expiry warnings appear before each renewal.
     #[arg(long, value_name = "SECONDS", default_value_t = Renewal::DEFAULT_LIFETIME_SECONDS)]
     #[arg(value_parser = value_parser!(u64).range(Renewal::LIFETIME_SECONDS))]
     certificate_lifetime: u64,

@@ -20,9 +20,13 @@ pub(super) const HOST_PROMPT: &str = "Name or address that nodes and clients use
 #[derive(Args, Debug)]
 pub(super) struct MachineOptions {
     /// Name or IP address at which nodes and clients reach this machine
+    ///
+    /// When joining, the default is this machine's IP address on the route to the cluster.
     #[arg(long, value_name = "HOST", value_parser = parse_host)]
     pub(super) host: Option<String>,
     /// Port for HTTPS
+    ///
+    /// The systemd service cannot use ports below 1024.
     #[arg(long, value_name = "PORT", default_value_t = HTTP_PORT, value_parser = value_parser!(u16).range(1..))]
     http_port: u16,
     /// Port for traffic between nodes
@@ -47,9 +51,13 @@ pub(super) struct MachineOptions {
     #[arg(long, value_name = "FILE")]
     key_wrap: Option<PathBuf>,
     /// Keep configuration and data in this directory, and do not use the systemd service
+    ///
+    /// Needs neither root nor the package. Prints the command that starts the node.
     #[arg(long, value_name = "DIR")]
     pub(super) dir: Option<PathBuf>,
     /// Do not enable and start the systemd service
+    ///
+    /// Start a joining node within an hour.
     #[arg(long)]
     pub(super) no_start: bool,
 }

@@ -1,4 +1,4 @@
-//! A token as stored on the old server. `docs/migration-reference.md` describes the fields.
+//! A token as stored on the old server. `docs/reference/endpoints.md` describes the fields.
 
 use std::fmt;
 

@@ -35,7 +35,7 @@ StatefulSet or ConfigMap. Flux's helm-controller overrides conflicts, so it is e
 {{- $new = list (default "" .persistence.storageClass) (include "tessera.bytes" .persistence.size) -}}
 {{- end -}}
 {{- if ne (toJson $old) (toJson $new) -}}
-{{- fail "no nodes removed: Kubernetes would reject the change to `persistence`. Reduce `replicas` in a separate upgrade; see \"Larger volumes\" in docs/kubernetes.md" -}}
+{{- fail "no nodes removed: Kubernetes would reject the change to `persistence`. Reduce `replicas` in a separate upgrade; see \"Larger volumes\" in docs/operations/kubernetes.md" -}}
 {{- end -}}
 {{- end -}}
 

@@ -258,7 +258,7 @@ impl TokensPage<'_> {
                             "Sie wechseln von LinOTP, privacyIDEA oder eduMFA? Übernehmen Sie Token und PINs mit "))
                         code { "tessera migrate" }
                         (language.say(". The guide is in ", ". Die Anleitung steht in "))
-                        code { "docs/migration.md" } "."
+                        code { "docs/get-started/migrate.md" } "."
                     }
                 } @else {
                     h2 { (language.say("No matching tokens", "Keine Treffer")) }
