@@ -84,7 +84,7 @@ groups:
           severity: critical
         annotations:
           summary: "The state of {{ $labels.instance }} differs from another node's"
-          description: "One node's state has diverged from the committed log. See \"Nodes that differ\" in docs/operations.md."
+          description: "One node's state has diverged from the committed log. See \"Diverged nodes\" in docs/operations/troubleshooting.md."
       - alert: TesseraAuditContradiction
         expr: increase(tessera_raft_history_contradictions_total[10m]) > 0
         labels:
@@ -115,7 +115,7 @@ groups:
           severity: critical
         annotations:
           summary: "Cluster time is {{ $value }} s ahead, so time-based tokens fail"
-          description: "See \"Clocks\" in docs/operations.md."
+          description: "See \"Clock skew\" in docs/operations/troubleshooting.md."
       - alert: TesseraMixedVersions
         expr: max by (job, cluster, namespace, service) (tessera_raft_supported_format_level) > min by (job, cluster, namespace, service) (tessera_raft_format_level)
         for: 1d

@@ -6,6 +6,8 @@ rule_files:
 scrape_configs:
   - job_name: tessera
     scheme: https
+    # Required unless a public CA issued the nodes' HTTPS certificates; see docs/operations/certificates.md.
+    #tls_config: { ca_file: /etc/prometheus/https-ca.pem }
     # An API key is required from outside the nodes' http.metrics_clients, and for restricted metrics. Create it with:
     # `tessera admin api-key create prometheus --scope monitoring:read`
     #authorization: { credentials_file: /etc/prometheus/tessera.key }

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Tests wrapped cluster keys on real processes: hsm.py PROGRAM
 
-Uses SoftHSM and the systemd-creds recipe of docs/hsm.md. If `vault` follows the program, tests that recipe instead.
+Uses SoftHSM and the systemd-creds recipe of docs/operations/cluster-key.md.
+If `vault` follows the program, tests that recipe instead.
 strace records everything that Tessera writes, so the search for unwrapped keys also covers deleted files.
 
 Requires root. Everything runs in private namespaces and is removed on exit.
@@ -56,7 +57,7 @@ def fails(arguments, message):
 
 
 def recipe(name):
-    manual = (HERE.parents[1] / "docs/hsm.md").read_text()
+    manual = (HERE.parents[1] / "docs/operations/cluster-key.md").read_text()
     return re.search(rf"<!-- test: {name} -->\n```\w+\n(.*?)```", manual, re.DOTALL)[1]
 
 

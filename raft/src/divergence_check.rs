@@ -135,7 +135,7 @@ impl Checkpoints {
                 own = ?own,
                 other = ?theirs,
                 "the states of node {} and node {node} differ at log index {}: one of them has diverged from what was \
-                 committed; see \"Nodes that differ\" in docs/operations.md",
+                 committed; see \"Diverged nodes\" in docs/operations/troubleshooting.md",
                 self.node,
                 own.index
             );

@@ -1,4 +1,4 @@
-//! Measures the figures in `docs/reliability.md`: `tessera-reliability failover|handover|rolling-restart|messages
+//! Measures downtime (see `chaos-tests/README.md`): `tessera-reliability failover|handover|rolling-restart|messages
 //! [TIMES]`.
 //!
 //! The binary under test is `TESSERA_BIN` if set, otherwise the `tessera` next to this executable.

@@ -1,4 +1,4 @@
-//! Measurements for `docs/reliability.md`: login downtime when the leader is killed or stopped, and during a rolling
+//! Measures login downtime when the leader is killed or stopped, and during a rolling
 //! restart.
 //!
 //! Sixteen clients that can fail over to any node log in continuously with fresh OTPs. The usual invariants are

@@ -17,11 +17,22 @@ use crate::output::{self, DIGEST_CHARS, Format};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Audit {
     /// Search the audit log, newest rows first.
+    ///
+    /// Searches use an index and do not block logins; a node runs two at a time. Results are checked against the next
+    /// signature, and failures are reported. Row numbers have gaps because signatures and reports are rows too. Very
+    /// long values are stored truncated.
     #[command(after_help = "Examples:\n  tessera audit search --owner alice --failed\n  \
         tessera audit search --action 'admin/*' --at '2026-11-21*' -n 100\n  \
         tessera audit search --where 'info=*realm*' --json")]
     Search(search::Search),
     /// Export the audit log for offline verification, or as CSV.
+    ///
+    /// The export has one JSON object per line. The first gives the position in the chain before the first row, and
+    /// each further line has a row's `number`, `hash` and contents. The hash is SHA-256 over the previous hash, the
+    /// row number as 8 big-endian bytes, and the row as stored.
+    ///
+    /// A `Seal` row holds an Ed25519 signature of the text `audit trail up to row N, sha256 HASH, signed TIME`. You
+    /// can check it with `openssl pkeyutl -verify -pubin -inkey audit-key.pem -rawin -in text -sigfile signature`.
     #[command(
         after_help = "Examples:\n  tessera audit export audit.jsonl\n  tessera audit export audit.csv --csv"
     )]

@@ -36,18 +36,32 @@ const PASSPHRASE_BYTES_MAX: u64 = 4096;
 #[derive(Debug, Subcommand)]
 pub(crate) enum Backup {
     /// Schedule daily backups on this machine and take the first one.
+    ///
+    /// Creates a backup key unless `/etc/tessera-backup/backup.key` exists, replaces the job's API key, and enables
+    /// the timer if the first backup succeeds. Without `--ca`, the job trusts the cluster CA and public CAs.
+    ///
+    /// To stop taking backups, run `systemctl disable --now tessera-backup.timer` and revoke the API key whose name
+    /// starts with `backup-` and the host name.
     #[command(after_help = "Examples:\n  tessera backup enable --user admin --password -\n  \
         tessera backup enable --schedule hourly --keep 48\n\n\
         Requires root and the Debian package. Run it again to change the directory, schedule or number of \
         backups; those that you omit keep their values.")]
     Enable(Enable),
     /// Take the scheduled backup; tessera-backup.service runs this command.
+    ///
+    /// The job runs as the user `tessera-backup`, with an API key that allows only backups. It cannot read the
+    /// cluster key, and the server cannot read or delete the backups. It waits up to two minutes for a ready node,
+    /// and does not retry a failure before the next scheduled run.
     Run,
     /// Generate a random key for encrypting backups.
     #[command(after_help = "Example:\n  tessera backup new-key backup.key\n\n\
         Store the key separately from the backups, and keep a copy in a safe place.")]
     NewKey(NewKey),
     /// Back up the running cluster to an encrypted file.
+    ///
+    /// The file is encrypted locally with AES-256-GCM, and gets its final name only after it has been read back and
+    /// verified. For a script, use an API key with the scope `backup`. A node sends one backup at a time, and
+    /// disconnects a client that reads nothing for a minute.
     #[command(after_help = "Examples:\n  tessera backup create tessera.backup --backup-key backup.key\n  \
         tessera backup create tessera.backup --passphrase-file passphrase.txt\n  \
         tessera backup create tessera.backup --backup-key backup.key \\\n    \
@@ -57,12 +71,23 @@ pub(crate) enum Backup {
         key elsewhere: the seeds in the backup cannot be decrypted without it.")]
     Create(Create),
     /// Verify a backup offline and summarise its contents.
+    ///
+    /// Detects truncated or modified files, and lists the cluster keys that the backup needs. Compare their check
+    /// values with `tessera key show`. Backups from older versions can always be read, but a newer format level
+    /// requires an upgrade.
     #[command(
         after_help = "Example:\n  tessera backup verify tessera.backup --backup-key backup.key \\\n    \
         --cluster-key cluster.key"
     )]
     Verify(Verify),
     /// Restore a backup offline into the data directory of a new cluster's first node.
+    ///
+    /// Nothing is written until every secret has been decrypted, which needs as much memory as a running node. If the
+    /// restore is interrupted, empty the data directory and repeat it.
+    ///
+    /// A cluster key in the backup is written to the configured key file if that is missing, and is wrapped first if
+    /// `[key_wrap]` is set. The new cluster takes its time from this machine. Its audit log starts with a row that
+    /// names the old cluster and the number and hash of the old log's last row.
     #[command(
         after_help = "Example:\n  tessera backup restore tessera.backup --backup-key backup.key \\\n    \
         --config node.toml\n\n\
@@ -87,6 +112,9 @@ pub(crate) struct SecretOptions {
     #[arg(long, value_name = "FILE")]
     backup_key: Option<PathBuf>,
     /// File containing the backup passphrase; `-` reads it from standard input
+    ///
+    /// The passphrase needs at least 12 characters, and is stretched with Argon2id. Prefer a backup key for
+    /// unattended jobs.
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
 }
@@ -96,11 +124,18 @@ pub(crate) struct Create {
     /// Output file, which must not exist, or a directory in which to create a timestamped file
     file: PathBuf,
     /// Keep only the newest N good backups of this cluster; requires a directory
+    ///
+    /// Old backups are deleted only after the new one is verified. A file counts only if it has a name like
+    /// `tessera-20261122T025954Z.backup` and opens with the current key, so rename a backup to keep it. Leftover
+    /// `.part` files are deleted after a day.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: Option<u32>,
     #[command(flatten)]
     secret: SecretOptions,
     /// Include this cluster key file in the backup; requires --backup-key
+    ///
+    /// The backup key then unlocks every seed, so protect it like the cluster key. A passphrase is not allowed
+    /// because it could be guessed. A wrapped key file stays wrapped, so a restore also needs the HSM.
     #[arg(long, value_name = "FILE", conflicts_with = "passphrase_file")]
     include_cluster_key: Option<PathBuf>,
 }
@@ -128,6 +163,10 @@ pub(crate) struct Restore {
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
     /// Skip the next N OTPs of every token, and all time steps up to the present
+    ///
+    /// A token in Yubico OTP mode is rejected until it has been plugged in N times since the backup. A device that is
+    /// still more than `DefaultCountWindow` OTPs ahead needs a resync. Time-based tokens lose at most one time step,
+    /// but an OTP from a device whose clock runs fast may still be accepted once more.
     #[arg(long, value_name = "N")]
     advance_counters: Option<u64>,
 }

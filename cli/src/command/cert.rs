@@ -14,15 +14,20 @@ const PEM_BYTES_MAX: u64 = 256 * 1024;
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cert {
     /// Generate the certificate authority (CA) for a new cluster.
-    #[command(
-        after_help = "Example:\n  tessera cert ca --cluster-id $(uuidgen) --out ca.pem --key-out ca-key.pem\n\n\
-        The CA's private key is needed only to issue certificates. Do not store it on the nodes."
-    )]
+    ///
+    /// This is the cluster CA, which signs node certificates. It is valid for ten years. Clients need it only if the
+    /// nodes also use their node certificates for HTTPS.
+    #[command(after_help = "Example:\n  tessera cert ca --cluster-id $(uuidgen) \\\n    \
+        --out cluster-ca.pem --key-out cluster-ca-key.pem\n\n\
+        The CA's private key is needed only to issue certificates. Do not store it on the nodes.")]
     Ca(Ca),
     /// Issue a node certificate.
+    ///
+    /// The certificate is valid for 825 days. The cluster ID and node ID must match the node's configuration.
+    /// Existing files are never overwritten.
     #[command(
         after_help = "Example:\n  tessera cert node --cluster-id ID --node-id 1 --host otp1.example.com \\\n    \
-        --ca ca.pem --ca-key ca-key.pem --out node.pem --key-out node-key.pem"
+        --ca cluster-ca.pem --ca-key cluster-ca-key.pem --out node.pem --key-out node-key.pem"
     )]
     Node(NodeCertificate),
 }
@@ -51,7 +56,7 @@ pub(crate) struct NodeCertificate {
     /// Host name or IP address of the node; may be repeated
     #[arg(long, value_name = "HOST")]
     host: Vec<String>,
-    /// CA certificate; same as `--ca`
+    /// Cluster CA certificate; same as `--ca`
     #[arg(long, value_name = "FILE")]
     ca_cert: Option<PathBuf>,
     /// CA private key

@@ -25,12 +25,17 @@ use super::connection::Connection;
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cluster {
     /// Bootstrap a new cluster on this node.
+    ///
+    /// The command waits by polling the node's URL, so pass `--ca` if a private CA signed its HTTPS certificate.
     #[command(after_help = "Example:\n  tessera cluster init --config /etc/tessera/node.toml\n\n\
         Run this on the node's machine while its data directory is empty. You can start the server before \
         or afterwards. With `bootstrap = true` in its configuration, a node bootstraps automatically.")]
     #[cfg(feature = "server")]
     Init(init_and_join::Init),
     /// Reserve a node ID and create a one-time join token.
+    ///
+    /// The ID is used up even if no node joins. The token is valid for at most a week, is stored only as a hash, and
+    /// works only together with that node's certificate.
     #[command(
         after_help = "Examples:\n  tessera cluster token\n  tessera cluster token --lifetime 86400 --json\n\n\
         Node IDs are never reused. The node's certificate must contain the ID: `tessera cert node \
@@ -38,6 +43,8 @@ pub(crate) enum Cluster {
     )]
     Token(join_token::Token),
     /// Join this node to an existing cluster.
+    ///
+    /// The command waits by polling the node's URL, so pass `--ca` if a private CA signed its HTTPS certificate.
     #[command(
         after_help = "Example:\n  tessera cluster join --config /etc/tessera/node.toml --token TOKEN \\\n    \
         --url https://otp1.example.com:7480 --user admin --password -\n\n\
@@ -48,8 +55,14 @@ pub(crate) enum Cluster {
     #[cfg(feature = "server")]
     Join(init_and_join::Join),
     /// Provision this machine unattended with a node ID, certificate and join token.
+    ///
+    /// Give every machine the same `cluster.join` list. Only this command needs the CA's key and an administrator's
+    /// login; the server needs neither. Each run renews the node certificate. The data of a removed node is moved
+    /// aside to a directory ending in `.removed`.
+    ///
+    /// If all machines lose their disks at once, they create a new, empty cluster unless you use `--mark`.
     #[command(after_help = "Example:\n  tessera cluster provision --config /etc/tessera/node.toml \\\n    \
-        --ca-key ca-key.pem --url https://otp.example.com --user admin --password -\n\n\
+        --ca-key cluster-ca-key.pem --url https://otp.example.com --user admin --password -\n\n\
         Run this before every server start, from an init container or a systemd unit. A machine that holds \
         a member's data keeps its node ID. Any other machine joins as a new node and replaces the node that \
         had its address. The first machine in `cluster.join` bootstraps the cluster once all the others \
@@ -61,6 +74,9 @@ pub(crate) enum Cluster {
         Each node drains its clients before it leaves. No node is removed if the cluster would lose quorum.")]
     Shrink(shrink::Shrink),
     /// Remove a node permanently.
+    ///
+    /// If another node fails after the removal was accepted, the leader waits until it is safe to continue.
+    /// `tessera cluster status` shows the reason.
     #[command(after_help = "Example:\n  tessera cluster remove 3\n\n\
         If the node is the leader, it steps down first. The command fails if the remaining reachable nodes would not \
         form a quorum. The removed node shuts down; its ID and data directory cannot be reused.")]
@@ -72,17 +88,30 @@ pub(crate) enum Cluster {
         wait.")]
     Replace(join_token::Replace),
     /// Transfer leadership to another node.
+    ///
+    /// Requests wait during the transfer and do not fail.
     #[command(
         after_help = "Examples:\n  tessera cluster transfer-leadership\n  tessera cluster transfer-leadership 2"
     )]
     TransferLeadership(remove_and_transfer::TransferLeadership),
     /// Show each node's role, term and log position, and the cluster's failure tolerance.
+    ///
+    /// NAME is the node's `node.name`, or its host until it has reported one. LAST is the newest entry in its log,
+    /// APPLIED the newest in its state, LAG how far it is behind, and LEVEL the format level that it supports. STATE
+    /// shows whether it matched the other nodes at the last checkpoint (`-` before the first).
+    ///
+    /// Without quorum, the command works only with a saved session, because logging in needs quorum.
+    ///
+    /// Also warns about full or stalled disks, wrong clocks, diverged nodes, and a zone with half of the voters or
+    /// more. The zones of unreachable nodes are not counted.
     #[command(after_help = "Examples:\n  tessera cluster status\n  tessera cluster status --json")]
     Status(status::Status),
     /// Compare the state of all nodes; exit with 1 if they differ, or 3 if one is unreachable.
     #[command(after_help = "Examples:\n  tessera cluster compare\n  tessera cluster compare --json")]
     Compare(compare::Compare),
     /// Take a snapshot on one node or on all nodes.
+    ///
+    /// Nodes take snapshots automatically. A manual one shortens the log before a restart or a join.
     #[command(after_help = "Examples:\n  tessera cluster snapshot\n  tessera cluster snapshot 2")]
     Snapshot(snapshot::Snapshot),
     /// Drain the node at --url, remove it permanently and shut it down.

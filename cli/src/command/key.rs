@@ -29,6 +29,9 @@ pub(crate) enum Key {
     /// Show which nodes hold each key, and how many secrets it encrypts.
     Status(Status),
     /// Switch to a new key that all nodes hold, and wait until all secrets are re-encrypted.
+    ///
+    /// Fails if a node is unreachable or lacks the key. All nodes switch at the same moment; the `active` line in the
+    /// key file matters only for a new cluster. Existing PINs keep working without the old key.
     #[command(after_help = "Procedure:\n  1. tessera key add cluster.key\n  \
         2. copy the file to every node, and check with `tessera key status`\n  3. tessera key \
         rotate\n  4. tessera key remove cluster.key OLD, and copy the file again\n\nLogins keep working \

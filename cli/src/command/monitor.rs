@@ -13,6 +13,11 @@ pub(crate) enum Monitor {
         tessera monitor tokens --status active --status 'assigned&inactive'")]
     Tokens(Tokens),
     /// Count accepted and rejected logins per hour, and the failure reasons.
+    ///
+    /// A login is a credential check over RADIUS or `/validate`. Challenges, status polls, confirmations from phones
+    /// and sign-ins to the web pages are not counted. The counts come from the audit log, so its retention limits
+    /// them. Hours are in UTC: in a time zone with a half-hour offset, a day in the dashboard's chart starts at
+    /// 00:30.
     Logins {
         /// Number of hours, including the current one; at most 744
         #[arg(long, default_value_t = 24)]

@@ -56,7 +56,7 @@ fn capture_log_lines(config: &str, http: &str, format: &str, log: &Path) -> [Str
     })
 }
 
-/// Checks the formats shown in docs/monitoring.md.
+/// Checks the formats described in docs/operations/monitoring.md.
 #[test]
 fn log_lines_include_the_request_id_in_both_formats() {
     let temp = tempfile::tempdir().unwrap();

@@ -57,6 +57,8 @@ pub(crate) struct Filters {
     #[arg(long, value_name = "TIME", value_parser = time_pattern)]
     at: Option<String>,
     /// Show only failed requests
+    ///
+    /// With `--json`, each failed login has a `reason` code.
     #[arg(long)]
     failed: bool,
     #[arg(

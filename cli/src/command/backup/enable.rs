@@ -20,12 +20,18 @@ const HOST_NAME_LENGTH_MAX: usize = 32;
 #[derive(Args, Debug)]
 pub(crate) struct Enable {
     /// Directory for the backups [default: /var/backups/tessera]
+    ///
+    /// It must be new or belong to the user `tessera-backup`, and cannot be in a home or temporary directory.
     #[arg(long, value_name = "DIRECTORY", value_parser = units::parse_directory)]
     directory: Option<PathBuf>,
     /// Number of backups to keep [default: 14]
+    ///
+    /// The rules of `tessera backup create --keep` apply.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: Option<u32>,
     /// When to back up, as a systemd calendar event such as `hourly` [default: 02:30]
+    ///
+    /// Runs start up to 10 minutes after this time. A missed run is made up after the next boot.
     #[arg(long, value_name = "TIME")]
     schedule: Option<String>,
     /// Configuration file of the node to back up; ignored with --url

@@ -60,8 +60,8 @@ fn next_steps(node: u64) -> String {
     format!(
         "This single-use token is for node {node}. Issue the node's certificate, using the cluster ID from \
             any node's configuration and the new machine's host name:\n  \
-         tessera cert node --cluster-id CLUSTER_ID --node-id {node} --host HOST --ca ca.pem --ca-key ca-key.pem --out \
-         node.pem --key-out node-key.pem\n\
+         tessera cert node --cluster-id CLUSTER_ID --node-id {node} --host HOST --ca cluster-ca.pem \
+         --ca-key cluster-ca-key.pem --out node.pem --key-out node-key.pem\n\
          Then set `id = {node}` in its configuration, and run `tessera cluster join` there."
     )
 }

@@ -26,9 +26,14 @@ pub(crate) struct Shrink {
     keep: Vec<String>,
     /// Previous node configuration; lets the command succeed while the cluster is down, provided that --keep
     /// includes every address in that file's `cluster.join`
+    ///
+    /// The command also succeeds if neither this file nor the CA file exists yet.
     #[arg(long, value_name = "FILE")]
     until_now: Option<PathBuf>,
     /// Let running nodes leave only when they receive SIGTERM, so that a failed deployment does not remove them
+    ///
+    /// Unreachable nodes are still removed immediately. After SIGTERM, a node drains its clients and takes up to two
+    /// minutes to leave. If it stops in any other way, it forgets the request.
     #[arg(long)]
     on_stop: bool,
     /// Seconds to wait for each removal

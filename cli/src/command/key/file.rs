@@ -24,9 +24,15 @@ pub(crate) enum FileCommand {
         config: Option<PathBuf>,
     },
     /// Add a random key to a key file; copy the file to every node before `tessera key rotate`.
+    ///
+    /// Nodes reload their key file every two seconds. A wrapped file stays wrapped. If a running node cannot unwrap
+    /// it, the node keeps its current keys and retries at least once a minute.
     #[command(after_help = "Example:\n  tessera key add cluster.key")]
     Add(KeyFile),
     /// Remove a key from a key file once `tessera key status` shows that it is not needed.
+    ///
+    /// If you remove a key too early, running nodes keep it in memory but cannot restart. Keep a copy for as long as
+    /// you keep backups that need it.
     #[command(after_help = "Example:\n  tessera key remove cluster.key 1")]
     Remove {
         #[command(flatten)]
@@ -48,6 +54,8 @@ pub(crate) enum FileCommand {
         #[command(flatten)]
         target: KeyFile,
         /// File with the previous `[key_wrap]` settings, when moving to another wrapping key
+        ///
+        /// Keep the old wrapping key for older backups.
         #[arg(long, value_name = "FILE")]
         from: Option<PathBuf>,
     },
