@@ -24,6 +24,7 @@ pub mod radius_reply;
 pub mod role;
 mod scope;
 mod set;
+pub mod unknown_realms;
 pub mod validate;
 pub mod value;
 

@@ -258,6 +258,19 @@ async fn policies_that_some_apps_ignore_get_a_warning() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn policies_for_unknown_realms_get_a_warning() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    for (realm, warns) in [("*", false), ("ofice", true)] {
+        let policy = format!("name=limit&scope=enrollment&realm={realm}&action=maxtoken=3");
+        let reply = admin.post("/system/setPolicy", &policy).await;
+        assert_eq!(reply.text().contains("a realm that does not exist: ofice"), warns, "{realm}");
+        let page = admin.get("/manage/policies/limit").await;
+        assert_eq!(page.text().contains("does not exist"), warns, "{realm}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_help_desk_changes_its_own_password() {
     let server = Server::start().await;
     let admin = server.admin().await;

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use tessera_client::{
     Client, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
 };
+use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
 use tessera_core::text_encoding::decode_text;
 
@@ -23,6 +24,13 @@ pub(crate) enum Policy {
     /// List policies.
     List(List),
     /// Create or replace a policy.
+    ///
+    /// Each field may be up to 64 KiB. With the setting `policy_action_validation`, which is on in new clusters, unknown
+    /// actions and invalid values are rejected. A realm that does not exist causes only a warning.
+    ///
+    /// The first policy in the scope `admin`, `audit`, `cluster`, `monitoring`, `reporting.access` or `tools` removes all
+    /// permissions in that scope, and in `cluster`, from administrators whom no policy names. The command warns you and
+    /// shows how to keep yours.
     #[command(
         after_help = "Examples:\n  tessera policy set pin_vpn --scope authentication --action otppin=1 \\\n    \
         --realm demo --client 10.0.0.0/8\n  tessera policy set helpdesk --scope admin --admin eve \\\n    \
@@ -37,6 +45,11 @@ pub(crate) enum Policy {
     /// Export policies to a file.
     Export(Export),
     /// Import policies from a file, atomically.
+    ///
+    /// The file uses LinOTP's INI format, in UTF-8 or UTF-16, and may be up to 1 MiB. Each policy is a `[name]` section
+    /// with the keys `scope` and `action`. The keys `realm`, `user`, `client`, `time` and `active` are optional: by
+    /// default, a policy is active and applies to everyone at all times. Keys are case-insensitive, `name` is ignored, and
+    /// any other key is rejected. Lines that start with `#` or `;` are comments.
     Import(Import),
     /// Show which policies would apply to a request.
     #[command(
@@ -46,6 +59,8 @@ pub(crate) enum Policy {
     )]
     Check(Check),
     /// Explain why each policy that contains the given action does or does not apply to a request.
+    ///
+    /// This also reports impossible time windows, such as hour 25, that an earlier version stored. They never match.
     #[command(after_help = "Example:\n  tessera policy explain otppin --scope authentication \\\n    \
         --owner alice --realm demo --client 10.0.0.1")]
     Explain(Check),
@@ -96,6 +111,9 @@ pub(crate) struct Set {
     #[arg(long)]
     inactive: bool,
     /// Proceed even if administrators could be locked out
+    ///
+    /// Without this option, a change is rejected if no active `system` policy would grant `write` afterwards. Only the
+    /// admin UI also checks that the permission goes to an existing administrator.
     #[arg(long)]
     enforce: bool,
 }
@@ -231,6 +249,7 @@ impl Set {
             active: !self.inactive,
         };
         let warning = lockout_warning::warning(client, &policy).await;
+        let realms = known_realms(client).await;
         lost_rights::confirm(client, PolicyChange::Set(&policy), self.enforce).await?;
         client.set_policy(&policy, self.enforce).await?;
         // Print only the name, since the action may contain a secret.
@@ -238,7 +257,20 @@ impl Set {
         output::result(format, &format!("policy {name} set"), &json!({ "name": name }))?;
         warning.iter().flat_map(|text| text.lines()).for_each(output::note);
         warn_about_authenticator_apps(name, &policy.scope, &policy.action);
+        warn_about_unknown_realms(realms.as_ref(), name, &policy.scope, &policy.realm);
         Ok(())
+    }
+}
+
+/// Returns `None` if the realms cannot be listed, which must not keep a policy from being saved.
+async fn known_realms(client: &Client) -> Option<KnownRealms> {
+    let realms = client.realm_aliases().await.ok()?;
+    Some(KnownRealms::new(realms.keys().map(String::as_str)))
+}
+
+fn warn_about_unknown_realms(realms: Option<&KnownRealms>, name: &str, scope: &str, column: &str) {
+    if let Some(warning) = realms.and_then(|realms| realms.warning(name, scope, column)) {
+        output::note(&format!("warning: {warning}"));
     }
 }
 
@@ -310,9 +342,11 @@ impl Import {
         let content =
             std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
         let text = decode_text(content, self.encoding.as_deref().unwrap_or_default())?;
+        let realms = known_realms(client).await;
         // Syntax errors are ignored here, because the server reports them.
         for (name, policy) in import_export::import(&text).unwrap_or_default() {
             warn_about_authenticator_apps(&name, &policy.scope, &policy.action);
+            warn_about_unknown_realms(realms.as_ref(), &name, &policy.scope, &policy.realm);
         }
         lost_rights::confirm(client, PolicyChange::Import(&text), self.dry_run).await?;
         if self.dry_run {

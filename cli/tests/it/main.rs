@@ -53,6 +53,7 @@ mod token_types;
 #[path = "../../../api/tests/it/tools.rs"]
 mod tools;
 mod undo;
+mod unknown_realms;
 mod upstream;
 mod usage;
 mod why;

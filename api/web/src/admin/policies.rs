@@ -10,5 +10,6 @@ pub(crate) mod handler;
 pub(crate) mod import;
 mod lost_rights;
 mod model;
+mod realm_warning;
 mod templates;
 mod view;

@@ -18,6 +18,7 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question};
 use crate::policy::PolicySet;
 use crate::policy::catalogue::access::SystemRight;
+use crate::policy::unknown_realms::KnownRealms;
 use crate::record::{IndexKey, Key};
 use crate::size_limits;
 use crate::user::ResolverName;
@@ -129,6 +130,7 @@ impl Plan {
             let after = Arc::new(load_pending(cx, None));
             safety::check_administrators(cx, &after, options.enforce)?;
             self.warnings.extend(safety::check_orphans(cx, &after, options.orphan_tokens)?);
+            self.warnings.extend(unknown_realm_warnings(&cx.view.configuration(), &after));
         }
         if self.is_rollback {
             let incomplete =
@@ -296,4 +298,18 @@ fn audit(cx: &mut Context<'_>, items: &[ItemDiff], dry_run: bool, new_version: O
     let changes: Vec<String> =
         items.iter().map(|item| format!("{} {}", item.item, item.operation.name())).collect();
     cx.note(&if changes.is_empty() { "no changes".to_owned() } else { changes.join(", ") });
+}
+
+/// Returns the warnings that are new, because either a policy changed or a realm was removed.
+fn unknown_realm_warnings(before: &Configuration, after: &Configuration) -> Vec<String> {
+    let warnings = |configuration: &Configuration| -> BTreeSet<String> {
+        let realms = KnownRealms::of(configuration);
+        let policies = configuration.policies.iter();
+        policies
+            .filter_map(|policy| {
+                realms.warning(policy.name.as_str(), &policy.fields.scope, &policy.fields.realm)
+            })
+            .collect()
+    };
+    warnings(after).difference(&warnings(before)).cloned().collect()
 }

@@ -46,6 +46,11 @@ impl RealmCondition {
         class
     }
 
+    /// Returns the lowercase names, whether included or excluded.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.names.iter().map(|(_, name)| &**name)
+    }
+
     /// Returns the unparsed entries. An administrator may access the realms listed in any applicable policy.
     pub fn raw_entries(&self) -> impl Iterator<Item = &str> {
         self.raw_entries.iter().map(|entry| &**entry)

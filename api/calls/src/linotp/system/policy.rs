@@ -24,6 +24,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::Applicability;
+use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::value::ValueType as ValueKind;
 use tessera_core::policy::{Policy, nondefault_otp_parameters};
 use tessera_core::text_encoding::decode_text;
@@ -107,24 +108,26 @@ const FILTER: &[Param] = &[
     optional("scope", Text, "filter by scope"),
 ];
 
-pub(crate) const SET_POLICY: Doc =
-    Doc::new("Creates or updates a policy.", &[value_with_detail::<Members<Members<bool>>, Message>()])
-        .notes("`detail.message` warns about OTP parameters that some apps ignore.")
-        .with_params(&[&[
-            required("name", Text, "policy name"),
-            required("action", Text, "comma-separated actions"),
-            required("scope", Text, "scope"),
-            required("realm", Text, "comma-separated realms"),
-            optional("user", Text, "comma-separated users"),
-            optional("client", Text, "comma-separated addresses, networks and `nas:IDENTIFIER` entries"),
-            optional("time", Text, "time windows"),
-            optional("active", Flag, "whether the policy is active"),
-            ENFORCE,
-        ]])
-        .differs_from_linotp(
-            "`active` also accepts `1`, `yes` and `on`. Time windows can span midnight, and those that can \
+pub(crate) const SET_POLICY: Doc = Doc::new(
+    "Creates or updates a policy.",
+    &[value_with_detail::<Members<Members<bool>>, Message>()],
+)
+.notes("`detail.message` warns about realms that do not exist, and OTP parameters that some apps ignore.")
+.with_params(&[&[
+    required("name", Text, "policy name"),
+    required("action", Text, "comma-separated actions"),
+    required("scope", Text, "scope"),
+    required("realm", Text, "comma-separated realms"),
+    optional("user", Text, "comma-separated users"),
+    optional("client", Text, "comma-separated addresses, networks and `nas:IDENTIFIER` entries"),
+    optional("time", Text, "time windows"),
+    optional("active", Flag, "`true`, `yes`, `on` or `1`; or `false`, `no`, `off` or `0`"),
+    ENFORCE,
+]])
+.differs_from_linotp(
+    "`active` also accepts `1`, `yes` and `on`. Time windows can span midnight, and those that can \
              never match are rejected. `otppin` and text actions are rejected without a value.",
-        );
+);
 
 pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
@@ -139,11 +142,13 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
         active: raw_param(params, "active"),
         enforce: is_forced(params),
     };
-    let warning = nondefault_otp_parameters::warning(
-        request.scope.as_deref().unwrap_or_default(),
-        request.action.as_deref().unwrap_or_default(),
-    );
     let name = call.run(request).await?;
+    let [scope, realm, action] = ["scope", "realm", "action"].map(|key| params.text(key).unwrap_or_default());
+    let warnings = [
+        KnownRealms::of(&call.shared.node.configuration()).warning(name.as_str(), scope, realm),
+        nondefault_otp_parameters::warning(scope, action),
+    ];
+    let warning = warnings.into_iter().flatten().reduce(|first, second| format!("{first}; {second}"));
     let stored = Members(FIELDS.map(|field| (field.to_owned(), true)).to_vec());
     Ok(reply::success(Members(vec![(format!("setPolicy {name}"), stored)]), 1, warning.map(Message::new)))
 }

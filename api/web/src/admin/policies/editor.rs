@@ -12,6 +12,7 @@ use super::condition_labels::{self, condition_labels, is_wildcard, time_window_p
 use super::dry_run::DryRun;
 use super::lost_rights;
 use super::model::{FieldError, Policy};
+use super::realm_warning::realm_warning;
 use super::view::{self, status_badge, url};
 use crate::components::form::{dropdown, text, url_encode};
 use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input};
@@ -57,6 +58,7 @@ pub(crate) struct Editor<'a> {
     pub(crate) available_actions: &'a [Action],
     pub(crate) action_query: &'a str,
     pub(crate) realms: &'a [String],
+    pub(crate) unknown_realms: &'a [String],
     pub(crate) scopes: &'a [&'static str],
     pub(crate) errors: &'a [FieldError],
     pub(crate) problem: Option<&'a str>,
@@ -298,7 +300,10 @@ impl Editor<'_> {
                         &html! { input.input #try_client name="try_client" value=(client) placeholder="10.4.2.17"
                             autocomplete="off" spellcheck="false"; }))
                 }
-                div #answer aria-live="polite" { (self.dry_run.render(language, self.policy, self.errors)) }
+                div #answer aria-live="polite" {
+                    (realm_warning(language, self.unknown_realms))
+                    (self.dry_run.render(language, self.policy, self.errors))
+                }
             }
         }
     }

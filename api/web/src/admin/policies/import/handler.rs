@@ -8,6 +8,7 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies, PreviewLostRights};
 use tessera_core::decision::Refusal;
+use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::{Policy, import_export};
 use tessera_core::text_encoding::decode_text;
 use tessera_core::user::PolicyName;
@@ -80,11 +81,16 @@ async fn preview(
         .into_iter()
         .map(|(name, record)| Policy::compile(PolicyName::from(name.as_str()), Arc::new(record)))
         .collect();
+    let realms = KnownRealms::of(&call.shared.node.configuration());
     let change = |name: &PolicyName| {
         let policy = policies.iter().find(|policy| policy.name == *name)?;
         let before = found.get(name.as_str());
         let texts = before.map(|before| convert::differences(&before.fields, &policy.fields));
-        Some(Change { policy: convert::policy(policy), differences: texts.unwrap_or_default() })
+        Some(Change {
+            policy: convert::policy(policy),
+            differences: texts.unwrap_or_default(),
+            unknown_realms: realms.unknown(&policy.fields.scope, &policy.fields.realm),
+        })
     };
     Ok(Preview {
         created: created.iter().filter_map(change).collect(),
