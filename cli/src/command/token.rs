@@ -44,6 +44,8 @@ pub(crate) enum Token {
     ///
     /// Logins continue during an import, and the import survives the failure of a node. A node runs two imports at a
     /// time, or one if it has less than 2 GiB of memory. The exit code is 1 if any row fails.
+    ///
+    /// Tokens are saved in transactions of 200. Each token gets a row in the audit log, which never shows the seed.
     #[command(after_help = import::EXAMPLES)]
     Import(Box<import::Import>),
     /// Export the token inventory as CSV, without seeds.

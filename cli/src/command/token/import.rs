@@ -52,6 +52,12 @@ pub(crate) struct Import {
     /// may be hexadecimal or base32. If no hash is given, the seed's length determines it. The fifth column of an
     /// HOTP token is its counter, unless it is 0, 30 or 60.
     ///
+    /// Seeds may be split into groups or start with `0x`. The file must be UTF-8 or UTF-16, unless you pass
+    /// `--encoding` or an XML file declares its own.
+    ///
+    /// Tessera rejects seeds with an odd number of hexadecimal digits, unknown hashes and types, and ambiguous start
+    /// dates, because such tokens would not work. A file without tokens is an error.
+    ///
     /// If a file has no serials, they are derived from the owner and the key. Counters, drift and used OTPs are
     /// imported where the format records them.
     file: PathBuf,
@@ -65,7 +71,7 @@ pub(crate) struct Import {
     ///
     /// With `pam-oath`, the password becomes the PIN. With `google-authenticator`, scratch codes become a `tan`
     /// token. With `keycloak`, the tokens of disabled users are disabled, and a reported line is the user's position
-    /// in the file.
+    /// in the file. With `duo-csv`, 30 or 60 in the third column is a time step, and any other number is a counter.
     #[arg(long, value_name = "FORMAT")]
     format: Option<FileFormat>,
     /// Realm to import the tokens into [default: none]
@@ -77,7 +83,7 @@ pub(crate) struct Import {
     /// Import nothing if any row fails
     ///
     /// This includes rows that exceed the realm's `tokencount` policy. Without this option, the realm is filled up to
-    /// its limit and the remaining rows are reported.
+    /// its limit and the remaining rows are reported. For LinOTP's clients, such a file is always rejected.
     #[arg(long)]
     strict: bool,
     /// Allow OTP lengths other than 6 and 8, and time steps other than 30 and 60 seconds [default for LinOTP's

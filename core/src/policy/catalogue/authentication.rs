@@ -42,26 +42,29 @@ actions! { DEFINITIONS in Authentication;
     /// an OTP.
     ///
     /// A `forward` token is challenged if its own type or its target's is listed. Listing `remote` or `radius` relays
-    /// the other server's challenges.
+    /// the other server's challenges. If Tessera checks such a token's PIN, the PIN alone prompts for the OTP.
     CHALLENGE_RESPONSE: Text = "challenge_response";
     /// Space-separated servers to forward logins to: `radius://host:port/?secret=...`, http:// or https:// URLs. The
     /// secret is stored encrypted and shown as encsecret.
     ///
     /// # Details
     ///
-    /// The user's local tokens are ignored. An HTTP server receives all request parameters, and its `detail` reaches
-    /// the client unchanged. Add `?verify_ssl_certificate=false` to accept any certificate.
+    /// The user's local tokens are ignored unless you add `forward_on_no_token` or `forward_learn`.
+    ///
+    /// An HTTP server receives all request parameters as a form, and its `detail` reaches the client unchanged.
+    /// Add `?verify_ssl_certificate=false` to accept any certificate.
     ///
     /// A RADIUS server receives a PAP request, and the `State` of its challenge becomes the `transactionid`.
     /// Percent-encode commas, spaces, `&` and `%` in the secret. Add `&require_message_authenticator=yes` to reject
     /// unsigned replies.
     ///
     /// The next server is tried if one is unreachable, returns HTTP 502 or 503, or sends no RADIUS reply within its
-    /// share of the timeout. A late Access-Accept still counts. Unresponsive servers are tried last until they answer
-    /// again.
+    /// share of the timeout. A late Access-Accept still counts, so a rejection from the next server waits until the
+    /// earlier one has timed out. Each node tries unresponsive servers, and unresponsive addresses of a host name, last
+    /// until they answer again.
     ///
     /// A password in a URL is encrypted too. An `encsecret` works only on the same cluster, and only an Owner may use
-    /// it with a URL that no stored policy has.
+    /// it with a URL that no stored policy has. Other administrators must enter the secret again.
     FORWARD_SERVER: Text = "forward_server";
     /// Logins are forwarded only for users without a token.
     FORWARD_ON_NO_TOKEN: bool = "forward_on_no_token";
@@ -72,9 +75,11 @@ actions! { DEFINITIONS in Authentication;
     ///
     /// # Details
     ///
-    /// The timeout covers all servers together, and your clients must wait longer. Without this action, a server that
-    /// timed out three times in a row gets only 1.5 seconds, unless it has been slow before. A whole HTTP request is
-    /// limited to four times `commit_timeout_ms`, or 20 seconds by default.
+    /// The timeout covers all servers together, and your clients must wait longer. Without this action, a login
+    /// waits only 1.5 seconds if every server has timed out three times in a row and none has been slow before. The
+    /// same goes for the servers of `remote` and `radius` tokens.
+    ///
+    /// A whole HTTP request is limited to four times `commit_timeout_ms`, or 20 seconds by default.
     FORWARD_TIMEOUT: i64 = "forward_timeout", Range(1, 15);
     /// The URL that receives responses from OCRA2 apps. Add more URLs as `qrtanurl.<id>`.
     ///

@@ -42,5 +42,10 @@ actions! { DEFINITIONS in Authorization;
     /// `Tunnel-Password` and `State`, cannot be sent.
     RADIUS_REPLY: RadiusReply = "radius_reply";
     /// Space-separated AAGUIDs of FIDO2 authenticators that may be used to log in.
+    ///
+    /// # Details
+    ///
+    /// This is checked at every login, including those without a username. AAGUIDs are not verified, so this prevents
+    /// mistakes but not deliberate spoofing.
     FIDO2_ALLOWED_AUTHENTICATORS: Text = "fido2_allowed_authenticators";
 }

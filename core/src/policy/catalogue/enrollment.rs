@@ -46,7 +46,9 @@ actions! { DEFINITIONS in Enrollment;
     ///
     /// # Details
     ///
-    /// The password becomes the token's PIN. This works for `hmac`, `totp`, `motp`, `pw` and `yubikey` tokens, and
+    /// The password becomes the token's PIN unless `ignore_autoassignment_pin` is set.
+    ///
+    /// This works for `hmac`, `totp`, `motp`, `pw` and `yubikey` tokens, and
     /// tries at most 10,000 per realm. Nothing is assigned if several tokens match or a limit such as `maxtoken` is
     /// reached.
     AUTOASSIGNMENT: bool = "autoassignment";
@@ -58,6 +60,10 @@ actions! { DEFINITIONS in Enrollment;
     /// limits apply.
     AUTOASSIGNMENT_WITHOUT_PASSWORD: bool = "autoassignment_without_password";
     /// The realm to take unassigned tokens from, instead of the user's realm.
+    ///
+    /// # Details
+    ///
+    /// This applies only to `autoassignment_without_password`.
     AUTOASSIGNMENT_FROM_REALM: Text = "autoassignment_from_realm";
     /// Unassigned remote tokens forward the user's entire input.
     ///
