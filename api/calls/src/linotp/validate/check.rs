@@ -65,7 +65,8 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECK_REPLIES)
          count in PINs, in passwords and in anything that another server checks. With `otppin=1`, a \
          space before the OTP belongs to the password.\n\n\
          Accented letters in usernames and PINs match in both NFC and NFD. Input that is not UTF-8 is \
-         read as Windows-1252. A `pass` that contains U+FFFD is rejected without counting a failure, \
+         read as Windows-1252, which the audit log notes. \
+         A `pass` that contains U+FFFD is rejected without counting a failure, \
          because the client has lost a character.\n\n\
          `data` is limited to 511 bytes for phones and 2,048 bytes otherwise. LinOTP's app shows it \
          unchanged, because it signs it. An answer to a challenge may omit `realm` only if it comes from \
