@@ -117,7 +117,8 @@ enum Command {
     Doctor(doctor::Doctor),
     /// Explain why a user cannot log in.
     ///
-    /// With `--json`, `last_login.reason` holds the reason code of the last login, or `null`.
+    /// With `--json`, `last_login.reason` holds the reason code of the last login, or `null`. If Active Directory
+    /// rejects even the correct password, `password_problem` says why.
     Why(why::WhyArgs),
     /// Enroll and manage tokens.
     #[command(subcommand)]
@@ -125,8 +126,8 @@ enum Command {
     /// Restore deleted tokens and undo token changes.
     ///
     /// Tessera keeps the last 8 changes of each token, and 3 MiB of copies per transaction (about 6,000 deleted OATH
-    /// tokens). Users' own deletions are listed as made by `selfservice`, unless 10 changes to that user's tokens are
-    /// already kept.
+    /// tokens). Users' own deletions are listed as made by `selfservice`. They cannot be undone if 10 changes to that
+    /// user's tokens are already kept.
     ///
     /// The copies are held in memory, encrypted like tokens. Key rotations, backups and `--advance-counters` include
     /// them.

@@ -36,12 +36,21 @@ pub(crate) enum Undo {
     /// You need the permission of the original action in the token's realm, and for a move in all its old and new
     /// realms. Each token is audited as `undo/restore`. If the command is interrupted, run it again.
     ///
-    /// The command explains each token that it skips, and then exits with 1. The codes in JSON are `changed`,
-    /// `later_change` (undo that change first), `already_disabled`, `owner_blocked`, `not_allowed`,
-    /// `protected_account`, `token_limit`, `resolver_unavailable`, `realm_missing` and `duplicate_passkey`.
+    /// The command explains each token that it skips, and then exits with 1. In JSON, the code `changed` means that
+    /// the token has since been reported lost, enabled, handed out, enrolled or imported again, or got a PIN after
+    /// losing its owner. For `later_change`, undo the later operation first.
+    ///
+    /// A token stays disabled if an earlier operation had disabled it (`already_disabled`), or if all of its owner's
+    /// tokens were later disabled or removed (`owner_blocked`).
+    ///
+    /// A token is also skipped if you lack a permission (`not_allowed`), its owner has more permissions than you
+    /// (`protected_account`), `maxtoken` or `tokencount` would be exceeded (`token_limit`) or cannot be checked
+    /// (`resolver_unavailable`), its realm or resolver was deleted (`realm_missing`), or another token has the same
+    /// passkey (`duplicate_passkey`).
     ///
     /// Sessions, enrollment links and invited users' unfinished tokens are not restored. A locked token comes back
-    /// locked, but deleting it or changing its owner resets its count of failures from unfamiliar networks.
+    /// locked, but deleting it or changing its owner resets its count of failures from unfamiliar networks. Tokens
+    /// that users have enrolled in the meantime stay.
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore(Restore),
 }

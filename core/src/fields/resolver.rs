@@ -48,7 +48,8 @@ const LDAP: &[Field] = &[
         .details(
             "The first server that responds is used, and every address of a host name is tried. A search \
              that takes more than a second or two is repeated on a new connection, to another server if \
-             possible. A user's password is never sent twice, because a typo would count twice towards \
+             possible. The slow server is then tried last for 20 seconds. \
+             A user's password is never sent twice, because a typo would count twice towards \
              the directory's lockout. A login therefore fails if the connection breaks during the \
              password check.",
         ),
@@ -148,7 +149,8 @@ const SQL: &[Field] = &[
         .help("For example db.example.com or db.example.com:5433")
         .details(
             "The default is `localhost`, and a path selects a Unix socket. PgBouncer works in any \
-             `pool_mode` except `statement`.",
+             `pool_mode` except `statement`. Connections are kept for a minute, and a slow lookup is \
+             repeated on a new one.",
         ),
     Field::new("Port", Text, "Port").advanced(),
     Field::new("Database", Text, "Database")

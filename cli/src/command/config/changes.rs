@@ -13,7 +13,7 @@ pub(super) struct ChangeFlags {
     /// Proceed even if administrators could be locked out or would lose all restrictions
     ///
     /// You need this if you could no longer change the configuration, if no local Owner would remain, or if a
-    /// permission scope would lose its last policy.
+    /// permission scope would lose its last policy, which opens it to all administrators.
     #[arg(long)]
     enforce: bool,
     /// Remove realms and resolvers even if they have tokens

@@ -151,7 +151,7 @@ pub(super) const CLUSTER: Group = Group {
             ],
         )
         .details(
-            "It moves once that voter has been healthy for 20 seconds, even after a manual transfer. \
+            "Leadership moves once that node has been healthy for 20 seconds, even after a manual transfer. \
              While the zone is down, any node can lead.",
         ),
         setting(
