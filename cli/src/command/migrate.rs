@@ -34,6 +34,9 @@ pub(crate) enum Migrate {
     /// Stops if a resolver is unreachable, or if Tessera rejects a provider that --accept does not cover.
     /// Policies are written together or not at all. Tokens are validated as for `token import --nonstandard`,
     /// and enrollment policies do not apply.
+    ///
+    /// A token or policy fails if it is invalid, or if a different one in Tessera has its name. A token that fails
+    /// does not keep the others from being written.
     Run(transfer::Run),
     /// Compare every token of the old server with Tessera's copy.
     ///

@@ -28,7 +28,8 @@ pub(crate) enum ClientCommand {
     ///
     /// Each node knows only the packets that it dropped itself. It also logs them and counts them in
     /// `tessera_radius_dropped_total`, where the reason `unreadable_secret` means that it failed to decrypt the
-    /// client's secret.
+    /// client's secret. The request metrics count answered packets under the endpoints `radius` and
+    /// `radius_accounting`.
     List,
     /// Simulate a login from a RADIUS client and show the reply.
     #[command(after_help = "Prompts for the PIN and OTP, or reads them from standard input. The OTP is \
@@ -99,10 +100,12 @@ pub(crate) struct ClientOptions {
     ///
     /// Accounting requests are acknowledged on every RADIUS port even without this option. With it, Start, Stop,
     /// Accounting-On and Accounting-Off are first recorded as `radius/accounting`, which needs a quorum. Interim
-    /// updates and requests without the client's NAS-Identifier are not recorded.
+    /// updates and requests without the client's NAS-Identifier are not recorded. A row has the user name, session,
+    /// address, duration and traffic as the device reports them.
     ///
     /// Do not use these rows for billing. A retransmission to another node adds a second row, and each node records
-    /// at most 600 events per client and minute. It counts the rest in `tessera_api_turned_away_total`.
+    /// at most 600 events per client and minute. It acknowledges the rest and counts them in
+    /// `tessera_api_turned_away_total{limit="audit"}`.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     record_accounting: Option<bool>,
 }

@@ -39,8 +39,9 @@ enum Command {
     /// The token contains a 160-bit secret and the SHA-256 hash of the cluster CA. The secret is sent only over
     /// a connection verified with that CA, so a proxy that terminates TLS cannot be in between.
     ///
-    /// An interrupted setup removes its files, but may have used up the token. After a power failure, or to
-    /// discard an existing node, stop the service and empty `/etc/tessera` and `/var/lib/tessera`.
+    /// If you interrupt setup before it starts the service, it removes its files, but may have used up the token.
+    /// After a power failure or SIGKILL during setup, or to discard an existing node, stop the service and
+    /// empty `/etc/tessera` and `/var/lib/tessera`.
     #[command(after_help = "Example:\n  sudo tessera setup join otp1.example.com:7480 --token TOKEN\n\n\
         Without --token or --token-file, asks for the token, which keeps it out of the process list.")]
     Join(join::Join),
@@ -51,9 +52,10 @@ enum Command {
     /// if its creator is deleted. The audit log records it as `admins/setup-token`, and each attempt to use it
     /// as `cluster/setup/redeem`.
     ///
-    /// The holder receives the cluster key file, which decrypts all secrets in a copy of the data unless an HSM
-    /// wraps it, and the cluster CA's private key, which can impersonate any node. The backup key and your own
-    /// HTTPS key are not included.
+    /// The holder receives the cluster key file. With a copy of the data, that allows decrypting all secrets and
+    /// forging sessions, unless an HSM wraps the key. The holder also receives the cluster CA's private key, and
+    /// can then impersonate any node, or any server to clients that trust this CA. The backup key and your own
+    /// HTTPS key are not included. The CA certificate, the cluster ID and the RADIUS port are public.
     #[command(after_help = "Examples:\n  tessera setup token\n  tessera setup token --replace 2\n\n\
         The token's holder can obtain the cluster's keys and all its data. Revoke an unused token with \
         `tessera cluster remove ID`.")]

@@ -53,14 +53,14 @@ admin:
   # policies limit administrators, it needs `members` and `backup` in the scope `cluster`.
   user: admin
   # -- Existing Secret with `username` and `password`. If empty, the chart generates an immutable one with a random
-  # password. Always set this for GitOps.
+  # password. Always set this for GitOps. A Secret that you created yourself can be edited in place.
   existingSecret: ""
 
 http:
   tls:
     # -- Source of the HTTPS certificate: `own` (issued by the cluster CA), `secret`, `certManager`, or `off` for plain
-    # HTTP. With `off`, passwords cross the pod network unencrypted. Clients that use an internal name such as
-    # `otp.login.svc` always get the certificate from the cluster CA. Renewed certificates are used without a restart.
+    # HTTP. With `off`, passwords cross the pod network unencrypted. Otherwise, clients that use an internal name such as
+    # `otp.login.svc` get the certificate from the cluster CA. Renewed certificates are used without a restart.
     mode: own
     # -- Secret of type `kubernetes.io/tls`, for mode `secret`.
     secretName: ""
@@ -176,7 +176,9 @@ upgradeWhileDegraded: false
 rbac:
   # -- Create a Role that lets the first pod record in a ConfigMap that this release has a cluster. This prevents a second,
   # empty cluster from being created if all volumes are lost. If disabled, create the ConfigMap manually; see
-  # docs/operations/kubernetes.md.
+  # docs/operations/kubernetes.md. A pod continues without the ConfigMap if the Kubernetes API denies access or does not
+  # respond for 30 seconds. `helm install` removes one left by an uninstalled release. The service account survives a
+  # rollback or an uninstall, because pods may still refer to it.
   create: true
 
 networkPolicy:

@@ -20,13 +20,13 @@ pub(crate) struct Source {
     /// A configuration file is never executed, so only literal values count. If it takes values from the
     /// environment, or you work on another machine, pass a URL such as `postgresql://reader@old-db/pi` with
     /// --key-file and --config. The account needs only `SELECT`, on all tables. Restore a dump into a database
-    /// first.
+    /// first. The old configuration has the URL in `SQLALCHEMY_DATABASE_URI`, `DATABASE_URI` or `sqlalchemy.url`.
     #[arg(long, value_name = "FILE|URL")]
     from: String,
     /// The old server's configuration file, if --from names the database
     ///
-    /// Supplies `PI_PEPPER` and `SUPERUSER_REALM`, or LinOTP's `ADMIN_REALM_NAME` and `ADMIN_RESOLVER_NAME`,
-    /// which are needed to migrate administrators.
+    /// Supplies `PI_PEPPER` and `SUPERUSER_REALM`, which privacyIDEA's administrators need, or LinOTP's
+    /// `ADMIN_REALM_NAME` and `ADMIN_RESOLVER_NAME` if you changed them.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// The old server's key file [default: from the configuration file]
