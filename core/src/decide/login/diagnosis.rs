@@ -260,6 +260,11 @@ fn diagnose(cx: &mut Context<'_>, login_user: &LoginUser, client: Option<IpAddr>
             } else if is_forwarded(cx, user)? {
                 DiagnosisReason::Forwarded
             } else if let Some(best_reason) = best_reason {
+                // Logins ignore an unconfirmed token, so an invited user may still count as having none.
+                if tokens.iter().all(|token| token.reason == DiagnosisReason::Unconfirmed) {
+                    let owned = Enrollment::load(cx, user)?.any;
+                    rules = tokenless_rules(cx, user, owned)?;
+                }
                 match password_problem {
                     Some(problem) if pin_mode == OtpPinMode::Password => problem,
                     Some(_) | None => best_reason,
@@ -370,7 +375,7 @@ mod tests {
 
     use super::*;
     use crate::decide::fixtures::{add_admins, add_policy, add_policy_for, add_token, root_admin};
-    use crate::record::{InfoValue, Key, PolicyV1, Record, TokenV1};
+    use crate::record::{InfoValue, Key, PolicyV1, Record, TokenV1, UNVERIFIED_KEY};
     use crate::test_state::TestState;
     use crate::user::PolicyName;
 
@@ -433,6 +438,19 @@ mod tests {
         let found = run_diagnosis(&mut state, "alice", "");
         assert_eq!((found.reason, &*found.login), (DiagnosisReason::Locked, "alice"));
         assert_eq!(found.realm, Some(RealmName::from("corp")));
+    }
+
+    #[test]
+    fn reports_fallback_rules_until_the_first_token_is_confirmed() {
+        let mut state = state();
+        add_policy(&mut state, "p", "authentication", "passthru", "corp");
+        state.change_token("A1", |token| token.active = false);
+        assert!(run_diagnosis(&mut state, "alice", "").rules.is_empty());
+        state.change_token("A1", |token| {
+            token.info.insert(UNVERIFIED_KEY.into(), InfoValue::Text("awaited".into()));
+        });
+        let found = run_diagnosis(&mut state, "alice", "");
+        assert_eq!((found.reason, found.rules), (DiagnosisReason::Unconfirmed, vec!["passthru"]));
     }
 
     #[test]

@@ -54,7 +54,7 @@ impl UserPage<'_> {
                     title,
                 )
             }
-            DiagnosisReason::NoToken if !self.bypass_rules.is_empty() => (
+            DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed if !self.bypass_rules.is_empty() => (
                 Tone::Warn,
                 say!(
                     language,
