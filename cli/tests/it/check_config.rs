@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Output;
 
-use crate::support::{stderr, stdout, tessera};
+use crate::support::{ClosedPort, stderr, stdout, tessera};
 
 const CLUSTER: &str = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
 
@@ -77,6 +77,12 @@ fn a_configuration_made_with_the_documented_commands_is_accepted() {
     let output = check(Path::new(&config));
     assert!(output.status.success(), "{}", stderr(&output));
     assert!(stdout(&output).contains(&format!("node 1 of cluster {CLUSTER}")), "{}", stdout(&output));
+
+    // While it waits for the node, `cluster init` says why it cannot reach it.
+    let port = ClosedPort::new();
+    std::fs::write(&config, format!("{text}url = \"{}\"\n", port.url())).unwrap();
+    let message = stderr(&run(&["cluster", "init", "--config", &config, "--wait", "1"]));
+    assert!(message.contains("Connection refused"), "{message}");
 
     // The certificate is rejected for a different node ID, and existing files are never overwritten.
     std::fs::write(&config, text.replace("id = 1", "id = 2")).unwrap();

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
+use tessera_client::NodeHealth;
 use tessera_node::NodeConfig;
 use tessera_node::start_request::{self, StartRequest};
 
@@ -134,8 +135,12 @@ async fn wait_until_ready(
         let health = client.readyz().await.into_iter().next();
         Ok(match health {
             Some(health) if health.healthy => Poll::Done(()),
-            Some(health) if health.error.is_none() => Poll::Pending(format!("node {id}: {}", health.message)),
-            _ => Poll::Pending(pending.clone()),
+            // The node may be running already, with a certificate that this client does not trust.
+            Some(NodeHealth { error: Some(error), .. }) => {
+                Poll::Pending(format!("{pending}; {url}: {}", anyhow::Error::from(error).root_cause()))
+            }
+            Some(health) => Poll::Pending(format!("node {id}: {}", health.message)),
+            None => Poll::Pending(pending.clone()),
         })
     });
     waiting.await?;
