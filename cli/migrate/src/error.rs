@@ -21,7 +21,9 @@ pub enum MigrationError {
     InvalidUrl,
     #[error("failed to read the old database: {0}")]
     Database(sqlx::Error),
-    #[error("this account cannot see the table {0}; check the database name and grant SELECT on all tables")]
+    #[error(
+        "the table {0} is missing or hidden from this account; check the database name and grant SELECT on all tables"
+    )]
     MissingTable(&'static str),
     #[error("the database has no data model version; LinOTP 2.9.1 or later is required")]
     UnsupportedVersion,
