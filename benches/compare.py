@@ -35,6 +35,7 @@ def parse_args() -> argparse.Namespace:
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 64, 256])
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=5)
+    parser.add_argument("--plot", type=Path, metavar="PNG", help="also plot throughput against latency; needs matplotlib")
     parser.add_argument("--port", type=int, default=28000, help="first port of a range of a few hundred")
     return parser.parse_args()
 
@@ -50,7 +51,7 @@ def start(args: argparse.Namespace, servers: ExitStack) -> list[Candidate]:
         return servers.enter_context(cluster(program, directory / name, next(ports), 3, *extra))
 
     ours = nodes(args.program, "ours", f"--radius-port={radius}")
-    candidates = [Candidate("three nodes", ours)]
+    candidates = [Candidate("Tessera logins", ours)]
     candidates += [Candidate(program.name, nodes(program, str(number))) for number, program in enumerate(args.before)]
     if args.etcd:
         members = etcd(args.etcd, directory / "etcd", next(ports), args.round_trip)
@@ -85,13 +86,19 @@ def table_row(name: str, clients: int, runs: list[dict[str, Any]], ours: list[di
 
 def main() -> None:
     args = parse_args()
+    if args.plot:
+        from plot import plot  # Only this option needs matplotlib.
+    curves: dict[str, dict[int, list[dict[str, Any]]]] = {}
     with ExitStack() as servers:
         candidates = start(args, servers)
-        print("| clients | | per second | p50 | p99 | three nodes / this row |\n|---|---|---|---|---|---|")
+        print("| clients | | per second | p50 | p99 | Tessera logins / this row |\n|---|---|---|---|---|---|")
         for clients in args.clients:
             results = run_interleaved(candidates, clients, args)
             for candidate, runs in zip(candidates, results, strict=True):
                 print(table_row(candidate.name, clients, runs, results[0]), flush=True)
+                curves.setdefault(candidate.name, {})[clients] = runs
+    if args.plot:
+        plot(curves, args.plot)
 
 
 if __name__ == "__main__":

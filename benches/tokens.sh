@@ -3,7 +3,7 @@
 # fills up to a million tokens and reports each node's memory use and restart time.
 # Needs `cargo build --release -p tessera -p tessera-benches`.
 #
-#   benches/tokens.sh                      full size, as in docs/measurements.md
+#   benches/tokens.sh                      full size, as in docs/reference/performance.md
 #   FILE=1000 ALL=5000 benches/tokens.sh   a quick run
 set -euo pipefail
 cd "$(dirname "$0")/.."
