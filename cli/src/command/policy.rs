@@ -265,7 +265,7 @@ impl Set {
 /// Returns `None` if the realms cannot be listed, which must not keep a policy from being saved.
 async fn known_realms(client: &Client) -> Option<KnownRealms> {
     let realms = client.realm_aliases().await.ok()?;
-    Some(KnownRealms::new(realms.keys().map(String::as_str)))
+    Some(KnownRealms::new(realms.keys()))
 }
 
 fn warn_about_unknown_realms(realms: Option<&KnownRealms>, name: &str, scope: &str, column: &str) {

@@ -16,8 +16,9 @@ use crate::user::RealmName;
 pub struct KnownRealms(BTreeSet<String>);
 
 impl KnownRealms {
-    pub fn new<'a>(realms: impl IntoIterator<Item = &'a str>) -> Self {
-        Self(realms.into_iter().chain(["*", ADMIN_REALM, NO_REALM]).map(str::to_lowercase).collect())
+    pub fn new(realms: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        let names = realms.into_iter().map(|name| name.as_ref().to_lowercase());
+        Self(names.chain(["*", ADMIN_REALM, NO_REALM].map(str::to_owned)).collect())
     }
 
     #[must_use]

@@ -1,6 +1,6 @@
 //! Tests of policy behavior.
 //!
-//! Cases for unimplemented features are listed in `docs/compatibility.md`.
+//! Cases for unimplemented features are listed in `docs/reference/compatibility.md`.
 
 mod account_status;
 mod administration;
