@@ -280,7 +280,8 @@ fn write_key_usage(text: &mut String, call: &Call) {
         text,
         name,
         MetricType::Counter,
-        "Encryptions and decryptions on this node, by cluster key.",
+        "Encryptions and decryptions on this node, by cluster key. After a complete key rotation, the old \
+         key's count stops growing on every node.",
     );
     for usage in call.shared.node.keyring().usage_counts() {
         for (operation, value) in [("seal", usage.sealed), ("open", usage.unsealed)] {

@@ -113,8 +113,8 @@ pub(crate) struct SecretOptions {
     backup_key: Option<PathBuf>,
     /// File containing the backup passphrase; `-` reads it from standard input
     ///
-    /// The passphrase needs at least 12 characters, and is stretched with Argon2id. Prefer a backup key for
-    /// unattended jobs.
+    /// The passphrase needs at least 12 characters, and is stretched with Argon2id (64 MiB, 3 passes, 4 lanes).
+    /// Prefer a backup key for unattended jobs.
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
 }

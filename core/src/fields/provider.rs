@@ -53,7 +53,10 @@ const USERNAME: Field = Field::new("USERNAME", Text, "Username")
     .help("Leave empty if the server requires no login.");
 const PASSWORD: Field = Field::new("PASSWORD", Secret, "Password").role(Role::Password);
 const HEADERS: Field = Field::new("HEADERS", Mapping, "HTTP headers").advanced();
-const PROXY: Field = Field::new("PROXY", Text, "Proxy").mark_as_destination().advanced();
+const PROXY: Field = Field::new("PROXY", Text, "Proxy")
+    .mark_as_destination()
+    .advanced()
+    .details("For example `http://proxy.example.com:3128`.");
 const MSISDN: Field =
     Field::new("MSISDN", Switch, "Remove spaces and punctuation from phone numbers").advanced();
 const SUPPRESS_PREFIX_FIELD: Field =
@@ -103,8 +106,8 @@ pub const OAUTH_URL: Field = Field::new("OAUTH_URL", Text, "OAuth token endpoint
     .help("Set this to log in with OAuth instead of a password, as Microsoft 365 requires.")
     .details(
         "The endpoint and the mail server must use TLS, except on a loopback address, and \
-         `SERVER_CERTIFICATE` applies to both. Access tokens are kept in memory and renewed \
-         automatically.",
+         `SERVER_CERTIFICATE` applies to both. Access tokens are kept in memory and renewed a minute \
+         before they expire, or when the mail server rejects them.",
     );
 pub const OAUTH_CLIENT_ID: Field = Field::new("OAUTH_CLIENT_ID", Text, "OAuth client ID").advanced();
 pub const OAUTH_CLIENT_SECRET: Field = Field::new("OAUTH_CLIENT_SECRET", Secret, "OAuth client secret")
@@ -178,7 +181,10 @@ const REST_SMS: &[Field] = &[
     Field::new("SMS_PHONENUMBER_KEY", Text, "Phone number JSON path")
         .help("For example to or messages[0].to"),
     Field::new("SMS_TEXT_KEY", Text, "Text JSON path").help("For example text or messages[0].text"),
-    TIMEOUT.with_default("3,30").help("In seconds: one value, or separate connect and read timeouts."),
+    TIMEOUT
+        .with_default("3,30")
+        .help("In seconds: one value, or separate connect and read timeouts.")
+        .details("This class uses it instead of the provider's `timeout`."),
     HEADERS,
     Field::new("AUTHENTICATION", Choice(&["basic", "digest"]), "Authentication")
         .with_default("basic")
@@ -252,7 +258,7 @@ const SMPP_SMS: &[Field] = &[
     Field::new("system_id", Text, "System ID").required().role(Role::Account).details(
         "Each node opens one session and keeps it for at most three seconds, so nodes can take turns. \
          Under steady load, ask the carrier for one session per node, or messages wait for seconds. A \
-         busy SMS centre is retried every half second.",
+         busy SMS centre is retried every half second, and an idle session is closed after two seconds.",
     ),
     Field::new("password", Secret, "Password").role(Role::Password),
     Field::new("source_addr", Text, "Sender")

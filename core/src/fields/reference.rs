@@ -20,6 +20,8 @@ const PROVIDERS_HEADER: &str = "\
 Change these settings in the admin UI, with `tessera provider add --class CLASS --set NAME=VALUE`, or in the JSON
 object `config` of `/system/setProvider`. They are stored encrypted. LinOTP's longer class names also work.
 To set up a provider, see [Email, SMS and notices](../guides/messages.md).
+
+After a temporary error, the pause between attempts grows from at most 0.25 seconds to 0.75 for SMTP and 2 for HTTP.
 ";
 
 const fn resolver_title(kind: ResolverKind) -> &'static str {
@@ -40,7 +42,9 @@ const fn provider_summary(class: ProviderClass) -> &'static str {
         ProviderClass::DeviceSms => "Sends SMS with `gnokii`, on the node that handles the login.",
         ProviderClass::FileSms => "Writes SMS to a file.",
         ProviderClass::SmppSms => "Sends SMS to a carrier over SMPP 3.4.",
-        ProviderClass::TwilioSms => "Sends SMS through Twilio.",
+        ProviderClass::TwilioSms => {
+            "Sends SMS through Twilio. Phone numbers need a country code, such as `+49` or `0049`."
+        }
         ProviderClass::VonageSms => {
             "Sends SMS through Vonage. Non-ASCII text is sent as Unicode, with 70 characters per SMS. \
              Vonage's status codes 1, 5 and 10 are retried."
@@ -106,6 +110,9 @@ fn provider_reference_is_current() {
             .collect();
         if !unlisted.is_empty() {
             blocks.push(format!("This class also accepts `{}`.\n", unlisted.join("`, `")));
+        }
+        if unlisted.contains(&"TIMEOUT") {
+            blocks.push("`TIMEOUT`, in seconds, overrides the provider's `timeout`.\n".to_owned());
         }
     }
     let page = blocks.join("\n");

@@ -152,7 +152,9 @@ const SQL: &[Field] = &[
              `pool_mode` except `statement`. Connections are kept for a minute, and a slow lookup is \
              repeated on a new one.",
         ),
-    Field::new("Port", Text, "Port").advanced(),
+    Field::new("Port", Text, "Port")
+        .advanced()
+        .details("The default is 5432 for PostgreSQL and 3306 for MySQL."),
     Field::new("Database", Text, "Database")
         .help("The name of the database, or the file for SQLite.")
         .details("A SQLite file must be the same on every node."),
@@ -197,7 +199,10 @@ const SQL: &[Field] = &[
         .advanced()
         .help("Maximum number of users to list; 0 for no limit.")
         .details("`tessera resolver add` sets it to 0."),
-    Field::new("Encoding", Text, "Encoding").with_default("utf-8").advanced(),
+    Field::new("Encoding", Text, "Encoding")
+        .with_default("utf-8")
+        .advanced()
+        .details("This is accepted for compatibility with LinOTP, and has no effect."),
     Field::new("CACERTIFICATE", Multiline, "CA certificate")
         .advanced()
         .role(Role::CaCertificate)

@@ -71,7 +71,7 @@ http:
   # -- Addresses and networks of proxies whose `X-Forwarded-For` header is trusted, such as the ingress controller's pods.
   trustedProxies: []
   # -- Seconds that a terminating node keeps serving while it is removed from the Service. At least 6, because two readiness
-  # probes must fail first. No `preStop` hook is needed.
+  # probes of `/readyz` must fail first (startup and liveness probes use `/healthz`). No `preStop` hook is needed.
   drainSeconds: 10
 
 # -- Additional keys for the node configuration file, by section; see docs/reference/configuration.md.

@@ -37,6 +37,15 @@ const OTHER_SETTINGS: &[(&str, &str)] = &[
     ),
     ("branding.EMAIL.body", "A body template of up to 5,000 characters. Set it with `tessera config mail`."),
     (HIDE_CHECKLIST_KEY, "`True` hides the dashboard's setup checklist."),
+    (
+        "<TYPE>_CHALLENGE_PROMPT",
+        "Replaces the challenge prompt of one token type, as in `PUSH_CHALLENGE_PROMPT`.",
+    ),
+    ("OcraDefaultSuite", "The suite of new `ocra2` tokens. Default: `OCRA-1:HOTP-SHA256-8:C-QN08`."),
+    (
+        "QrOcraDefaultSuite",
+        "The suite of `ocra2` tokens that are enrolled by QR code. Default: `OCRA-1:HOTP-SHA256-6:C-QA64`.",
+    ),
 ];
 
 fn type_description(kind: SettingType) -> String {
