@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use crate::facts::ResolverRef;
 use crate::message::Providers;
+use crate::policy::unknown_realms::KnownRealms;
 use crate::policy::{PolicyChanges, PolicySet};
 use crate::radius_client::RadiusClientEntry;
 use crate::record::{
@@ -159,6 +160,11 @@ impl Configuration {
             (Key::Setting(name), Record::Setting(setting)) => self.settings.insert(name.clone(), setting),
             _ => {}
         }
+    }
+
+    #[must_use]
+    pub fn known_realms(&self) -> KnownRealms {
+        KnownRealms::new(self.realms.keys().map(RealmName::as_str))
     }
 }
 

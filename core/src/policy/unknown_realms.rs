@@ -7,9 +7,7 @@ use std::collections::BTreeSet;
 
 use super::condition::realm::RealmCondition;
 use super::{NO_REALM, Scope};
-use crate::configuration::Configuration;
 use crate::resolver_name::ADMIN_REALM;
-use crate::user::RealmName;
 
 /// The names that a policy's realm column can match.
 #[derive(Clone, Debug)]
@@ -19,11 +17,6 @@ impl KnownRealms {
     pub fn new(realms: impl IntoIterator<Item: AsRef<str>>) -> Self {
         let names = realms.into_iter().map(|name| name.as_ref().to_lowercase());
         Self(names.chain(["*", ADMIN_REALM, NO_REALM].map(str::to_owned)).collect())
-    }
-
-    #[must_use]
-    pub fn of(configuration: &Configuration) -> Self {
-        Self::new(configuration.realms.keys().map(RealmName::as_str))
     }
 
     /// Returns the other names in a realm column, including excluded ones. Scopes that ignore the column have none.

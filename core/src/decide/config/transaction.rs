@@ -18,7 +18,6 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question};
 use crate::policy::PolicySet;
 use crate::policy::catalogue::access::SystemRight;
-use crate::policy::unknown_realms::KnownRealms;
 use crate::record::{IndexKey, Key};
 use crate::size_limits;
 use crate::user::ResolverName;
@@ -303,7 +302,7 @@ fn audit(cx: &mut Context<'_>, items: &[ItemDiff], dry_run: bool, new_version: O
 /// Returns the warnings that are new, because either a policy changed or a realm was removed.
 fn unknown_realm_warnings(before: &Configuration, after: &Configuration) -> Vec<String> {
     let warnings = |configuration: &Configuration| -> BTreeSet<String> {
-        let realms = KnownRealms::of(configuration);
+        let realms = configuration.known_realms();
         let policies = configuration.policies.iter();
         policies
             .filter_map(|policy| {

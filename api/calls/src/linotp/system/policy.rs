@@ -24,7 +24,6 @@ use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::Applicability;
-use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::value::ValueType as ValueKind;
 use tessera_core::policy::{Policy, nondefault_otp_parameters};
 use tessera_core::text_encoding::decode_text;
@@ -145,7 +144,7 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let name = call.run(request).await?;
     let [scope, realm, action] = ["scope", "realm", "action"].map(|key| params.text(key).unwrap_or_default());
     let warnings = [
-        KnownRealms::of(&call.shared.node.configuration()).warning(name.as_str(), scope, realm),
+        call.shared.node.configuration().known_realms().warning(name.as_str(), scope, realm),
         nondefault_otp_parameters::warning(scope, action),
     ];
     let warning = warnings.into_iter().flatten().reduce(|first, second| format!("{first}; {second}"));

@@ -14,7 +14,6 @@ use tessera_core::decide::system::policy::{
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::definitions;
 use tessera_core::policy::import_export::export;
-use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::{Policy, PolicyFields, Scope};
 use tessera_core::resolver_name::ADMIN_REALM;
 
@@ -268,7 +267,7 @@ async fn form(
         available_actions: &choices,
         action_query: &draft.action_query,
         realms: &realms,
-        unknown_realms: &KnownRealms::of(&configuration).unknown(&policy.scope, &policy.realm),
+        unknown_realms: &configuration.known_realms().unknown(&policy.scope, &policy.realm),
         scopes: &Scope::ALL.map(Scope::name),
         errors: &errors,
         problem: save_error.problem.as_deref(),

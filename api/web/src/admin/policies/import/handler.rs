@@ -8,7 +8,6 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies, PreviewLostRights};
 use tessera_core::decision::Refusal;
-use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::{Policy, import_export};
 use tessera_core::text_encoding::decode_text;
 use tessera_core::user::PolicyName;
@@ -81,7 +80,7 @@ async fn preview(
         .into_iter()
         .map(|(name, record)| Policy::compile(PolicyName::from(name.as_str()), Arc::new(record)))
         .collect();
-    let realms = KnownRealms::of(&call.shared.node.configuration());
+    let realms = call.shared.node.configuration().known_realms();
     let change = |name: &PolicyName| {
         let policy = policies.iter().find(|policy| policy.name == *name)?;
         let before = found.get(name.as_str());
