@@ -27,7 +27,7 @@ pub(crate) enum Cert {
     /// Existing files are never overwritten.
     #[command(
         after_help = "Example:\n  tessera cert node --cluster-id ID --node-id 1 --host otp1.example.com \\\n    \
-        --ca cluster-ca.pem --ca-key cluster-ca-key.pem --out node.pem --key-out node-key.pem"
+        --ca cluster-ca.pem --ca-key cluster-ca-key.pem \\\n    --out node.pem --key-out node-key.pem"
     )]
     Node(NodeCertificate),
 }

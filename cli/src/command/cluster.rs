@@ -62,7 +62,7 @@ pub(crate) enum Cluster {
     ///
     /// If all machines lose their disks at once, they create a new, empty cluster unless you use `--mark`.
     #[command(after_help = "Example:\n  tessera cluster provision --config /etc/tessera/node.toml \\\n    \
-        --ca-key cluster-ca-key.pem --url https://otp.example.com --user admin --password -\n\n\
+        --ca-key cluster-ca-key.pem --url https://otp.example.com \\\n    --user admin --password -\n\n\
         Run this before every server start, from an init container or a systemd unit. A machine that holds \
         a member's data keeps its node ID. Any other machine joins as a new node and replaces the node that \
         had its address. The first machine in `cluster.join` bootstraps the cluster once all the others \

@@ -66,12 +66,11 @@ impl Definition {
         lines.join(" ").replace('`', "")
     }
 
-    /// Returns the Markdown paragraphs that the manual prints after the description, if there are any.
+    /// Returns the description followed by its details, as Markdown.
     #[must_use]
-    pub fn details(&self) -> Option<String> {
-        let (_, details) = self.doc.split_once(DETAILS_HEADING)?;
-        let lines: Vec<&str> = details.trim().lines().map(str::trim).collect();
-        Some(lines.join("\n"))
+    pub fn markdown(&self) -> String {
+        let parts: Vec<&str> = self.doc.split(DETAILS_HEADING).map(str::trim).collect();
+        parts.join("\n\n").lines().map(str::trim).collect::<Vec<_>>().join("\n")
     }
 }
 
@@ -176,10 +175,10 @@ mod tests {
     #[test]
     fn details_are_not_part_of_the_description() {
         let plain = Definition { doc: " Sets `a`.\n", ..*find(Scope::Audit, "view").unwrap() };
-        assert_eq!(plain.details(), None);
+        assert_eq!(plain.markdown(), "Sets `a`.");
         let detailed = Definition { doc: " Sets `a`.\n\n # Details\n\n See `b`.\n\n More.\n", ..plain };
         assert_eq!(detailed.description(), "Sets a.");
-        assert_eq!(detailed.details().unwrap(), "See `b`.\n\nMore.");
+        assert_eq!(detailed.markdown(), "Sets `a`.\n\nSee `b`.\n\nMore.");
     }
 
     #[test]

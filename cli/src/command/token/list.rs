@@ -22,7 +22,7 @@ pub(crate) struct List {
     ///
     /// The owner must be missing both from the resolver's complete user list and from a lookup by ID. The command
     /// fails if that list is unavailable, truncated or empty. In that case, use `--realm` to check other realms. A
-    /// large directory may need `--timeout 60`.
+    /// large directory may need a longer timeout, such as 60 seconds.
     #[arg(long, conflicts_with_all = ["filter", "unused"])]
     orphaned: bool,
     /// Show only assigned tokens without a login for this long, such as 180d

@@ -32,7 +32,7 @@ actions! { DEFINITIONS in Authentication;
     /// Administrators who own a token must enter an OTP as well as their password. Set this for the administrator
     /// realm.
     MFA_LOGIN: bool = "mfa_login";
-    /// Space-separated token types that issue a challenge when only the PIN is sent; '*' means all types.
+    /// Space-separated token types that issue a challenge when only the PIN is sent; `*` means all types.
     ///
     /// # Details
     ///
@@ -44,7 +44,7 @@ actions! { DEFINITIONS in Authentication;
     /// A `forward` token is challenged if its own type or its target's is listed. Listing `remote` or `radius` relays
     /// the other server's challenges. If Tessera checks such a token's PIN, the PIN alone prompts for the OTP.
     CHALLENGE_RESPONSE: Text = "challenge_response";
-    /// Space-separated servers to forward logins to: `radius://host:port/?secret=...`, http:// or https:// URLs. The
+    /// Space-separated servers to forward logins to: `radius://host:port/?secret=...`, HTTP or HTTPS URLs. The
     /// secret is stored encrypted and shown as encsecret.
     ///
     /// # Details

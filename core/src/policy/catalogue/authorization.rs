@@ -9,7 +9,7 @@ type Text = Box<str>;
 actions! { DEFINITIONS in Authorization;
     /// Once any policy has this action, only users who match such a policy may log in.
     AUTHORIZE: bool = "authorize";
-    /// Space-separated token types that users may log in with; '*' means all types.
+    /// Space-separated token types that users may log in with; `*` means all types.
     TOKENTYPE: Text = "tokentype";
     /// A regular expression that must match somewhere in the serial of the token used to log in.
     SERIAL: Text = "serial";

@@ -28,7 +28,7 @@ actions! { DEFINITIONS in Enrollment;
     /// `vpn-8443`.
     TOKENISSUER: Text = "tokenissuer";
     /// Users without a token who send the correct password get a new token and a challenge. List the types in order of
-    /// preference: sms, email, totp or fido2. '*' means sms and email.
+    /// preference: sms, email, totp or fido2. `*` means sms and email.
     ///
     /// # Details
     ///

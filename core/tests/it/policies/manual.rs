@@ -30,15 +30,8 @@ fn values(definition: &Definition) -> Option<String> {
 
 fn write_action(page: &mut String, definition: &Definition) {
     let values = values(definition).map(|values| format!(" ({values})")).unwrap_or_default();
-    let description = definition.description().replace('<', "&lt;").replace('*', "\\*");
-    writeln!(page, "\n* **`{}`**{values}: {description}", definition.name).unwrap();
-    if let Some(details) = definition.details() {
-        page.push('\n');
-        for line in details.lines() {
-            let indent = if line.is_empty() { "" } else { "  " };
-            writeln!(page, "{indent}{line}").unwrap();
-        }
-    }
+    let indented = definition.markdown().replace('\n', "\n  ").replace("\n  \n", "\n\n");
+    writeln!(page, "\n* **`{}`**{values}: {indented}", definition.name).unwrap();
 }
 
 #[test]
