@@ -23,8 +23,8 @@ def plot(servers: Mapping[str, Runs], file: Path) -> None:
             latencies = [median(run["latency_us"][percentile] for run in runs) / 1000 for runs in by_clients.values()]
             (line,) = axes.plot(rates, latencies, marker="o", label=name)
             axes.hlines(latencies, list(map(min, rounds)), list(map(max, rounds)), color=line.get_color(), alpha=0.35)
-            for clients, *point in zip(by_clients, rates, latencies, strict=True):
-                axes.annotate(str(clients), point, xytext=(-4, 5), textcoords="offset points", ha="right", size=8)
+            for clients, rate, latency in zip(by_clients, rates, latencies, strict=True):
+                axes.annotate(str(clients), (rate, latency), xytext=(-4, 5), textcoords="offset points", ha="right", size=8)
         axes.set(title=title, xlabel="Requests per second", yscale="log", xlim=(0, None))
         axes.xaxis.set_major_formatter("{x:,.0f}")
         axes.yaxis.set_major_locator(LogLocator(subs=(1, 2, 5)))
