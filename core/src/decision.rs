@@ -183,6 +183,12 @@ pub enum Refusal {
 }
 
 impl Refusal {
+    /// Rejects a change that does not fit into one log entry.
+    #[must_use]
+    pub fn too_large() -> Self {
+        Self::Other("the change is too large for one transaction; reduce the number of tokens or items that it affects".into())
+    }
+
     #[must_use]
     pub fn invalid(name: impl Into<String>, problem: impl Into<String>) -> Self {
         Self::InvalidParameter { name: name.into(), problem: problem.into() }

@@ -21,7 +21,7 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use tessera_core::audit::LoginLabels;
 use tessera_core::configuration::Configuration;
-use tessera_core::context::Request;
+use tessera_core::context::{Context, Request};
 use tessera_core::decide::messages::outbox::FinishDelivery;
 use tessera_core::decide::{decide_dyn, handler_for, take_reply};
 use tessera_core::decision::{Decision, Defect, Effect, LoginSubject, Refusal, Step};
@@ -199,6 +199,8 @@ struct RequestState {
     extension: Duration,
     answers: Vec<(Question, Answer)>,
     permits: ListPermits,
+    /// Whether an earlier attempt produced a transaction that the log does not accept.
+    is_too_large: bool,
 }
 
 impl RequestState {
@@ -209,6 +211,7 @@ impl RequestState {
             extension: Duration::ZERO,
             answers: Vec::new(),
             permits: ListPermits::default(),
+            is_too_large: false,
         }
     }
 
@@ -374,7 +377,14 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             }
             let login = LoginLabels::from_history(&txn.history);
             queues.release_unneeded(&txn);
-            match self.store.commit(txn, deadline + COMMIT_GRACE).await?.unwrap_duplicate() {
+            let outcome = self.store.commit(txn, deadline + COMMIT_GRACE).await;
+            let is_too_large = matches!(outcome, Err(RunError::Defect(RunDefect::TooLarge)));
+            if is_too_large && caller.administrator.is_some() && !progress.is_too_large {
+                // An administrator can split the change, so decide again to report and audit the reason.
+                progress.is_too_large = true;
+                continue;
+            }
+            match outcome?.unwrap_duplicate() {
                 Outcome::Committed(_) => {
                     self.metrics.count_login(login);
                     return Ok(CommittedDecision {
@@ -460,8 +470,11 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         loop {
             let answers = &progress.answers;
             let facts = Facts { now, entropy: &entropy, keyring: &keyring, caller, answers };
-            let mut decide =
-                || decide_dyn(state, configuration.clone(), facts, job.meta, job.request_handler);
+            let mut handler = |cx: &mut Context<'_>| {
+                (job.request_handler)(cx)?;
+                if progress.is_too_large { Err(Refusal::too_large().into()) } else { Ok(()) }
+            };
+            let mut decide = || decide_dyn(state, configuration.clone(), facts, job.meta, &mut handler);
             let started = job.needs_read_barrier.then(Instant::now);
             let step = if progress.permits.holds_any() { run_blocking(decide) } else { decide() };
             // Exclude compute time from the timeout, or a list that is slow to build would always time out.

@@ -3,9 +3,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use futures::FutureExt as _;
-use tessera_core::context::Context;
 use tessera_core::decision::Stop;
-use tessera_core::facts::{ForwardedLogin, ResolverRef};
+use tessera_core::facts::{Administrator, ForwardedLogin, ResolverRef};
 use tessera_core::record::{Key, Record, ResolverKind, ResolverV1, RevocationV1};
 use tessera_core::secret::SecretText;
 use tessera_core::state::{ScanVisitor, Slot, TokenScanVisitor};
@@ -368,6 +367,27 @@ async fn batched_questions_run_concurrently() {
     let mut runner = runner(MockStore::new([committed()]));
     runner.connectors.barrier = Some(Barrier::new(2));
     assert_eq!(runner.run(&ConcurrentQuestions, Caller::default()).await.unwrap(), Ok(2));
+}
+
+#[tokio::test(start_paused = true)]
+async fn oversized_change_is_explained_and_audited_only_for_an_administrator() {
+    let too_large = || Err(RunError::Defect(RunDefect::TooLarge));
+    let administrator = Administrator {
+        login: "ann".into(),
+        lowercase_login: None,
+        realm: "admins".into(),
+        resolver: "local".into(),
+    };
+    let admin = Caller { administrator: Some(administrator), ..Caller::default() };
+    let node = runner(MockStore::new([too_large(), committed()]));
+    assert_eq!(node.run(&Probe, admin.clone()).await.unwrap(), Err(Refusal::too_large()));
+    let audited = node.store.committed.lock().unwrap().pop().unwrap();
+    assert!(format!("{:?}", audited.history).contains("too large"));
+
+    for (caller, second) in [(Caller::default(), committed()), (admin, too_large())] {
+        let result = runner(MockStore::new([too_large(), second])).run(&Probe, caller).await;
+        assert!(matches!(result, Err(RunError::Defect(RunDefect::TooLarge))));
+    }
 }
 
 #[tokio::test(start_paused = true)]

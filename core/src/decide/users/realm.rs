@@ -13,11 +13,17 @@ use crate::decide::rights::granted_realms;
 use crate::decide::stored::settings::{mark_modified, remove_setting, set_plaintext_setting};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop, required};
+use crate::facts::LongList;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::MANAGE_TOKEN;
 use crate::record::{IndexKey, Key, RealmV1, Record};
 use crate::settings::DEFAULT_REALM;
 use crate::user::{RealmName, ResolverSpec};
+
+/// Deleting a realm holds a copy of all its tokens in memory, so larger realms are deleted one at a time.
+const SMALL_REALM_MAX: usize = 1000;
+/// No transaction has room for this many tokens, and building one could exhaust the node's memory.
+const DELETION_TOKENS_MAX: usize = 100_000;
 
 /// `system/getRealms`: returns one realm, or all realms if the name is missing or unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -194,7 +200,15 @@ impl Request for DelRealm {
             return Ok(false);
         }
         let granted = granted_realms(cx, &[MANAGE_TOKEN.name])?;
-        for key in cx.view.index(&IndexKey::TokensInRealm(name.clone())) {
+        let members = IndexKey::TokensInRealm(name.clone());
+        let count = cx.view.untracked_state().index_len(&members);
+        if count > DELETION_TOKENS_MAX {
+            return Err(Refusal::too_large().into());
+        }
+        if count > SMALL_REALM_MAX {
+            cx.acquire_permit(LongList::Tokens, None)?;
+        }
+        for key in cx.view.index(&members) {
             let Key::Token(serial) = key else { continue };
             change_token(cx, &serial, |token| token.realms.retain(|realm| *realm != name));
             if let Some(token) = cx.view.token(&serial) {
@@ -371,6 +385,20 @@ mod tests {
         assert_eq!(names(&state.run(&GetDefaultRealm).unwrap()), ["lab", "linotp_admins"]);
         assert!(matches!(state.run(&delete("LinOTP_admins")), Err(Refusal::Other(_))));
         assert_eq!(state.run(&DelRealm::default()), Err(Refusal::MissingParameter("realm")));
+    }
+
+    #[test]
+    fn deleting_a_large_realm_needs_a_permit_or_is_rejected() {
+        for (count, expected, permits) in
+            [(1000, Ok(true), 0), (1001, Ok(true), 1), (100_001, Err(Refusal::too_large()), 0)]
+        {
+            let mut state = state_with_admins();
+            for number in 0..count {
+                add_token(&mut state, &format!("H{number}"), None, &["corp"]);
+            }
+            assert_eq!(state.run(&DelRealm { realm: Some("corp".to_owned()) }), expected);
+            assert_eq!(state.permits.len(), permits);
+        }
     }
 
     #[test]
