@@ -6,7 +6,7 @@ use tessera_chaos_tests::scenario::{leader_partition, readiness, slow_links};
 scenarios! {
     a_majority_without_its_leader_serves_again:
         leader_partition::run(&Options { wan_timing: true, ..Options::default() });
-    /// Prints the measurements described in `chaos-tests/README.md`.
+    /// Prints the measurements described in `docs/reference/performance.md`.
     #[ignore = "chaos: partitions with the default timing"]
     a_majority_serves_again_with_the_default_timing:
         leader_partition::run(&Options { use_default_commit_timeout: true, ..Options::default() });
