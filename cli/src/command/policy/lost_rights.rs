@@ -1,6 +1,8 @@
 //! Warns before a policy change removes permissions from the administrator who is making the change.
 
 use tessera_client::{Client, PolicyChange};
+use tessera_core::decide::system::policy::SIGN_IN_WARNING;
+use tessera_core::policy::Scope;
 
 use crate::command::prompt;
 use crate::output;
@@ -14,16 +16,21 @@ pub(super) async fn confirm(
     is_confirmed: bool,
 ) -> anyhow::Result<()> {
     // Ignore errors: LinOTP does not support previews, and any other error is reported when the change is applied.
-    let lost = client.preview_lost_rights(change).await.unwrap_or_default();
+    let mut lost = client.preview_lost_rights(change).await.unwrap_or_default();
     if lost.is_empty() {
         return Ok(());
+    }
+    if lost.remove(Scope::Authorization.name()).is_some() {
+        output::note(&format!("warning: {SIGN_IN_WARNING}"));
     }
     let describe = |(scope, actions): (&String, &Vec<String>)| match actions.len() {
         ..=LISTED_ACTIONS_MAX => format!("{scope} ({})", actions.join(", ")),
         count => format!("{scope} ({count} actions)"),
     };
     let scopes: Vec<String> = lost.iter().map(describe).collect();
-    output::note(&format!("warning: you would lose these permissions: {}", scopes.join(", ")));
+    if !scopes.is_empty() {
+        output::note(&format!("warning: you would lose these permissions: {}", scopes.join(", ")));
+    }
     let proceeds = is_confirmed || !prompt::is_interactive() || prompt::ask_yes_no("Continue?")?;
     anyhow::ensure!(proceeds, "cancelled; nothing was changed");
     Ok(())

@@ -16,6 +16,7 @@ use crate::context::Context;
 use crate::decide::admins::roles::holder_status::ended_role_warnings;
 use crate::decide::admins::token_lockout;
 use crate::decide::rights::{escalation, has_all_rights};
+use crate::decide::system::policy::{SIGN_IN_WARNING, loses_sign_in};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question};
 use crate::masking::{Syntax, mask};
@@ -133,9 +134,13 @@ impl Plan {
             let after = Arc::new(load_pending(cx, None));
             safety::check_administrators(cx, &after, options.enforce)?;
             self.warnings.extend(safety::check_orphans(cx, &after, options.orphan_tokens)?);
-            self.warnings.extend(ended_role_warnings(&cx.view.configuration().policies, &after.policies));
-            self.warnings.extend(unknown_realm_warnings(&cx.view.configuration(), &after));
-            let known = cx.view.configuration().unknown_resolvers();
+            let before = cx.view.configuration();
+            if loses_sign_in(cx, &before.policies, &after.policies)? {
+                self.warnings.push(SIGN_IN_WARNING.to_owned());
+            }
+            self.warnings.extend(ended_role_warnings(&before.policies, &after.policies));
+            self.warnings.extend(unknown_realm_warnings(&before, &after));
+            let known = before.unknown_resolvers();
             self.warnings.extend(after.unknown_resolvers().difference(&known).map(|(policy, resolver)| {
                 format!("policy {policy} names a resolver that does not exist: {resolver}")
             }));

@@ -39,7 +39,8 @@ pub use field_errors::{PolicyField, PolicyFieldError};
 pub use lost_rights::{LostRights, PreviewLostRights};
 pub use preview::{ActionEffect, PolicyImpact, PolicyPreview, PreviewPolicy};
 pub use query::{CheckPolicy, GetPolicy, GetPolicyDef, ListPolicies, PolicyCheckResult, SortBy};
-pub(crate) use sign_in_lockout::check_sign_in;
+pub use sign_in_lockout::SIGN_IN_WARNING;
+pub(crate) use sign_in_lockout::{check_sign_in, loses_sign_in};
 pub use write_access::PolicyWriters;
 pub(crate) use write_access::writers;
 

@@ -5,9 +5,10 @@ use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosisReason};
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::stored::sessions::SessionKind;
-use tessera_core::decide::system::policy::{DelPolicy, ExplainPolicy, PreviewPolicy};
+use tessera_core::decide::system::policy::{DelPolicy, ExplainPolicy, PreviewLostRights, PreviewPolicy};
 use tessera_core::decide::tokens::lifecycle::Remove;
 use tessera_core::decision::Refusal;
+use tessera_core::policy::Scope;
 use tessera_core::policy::action_syntax::RawValue;
 use tessera_core::policy::condition::client::RequestClient;
 use tessera_core::policy::query::Applicability;
@@ -180,6 +181,31 @@ fn barring_every_local_administrator_needs_enforce() {
     let delete = |enforce| DelPolicy { name: some_string("allow"), enforce };
     assert!(site.state.run(&delete(false)).is_err_and(is_lockout));
     site.state.run(&delete(true)).unwrap();
+}
+
+#[test]
+fn allow_list_that_leaves_out_the_caller_gets_a_warning() {
+    let (mut site, list) = (Site::new(), ALLOW.realm("linotp_admins"));
+    let warns = |site: &mut Site, preview| {
+        site.state.run::<PreviewLostRights>(&preview).unwrap().contains_key(&Scope::Authorization)
+    };
+    site.as_admin("helen").as_admin("superadmin");
+    for (policy, expected) in [
+        (list.user("nobody"), true),
+        (list.user("helen"), true),
+        (list.client("10.0.0.0/8"), true),
+        (list.user("superadmin"), false),
+        (ALLOW.user("eva"), false),
+    ] {
+        let saved = Some(policy.request());
+        assert_eq!(warns(&mut site, PreviewLostRights { saved, ..PreviewLostRights::default() }), expected);
+    }
+    site.policy(list.name("other").user("nobody")).policy(list.user("superadmin"));
+    let deleted = vec!["allow".to_owned()];
+    assert!(warns(&mut site, PreviewLostRights { deleted, ..PreviewLostRights::default() }));
+    let target = RollbackTarget::Undo(site.state.run(&ListConfigHistory::default()).unwrap().current);
+    let report = site.state.run(&RollbackConfig { target, options: ChangeOptions::default() }).unwrap();
+    assert!(report.warnings.iter().any(|warning| warning.contains("from signing in")));
 }
 
 #[test]

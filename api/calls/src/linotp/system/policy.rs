@@ -18,14 +18,14 @@ use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
-    ListPolicies, PolicyCheckResult, SetPolicy, SortBy,
+    ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
 use tessera_core::policy::import_export::export;
 use tessera_core::policy::query::{Applicability, Column};
 use tessera_core::policy::value::ValueType as ValueKind;
-use tessera_core::policy::{Policy, nondefault_otp_parameters};
+use tessera_core::policy::{Policy, Scope, nondefault_otp_parameters};
 use tessera_core::text_encoding::decode_text;
 use tessera_core::user::PolicyName;
 
@@ -141,9 +141,14 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
         active: raw_param(params, "active"),
         enforce: is_forced(params),
     };
-    let name = call.run(request).await?;
     let [scope, realm, action] = ["scope", "realm", "action"].map(|key| params.text(key).unwrap_or_default());
+    let preview = PreviewLostRights { saved: Some(request.clone()), ..PreviewLostRights::default() };
+    // If the preview fails, saving reports the cause.
+    let loses_sign_in = Scope::find(scope.trim()) == Some(Scope::Authorization)
+        && call.run(preview).await.is_ok_and(|lost| lost.contains_key(&Scope::Authorization));
+    let name = call.run(request).await?;
     let warnings = [
+        loses_sign_in.then(|| SIGN_IN_WARNING.to_owned()),
         call.shared.node.configuration().known_realms().warning(name.as_str(), scope, realm),
         nondefault_otp_parameters::warning(scope, action),
     ];

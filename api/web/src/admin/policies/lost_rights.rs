@@ -21,6 +21,7 @@ pub(super) fn scope_label(language: Language, scope: Scope) -> &'static str {
     let labels = [
         (Scope::Admin, "Tokens and users", "Token und Benutzer"),
         (Scope::Audit, "Audit log", "Audit-Log"),
+        (Scope::Authorization, "Signing in", "Anmeldung"),
         (Scope::Cluster, "Cluster", "Cluster"),
         (Scope::Monitoring, "Monitoring", "Monitoring"),
         (Scope::ReportingAccess, "Reports", "Berichte"),
@@ -54,7 +55,11 @@ fn render(language: Language, lost: &LostRights, button: &Markup) -> Markup {
                 @for (scope, actions) in lost {
                     p {
                         b { (scope_label(language, *scope)) ": " }
-                        @if actions.len() <= LISTED_ACTIONS_MAX { (actions.join(", ")) }
+                        @if *scope == Scope::Authorization {
+                            (language.say("You or every local Owner would be locked out from your address.",
+                                "Sie oder alle lokalen Inhaber wären von Ihrer Adresse aus ausgesperrt."))
+                        }
+                        @else if actions.len() <= LISTED_ACTIONS_MAX { (actions.join(", ")) }
                         @else { (say!(language, "{0} permissions", "{0} Berechtigungen", actions.len())) }
                     }
                 }

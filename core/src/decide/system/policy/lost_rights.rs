@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::SetPolicy;
+use super::{SetPolicy, loses_sign_in};
 use crate::context::{Context, Request};
 use crate::decide::rights::grants::Grants;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
+use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::validate::normalize_policy;
 use crate::policy::{Policy, PolicyChanges, Scope, import_export};
 use crate::user::PolicyName;
 
-/// The actions that the caller would lose in at least one realm, by scope.
+/// The actions that the caller would lose in at least one realm, by scope. `authorize` stands for signing in.
 pub type LostRights = BTreeMap<Scope, Vec<&'static str>>;
 
 /// Evaluates policy changes without saving them.
@@ -55,6 +56,9 @@ impl Request for PreviewLostRights {
         let after = Grants::current(cx, &preview.policies, caller)?;
         for (scope, action) in before.difference(&after) {
             lost.entry(scope).or_default().push(action);
+        }
+        if loses_sign_in(cx, &configuration.policies, &preview.policies)? {
+            lost.insert(AUTHORIZE.scope, vec![AUTHORIZE.name]);
         }
         Ok(lost)
     }

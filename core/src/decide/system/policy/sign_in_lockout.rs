@@ -1,10 +1,14 @@
-//! Keeps `authorize=false` from barring every local administrator who could remove it again.
+//! Keeps `authorize` policies from barring the administrators who could change them again.
+//!
+//! A prohibition is refused. An allow list only gets a warning, because scripts build one a policy at a time.
 
 use crate::context::Context;
 use crate::decide::admins::roles::store::resulting_policies;
+use crate::decide::policy_lookup::{PolicyTarget, subject};
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::{Grants, local_admins, local_identity};
 use crate::decision::{Refusal, Stop};
+use crate::facts::is_api_key;
 use crate::policy::catalogue::access::WRITE;
 use crate::policy::catalogue::authorization::AUTHORIZE;
 use crate::policy::query::Authorization;
@@ -12,14 +16,24 @@ use crate::policy::{PolicySet, Subject};
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::PolicyName;
 
+pub const SIGN_IN_WARNING: &str = "this change bars you or every local Owner from signing in from your address; \
+    check the authorize policies for linotp_admins before your session ends";
+
+#[derive(PartialEq, Eq)]
+enum Access {
+    Allowed,
+    NotListed,
+    Prohibited(PolicyName),
+}
+
 /// Checks the result of all policy changes of the request.
 pub(crate) fn check_sign_in(cx: &mut Context<'_>) -> Result<(), Stop> {
     let (before, changes) = (cx.view.configuration(), pending_policies(cx));
     let mut versions = changes.iter().flat_map(|(name, new)| new.iter().chain(before.policies.get(name)));
     if versions.any(|policy| policy.scope == Some(AUTHORIZE.scope))
         && let after = resulting_policies(cx)
-        && let Some(name) = barring_policy(cx, &after)?
-        && barring_policy(cx, &before.policies)?.is_none()
+        && let Access::Prohibited(name) = owner_access(cx, &after)?
+        && !matches!(owner_access(cx, &before.policies)?, Access::Prohibited(_))
     {
         return Err(Refusal::Other(format!(
             "policy {name}: administrators might lock themselves out: no local Owner could sign in from your address; \
@@ -30,7 +44,28 @@ pub(crate) fn check_sign_in(cx: &mut Context<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-fn barring_policy(cx: &mut Context<'_>, policies: &PolicySet) -> Result<Option<PolicyName>, Stop> {
+/// Returns true if the caller, or the last local Owner, can sign in now but could not under the new policies.
+pub(crate) fn loses_sign_in(
+    cx: &mut Context<'_>,
+    before: &PolicySet,
+    after: &PolicySet,
+) -> Result<bool, Stop> {
+    if !after.may_set(AUTHORIZE.scope, AUTHORIZE.name) {
+        return Ok(false);
+    }
+    if let Some(caller) = cx.facts.caller.administrator.as_ref().filter(|caller| !is_api_key(caller)) {
+        let caller =
+            Subject { realm: Some(ADMIN_REALM), ..subject(cx, PolicyTarget::administrator(caller))? };
+        let mut is_allowed = |policies| access(cx, policies, &caller).map(|found| found == Access::Allowed);
+        if !is_allowed(after)? && is_allowed(before)? {
+            return Ok(true);
+        }
+    }
+    Ok(owner_access(cx, after)? != Access::Allowed && owner_access(cx, before)? == Access::Allowed)
+}
+
+/// Returns whether any local Owner can sign in from the caller's address.
+fn owner_access(cx: &mut Context<'_>, policies: &PolicySet) -> Result<Access, Stop> {
     let mut found = None;
     for login in local_admins(cx) {
         let subject = Subject {
@@ -42,13 +77,22 @@ fn barring_policy(cx: &mut Context<'_>, policies: &PolicySet) -> Result<Option<P
         if !Grants::for_subject(cx, policies, &subject)?.has(&WRITE) {
             continue;
         }
-        match policies.authorize(&subject, true, cx) {
-            // An invalid policy must stay repairable.
-            Ok(Authorization::Allowed) | Err(Stop::Refuse(_)) => return Ok(None),
-            Ok(Authorization::NotListed) => {}
-            Ok(Authorization::Prohibited(policy)) => found = Some(policy.name.clone()),
-            Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
+        match access(cx, policies, &subject)? {
+            Access::Allowed => return Ok(Access::Allowed),
+            Access::NotListed => found = found.or(Some(Access::NotListed)),
+            prohibited @ Access::Prohibited(_) => found = Some(prohibited),
         }
     }
-    Ok(found)
+    // Without a local Owner, `authorize` has nobody to bar.
+    Ok(found.unwrap_or(Access::Allowed))
+}
+
+fn access(cx: &mut Context<'_>, policies: &PolicySet, subject: &Subject<'_>) -> Result<Access, Stop> {
+    match policies.authorize(subject, true, cx) {
+        // An invalid policy must stay repairable.
+        Ok(Authorization::Allowed) | Err(Stop::Refuse(_)) => Ok(Access::Allowed),
+        Ok(Authorization::NotListed) => Ok(Access::NotListed),
+        Ok(Authorization::Prohibited(policy)) => Ok(Access::Prohibited(policy.name.clone())),
+        Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
+    }
 }
