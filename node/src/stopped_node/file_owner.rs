@@ -5,7 +5,6 @@ use std::path::Path;
 use std::{io, panic, thread};
 
 use rustix::process::{Gid, Uid, geteuid};
-use rustix::thread::{set_thread_res_gid, set_thread_res_uid};
 
 use super::StoppedNodeError;
 
@@ -25,19 +24,26 @@ pub(super) fn as_owner<T: Send, E: Into<StoppedNodeError> + Send>(
     if is_reachable { run_as(owner, work)? } else { work() }.map_err(Into::into)
 }
 
-/// On Linux, each thread has its own credentials, which the threads that it starts inherit.
 fn run_as<T: Send>(
     (user, group): (Uid, Gid),
     work: impl FnOnce() -> T + Send,
 ) -> Result<T, StoppedNodeError> {
-    let switch_and_work = || {
-        set_thread_res_gid(group, group, group)?;
-        set_thread_res_uid(user, user, user)?;
-        io::Result::Ok(work())
-    };
+    let switch_and_work = || switch_thread(user, group).map(|()| work());
     let result = thread::scope(|scope| {
         let thread = thread::Builder::new().spawn_scoped(scope, switch_and_work)?;
         thread.join().unwrap_or_else(|payload| panic::resume_unwind(payload))
     });
     result.map_err(StoppedNodeError::SwitchUser)
+}
+
+/// On Linux, each thread has its own credentials, which the threads that it starts inherit.
+#[cfg(target_os = "linux")]
+fn switch_thread(user: Uid, group: Gid) -> io::Result<()> {
+    rustix::thread::set_thread_res_gid(group, group, group)?;
+    Ok(rustix::thread::set_thread_res_uid(user, user, user)?)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn switch_thread(_: Uid, _: Gid) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
 }
