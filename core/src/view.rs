@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use self::small_map::SmallMap;
 use crate::configuration::Configuration;
-use crate::record::{IndexKey, Key, Record, TokenV1, UsageV1};
+use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenV1, UsageV1};
 use crate::state::{Slot, StateRead};
 use crate::txn::{Dependency, Expectation, Revision};
 use crate::user::Serial;
@@ -140,6 +140,13 @@ impl<'a> View<'a> {
     #[must_use]
     pub fn untracked_state(&self) -> &'a dyn StateRead {
         self.state
+    }
+
+    /// Returns a token's trust before this request. Needs no precondition, because level and issuer change only together
+    /// with the token.
+    pub(crate) fn stored_trust(&self, serial: &Serial) -> Option<Arc<TokenTrustV1>> {
+        let slot = self.state.record(&Key::TokenTrust(serial.clone()))?;
+        if let Record::TokenTrust(trust) = slot.record { Some(trust) } else { None }
     }
 
     pub(crate) fn token_changes(&self) -> Vec<TokenChange> {

@@ -38,9 +38,7 @@ pub(crate) fn is_exemption(found: &Match<'_>) -> bool {
 /// Returns true for a token that does not count in this mode. A stolen password may have enrolled it, or the token that
 /// confirmed its enrollment.
 pub(crate) fn is_self_enrolled(cx: &Context<'_>, serial: &Serial) -> bool {
-    // The issuer changes only together with its token, so it need not be a precondition.
-    let record = cx.view.untracked_state().record(&Key::TokenTrust(serial.clone())).map(|slot| slot.record);
-    let Some(Record::TokenTrust(trust)) = record else { return false };
+    let Some(trust) = cx.view.stored_trust(serial) else { return false };
     matches!(trust.issuer, TokenIssuer::Password | TokenIssuer::SecondFactor)
 }
 

@@ -62,6 +62,5 @@ pub(crate) fn looked_up_users(cx: &Context<'_>) -> BTreeMap<Owner, Arc<UserEntry
 
 /// Returns the login that was recorded for a token's owner before this request, in lower case.
 pub(crate) fn recorded_login(cx: &Context<'_>, serial: &Serial) -> Option<Box<str>> {
-    let slot = cx.view.untracked_state().record(&Key::TokenTrust(serial.clone()))?;
-    if let Record::TokenTrust(trust) = slot.record { trust.login.as_deref().map(Into::into) } else { None }
+    cx.view.stored_trust(serial)?.login.as_deref().map(Into::into)
 }

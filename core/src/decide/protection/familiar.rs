@@ -66,8 +66,7 @@ pub(super) fn learn(cx: &mut Context<'_>) -> Option<(Owner, LoginNetwork)> {
         return None;
     }
     // A password may have obtained this token in one realm, but the network would be familiar in all.
-    let trust = cx.view.untracked_state().record(&Key::TokenTrust(cx.login.verified_token.clone()?));
-    if let Some(Record::TokenTrust(trust)) = trust.map(|slot| slot.record)
+    if let Some(trust) = cx.view.stored_trust(cx.login.verified_token.as_ref()?)
         && trust.level == TrustLevel::OwnRealms
     {
         return None;

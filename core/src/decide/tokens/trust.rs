@@ -35,10 +35,8 @@ fn is_supported(cx: &Context<'_>) -> bool {
     matches!(level, Some(Record::FormatLevel(TRUST_LEVEL..)))
 }
 
-/// Needs no precondition, because a level changes only together with its token.
 fn stored(cx: &Context<'_>, serial: &Serial) -> Option<TokenTrustV1> {
-    let slot = cx.view.untracked_state().record(&Key::TokenTrust(serial.clone()))?;
-    if let Record::TokenTrust(trust) = slot.record { Some(Arc::unwrap_or_clone(trust)) } else { None }
+    cx.view.stored_trust(serial).map(Arc::unwrap_or_clone)
 }
 
 fn store(cx: &mut Context<'_>, serial: &Serial, trust: TokenTrustV1) {
