@@ -143,6 +143,17 @@ async fn new_token_shows_its_seed_once_and_activates_on_first_code() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn search_by_an_ambiguous_code_says_so() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    for serial in ["A1", "A2"] {
+        admin.enroll(serial, "").await;
+    }
+    assert!(admin.get("/manage/tokens?q=755224").await.text().contains("several tokens match this OTP"));
+    assert!(!admin.get("/manage/tokens?q=000000").await.text().contains("search by code failed"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn locked_out_user_can_be_found_and_unlocked() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;

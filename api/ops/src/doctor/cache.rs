@@ -27,8 +27,8 @@ pub struct DoctorCache(Arc<Mutex<LastRun>>);
 #[derive(Debug, Default)]
 struct LastRun {
     findings: Vec<Finding>,
-    /// The configuration revision that the findings describe.
-    checked_revision: Option<Revision>,
+    /// When the checks last finished, and the configuration revision that the findings describe.
+    finished: Option<(Instant, Revision)>,
     /// The time at which a page request last triggered the doctor checks, and the configuration revision at that time.
     started: Option<(Instant, Revision)>,
 }
@@ -52,11 +52,13 @@ impl DoctorCache {
         count_serious(&self.lock_last_run().findings)
     }
 
-    /// Returns the cached findings, or `None` if the checks have not finished for the node's current configuration.
+    /// Returns the cached findings, or `None` if the checks have not finished recently for the current configuration.
     pub fn findings(&self, node: &Node) -> Option<Vec<Finding>> {
         let revision = node.configuration().revision;
         let last = self.lock_last_run();
-        (last.checked_revision == Some(revision)).then(|| last.findings.clone())
+        let is_current =
+            last.finished.is_some_and(|(at, seen)| seen == revision && at.elapsed() <= 2 * CACHE_TTL);
+        is_current.then(|| last.findings.clone())
     }
 
     /// Runs the checks now, without an audit row.
@@ -65,7 +67,7 @@ impl DoctorCache {
         let findings = node.doctor(caller).await?.map_err(Failure::Unaudited)?;
         let mut last = self.lock_last_run();
         last.findings.clone_from(&findings);
-        last.checked_revision = Some(revision);
+        last.finished = Some((Instant::now(), revision));
         // Remove the serials, because the cache is shared with administrators who may not list tokens.
         for finding in &mut last.findings {
             if let Finding::UnlimitedPairing(tokens) | Finding::StaticTokens(tokens) = finding {

@@ -10,21 +10,23 @@ use tessera_node::Node;
 
 use crate::layout::Health;
 
-const MAX_AGE: Duration = Duration::from_secs(3);
+const REFRESH_INTERVAL: Duration = Duration::from_secs(3);
+/// An older result is not shown: the first page after a break would report a dead node as online.
+const MAX_AGE: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HealthCache(Arc<Mutex<CacheEntry>>);
 
 #[derive(Debug, Default)]
 struct CacheEntry {
-    health: Option<Health>,
+    health: Option<(Instant, Health)>,
     requested_at: Option<Instant>,
 }
 
 impl HealthCache {
-    /// Returns the cached health. Waits only if nothing is cached yet.
+    /// Returns the cached health. Waits only if there is no recent result.
     pub(crate) async fn health(&self, node: &Node) -> Health {
-        let (cached, is_stale) = self.check_cache();
+        let (cached, is_stale) = self.check_cache(Instant::now());
         match cached {
             Some(health) => {
                 if is_stale {
@@ -37,13 +39,13 @@ impl HealthCache {
         }
     }
 
-    fn check_cache(&self) -> (Option<Health>, bool) {
+    fn check_cache(&self, now: Instant) -> (Option<Health>, bool) {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_stale = last.requested_at.is_none_or(|requested_at| requested_at.elapsed() > MAX_AGE);
+        let is_stale = last.requested_at.is_none_or(|requested_at| now - requested_at > REFRESH_INTERVAL);
         if is_stale {
-            last.requested_at = Some(Instant::now());
+            last.requested_at = Some(now);
         }
-        (last.health, is_stale)
+        (last.health.filter(|(at, _)| now - *at <= MAX_AGE).map(|(_, health)| health), is_stale)
     }
 
     async fn refresh(&self, node: &Node) -> Health {
@@ -56,7 +58,21 @@ impl HealthCache {
             has_warnings: !members.findings.is_empty()
                 || members.nodes.iter().any(|(status, _)| has_warnings(status)),
         };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).health = Some(health);
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).health = Some((Instant::now(), health));
         health
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_health_is_not_shown() {
+        let (cache, start) = (HealthCache::default(), Instant::now());
+        let health = Health { nodes: 3, reachable_nodes: 3, failure_tolerance: Some(1), has_warnings: false };
+        cache.0.lock().unwrap().health = Some((start, health));
+        assert!(cache.check_cache(start + Duration::from_secs(5)).0.is_some());
+        assert!(cache.check_cache(start + Duration::from_secs(3600)).0.is_none());
     }
 }

@@ -200,7 +200,7 @@ async fn local_admins(call: &Call) -> Result<Vec<LocalAdmin>, Failure> {
         // Using another administrator as the caller is safe here, because `rights_of` writes no audit entry in their
         // name.
         let caller = Caller { administrator, ..call.caller.clone() };
-        let rights = call.shared.node.rights_of(&caller).await?.unwrap_or_default();
+        let rights = call.shared.node.rights_of(&caller).await??;
         let is_caller = local_admin_username(call) == Some(&login);
         locals.push(LocalAdmin { login, rights: summarize_rights(&rights), is_caller });
     }

@@ -219,6 +219,7 @@ impl Search {
             users: &matches,
             unreachable_resolvers: &self.users.unavailable_resolvers,
             users_pending: self.users_pending,
+            otp_problem: self.otp_refusal.as_ref().map(ToString::to_string),
             rows: &rows,
             pager: Pager { page: self.page.page, size: ROWS_PER_PAGE, total: self.page.tokens },
             open_serial: open,

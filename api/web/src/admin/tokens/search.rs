@@ -7,6 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_core::decide::tokens::find_by_otp::SerialByOtp;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenPage};
 use tessera_core::decide::users::search::{FindUsers, UserSearchResult};
+use tessera_core::decision::Refusal;
 use tessera_core::record::TokenType;
 use tessera_core::secret::SecretText;
 use tessera_core::user::Serial;
@@ -30,6 +31,8 @@ pub(super) struct Search {
     pub(super) page: TokenPage,
     /// The token whose current code matches the query.
     pub(super) otp_match: Option<Serial>,
+    /// Why the search by code has no answer.
+    pub(super) otp_refusal: Option<Refusal>,
 }
 
 impl Search {
@@ -43,7 +46,11 @@ impl Search {
         let query = params.text("q").unwrap_or_default().trim().to_owned();
         let filter = Filter::parse(params.text("show"));
         let token_type = query.strip_prefix("type:").and_then(TokenType::find);
-        let by_code = find_by_code(call, ctx, &query).await?;
+        let (by_code, otp_refusal) = match find_by_code(call, ctx, &query).await {
+            // The digits may still be part of a serial.
+            Err(Failure::Refused { refusal, .. }) => (None, Some(refusal)),
+            found => (found?, None),
+        };
         let include_users = token_type.is_none()
             && !query.starts_with("/:")
             && query.chars().count() >= MIN_USER_QUERY_LEN
@@ -75,7 +82,7 @@ impl Search {
             ..ShowTokens::default()
         };
         let page = call.run_as_action("admin/show", show).await?;
-        Ok(Self { query, filter, users, users_pending, page, otp_match: by_code })
+        Ok(Self { query, filter, users, users_pending, page, otp_match: by_code, otp_refusal })
     }
 }
 
@@ -87,10 +94,5 @@ async fn find_by_code(call: &Call, ctx: &AdminContext, query: &str) -> Result<Op
     }
     let request =
         SerialByOtp { otp: Some(SecretText::from(query)), token_type: None, realm: None, assigned: None };
-    match call.run_as_action("admin/getSerialByOtp", request).await {
-        Ok(found) => Ok(found.map(|found| found.serial)),
-        // Treat a refusal as no match: the caller may lack permission in some realms, or the code may be ambiguous.
-        Err(Failure::Refused { .. }) => Ok(None),
-        Err(other) => Err(other),
-    }
+    Ok(call.run_as_action("admin/getSerialByOtp", request).await?.map(|found| found.serial))
 }

@@ -93,6 +93,8 @@ pub(crate) struct TokensPage<'a> {
     pub(crate) unreachable_resolvers: &'a [String],
     /// Whether resolver results are still outstanding.
     pub(crate) users_pending: bool,
+    /// Why the search by code has no answer.
+    pub(crate) otp_problem: Option<String>,
     pub(crate) rows: &'a [Row],
     pub(crate) pager: Pager,
     /// Serial of the token shown in the detail pane.
@@ -180,6 +182,9 @@ impl TokensPage<'_> {
                         li { a href=(user.address) { (Icon::People) b { (user.name) } " " span.soft { (user.login) } } }
                     }
                 }
+            }
+            @if let Some(problem) = &self.otp_problem {
+                p.soft.small { (say!(language, "The search by code failed: {problem}", "Die Suche nach dem Code ist fehlgeschlagen: {problem}")) }
             }
             @if self.users_pending {
                 p.soft.small {

@@ -89,9 +89,7 @@ fn join_status(call: &Call, ctx: &AdminContext, cluster_view: &ClusterView, node
         cluster_view.joining_nodes(call, ctx, rights).into_iter().find(|joining| joining.node == node);
     match (joining, cluster_view.record.nodes.get(&node)) {
         (Some(joining), _) => JoinStatus::Joining(joining),
-        (None, Some(NodeEntry::Member(_))) => {
-            JoinStatus::Joined(cluster_view.members.failure_tolerance.unwrap_or_default())
-        }
+        (None, Some(NodeEntry::Member(_))) => JoinStatus::Joined(cluster_view.members.failure_tolerance),
         (None, _) => JoinStatus::Aborted,
     }
 }

@@ -197,8 +197,8 @@ pub(crate) struct Progress {
 #[derive(Clone, Debug)]
 pub(crate) enum JoinStatus {
     Joining(JoiningNode),
-    /// The node is a voter. Holds the number of failures the cluster now tolerates.
-    Joined(usize),
+    /// The node is a voter. Holds the number of failures the cluster now tolerates, if it has a quorum.
+    Joined(Option<usize>),
     /// The join was cancelled, the node was removed, or the join token expired.
     Aborted,
 }
@@ -227,9 +227,10 @@ impl Progress {
                         tone: Tone::Success,
                         title: &say!(language, "Node {node} has joined as a voter", "Knoten {node} ist dem Cluster beigetreten"),
                         text: &match tolerated {
-                            0 => language.say("The cluster needs three nodes to tolerate a failure.", "Der Cluster braucht drei Knoten, um einen Ausfall zu verkraften.").to_owned(),
-                            1 => language.say("The cluster now tolerates 1 failure.", "Der Cluster verkraftet jetzt 1 Ausfall.").to_owned(),
-                            _ => say!(language, "The cluster now tolerates {tolerated} failures.", "Der Cluster verkraftet jetzt {tolerated} Ausfälle."),
+                            None => language.say("The cluster has no quorum at the moment.", "Der Cluster hat zurzeit kein Quorum.").to_owned(),
+                            Some(0) => language.say("The cluster needs three nodes to tolerate a failure.", "Der Cluster braucht drei Knoten, um einen Ausfall zu verkraften.").to_owned(),
+                            Some(1) => language.say("The cluster now tolerates 1 failure.", "Der Cluster verkraftet jetzt 1 Ausfall.").to_owned(),
+                            Some(tolerated) => say!(language, "The cluster now tolerates {tolerated} failures.", "Der Cluster verkraftet jetzt {tolerated} Ausfälle."),
                         },
                         buttons: Some(back()),
                     }.banner()),
