@@ -1,8 +1,11 @@
 //! The outcome of evaluating a request: either further [`Question`]s that the node must answer first, or a reply with
 //! its transaction and side effects.
 
+mod error_kind;
+
 use std::collections::BTreeSet;
 
+pub use self::error_kind::ErrorKind;
 use crate::facts::Question;
 use crate::message::OutgoingMessage;
 use crate::resolver_failure::ResolverFailure;
@@ -155,9 +158,36 @@ pub enum Refusal {
     InvalidSeed(SeedError),
     #[error("{0}")]
     ResolverFailed(ResolverFailure),
-    /// Any refusal without its own error code.
+    /// [`ErrorKind::Denied`] with the generic error code.
     #[error("{0}")]
-    Other(String),
+    Denied(String),
+    /// [`ErrorKind::Invalid`] with the generic error code.
+    #[error("{0}")]
+    Invalid(String),
+    /// [`ErrorKind::Conflict`] with the generic error code.
+    #[error("{0}")]
+    Conflict(String),
+    /// [`ErrorKind::NotFound`] with the generic error code.
+    #[error("{0}")]
+    NotFound(String),
+    /// [`ErrorKind::Unavailable`] with the generic error code.
+    #[error("{0}")]
+    Unavailable(String),
+    /// [`ErrorKind::UpgradePending`] with the generic error code.
+    #[error("{0}")]
+    UpgradePending(String),
+    /// [`ErrorKind::Internal`] with the generic error code.
+    #[error("{0}")]
+    Internal(String),
+    /// [`ErrorKind::Unauthenticated`] with the generic error code.
+    #[error("{0}")]
+    Unauthenticated(String),
+    /// [`ErrorKind::RateLimited`] with the generic error code.
+    #[error("{0}")]
+    RateLimited(String),
+    /// The result of [`Self::about`] and [`Self::reworded`]. To cover it, match on [`Self::kind`].
+    #[error("{message}")]
+    Detailed { kind: ErrorKind, parameter: Option<String>, message: String },
     /// Denied by a policy.
     #[error("{0}")]
     NotAllowed(String),
@@ -186,12 +216,114 @@ impl Refusal {
     /// Rejects a change that does not fit into one log entry.
     #[must_use]
     pub fn too_large() -> Self {
-        Self::Other("the change is too large for one transaction; reduce the number of tokens or items that it affects".into())
+        Self::Invalid("the change is too large for one transaction; reduce the number of tokens or items that it affects".into())
     }
 
     #[must_use]
     pub fn invalid(name: impl Into<String>, problem: impl Into<String>) -> Self {
         Self::InvalidParameter { name: name.into(), problem: problem.into() }
+    }
+
+    /// Names the request parameter at fault, and keeps the kind and text. The result has the generic error code.
+    #[must_use]
+    pub fn about(self, parameter: &str) -> Self {
+        Self::Detailed { kind: self.kind(), parameter: Some(parameter.to_owned()), message: self.to_string() }
+    }
+
+    /// Replaces the text, and keeps only the kind. The result has the generic error code.
+    #[must_use]
+    pub const fn reworded(&self, message: String) -> Self {
+        Self::Detailed { kind: self.kind(), parameter: None, message }
+    }
+
+    #[must_use]
+    pub const fn kind(&self) -> ErrorKind {
+        match self {
+            Self::MissingParameter(_)
+            | Self::InvalidParameter { .. }
+            | Self::Usage(_)
+            | Self::SeedAndGenkey
+            | Self::AmbiguousSerial(_)
+            | Self::UnknownTokenType(_)
+            | Self::NoSelection
+            | Self::Unsupported { .. }
+            | Self::AuditSearchFailed(_)
+            | Self::InvalidSeed(_)
+            | Self::InvalidPin(_)
+            | Self::InvalidPolicyName(_)
+            | Self::Invalid(_) => ErrorKind::Invalid,
+            Self::UnknownSerial(_)
+            | Self::UnknownOwner { .. }
+            | Self::UnknownUser(_)
+            | Self::UnknownResolver(_)
+            | Self::NotFound(_) => ErrorKind::NotFound,
+            Self::SeveralTokens
+            | Self::NoRelyingParty
+            | Self::TokenTypeMismatch { .. }
+            | Self::AmbiguousUser(_)
+            | Self::IdempotencyKeyReused(_)
+            | Self::ResolverExists(_)
+            | Self::TokenAlreadyAssigned
+            | Self::Conflict(_) => ErrorKind::Conflict,
+            Self::TokenInOtherRealm
+            | Self::NotAllowed(_)
+            | Self::TooManyTokens(_)
+            | Self::TooManyTokensOfType(_)
+            | Self::RealmFull(_)
+            | Self::Denied(_) => ErrorKind::Denied,
+            Self::QuotaExceeded(_) | Self::RateLimited(_) => ErrorKind::RateLimited,
+            Self::NoSession | Self::Unauthenticated(_) => ErrorKind::Unauthenticated,
+            Self::StepUpRequired => ErrorKind::SecondFactorRequired,
+            Self::ResolverFailed(_) | Self::Unavailable(_) => ErrorKind::Unavailable,
+            Self::UpgradePending(_) => ErrorKind::UpgradePending,
+            Self::Internal(_) => ErrorKind::Internal,
+            Self::Detailed { kind, .. } => *kind,
+        }
+    }
+
+    /// Returns the name of the request parameter at fault, if there is exactly one.
+    #[must_use]
+    pub fn parameter(&self) -> Option<&str> {
+        match self {
+            Self::MissingParameter(name) => Some(name),
+            Self::InvalidParameter { name, .. } => Some(name),
+            Self::Detailed { parameter, .. } => parameter.as_deref(),
+            Self::UnknownOwner { .. } | Self::UnknownUser(_) | Self::AmbiguousUser(_) => Some("user"),
+            Self::UnknownTokenType(_) | Self::TokenTypeMismatch { .. } => Some("type"),
+            Self::AmbiguousSerial(_)
+            | Self::UnknownSerial(_)
+            | Self::TokenAlreadyAssigned
+            | Self::TokenInOtherRealm => Some("serial"),
+            Self::InvalidSeed(_) => Some("otpkey"),
+            Self::InvalidPolicyName(_) | Self::ResolverExists(_) => Some("name"),
+            Self::Usage(_)
+            | Self::SeedAndGenkey
+            | Self::NoSelection
+            | Self::Unsupported { .. }
+            | Self::AuditSearchFailed(_)
+            | Self::InvalidPin(_)
+            | Self::UnknownResolver(_)
+            | Self::SeveralTokens
+            | Self::NoRelyingParty
+            | Self::IdempotencyKeyReused(_)
+            | Self::NotAllowed(_)
+            | Self::TooManyTokens(_)
+            | Self::TooManyTokensOfType(_)
+            | Self::RealmFull(_)
+            | Self::QuotaExceeded(_)
+            | Self::NoSession
+            | Self::StepUpRequired
+            | Self::ResolverFailed(_)
+            | Self::Denied(_)
+            | Self::Invalid(_)
+            | Self::Conflict(_)
+            | Self::NotFound(_)
+            | Self::Unavailable(_)
+            | Self::UpgradePending(_)
+            | Self::Internal(_)
+            | Self::Unauthenticated(_)
+            | Self::RateLimited(_) => None,
+        }
     }
 }
 

@@ -87,9 +87,10 @@ pub(crate) fn unmask<'a>(
 }
 
 pub(crate) fn secret_required(field: &str) -> Refusal {
-    Refusal::Other(format!(
+    Refusal::Invalid(format!(
         "'{field}' needs its secret, because none is stored or the connection settings have changed"
     ))
+    .about(field)
 }
 
 fn is_listed(list: &str, word: &str) -> bool {

@@ -232,7 +232,7 @@ pub(crate) async fn deny(call: &Call, denial: AccessError, errors: HttpErrors<'_
             (Refusal::NoSession, StatusCode::UNAUTHORIZED)
         }
         AccessError::NotAuthenticated => {
-            (Refusal::Other(NOT_AUTHENTICATED.to_owned()), StatusCode::UNAUTHORIZED)
+            (Refusal::Unauthenticated(NOT_AUTHENTICATED.to_owned()), StatusCode::UNAUTHORIZED)
         }
         AccessError::OutOfScope(name) => {
             let problem = format!("API key '{name}' lacks the scope required for this call");

@@ -26,7 +26,16 @@ pub const fn code(refusal: &Refusal) -> i32 {
         | Refusal::TokenAlreadyAssigned
         | Refusal::AuditSearchFailed(_)
         | Refusal::InvalidSeed(_)
-        | Refusal::Other(_) => GENERIC_ERROR_CODE,
+        | Refusal::Denied(_)
+        | Refusal::Invalid(_)
+        | Refusal::Conflict(_)
+        | Refusal::NotFound(_)
+        | Refusal::Unavailable(_)
+        | Refusal::UpgradePending(_)
+        | Refusal::Internal(_)
+        | Refusal::Unauthenticated(_)
+        | Refusal::RateLimited(_)
+        | Refusal::Detailed { .. } => GENERIC_ERROR_CODE,
         Refusal::TokenTypeMismatch { .. } => 10,
         Refusal::Usage(_) => 77,
         Refusal::SeedAndGenkey => 344,
@@ -185,7 +194,7 @@ mod tests {
             (Refusal::NoSelection, 1212),
             (Refusal::Unsupported { operation: "setPin", token_type: "HMAC" }, -311),
             (Refusal::IdempotencyKeyReused(60), -311),
-            (Refusal::Other(text()), -311),
+            (Refusal::Invalid(text()), -311),
             (Refusal::NotAllowed(text()), 410),
             (Refusal::TooManyTokens(text()), 411),
             (Refusal::TooManyTokensOfType(text()), 412),
@@ -199,7 +208,7 @@ mod tests {
     #[test]
     fn generic_errors_have_no_code_prefix() {
         assert_eq!(message(&Refusal::MissingParameter("serial")), "ERR905: Missing parameter: 'serial'");
-        assert_eq!(message(&Refusal::Other("no".to_owned())), "no");
+        assert_eq!(message(&Refusal::Invalid("no".to_owned())), "no");
     }
 
     #[test]

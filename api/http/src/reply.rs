@@ -9,6 +9,7 @@ mod json;
 mod lazy_list;
 mod ndjson;
 mod paged_list;
+mod problem;
 mod qr;
 mod xml;
 
@@ -36,6 +37,7 @@ pub use self::json::to_single_line_json;
 pub use self::lazy_list::LazyList;
 pub use self::ndjson::Lines;
 pub use self::paged_list::{Page, list_with_detail};
+pub use self::problem::Problem;
 pub use self::qr::{QrFormat, image_tag, png_uri, qr_reply, svg_uri};
 pub use self::xml::{xml_failure, xml_success};
 
@@ -285,6 +287,20 @@ pub struct Message {
 impl Message {
     pub fn new(text: impl Into<String>) -> Self {
         Self { message: text.into() }
+    }
+}
+
+/// A `detail` object with the warnings of a successful call.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Warnings {
+    pub warnings: Vec<String>,
+}
+
+impl Warnings {
+    /// Returns `None` if there are no warnings.
+    #[must_use]
+    pub fn new(warnings: Vec<String>) -> Option<Self> {
+        (!warnings.is_empty()).then_some(Self { warnings })
     }
 }
 

@@ -21,7 +21,9 @@ pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
     let node = &call.shared.node;
     let requested: Option<u32> = call.params.number("key")?;
     let to = requested.map_or_else(|| node.newest_key(), KeyId);
-    node.check_key_on_all_nodes(to).await.map_err(|problem| Failure::Unaudited(Refusal::Other(problem)))?;
+    node.check_key_on_all_nodes(to)
+        .await
+        .map_err(|problem| Failure::Unaudited(Refusal::Conflict(problem)))?;
     Ok((call.run(SwitchKey { to }).await?, to))
 }
 
@@ -60,7 +62,7 @@ pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Fai
 
 /// Wraps a reason in a refusal that will be audited.
 fn audited_failure(reason: impl std::fmt::Display) -> Failure {
-    Refusal::Other(reason.to_string()).into()
+    Refusal::Conflict(reason.to_string()).into()
 }
 
 /// Formats a list of node IDs: "node 3", "nodes 1 and 3".

@@ -216,7 +216,8 @@ fn pskc_protection(params: &mut Params) -> Result<KeyProtection, ReadError> {
     let password = params.take_secret("pskc_password");
     let key = params.take_secret("pskc_preshared");
     // A missing parameter is reported here with the generic error code instead of the usual code 905.
-    let missing = |name| ReadError::Json(Refusal::Other(Refusal::MissingParameter(name).to_string()));
+    let missing =
+        |name| ReadError::Json(Refusal::Invalid(Refusal::MissingParameter(name).to_string()).about(name));
     let kind = kind.ok_or_else(|| missing("pskc_type"))?;
     let password = password.ok_or_else(|| missing("pskc_password"))?;
     let key = key.ok_or_else(|| missing("pskc_preshared"))?;

@@ -55,7 +55,7 @@ pub fn methods(row: &UserRow) -> Vec<&'static str> {
 pub async fn export(call: Call, request: ListUserStatus) -> Result<Reply, Failure> {
     let (page, pinned) = call.audited_as(AUDIT_ACTION).run_list(request).await?;
     if let Some(name) = page.unavailable_resolvers.union(&page.truncated_resolvers).next() {
-        return Err(Refusal::Other(format!("failed to list all users of resolver {name}")).into());
+        return Err(Refusal::Unavailable(format!("failed to list all users of resolver {name}")).into());
     }
     let header = ["username", "realm", "name", "email", "status", "methods", "last_login"].map(str::to_owned);
     let rows = page.rows.into_iter().map(|row| {

@@ -40,7 +40,7 @@ pub fn otp_pin_mode(
         let Some(token) = cx.view.token(serial) else { continue };
         if token.owner.is_none() && token.realms.len() > 1 {
             let text = format!("token {serial} is in several realms, but one dedicated realm is required");
-            return Err(Refusal::Other(text).into());
+            return Err(Refusal::Conflict(text).into());
         }
     }
     let mut modes = Vec::new();
@@ -51,7 +51,7 @@ pub fn otp_pin_mode(
         Some((mode, others)) if others.iter().all(|other| other == mode) => Ok(*mode),
         None => Ok(OtpPinMode::default()),
         Some(_) => {
-            Err(Refusal::Other("the token's realms have different `otppin` policies".to_owned()).into())
+            Err(Refusal::Conflict("the token's realms have different `otppin` policies".to_owned()).into())
         }
     }
 }

@@ -128,7 +128,8 @@ pub(crate) fn local_time(cx: &mut Context<'_>) -> WallTime {
 /// Parses the `client` value that an administrator entered for a simulated request.
 pub(crate) fn parse_simulated_client(text: &str) -> Result<RequestClient, Refusal> {
     RequestClient::parse(text).ok_or_else(|| {
-        Refusal::Other(format!("the client address '{text}' is not an IP address, nas:IDENTIFIER, or both"))
+        Refusal::Invalid(format!("the client address '{text}' is not an IP address, nas:IDENTIFIER, or both"))
+            .about("client")
     })
 }
 
@@ -139,7 +140,9 @@ fn parse_client(text: &str) -> Result<Option<IpAddr>, Refusal> {
     }
     match text.parse::<IpAddr>() {
         Ok(address) => Ok(Some(address.to_canonical())),
-        Err(_) => Err(Refusal::Other(format!("the client address '{text}' is not an IP address"))),
+        Err(_) => {
+            Err(Refusal::Invalid(format!("the client address '{text}' is not an IP address")).about("client"))
+        }
     }
 }
 
@@ -226,7 +229,7 @@ pub(crate) fn value_for_token(
             .map(|(url, realms)| format!("{} in {}", mask(url, Syntax::Text), realms.join(", ")))
             .collect();
         let text = format!("the token's realms have different values for {name}: {}", conflicts.join("; "));
-        return Err(Refusal::Other(text).into());
+        return Err(Refusal::Conflict(text).into());
     }
     Ok(found.into_keys().next())
 }

@@ -294,7 +294,7 @@ fn wrong_type_error<T: ActionValue>(policy: &Policy, action: &str, raw: &RawValu
         RawValue::Off => "false",
         RawValue::Text(text) => text,
     };
-    Refusal::Other(format!(
+    Refusal::Conflict(format!(
         "policy {}: the value of {action} is {displayed}, but must be of type {kind}",
         policy.name
     ))
@@ -302,7 +302,7 @@ fn wrong_type_error<T: ActionValue>(policy: &Policy, action: &str, raw: &RawValu
 }
 
 fn invalid_policy_error(policy: &Policy, error: &ColumnError) -> Stop {
-    Refusal::Other(format!("policy {} cannot be applied: {error}", policy.name)).into()
+    Refusal::Conflict(format!("policy {} cannot be applied: {error}", policy.name)).into()
 }
 
 impl Policy {

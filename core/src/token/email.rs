@@ -40,7 +40,8 @@ impl TokenRules for Email {
     fn enroll(&self, cx: &mut Context<'_>, request: &Init, draft: &mut TokenDraft) -> Result<(), Stop> {
         let address = non_blank(request.email_address.as_deref());
         // LinOTP does not use its missing-parameter error code here.
-        let address = address.ok_or_else(|| Refusal::Other(format!("Missing parameter: '{ADDRESS}'")))?;
+        let address = address
+            .ok_or_else(|| Refusal::Invalid(format!("Missing parameter: '{ADDRESS}'")).about(ADDRESS))?;
         set_seed(cx, request, draft)?;
         draft.token.info.insert(ADDRESS.into(), InfoValue::Text(address.into()));
         Ok(())

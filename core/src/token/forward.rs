@@ -54,7 +54,7 @@ impl TokenRules for Forward {
 
     /// Issues a challenge for the target token and adds that token's details.
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
-        let refuse = |error: TokenError| Stop::from(Refusal::Other(error.to_string()));
+        let refuse = |error: TokenError| Stop::from(Refusal::Conflict(error.to_string()));
         let Some(Target { serial, token, .. }) = find(cx, trigger.token).map_err(refuse)? else {
             return Err(refuse(TokenError::Unusable("not a forward token")));
         };

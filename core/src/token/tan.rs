@@ -119,7 +119,9 @@ pub(crate) fn adopt_codes(
     list: &SecretText,
 ) -> Result<(), Refusal> {
     if format_level(cx) < GUARDS_LEVEL {
-        return Err(Refusal::Other("codes can be imported once all nodes run this version".to_owned()));
+        return Err(Refusal::UpgradePending(
+            "codes can be imported once all nodes run this version".to_owned(),
+        ));
     }
     let count =
         code_list::entries(list.expose().as_bytes()).and_then(|entries| i64::try_from(entries.len()).ok());

@@ -144,7 +144,7 @@ impl TokenRules for Totp {
         if !matches!(seconds, 30 | 60) {
             return Err(invalid_step(seconds));
         }
-        let old = stored_step(token).map_err(|error| Refusal::Other(error.to_string()))?.unwrap_or(30);
+        let old = stored_step(token).map_err(|error| Refusal::Conflict(error.to_string()))?.unwrap_or(30);
         let rescaled = u128::from(usage.next_counter) * u128::from(old) / u128::from(seconds);
         usage.next_counter = u64::try_from(rescaled).unwrap_or(u64::MAX);
         // Discard the resync state, which is based on the old step length.
@@ -159,7 +159,7 @@ impl TokenRules for Totp {
         seed: &SecretText,
         names: UriNames<'_>,
     ) -> Result<Option<SecretText>, Refusal> {
-        let step = stored_step(token).map_err(|error| Refusal::Other(error.to_string()))?.unwrap_or(30);
+        let step = stored_step(token).map_err(|error| Refusal::Conflict(error.to_string()))?.unwrap_or(30);
         if !matches!(step, 30 | 60) {
             return Err(invalid_step(step));
         }

@@ -204,7 +204,7 @@ fn rejects_parameters_that_authenticator_apps_do_not_support() {
         let request =
             Init { token_type: Some("totp".to_owned()), time_step: Some(step), ..init("A", SEED, "", "") };
         assert!(
-            matches!(enroll_err(&request), Refusal::InvalidParameter { .. } | Refusal::Other(_)),
+            matches!(enroll_err(&request), Refusal::InvalidParameter { .. } | Refusal::Invalid(_)),
             "{step} s"
         );
     }
@@ -336,7 +336,10 @@ fn scope_is_stored_and_sets_the_default_description() {
     }
     for malformed in ["{", r#"{"path":"validate"}"#, "validate", "[1]"] {
         let request = Init { scope: Some(malformed.to_owned()), ..init("A", SEED, "", "") };
-        assert!(matches!(enroll_err(&request), Refusal::Other(_)), "{malformed}");
+        assert!(
+            matches!(enroll_err(&request), refusal if refusal.parameter() == Some("scope")),
+            "{malformed}"
+        );
     }
 }
 

@@ -71,16 +71,18 @@ fn pin_of_a_spass_token_is_not_copied() {
 fn replacement_requires_an_existing_owner() {
     let mut state = alice_with_token();
     enroll(&mut state, &init("N", SEED, "", ""));
-    assert!(matches!(state.run(&lost_token_request("N")), Err(Refusal::Other(_))));
+    assert!(matches!(state.run(&lost_token_request("N")), Err(Refusal::Conflict(_))));
     assert_eq!(state.run(&lost_token_request("X")), Err(Refusal::UnknownSerial("X".to_owned())));
-    assert!(matches!(state.run(&lost_token_request("")), Err(Refusal::Other(_))));
+    assert!(
+        matches!(state.run(&lost_token_request("")), Err(refusal) if refusal.parameter() == Some("serial"))
+    );
     enroll(&mut state, &init("lostA", SEED, "", ""));
     assert!(matches!(state.run(&lost_token_request("A")), Err(Refusal::TokenTypeMismatch { .. })));
     assert!(state.token("A").active);
     assert_eq!(state.token("lostA").token_type, TokenType::Hmac);
     state.directory.clear();
     enroll(&mut TestState::new(), &init("B", SEED, "", ""));
-    assert!(matches!(state.run(&lost_token_request("A")), Err(Refusal::Other(_))));
+    assert!(matches!(state.run(&lost_token_request("A")), Err(Refusal::Conflict(_))));
 }
 
 /// Users with an address or phone number get an email or SMS token. All others get a password.

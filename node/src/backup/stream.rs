@@ -39,7 +39,7 @@ impl Node {
     pub async fn backup(&self, caller: Caller) -> Result<BackupStream, StartBackupError> {
         let Ok(permit) = self.backup_permits().try_acquire_owned() else {
             let text = "a backup of this node is already in progress: wait for it to finish";
-            return Err(StartBackupError::Refused(Refusal::Other(text.to_owned())));
+            return Err(StartBackupError::Refused(Refusal::Conflict(text.to_owned())));
         };
         self.run(TakeBackup, caller).await?.map_err(StartBackupError::Refused)?;
         let state = self.store().barrier().await.map_err(RunError::from)?;

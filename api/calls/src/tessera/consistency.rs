@@ -209,7 +209,7 @@ pub(crate) async fn sign_audit_log(call: Call) -> Result<Reply, Failure> {
         Ok(_) => {}
         Err(SignAuditError::Run(error)) => return Err(error.into()),
         Err(error @ (SignAuditError::Key | SignAuditError::History(_) | SignAuditError::Refused(_))) => {
-            return Err(Refusal::Other(format!("failed to sign the audit log: {error}")).into());
+            return Err(Refusal::Unavailable(format!("failed to sign the audit log: {error}")).into());
         }
     }
     node.audit_log().await?;
@@ -221,7 +221,10 @@ fn position(row: u64, hash: &[u8]) -> ChainPosition {
 }
 
 fn read_failure(error: &dyn std::error::Error) -> Failure {
-    Failure::Refused { refusal: Refusal::Other(format!("failed to read the audit log: {error}")), id: 1 }
+    Failure::Refused {
+        refusal: Refusal::Unavailable(format!("failed to read the audit log: {error}")),
+        id: 1,
+    }
 }
 
 fn number_param(call: &Call, name: &str) -> Result<Option<u64>, Failure> {

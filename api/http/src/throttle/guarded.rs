@@ -165,7 +165,7 @@ impl Attempt {
         {
             self.throttled = Some(ThrottleReason::TooManyFailures(key, time));
             cx.skip_commit();
-            return Err(Refusal::Other("throttled: too many failures".to_owned()));
+            return Err(Refusal::RateLimited("throttled: too many failures".to_owned()));
         }
         if self.is_familiar {
             for key in self.subjects.iter_mut().chain(&mut self.verified_subject) {
@@ -182,9 +182,11 @@ impl Attempt {
         }
         match self.throttled {
             Some(ThrottleReason::TooManyFailures(..)) => {
-                Err(Refusal::Other("throttled: too many failures".to_owned()))
+                Err(Refusal::RateLimited("throttled: too many failures".to_owned()))
             }
-            Some(ThrottleReason::Writes(_)) => Err(Refusal::Other("throttled: too many requests".to_owned())),
+            Some(ThrottleReason::Writes(_)) => {
+                Err(Refusal::RateLimited("throttled: too many requests".to_owned()))
+            }
             None => Ok(()),
         }
     }

@@ -29,7 +29,9 @@ pub struct Reports {
 fn read_failure(error: SearchError) -> Failure {
     match error {
         SearchError::Run(error) => Failure::Run(error),
-        SearchError::History(error) => Refusal::Other(format!("failed to read the reports: {error}")).into(),
+        SearchError::History(error) => {
+            Refusal::Unavailable(format!("failed to read the reports: {error}")).into()
+        }
     }
 }
 

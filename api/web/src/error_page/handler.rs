@@ -50,7 +50,16 @@ pub(crate) fn refusal_page(
         | Refusal::TokenAlreadyAssigned
         | Refusal::AuditSearchFailed(_)
         | Refusal::InvalidSeed(_)
-        | Refusal::Other(_)
+        | Refusal::Denied(_)
+        | Refusal::Invalid(_)
+        | Refusal::Conflict(_)
+        | Refusal::NotFound(_)
+        | Refusal::Unavailable(_)
+        | Refusal::UpgradePending(_)
+        | Refusal::Internal(_)
+        | Refusal::Unauthenticated(_)
+        | Refusal::RateLimited(_)
+        | Refusal::Detailed { .. }
         | Refusal::TooManyTokens(_)
         | Refusal::TooManyTokensOfType(_)
         | Refusal::RealmFull(_)

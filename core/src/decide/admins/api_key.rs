@@ -88,10 +88,14 @@ impl Request for CreateApiKey {
         }
         let login = AdminLogin::from(name);
         if cx.view.get(&Key::Admin(login.clone())).is_some() {
-            return Err(Refusal::Other(format!("'{name}' is an administrator; choose another name")).into());
+            return Err(Refusal::Conflict(format!("'{name}' is an administrator; choose another name"))
+                .about("name")
+                .into());
         }
         if cx.view.get(&Key::ApiKey(login.clone())).is_some() {
-            return Err(Refusal::Other(format!("API key '{name}' already exists; revoke it first")).into());
+            return Err(Refusal::Conflict(format!("API key '{name}' already exists; revoke it first"))
+                .about("name")
+                .into());
         }
         let now = cx.facts.now;
         let secret = BASE32_NOPAD.encode(&cx.random.bytes::<SECRET_BYTES>()).to_ascii_lowercase();

@@ -125,7 +125,9 @@ fn existing_admin_key(cx: &mut Context<'_>, login: &str) -> Result<Key, Stop> {
     let key = Key::Admin(AdminLogin::from(login));
     match cx.view.get(&key) {
         Some(_) => Ok(key),
-        None => Err(Refusal::Other(format!("local administrator '{login}' not found")).into()),
+        None => Err(Refusal::NotFound(format!("local administrator '{login}' not found"))
+            .about("username")
+            .into()),
     }
 }
 
@@ -151,10 +153,14 @@ impl Request for AddAdmin {
         let password = new_password(cx, "password", self.password.as_ref())?;
         let name = AdminLogin::from(login);
         if cx.view.get(&Key::Admin(name.clone())).is_some() {
-            return Err(Refusal::Other(format!("local administrator '{login}' already exists")).into());
+            return Err(Refusal::Conflict(format!("local administrator '{login}' already exists"))
+                .about("username")
+                .into());
         }
         if cx.view.get(&Key::ApiKey(name)).is_some() {
-            return Err(Refusal::Other(format!("'{login}' is an API key; choose another name")).into());
+            return Err(Refusal::Conflict(format!("'{login}' is an API key; choose another name"))
+                .about("username")
+                .into());
         }
         put_admin(cx, login, password)?;
         cx.audit.success = true;
@@ -175,7 +181,7 @@ impl Request for SetAdminPassword {
             && cx.view.configuration().settings.has_strict_admin_accounts()
         {
             let problem = "changing your own password requires the current one; use --current-password or /tools/setPassword";
-            return Err(Refusal::Other(problem.to_owned()).into());
+            return Err(Refusal::Denied(problem.to_owned()).into());
         }
         existing_admin_key(cx, login)?;
         put_admin(cx, login, password)?;
@@ -194,7 +200,7 @@ impl Request for RemoveAdmin {
         let key = existing_admin_key(cx, login)?;
         if cx.view.index(&IndexKey::Admins).len() < 2 {
             let problem = format!("'{login}' is the last local administrator; add another one first");
-            return Err(Refusal::Other(problem).into());
+            return Err(Refusal::Conflict(problem).into());
         }
         cx.view.delete(key);
         release_credentials(cx, login);
@@ -209,7 +215,7 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
         return Err(Refusal::invalid("admin", "an administrator needs a login and a password").into());
     }
     let hash_result = cx.ask(Question::HashPassword { password: password.clone() })?.hash()?;
-    let hash = hash_result.map_err(|problem| Refusal::Other(problem.to_owned()))?.clone();
+    let hash = hash_result.map_err(|problem| Refusal::Internal(problem.to_owned()))?.clone();
     let password = cx.seal(Purpose::Administrator, login, hash.expose().as_bytes())?;
     cx.view.put(Key::Admin(AdminLogin::from(login)), Record::Admin(Arc::new(AdminV1 { password })));
     Ok(())

@@ -17,20 +17,20 @@ impl Request for ChangeOwnPassword {
     type Reply = ();
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let refuse = |text: &str| Refusal::Other(text.to_owned());
+        let refuse = |text: &str| Refusal::Denied(text.to_owned());
         let facts = cx.facts;
         let caller =
             facts.caller.administrator.as_ref().filter(|caller| is_local_admin_resolver(&caller.resolver));
         let caller =
             caller.ok_or_else(|| refuse("only local administrators can change their password here"))?;
-        let missing = || refuse("'old_password' and 'new_password' are required");
+        let missing = || Refusal::Invalid("'old_password' and 'new_password' are required".to_owned());
         let old = self.old_password.clone().ok_or_else(missing)?;
         let new = new_password(cx, "new_password", Some(self.new.as_ref().ok_or_else(missing)?))?;
         let login = AdminLogin { login: caller.login.clone(), password: old };
         cx.audit.user = caller.login.as_str().into();
         cx.audit.realm = caller.realm.as_str().into();
         if !login.local_password_matches(cx)? {
-            return Err(refuse("the old password is wrong").into());
+            return Err(refuse("the old password is wrong").about("old_password").into());
         }
         cx.audit.success = true;
         put_admin(cx, &caller.login, new)?;

@@ -45,7 +45,7 @@ impl Request for RecoverAdmin {
         let password = new_password(cx, "password", Some(&self.password))?;
         let is_new = cx.view.get(&Key::Admin(login.into())).is_none();
         if is_new && cx.view.get(&Key::ApiKey(login.into())).is_some() {
-            return Err(Refusal::Other(format!("'{login}' is an API key; choose another name")).into());
+            return Err(Refusal::Conflict(format!("'{login}' is an API key; choose another name")).into());
         }
         cx.note(if is_new { "account created" } else { "password replaced" });
         put_admin(cx, login, password)?;
@@ -79,9 +79,10 @@ fn make_owner(cx: &mut Context<'_>, login: &str) -> Result<(), Stop> {
         return Ok(());
     }
     if format_level(cx) < GUARDS_LEVEL {
-        return Err(
-            Refusal::Other("an Owner can be recovered once all nodes run this version".to_owned()).into()
-        );
+        return Err(Refusal::UpgradePending(
+            "an Owner can be recovered once all nodes run this version".to_owned(),
+        )
+        .into());
     }
     // Earlier versions could store a policy that cannot be parsed, which denies its actions to everyone.
     for policy in

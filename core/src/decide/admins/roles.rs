@@ -98,7 +98,7 @@ impl Request for AddAdminWithRole {
             && configuration.policies.open_permission_scopes().next().is_some()
         {
             let problem = "choose a role; without one, the account would have every permission that no policy restricts";
-            return Err(Refusal::Other(problem.to_owned()).into());
+            return Err(Refusal::Invalid(problem.to_owned()).about("role").into());
         }
         Ok(())
     }
@@ -129,7 +129,7 @@ fn add_to_admin_realm(cx: &mut Context<'_>, resolver: &str) -> Result<(), Stop> 
             let problem = format!(
                 "policy {policy} would also grant permissions to {account}; restrict its users first"
             );
-            return Err(Refusal::Other(problem).into());
+            return Err(Refusal::Conflict(problem).into());
         }
     }
     Arc::make_mut(&mut realm).resolvers.push(spec);

@@ -49,7 +49,7 @@ pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
         // The last token has expired, for example. Do not obstruct the repair.
         return Ok(());
     };
-    Err(Refusal::Other(format!("{ADMIN_TOKEN_REQUIRED} {problem}")).into())
+    Err(Refusal::Conflict(format!("{ADMIN_TOKEN_REQUIRED} {problem}")).into())
 }
 
 fn affects_local_admins(cx: &Context<'_>) -> bool {

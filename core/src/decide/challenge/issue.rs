@@ -78,7 +78,7 @@ fn challenge_each(
     if challenges.is_empty() {
         let serials: Vec<String> = tokens.iter().map(|token| format!("'{}'", token.serial)).collect();
         let text = format!("None of the available tokens triggered a challenge: [{}]", serials.join(", "));
-        return Err(Refusal::Other(text).into());
+        return Err(Refusal::Conflict(text).into());
     }
     Ok(ChallengeReply::Several { transaction_id: root, challenges })
 }

@@ -20,7 +20,7 @@ impl Request for RecordGap {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let new = &self.0;
         if format_level(cx) < AUDIT_GAPS_LEVEL {
-            return Err(Refusal::Other("upgrade all nodes to record the gap".to_owned()).into());
+            return Err(Refusal::UpgradePending("upgrade all nodes to record the gap".to_owned()).into());
         }
         let mut gaps = match cx.view.get(&Key::AuditGaps) {
             Some(Record::AuditGaps(gaps)) => gaps.to_vec(),
@@ -35,7 +35,9 @@ impl Request for RecordGap {
             old.first <= new.last.saturating_add(1) && new.first <= old.last.saturating_add(1)
         };
         if new.last <= anchor || gaps.iter().any(touches) {
-            return Err(Refusal::Other("the gap has already been recorded or has expired".to_owned()).into());
+            return Err(
+                Refusal::Conflict("the gap has already been recorded or has expired".to_owned()).into()
+            );
         }
         gaps.insert(gaps.partition_point(|old| old.first < new.first), new.clone());
         gaps.drain(..gaps.partition_point(|old| old.last <= anchor).saturating_sub(EXPIRED_GAPS_MAX));

@@ -41,12 +41,14 @@ impl Request for SwitchKey {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<KeyId, Stop> {
         let Some(Record::ClusterSecret(check)) = cx.view.get(&key_check_record_key()) else {
-            return Err(Refusal::Other("the cluster is still bootstrapping".to_owned()).into());
+            return Err(Refusal::Unavailable("the cluster is still bootstrapping".to_owned()).into());
         };
         let from = check.secret.key;
         cx.audit.action_detail = format!("key {} -> {}", from.0, self.to.0).into();
         if cx.facts.keyring.check_value(self.to).is_none() {
-            return Err(Refusal::Other(format!("this node does not have key {}", self.to.0)).into());
+            return Err(Refusal::NotFound(format!("this node does not have key {}", self.to.0))
+                .about("key")
+                .into());
         }
         if from != self.to {
             let text = cx.facts.keyring.open(Purpose::Cluster, KEY_CHECK, &check.secret)?;

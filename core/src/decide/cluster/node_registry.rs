@@ -110,7 +110,7 @@ pub(super) fn store(cx: &mut Context<'_>, nodes: NodesV1) {
 }
 
 pub(super) fn rejection(text: impl Into<String>) -> Stop {
-    Refusal::Other(text.into()).into()
+    Refusal::Conflict(text.into()).into()
 }
 
 fn members(nodes: &NodesV1) -> impl Iterator<Item = u64> {
@@ -166,12 +166,17 @@ impl InviteNode {
             return Err(Refusal::invalid("lifetime", problem).into());
         }
         let now = cx.facts.now;
-        let mut nodes = load(cx).ok_or_else(|| rejection("the cluster is still bootstrapping; try again"))?;
+        let mut nodes = load(cx).ok_or_else(|| {
+            Refusal::Unavailable("the cluster is still bootstrapping; try again".to_owned())
+        })?;
         if let Some(old) = self.replaces
             && !matches!(nodes.nodes.get(&old), Some(NodeEntry::Member(_)))
         {
             let member_ids = format_id_list(members(&nodes));
-            return Err(rejection(format!("node {old} cannot be replaced; current members: {member_ids}")));
+            return Err(Refusal::NotFound(format!(
+                "node {old} cannot be replaced; current members: {member_ids}"
+            ))
+            .into());
         }
         nodes.retire_stale_invitations(now, self.replaces);
         if nodes.nodes.values().filter(|entry| !matches!(entry, NodeEntry::Retired(_))).count() >= MEMBERS_MAX
@@ -277,7 +282,7 @@ impl RegisterNode {
             )));
         };
         if !constant_time_eq(&token_hash(token), &invitation.token_hash) {
-            return Err(rejection(format!("invalid join token for node {id}")));
+            return Err(Refusal::Denied(format!("invalid join token for node {id}")).into());
         }
         if invitation.expires_at <= now {
             return Err(rejection(format!(
@@ -336,9 +341,10 @@ impl Request for RetireNode {
             }
             Some(NodeEntry::Member(_) | NodeEntry::Expected | NodeEntry::Invited(_)) => {}
             None => {
-                return Err(rejection(format!(
+                return Err(Refusal::NotFound(format!(
                     "cannot remove unknown node {id}; current members: {member_ids}"
-                )));
+                ))
+                .into());
             }
         }
         nodes.nodes.insert(id, NodeEntry::Retired(cx.facts.now));
@@ -388,7 +394,9 @@ mod tests {
     #[track_caller]
     fn assert_rejected(state: &mut TestState, request: &RegisterNode, part: &str) {
         match state.run(request) {
-            Err(Refusal::Other(text)) => assert!(text.contains(part), "{part:?} is not in {text:?}"),
+            Err(Refusal::Conflict(text) | Refusal::Denied(text)) => {
+                assert!(text.contains(part), "{part:?} is not in {text:?}")
+            }
             other => panic!("{other:?}"),
         }
         assert!(!state.last_audit().success && state.last_audit().info.contains(part));
@@ -473,7 +481,7 @@ mod tests {
         assert_rejected(&mut state, &node(4, 9), "cannot be reused");
         assert_eq!(state.run(&InviteNode::default()).unwrap().node, 5);
         assert!(
-            matches!(state.run(&RetireNode { node: 9 }), Err(Refusal::Other(text)) if text.contains("members: 1"))
+            matches!(state.run(&RetireNode { node: 9 }), Err(Refusal::NotFound(text)) if text.contains("members: 1"))
         );
     }
 
@@ -481,7 +489,7 @@ mod tests {
     fn last_member_cannot_be_removed() {
         let mut state = bootstrapped_state();
         assert!(
-            matches!(state.run(&RetireNode { node: 1 }), Err(Refusal::Other(text)) if text.contains("only member"))
+            matches!(state.run(&RetireNode { node: 1 }), Err(Refusal::Conflict(text)) if text.contains("only member"))
         );
         assert_eq!(state.run(&RetireNode { node: 2 }), Ok(true), "an initial node that never registered");
         assert_rejected(&mut state, &node(2, 2), "cannot be reused");
@@ -492,7 +500,7 @@ mod tests {
         let mut state = bootstrapped_state();
         let replacement_for = |old| InviteNode { replaces: Some(old), ..InviteNode::default() };
         assert!(
-            matches!(state.run(&replacement_for(2)), Err(Refusal::Other(text)) if text.contains("members: 1"))
+            matches!(state.run(&replacement_for(2)), Err(Refusal::NotFound(text)) if text.contains("members: 1"))
         );
         state.run(&node(2, 2)).unwrap();
         let first = state.run(&replacement_for(2)).unwrap();

@@ -42,7 +42,7 @@ impl Request for Restore {
         let state = cx.view.untracked_state();
         if state.record(&Key::ClusterSecret(KEY_CHECK.into())).is_none() {
             let problem = "the backup was taken before the cluster finished bootstrapping";
-            return Err(Refusal::Other(problem.to_owned()).into());
+            return Err(Refusal::Invalid(problem.to_owned()).into());
         }
         cx.counter_rule = CounterRule::Unaffected;
         let mut restored = RestoreSummary::default();

@@ -24,7 +24,7 @@ impl Request for SetupSecurityModule {
         if let Some(module) = self.module.as_deref().filter(|module| ![active, MODULE_NAME].contains(module))
         {
             return Err(
-                Refusal::Other(format!("the active security module is {active}, not '{module}'")).into()
+                Refusal::Conflict(format!("the active security module is {active}, not '{module}'")).into()
             );
         }
         let connected = check_key(cx.view.untracked_state(), cx.facts.keyring).is_ok();

@@ -75,7 +75,7 @@ impl Request for ApplyConfig {
 
 fn add_removals(cx: &mut Context<'_>, plan: &mut Plan) -> Result<(), Refusal> {
     if plan.targets.is_empty() {
-        return Err(Refusal::Other(
+        return Err(Refusal::Invalid(
             "the file is empty, so pruning would remove the whole configuration".to_owned(),
         ));
     }

@@ -92,7 +92,7 @@ pub(super) fn extent(cx: &mut Context<'_>) -> Option<ConfigHistoryV1> {
 
 pub(super) fn required_extent(cx: &mut Context<'_>) -> Result<ConfigHistoryV1, Refusal> {
     extent(cx).ok_or_else(|| {
-        Refusal::Other("the configuration history starts once all nodes run this version".to_owned())
+        Refusal::UpgradePending("the configuration history starts once all nodes run this version".to_owned())
     })
 }
 
@@ -100,21 +100,23 @@ pub(super) fn required_extent(cx: &mut Context<'_>) -> Result<ConfigHistoryV1, R
 pub(super) fn load(cx: &Context<'_>, version: u64) -> Result<Arc<ConfigChangeV1>, Refusal> {
     match cx.view.untracked_state().record(&key(version)).map(|slot| slot.record) {
         Some(Record::ConfigChange(change)) => Ok(change),
-        _ => Err(Refusal::Other(format!("change {version} is not in the configuration history"))),
+        _ => Err(Refusal::NotFound(format!("change {version} is not in the configuration history"))
+            .about("version")),
     }
 }
 
 pub(super) fn details(cx: &Context<'_>, version: u64) -> Result<Details, Stop> {
     let change = load(cx, version)?;
     let Some(sealed) = &change.details else {
-        return Err(Refusal::Other(format!(
+        return Err(Refusal::Conflict(format!(
             "the values of change {version} were not kept, because they exceed 1 MiB"
         ))
         .into());
     };
     let json = cx.facts.keyring.open(Purpose::ConfigChange, &version.to_string(), sealed)?;
-    serde_json::from_slice(&json)
-        .map_err(|_| Refusal::Other(format!("this version of Tessera cannot read change {version}")).into())
+    serde_json::from_slice(&json).map_err(|_| {
+        Refusal::UpgradePending(format!("this version of Tessera cannot read change {version}")).into()
+    })
 }
 
 /// Returns the changes that lead from version `from` to version `to`, oldest first.
@@ -122,7 +124,7 @@ pub(super) fn between(cx: &mut Context<'_>, from: u64, to: u64) -> Result<Vec<De
     let ConfigHistoryV1 { oldest, current, .. } = required_extent(cx)?;
     if let Some(version) = [to, from].into_iter().find(|version| !(oldest..=current).contains(version)) {
         let problem = format!("version {version} not found; the history has versions {oldest} to {current}");
-        return Err(Refusal::Other(problem).into());
+        return Err(Refusal::NotFound(problem).into());
     }
     (from + 1..=to).map(|version| details(cx, version)).collect()
 }

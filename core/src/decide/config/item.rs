@@ -170,7 +170,7 @@ impl Item {
     pub(super) fn allow_only(&self, known: &[&str]) -> Result<(), Refusal> {
         match self.0.keys().find(|field| !known.contains(&field.as_str())) {
             Some(field) => {
-                Err(Refusal::Other(format!("unknown field '{field}'; expected {}", known.join(", "))))
+                Err(Refusal::Invalid(format!("unknown field '{field}'; expected {}", known.join(", "))))
             }
             None => Ok(()),
         }

@@ -74,14 +74,16 @@ impl Request for RollbackConfig {
                 && now != after
                 && now != before
             {
-                return Err(Refusal::Other(format!("{id} has changed again since change {version}")).into());
+                return Err(
+                    Refusal::Conflict(format!("{id} has changed again since change {version}")).into()
+                );
             }
             if matches!(id.kind, Kind::Provider(_))
                 && now != before
                 && now.as_ref().is_some_and(|now| now.has("managed"))
             {
                 // The history has the provider's password, but the caller may not.
-                return Err(Refusal::Other(format!(
+                return Err(Refusal::Denied(format!(
                     "{id} is managed and can be changed only with its password"
                 ))
                 .into());

@@ -37,7 +37,7 @@ pub(super) fn check_administrators(
         }
         (None, None) => return Ok(()),
     };
-    Err(Refusal::Other(format!("{problem}; use --enforce to apply the change anyway")).into())
+    Err(Refusal::Conflict(format!("{problem}; use --enforce to apply the change anyway")).into())
 }
 
 fn lockout(cx: &mut Context<'_>, after: &Arc<Configuration>) -> Result<Option<String>, Stop> {
@@ -125,7 +125,7 @@ pub(super) fn check_orphans(
     if is_allowed || problems.is_empty() {
         return Ok(problems);
     }
-    Err(Refusal::Other(format!(
+    Err(Refusal::Conflict(format!(
         "{}; move or delete the tokens first, or use --orphan-tokens",
         problems.join("; ")
     )))

@@ -106,7 +106,7 @@ impl Plan {
     ) -> Result<ChangeReport, Stop> {
         let version = history::extent(cx).map(|history| history.current);
         if options.expected_version.is_some_and(|expected| Some(expected) != version) {
-            return Err(Refusal::Other(
+            return Err(Refusal::Conflict(
                 "the configuration has changed since the preview; review the changes again".to_owned(),
             )
             .into());
@@ -168,7 +168,7 @@ impl Plan {
         if loads.count() > RESOLVER_LOADS_MAX {
             let problem =
                 format!("the change involves more than {} resolvers; split it", RESOLVER_LOADS_MAX / 2);
-            return Err(Refusal::Other(problem).into());
+            return Err(Refusal::Invalid(problem).into());
         }
         if self.targets.len() > SMALL_PLAN_MAX { cx.acquire_permit(LongList::Tokens, None) } else { Ok(()) }
     }
@@ -293,7 +293,7 @@ fn load_pending(cx: &mut Context<'_>, policies: Option<PolicySet>) -> Configurat
 fn name_item(id: &ItemId, stop: Stop) -> Stop {
     match stop {
         Stop::Refuse(Refusal::NotAllowed(problem)) => Refusal::NotAllowed(format!("{id}: {problem}")).into(),
-        Stop::Refuse(refusal) => Refusal::Other(mask(&format!("{id}: {refusal}"), Syntax::Text)).into(),
+        Stop::Refuse(refusal) => refusal.reworded(mask(&format!("{id}: {refusal}"), Syntax::Text)).into(),
         Stop::Ask(_) | Stop::Defect(_) => stop,
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn set(
             || known.is_some_and(|field| matches!(field.value_type, FieldType::Mapping | FieldType::Json))
     };
     if let Some((field, _)) = item.0.iter().find(|(field, value)| value.is_object() && !is_mapping(field)) {
-        return Err(Refusal::Other(format!(
+        return Err(Refusal::Invalid(format!(
             "'{field}' must be a value, or a table with from_file or from_env"
         ))
         .into());
@@ -92,14 +92,16 @@ fn set_setting(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Sto
     if ResolverField::parse(&key).is_some()
         || matches!(LegacyProviderKey::parse(&key), Some(LegacyProviderKey::Config(_)))
     {
-        return Err(Refusal::Other("define resolvers and providers in their own sections".to_owned()).into());
+        return Err(
+            Refusal::Invalid("define resolvers and providers in their own sections".to_owned()).into()
+        );
     }
     if key == DEFAULT_REALM {
         let is_set = SetDefaultRealm { realm: Some(value.clone()) }.decide(cx)?;
         return if is_set || value.is_empty() {
             Ok(())
         } else {
-            Err(Refusal::Other(format!("realm {value} not found")).into())
+            Err(Refusal::NotFound(format!("realm {value} not found")).into())
         };
     }
     if let Some(channel) = Channel::ALL.into_iter().find(|channel| channel.default_provider_key() == key) {
@@ -213,7 +215,7 @@ fn provider_params(channel: Channel, name: &str) -> ProviderParams {
 fn require_applied(outcome: ProviderChangeOutcome) -> Result<(), Stop> {
     match outcome {
         ProviderChangeOutcome::Applied => Ok(()),
-        ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Other(problem).into()),
+        ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Conflict(problem).into()),
     }
 }
 
@@ -317,7 +319,7 @@ fn set_sink(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> 
         secrets: sent.into_iter().map(|kind| (kind, SecretText::new(item.text(kind.name())))).collect(),
     };
     if request.decide(cx)?.is_some() {
-        return Err(Refusal::Other("a webhook needs its signing 'secret'".to_owned()).into());
+        return Err(Refusal::Invalid("a webhook needs its signing 'secret'".to_owned()).into());
     }
     require_kept(cx, id, kept.into_iter().map(SinkSecret::name))
 }

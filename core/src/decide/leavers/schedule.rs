@@ -23,7 +23,9 @@ pub fn is_due(job: &LeaversV1, settings: &Settings, now: UnixMillis) -> bool {
 
 fn update(cx: &mut Context<'_>, change: impl FnOnce(&mut LeaversV1)) -> Result<(), Stop> {
     if format_level(cx) < LEAVERS_LEVEL {
-        return Err(Refusal::Other("the leavers job needs all nodes to be upgraded".to_owned()).into());
+        return Err(
+            Refusal::UpgradePending("the leavers job needs all nodes to be upgraded".to_owned()).into()
+        );
     }
     cx.view.read(&Key::Leavers);
     let mut job = job_state(cx.view.untracked_state());

@@ -518,7 +518,7 @@ mod tests {
         assert_eq!(run_diagnosis(&mut state, "alice", "").reason, DiagnosisReason::TokenForbidden);
         assert_eq!(run_diagnosis(&mut state, "alice", "192.0.2.1").reason, DiagnosisReason::Ready);
         let request = Diagnose { user: UserParams::login("alice"), client: Some("vpn".to_owned()) };
-        assert!(matches!(state.run(&request), Err(Refusal::Other(text)) if text.contains("'vpn'")));
+        assert!(matches!(state.run(&request), Err(refusal) if refusal.to_string().contains("'vpn'")));
         assert_eq!(state.run(&Diagnose::default()), Err(Refusal::MissingParameter("user")));
     }
 

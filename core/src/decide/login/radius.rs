@@ -55,7 +55,7 @@ pub(crate) fn find_radius_client<'c>(
     name: &str,
 ) -> Result<&'c RadiusClientEntry, Refusal> {
     let found = configuration.radius_clients.iter().find(|client| client.name.as_str() == name);
-    found.ok_or_else(|| Refusal::Other(format!("RADIUS client {name} not found")))
+    found.ok_or_else(|| Refusal::NotFound(format!("RADIUS client {name} not found")))
 }
 
 /// Returns the name of the RADIUS client that sent an audited login. The row format has no column for the name, so it

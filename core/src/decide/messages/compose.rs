@@ -84,7 +84,7 @@ pub fn providers(
         value(cx, action, recipient.policy_subject())?.filter(|text| !text.trim().is_empty())
     else {
         let default = configured.default_provider().cloned();
-        let missing = || Refusal::Other(format!("no {} provider is configured", channel.name()));
+        let missing = || Refusal::Conflict(format!("no {} provider is configured", channel.name()));
         return Ok(vec![default.ok_or_else(missing)?]);
     };
     let mut known: Vec<ProviderName> = Vec::new();
@@ -101,7 +101,7 @@ pub fn providers(
     }
     if known.is_empty() {
         let text = format!("none of the {} providers listed in the policy exists", channel.name());
-        return Err(Refusal::Other(text).into());
+        return Err(Refusal::Conflict(text).into());
     }
     Ok(known)
 }
@@ -126,7 +126,7 @@ pub fn address(
     };
     let found = user_address.unwrap_or(token_address).trim();
     if found.is_empty() {
-        return Err(Refusal::Other(format!("the token has no recipient ({attribute})")).into());
+        return Err(Refusal::Conflict(format!("the token has no recipient ({attribute})")).into());
     }
     Ok(found.to_owned())
 }
@@ -178,7 +178,7 @@ pub fn notification_provider(
     let Some(name) = words(&raw).find_map(|word| word.strip_prefix("email::")) else { return Ok(None) };
     let name = ProviderName::from(name);
     if !cx.view.configuration().providers_of(Channel::Email).names.contains(&name) {
-        return Err(Refusal::Other(format!("notification email provider '{name}' not found")).into());
+        return Err(Refusal::Conflict(format!("notification email provider '{name}' not found")).into());
     }
     Ok(Some(name))
 }

@@ -181,7 +181,7 @@ fn find_owner(
         UserLookup::Absent => Ok(None),
         UserLookup::Unavailable => {
             unavailable.insert(owner.resolver.clone());
-            Err(Refusal::Other(format!("resolver {} is unavailable", name_of(&owner.resolver))).into())
+            Err(Refusal::Unavailable(format!("resolver {} is unavailable", name_of(&owner.resolver))).into())
         }
     }
 }

@@ -123,7 +123,7 @@ pub(crate) fn enqueue(
 
 fn seal(cx: &mut Context<'_>, id: &TransactionId, content: &Content) -> Result<Sealed, Stop> {
     let text = serde_json::to_string(content).map(SecretText::new);
-    let text = text.map_err(|_| Refusal::Other("failed to serialize the message".to_owned()))?;
+    let text = text.map_err(|_| Refusal::Internal("failed to serialize the message".to_owned()))?;
     Ok(cx.seal(Purpose::Message, id.as_str(), text.expose().as_bytes())?)
 }
 
@@ -142,9 +142,10 @@ pub(crate) fn send_pin_email(
 ) -> Result<(), Stop> {
     let to = user.entry.attributes.get("email").map(|text| text.trim()).unwrap_or_default();
     if to.is_empty() {
-        return Err(
-            Refusal::Other("failed to send the token PIN: the user has no email address".to_owned()).into()
-        );
+        return Err(Refusal::Conflict(
+            "failed to send the token PIN: the user has no email address".to_owned(),
+        )
+        .into());
     }
     let id = fresh_id(cx, 0)?;
     let text = MailText {

@@ -19,7 +19,9 @@ pub(super) fn require_owner(cx: &mut Context<'_>) -> Result<(), Stop> {
     // Comparisons write nothing, but would let a limited administrator test guesses of an Owner's PIN.
     require_all_rights(cx, "migrate from another server")?;
     if format_level(cx) < MIGRATION_LEVEL {
-        return Err(Refusal::Other("you can migrate once all nodes run this version".to_owned()).into());
+        return Err(
+            Refusal::UpgradePending("you can migrate once all nodes run this version".to_owned()).into()
+        );
     }
     Ok(())
 }

@@ -101,7 +101,7 @@ fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Resul
             "scope {scope} would have no active policy, which would open it to every role; give another \
              administrator the Owner role first"
         );
-        return Err(Refusal::Other(problem).into());
+        return Err(Refusal::Conflict(problem).into());
     }
     // A role for one group or user has put the whole resolver into the admin realm.
     for resolver in configuration.admin_resolvers().iter().filter(|spec| !is_local_admin_resolver(spec)) {
@@ -116,7 +116,7 @@ fn check_role_boundaries(cx: &mut Context<'_>, changes: &PolicyChanges) -> Resul
                 "this change would make every user of resolver {resolver} an administrator; name the \
                  administrators in the policy, or remove the resolver from realm {ADMIN_REALM}"
             );
-            return Err(Refusal::Other(problem).into());
+            return Err(Refusal::Conflict(problem).into());
         }
     }
     Ok(())

@@ -153,7 +153,7 @@ fn look_up(
 ) -> Result<Vec<Arc<UserEntry>>, Stop> {
     let unavailable = || {
         let name = name_of(spec);
-        Refusal::Other(format!(
+        Refusal::Unavailable(format!(
             "cannot check whether the user is an administrator: resolver {name} is unavailable"
         ))
     };
@@ -168,7 +168,7 @@ fn look_up(
     let limit = LOOKUPS_MAX / admin_resolvers.saturating_sub(1).max(1);
     if ids.len() > limit {
         let problem = format!("only an Owner can change the tokens of more than {limit} users at once");
-        return Err(Refusal::Other(problem).into());
+        return Err(Refusal::Denied(problem).into());
     }
     let resolver = resolver_ref(cx, spec).ok_or_else(unavailable)?;
     let mut entries = Vec::new();

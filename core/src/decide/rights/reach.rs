@@ -80,7 +80,7 @@ pub(crate) fn check_widening(cx: &Context<'_>) -> Result<(), Stop> {
         } else {
             continue;
         };
-        return Err(Refusal::Other(problem).into());
+        return Err(Refusal::Invalid(problem).into());
     }
     Ok(())
 }

@@ -36,7 +36,7 @@ const JOBS_MAX: usize = 500;
 pub(super) fn check_configuration(configuration: &Configuration) -> Result<(), Refusal> {
     link_base_url(configuration)?;
     if configuration.providers_of(Channel::Email).names.is_empty() {
-        return Err(Refusal::Other("no email provider is configured".to_owned()));
+        return Err(Refusal::Conflict("no email provider is configured".to_owned()));
     }
     Ok(())
 }
@@ -130,13 +130,15 @@ impl Request for StartInvitations {
 
 impl StartInvitations {
     fn recipients(&self, cx: &mut Context<'_>, realm: &RealmName) -> Result<Vec<RecipientV1>, Stop> {
-        let reject = |problem: String| Err(Refusal::Other(problem).into());
+        let reject = |problem: String| Err(Refusal::Conflict(problem).into());
         let mut logins = Vec::new();
         for users in
             realm_users::load(cx, std::slice::from_ref(realm), &self.filter.search, Freshness::Current)?
         {
             if let Some(name) = users.unavailable_resolvers.first() {
-                return reject(format!("failed to list the users of resolver {name}"));
+                return Err(
+                    Refusal::Unavailable(format!("failed to list the users of resolver {name}")).into()
+                );
             }
             if let Some(name) = users.truncated_resolvers().next() {
                 return reject(format!(
@@ -170,7 +172,7 @@ impl StartInvitations {
 /// Returns the ID for a new job. Fails if no job can be started in this realm now.
 fn reserve_id(cx: &mut Context<'_>, realm: &RealmName) -> Result<u32, Refusal> {
     if format_level(cx) < INVITATION_JOBS_LEVEL {
-        return Err(Refusal::Other(
+        return Err(Refusal::UpgradePending(
             "invitation jobs will be available once all nodes run this version".to_owned(),
         ));
     }
@@ -178,10 +180,10 @@ fn reserve_id(cx: &mut Context<'_>, realm: &RealmName) -> Result<u32, Refusal> {
     if let Some(job) = jobs.iter().find(|job| job.realm == *realm && job.phase == JobPhase::Inviting) {
         let problem =
             format!("job {} is still sending invitations in realm {realm}; wait for it or cancel it", job.id);
-        return Err(Refusal::Other(problem));
+        return Err(Refusal::Conflict(problem));
     }
     if jobs.len() >= JOBS_MAX {
-        return Err(Refusal::Other(format!(
+        return Err(Refusal::Conflict(format!(
             "the limit of {JOBS_MAX} invitation jobs is reached; wait until old jobs expire"
         )));
     }
@@ -215,7 +217,7 @@ impl Request for ListInvitationJobs {
 }
 
 fn not_found(id: u32) -> Refusal {
-    Refusal::Other(format!("invitation job {id} not found"))
+    Refusal::NotFound(format!("invitation job {id} not found")).about("id")
 }
 
 /// Returns a job. A job that the caller may not see is reported as missing.
@@ -291,7 +293,7 @@ impl Request for ChangeInvitationJob {
             JobChange::Remind => {
                 let problem =
                     "cannot send reminders: the job is still sending, was cancelled or has no valid links";
-                return Err(Refusal::Other(problem.to_owned()).into());
+                return Err(Refusal::Conflict(problem.to_owned()).into());
             }
             JobChange::Cancel | JobChange::Revoke
                 if matches!(job.phase, JobPhase::Revoking | JobPhase::Finished) => {}

@@ -95,7 +95,7 @@ fn find_user(
 
 fn check_resolvers(cx: &Context<'_>, job: &InvitationJobV1) -> Result<(), Refusal> {
     if cx.resolver_unavailable {
-        return Err(Refusal::Other(format!("a resolver of realm {} is unavailable", job.realm)));
+        return Err(Refusal::Unavailable(format!("a resolver of realm {} is unavailable", job.realm)));
     }
     Ok(())
 }

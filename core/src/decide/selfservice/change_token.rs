@@ -223,7 +223,7 @@ fn enable(cx: &mut Context<'_>, session: &Session, serial: &Serial, token: &Toke
         return Ok(());
     }
     if is_unverified(&token.info) || token.token_type.rules().pending_state(&token.info).is_some() {
-        return Err(Refusal::Other(format!(
+        return Err(Refusal::Conflict(format!(
             "token {serial} cannot be enabled until its enrollment is complete"
         ))
         .into());

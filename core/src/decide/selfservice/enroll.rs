@@ -156,7 +156,9 @@ fn enroll(cx: &mut Context<'_>, session: &mut Session, params: &Init) -> Result<
         // A removed token's serial stays in use while forward tokens point to it.
         let parsed = crate::serial::parse(serial)?;
         if cx.view.token(&parsed).is_some() || !ForwardTokens::default().to(cx, &parsed).is_empty() {
-            return Err(Refusal::Other(format!("serial {serial} is already in use")).into());
+            return Err(Refusal::Conflict(format!("serial {serial} is already in use"))
+                .about("serial")
+                .into());
         }
         init.serial = Some(serial.to_owned());
     }

@@ -92,7 +92,8 @@ fn char_classes(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusa
     for (group, fallback) in CHAR_CLASSES {
         let key = format!("linotpPolicy.pin_{group}");
         let pattern = UnanchoredRegex::parse(settings.text(&key).unwrap_or(fallback));
-        patterns.push((group, pattern.map_err(|error| Refusal::Other(format!("setting {key}: {error}")))?));
+        patterns
+            .push((group, pattern.map_err(|error| Refusal::Conflict(format!("setting {key}: {error}")))?));
     }
     let classify = |ch: char| {
         let found = patterns.iter().find(|(_, pattern)| pattern.is_match(ch.encode_utf8(&mut [0; 4])));

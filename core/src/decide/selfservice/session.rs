@@ -117,7 +117,7 @@ impl Session {
             }
         };
         let Some(user) = found.filter(owns_session) else {
-            let unavailable = Refusal::Other("the resolver is unavailable".to_owned());
+            let unavailable = Refusal::Unavailable("the resolver is unavailable".to_owned());
             return Err(if cx.resolver_unavailable { unavailable } else { Refusal::NoSession }.into());
         };
         if !account_status::account_status_allows(cx, &user)? {

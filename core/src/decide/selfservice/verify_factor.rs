@@ -121,7 +121,7 @@ impl SelfServiceAction for VerifyFactor {
         let is_userservice_login =
             self.purpose == VerifyPurpose::SignIn && session.kind == SessionKind::Userservice;
         if is_userservice_login && session.record.stage == SessionStage::Complete {
-            return Err(Refusal::Other("the session is already signed in".to_owned()).into());
+            return Err(Refusal::Conflict("the session is already signed in".to_owned()).into());
         }
         let (auth, login_user) = (session.auth_context(cx), LoginUser::known(session.user.clone()));
         let Some(admission) = admit(cx, auth, (&login_user).into())? else {
@@ -210,9 +210,10 @@ impl VerifyFactor {
             return Ok(tokens);
         }
         let [(serial, token)] = tokens.as_slice() else {
-            return Err(Refusal::Other(
+            return Err(Refusal::NotFound(
                 "the transaction id must match exactly one open challenge".to_owned(),
             )
+            .about("transactionid")
             .into());
         };
         if !session.is_enrolling(serial, token) {

@@ -72,7 +72,7 @@ pub(crate) fn new(cx: &Context<'_>, user: &KnownUser, stage: SessionStage, secon
 /// Fails unless every cluster member can read session records.
 pub(crate) fn require_session_support(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if format_level(cx) < SESSIONS_FORMAT_LEVEL {
-        return Err(Refusal::Other(
+        return Err(Refusal::UpgradePending(
             "self-service will be available once all nodes run this version".to_owned(),
         ));
     }

@@ -17,7 +17,7 @@ pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<Transact
     let configured = cx.view.configuration().settings.transaction_id_length();
     if !(12..=17).contains(&configured) {
         let text = format!("TransactionIdLength is {configured}, but must be between 12 and 17");
-        return Err(Refusal::Other(text));
+        return Err(Refusal::Conflict(text));
     }
     for _ in 0..ATTEMPTS_MAX {
         let id = random_numeric_id(&mut cx.random, configured - suffix_len);
@@ -27,7 +27,7 @@ pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<Transact
             return Ok(id);
         }
     }
-    Err(Refusal::Other("failed to find an unused transaction id".to_owned()))
+    Err(Refusal::Unavailable("failed to find an unused transaction id".to_owned()))
 }
 
 fn random_numeric_id(random: &mut Random, length: u32) -> TransactionId {

@@ -49,7 +49,7 @@ impl Request for RaiseFormatLevel {
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let active = format_level(cx);
         if self.level <= active {
-            return Err(Refusal::Other(format!(
+            return Err(Refusal::Conflict(format!(
                 "the format level is already {active} and can only be raised"
             ))
             .into());

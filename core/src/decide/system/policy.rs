@@ -144,14 +144,14 @@ impl PolicyWriter {
     ) -> Result<(), Stop> {
         validate_fields(name, &record)?;
         let record =
-            normalize_policy(record).map_err(|error| Refusal::Other(format!("policy {name}: {error}")))?;
+            normalize_policy(record).map_err(|error| Refusal::Invalid(format!("policy {name}: {error}")))?;
         let name = PolicyName::from(name);
         let policy = Policy::compile(name.clone(), Arc::new(record));
         let was_system = self.get(&name).is_some_and(|existing| existing.scope == Some(Scope::System));
         if !enforce && (was_system || policy.scope == Some(Scope::System)) {
             self.check_lockout(&name, &policy, true)?;
         }
-        let invalid = |problem: String| Refusal::Other(format!("policy {name}: {problem}"));
+        let invalid = |problem: String| Refusal::Invalid(format!("policy {name}: {problem}"));
         if let Some(cause) = policy.first_error() {
             return Err(invalid(cause.to_string()).into());
         }
@@ -201,7 +201,7 @@ impl PolicyWriter {
     fn check_lockout(&self, name: &PolicyName, policy: &Policy, remains: bool) -> Result<(), Refusal> {
         match lockout_risk(self.other_policies(name), policy, remains) {
             None => Ok(()),
-            Some(reason) => Err(Refusal::Other(format!(
+            Some(reason) => Err(Refusal::Conflict(format!(
                 "policy {name}: administrators might lock themselves out: {reason}; send enforce=true to apply the \
                  change anyway"
             ))),
@@ -229,7 +229,7 @@ fn is_valid_name(name: &str) -> bool {
 }
 
 fn validate_fields(name: &str, record: &PolicyV1) -> Result<(), Refusal> {
-    let invalid = |problem: String| Err(Refusal::Other(problem));
+    let invalid = |problem: String| Err(Refusal::Invalid(problem));
     if name.is_empty() {
         return invalid("the policy name must not be empty".to_owned());
     }
@@ -268,7 +268,7 @@ pub(crate) fn seal(cx: &mut Context<'_>, action: &str) -> Result<String, Stop> {
         Ok(sealed.to_text())
     });
     sealed.map_err(|error| match error {
-        ForwardError::Items(error) => Stop::from(Refusal::Other(error.to_string())),
+        ForwardError::Items(error) => Stop::from(Refusal::Invalid(error.to_string()).about("action")),
         ForwardError::Seal(error) => Stop::from(error),
     })
 }
@@ -296,7 +296,9 @@ impl Request for SetPolicy {
     fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
         let name = self.name.as_deref().ok_or(Refusal::MissingParameter("name"))?;
         if name.is_empty() {
-            return Err(Refusal::Other("the policy name must not be empty".to_owned()).into());
+            return Err(Refusal::Invalid("the policy name must not be empty".to_owned())
+                .about("name")
+                .into());
         }
         for (text, name) in [(&self.action, "action"), (&self.scope, "scope"), (&self.realm, "realm")] {
             if text.is_none() {
@@ -319,7 +321,7 @@ impl Request for DelPolicy {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<String>, Stop> {
-        let missing = || Refusal::Other("the 'name' parameter is missing".to_owned());
+        let missing = || Refusal::Invalid("the 'name' parameter is missing".to_owned()).about("name");
         let names = self.name.as_deref().filter(|names| !names.trim().is_empty()).ok_or_else(missing)?;
         let names: Vec<&str> = names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
         if let Some(invalid) = names.iter().find(|name| !is_valid_name(name)) {
@@ -350,7 +352,8 @@ impl Request for ImportPolicy {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<ImportedPolicies, Stop> {
         let file = self.file.as_deref().ok_or(Refusal::MissingParameter("file"))?;
-        let policies = import_export::import(file).map_err(|error| Refusal::Other(error.to_string()))?;
+        let policies =
+            import_export::import(file).map_err(|error| Refusal::Invalid(error.to_string()).about("file"))?;
         let mut writer = PolicyWriter::new(cx);
         let mut imported = ImportedPolicies::default();
         let mut file = PolicyChanges::new();

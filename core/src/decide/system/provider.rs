@@ -110,7 +110,7 @@ impl ProviderParams {
             let sent = self.managed.as_ref().map(|sent| sent.expose().as_bytes()).unwrap_or_default();
             if !constant_time_eq(sent, &opened) {
                 let text = format!("provider {name} is managed; pass its password in 'managed'");
-                return Err(Refusal::Other(text).into());
+                return Err(Refusal::Denied(text).about("managed").into());
             }
         }
         Ok(Some(stored))

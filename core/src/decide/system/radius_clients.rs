@@ -116,7 +116,7 @@ impl SetRadiusClient {
         name: &RadiusClientName,
     ) -> Result<Option<Arc<RadiusClientV1>>, Refusal> {
         if format_level(cx) < RADIUS_CLIENTS_LEVEL {
-            return Err(Refusal::Other(
+            return Err(Refusal::UpgradePending(
                 "RADIUS clients can be added once all nodes run this version".to_owned(),
             ));
         }
@@ -132,7 +132,7 @@ impl SetRadiusClient {
             (Ok(existing), _) => Ok(Some(existing.record.clone())),
             (Err(unknown), Some(false)) => Err(unknown),
             (Err(_), _) if configuration.radius_clients.len() < CLIENTS_MAX => Ok(None),
-            (Err(_), _) => Err(Refusal::Other(format!(
+            (Err(_), _) => Err(Refusal::Conflict(format!(
                 "at most {CLIENTS_MAX} RADIUS clients are allowed; one client can cover a whole network"
             ))),
         }
@@ -160,7 +160,7 @@ impl SetRadiusClient {
         if options != RadiusOptionsV1::default() && format_level(cx) < RADIUS_OPTIONS_LEVEL {
             let problem =
                 "NAS-Identifiers and recorded accounting can be used once all nodes run this version";
-            return Err(Refusal::Other(problem.to_owned()));
+            return Err(Refusal::UpgradePending(problem.to_owned()));
         }
         Ok(options)
     }

@@ -127,7 +127,7 @@ impl Request for SetSelfEnrollment {
                 let problem = format!(
                     "the public URL must look like https://otp.example.com and have at most {URL_BYTES_MAX} characters"
                 );
-                return Err(Refusal::Other(problem).into());
+                return Err(Refusal::Invalid(problem).about("url").into());
             }
             set_plaintext_setting(cx, "selfservice.url", url);
             cx.note(&format!("selfservice.url={url}"));
@@ -166,7 +166,7 @@ fn check_policy_names(policies: &PolicySet) -> Result<(), Refusal> {
     };
     match policies.iter().find(|policy| is_unrelated(policy)) {
         None => Ok(()),
-        Some(policy) => Err(Refusal::Other(format!(
+        Some(policy) => Err(Refusal::Conflict(format!(
             "the policy {} has other actions, which would be lost; move them to a policy with a different name",
             policy.name
         ))),

@@ -82,5 +82,5 @@ fn access(cx: &mut Context<'_>, name: &SinkName) -> Result<Arc<SinkV1>, Stop> {
 }
 
 fn not_found(name: &SinkName) -> Refusal {
-    Refusal::Other(format!("event sink {name} not found"))
+    Refusal::NotFound(format!("event sink {name} not found")).about("name")
 }

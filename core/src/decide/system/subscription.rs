@@ -113,9 +113,12 @@ impl Request for SetSupport {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
         let text = self.license.as_deref().filter(|text| !text.trim().is_empty());
-        let text = text.ok_or_else(|| Refusal::Other("the subscription file is missing".to_owned()))?;
-        let refuse =
-            |problem: &str| Refusal::Other(format!("the subscription file cannot be used: {problem}"));
+        let text = text.ok_or_else(|| {
+            Refusal::Invalid("the subscription file is missing".to_owned()).about("license")
+        })?;
+        let refuse = |problem: &str| {
+            Refusal::Invalid(format!("the subscription file cannot be used: {problem}")).about("license")
+        };
         let license = License::parse(text).map_err(|error| refuse(&error.to_string()))?;
         let day = installation_date(cx, &license)?;
         if let Some(problem) = license_problem(cx, &license)? {

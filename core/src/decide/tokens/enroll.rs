@@ -96,7 +96,7 @@ impl Init {
         if format_level(cx) < token_type.rules().profile().format_level {
             let text =
                 format!("{} tokens can be enrolled once all nodes run this version", token_type.name());
-            return Err(Refusal::Other(text));
+            return Err(Refusal::UpgradePending(text));
         }
         cx.audit.token_type = token_type.stored_name().into();
         Ok(token_type)
@@ -232,7 +232,8 @@ impl Init {
         }
         let given = self.scope.as_deref().filter(|scope| !scope.is_empty());
         if let Some(scope) = given.or_else(|| self.rollout.then_some(ROLLOUT_SCOPE)) {
-            let paths = scope_paths(scope).map_err(|error| Refusal::Other(error.to_string()))?;
+            let paths =
+                scope_paths(scope).map_err(|error| Refusal::Invalid(error.to_string()).about("scope"))?;
             token.info.insert("scope".into(), InfoValue::Json(scope.into()));
             let is_rollout = paths.iter().any(|path| matches!(path.as_str(), "userservice" | "validate"));
             if is_rollout && self.description.is_none() {

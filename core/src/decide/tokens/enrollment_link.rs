@@ -94,7 +94,7 @@ pub(crate) fn prepare_token(cx: &mut Context<'_>, token: &Init, user: &KnownUser
 pub(crate) fn link_base_url(configuration: &Configuration) -> Result<&str, Refusal> {
     let text =
         "to use links, set selfservice.url to this cluster's public URL, such as https://otp.example.com";
-    configuration.settings.selfservice_base_url().ok_or_else(|| Refusal::Other(text.to_owned()))
+    configuration.settings.selfservice_base_url().ok_or_else(|| Refusal::Conflict(text.to_owned()))
 }
 
 pub(crate) fn link_url(configuration: &Configuration, secret: &SecretText) -> Result<SecretText, Refusal> {

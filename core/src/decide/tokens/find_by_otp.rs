@@ -192,7 +192,7 @@ impl Request for TotpLookup {
                 }))
             }
             Err(TokenError::Seal(error)) => Err(error.into()),
-            Err(cause) => Err(Refusal::Other(format!("token {serial}: {cause}")).into()),
+            Err(cause) => Err(Refusal::Conflict(format!("token {serial}: {cause}")).into()),
         }
     }
 }

@@ -112,7 +112,8 @@ impl Request for GetOtps {
         require_getotp_enabled(cx)?;
         let serial = Serial::from(required(self.serial.as_deref(), "serial")?);
         let requested = self.count.filter(|count| *count > 0);
-        let requested = requested.ok_or_else(|| Refusal::Other("No count specified".to_owned()))?;
+        let requested =
+            requested.ok_or_else(|| Refusal::Invalid("No count specified".to_owned()).about("count"))?;
         require_permission_for_tokens(cx, &admin::GETOTP, std::slice::from_ref(&serial))?;
         let token = cx.existing_token(&serial)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
@@ -129,7 +130,7 @@ fn require_getotp_enabled(cx: &mut Context<'_>) -> Result<(), Refusal> {
     if cx.view.configuration().settings.allows_otp_retrieval() {
         return Ok(());
     }
-    Err(Refusal::Other("getotp is not activated: set linotpGetotp.active to true".to_owned()))
+    Err(Refusal::Denied("getotp is not activated: set linotpGetotp.active to true".to_owned()))
 }
 
 /// Returns how many OTPs the caller may read: the lowest limit among the token's realms, or -1 if none sets one.
@@ -161,6 +162,6 @@ fn future_otps(
     match token.token_type.rules().upcoming_otps(&attempt, count.min(OTPS_MAX)) {
         Ok(values) => Ok(values),
         Err(TokenError::Seal(error)) => Err(error.into()),
-        Err(cause) => Err(Refusal::Other(format!("token {serial}: {cause}")).into()),
+        Err(cause) => Err(Refusal::Conflict(format!("token {serial}: {cause}")).into()),
     }
 }

@@ -22,7 +22,9 @@ impl Request for TokenOwner {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<BTreeMap<String, String>, Stop> {
         let serial = self.serial.as_deref().filter(|serial| !serial.is_empty());
-        let serial = Serial::from(serial.ok_or_else(|| Refusal::Other("the serial is missing".to_owned()))?);
+        let serial = Serial::from(
+            serial.ok_or_else(|| Refusal::Invalid("the serial is missing".to_owned()).about("serial"))?,
+        );
         require_permission_for_tokens(cx, &admin::TOKEN_OWNER, std::slice::from_ref(&serial))?;
         let token = cx.existing_token(&serial)?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
@@ -38,7 +40,7 @@ impl Request for TokenOwner {
                 ]),
                 UserLookup::Unavailable => {
                     let problem = format!("token {serial} belongs to a user whose resolver is unavailable");
-                    return Err(Refusal::Other(problem).into());
+                    return Err(Refusal::Unavailable(problem).into());
                 }
             },
         };
@@ -69,7 +71,10 @@ mod tests {
         assert_eq!(owner_name(&mut state, "E1"), Ok(Some("/:no user info:/".to_owned())));
         assert_eq!(owner_name(&mut state, "N1"), Ok(None));
         assert_eq!(owner_name(&mut state, "X"), Err(Refusal::UnknownSerial("X".to_owned())));
-        assert_eq!(owner_name(&mut state, ""), Err(Refusal::Other("the serial is missing".to_owned())));
+        assert_eq!(
+            owner_name(&mut state, ""),
+            Err(Refusal::Invalid("the serial is missing".to_owned()).about("serial"))
+        );
     }
 
     #[test]

@@ -174,7 +174,7 @@ impl ImportBatch {
 
     /// Returns the target realm. For a restricted administrator, it defaults to the first realm they may import into.
     fn target(&self, cx: &mut Context<'_>, granted: &GrantedRealms) -> Result<Option<RealmName>, Refusal> {
-        let refuse = |problem| Refusal::Other(format!("target realm could not be assigned: {problem}"));
+        let refuse = |problem| Refusal::Invalid(format!("target realm could not be assigned: {problem}"));
         let configuration = cx.view.configuration();
         let mut realms = configuration.realms.keys();
         match &self.realm {
@@ -321,7 +321,7 @@ fn check_standard_parameters(draft: &TokenDraft) -> Result<(), Refusal> {
     let (TokenType::Hmac | TokenType::Totp, Some(seed)) = (token_type, &draft.seed) else { return Ok(()) };
     let uri = token_type.rules().otpauth_uri(&draft.token, seed, UriNames { issuer: "", account: "" });
     uri.map(drop)
-        .map_err(|refusal| Refusal::Other(format!("{refusal}; import with --nonstandard if this is right")))
+        .map_err(|refusal| Refusal::Invalid(format!("{refusal}; import with --nonstandard if this is right")))
 }
 
 /// Rejects a seed, OTP length or time step that no device can have.

@@ -80,7 +80,9 @@ impl Request for LostToken {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Replacement, Stop> {
         let requested = self.serial.as_deref().filter(|serial| !serial.is_empty());
-        let lost_serial = Serial::from(requested.ok_or(Refusal::Other("the serial is missing".to_owned()))?);
+        let lost_serial = Serial::from(
+            requested.ok_or(Refusal::Invalid("the serial is missing".to_owned()).about("serial"))?,
+        );
         require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(&lost_serial))?;
         let lost =
             cx.view.token(&lost_serial).ok_or_else(|| Refusal::UnknownSerial(lost_serial.to_string()))?;
@@ -102,7 +104,7 @@ impl Request for LostToken {
             providers(cx, channel, &recipient)?;
         }
         let end = expiry_time(validity, cx.facts.now)
-            .ok_or_else(|| Refusal::Other("lostTokenValid is too large".to_owned()))?;
+            .ok_or_else(|| Refusal::Conflict("lostTokenValid is too large".to_owned()))?;
         cx.intent = TokenIntent::Replacement(lost_serial.clone());
         let end_date = format_validity(end);
         let copies_pin = lost.token_type != TokenType::Spass;
@@ -147,7 +149,7 @@ impl LostToken {
 
 /// Looks up the lost token's owner. Fails if there is none, since the replacement would be unusable.
 fn owner_of(cx: &mut Context<'_>, lost_token: &TokenV1, serial: &Serial) -> Result<Arc<UserEntry>, Stop> {
-    let refuse = |problem: &str| Stop::from(Refusal::Other(format!("token {serial} {problem}")));
+    let refuse = |problem: &str| Stop::from(Refusal::Conflict(format!("token {serial} {problem}")));
     let owner = lost_token
         .owner
         .as_ref()

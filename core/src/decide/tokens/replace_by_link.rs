@@ -33,13 +33,13 @@ impl Request for ReplaceByLink {
         require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(serial))?;
         let lost = cx.existing_token(serial)?;
         let owner = resolve_owner(cx, &lost)?
-            .ok_or_else(|| Refusal::Other(format!("failed to look up the owner of token {serial}")))?;
+            .ok_or_else(|| Refusal::Unavailable(format!("failed to look up the owner of token {serial}")))?;
         let reach = Reach::of(&lost);
         // The replacement takes the lost token's place and PIN.
         reach.require(admin::LOST_TOKEN.name, &granted_realms(cx, &[admin::LOST_TOKEN.name])?, serial)?;
         if !reach.contains(&owner.realm) {
             let problem = format!("token {serial} is in none of its owner's realms; set its realms first");
-            return Err(Refusal::Other(problem).into());
+            return Err(Refusal::Conflict(problem).into());
         }
         lost_device::revoke(cx, serial)?;
 

@@ -46,9 +46,11 @@ impl Request for TestOtp {
         let token = cx.existing_token(serial)?;
         audit_tokens(cx, std::slice::from_ref(serial))?;
         if !token.token_type.rules().profile().supports_otp_lookup {
-            return Err(
-                Refusal::Other(format!("token {serial} does not generate codes that can be tested")).into()
-            );
+            return Err(Refusal::Invalid(format!(
+                "token {serial} does not generate codes that can be tested"
+            ))
+            .about("serial")
+            .into());
         }
         // Ignore any auto-resync in progress. Otherwise the OTP that completes it would be reported as valid.
         let usage = UsageV1 { auto_resync: None, ..cx.view.usage(serial).as_ref().clone() };
@@ -86,7 +88,7 @@ impl TestOtp {
             Ok(Verification::Accepted(proof)) => Ok(Some(proof.counter)),
             Ok(_) => Ok(None),
             Err(TokenError::Seal(error)) => Err(error.into()),
-            Err(cause) => Err(Refusal::Other(format!("token {}: {cause}", self.serial)).into()),
+            Err(cause) => Err(Refusal::Conflict(format!("token {}: {cause}", self.serial)).into()),
         }
     }
 }

@@ -22,7 +22,7 @@ impl Request for Unpair {
         require_permission_for_selection(cx, &admin::UNPAIR, &self.selection, &selected)?;
         let [serial] = selected.serials.as_slice() else {
             let text = format!("expected exactly one token, but {} matched", selected.serials.len());
-            return Err(Refusal::Other(text).into());
+            return Err(Refusal::Invalid(text).into());
         };
         let Some(token) = cx.view.token(serial) else {
             return Err(Refusal::UnknownSerial(serial.to_string()).into());

@@ -67,7 +67,7 @@ impl Request for VerifyEnrollment {
         require_unprotected_tokens(cx, std::slice::from_ref(&serial))?;
         audit_tokens(cx, std::slice::from_ref(&serial))?;
         if !is_unverified(&token.info) {
-            return Err(Refusal::Other(format!("token {serial} is not awaiting verification")).into());
+            return Err(Refusal::Conflict(format!("token {serial} is not awaiting verification")).into());
         }
         let configuration = cx.view.configuration();
         let (rules, mut usage) = (token.token_type.rules(), cx.view.usage(&serial));
@@ -80,7 +80,7 @@ impl Request for VerifyEnrollment {
                 cx.audit.action_detail = FailureReason::WrongOtp.sentence().into();
                 return Ok(false);
             }
-            Err(error) => return Err(Refusal::Other(format!("token {serial}: {error}")).into()),
+            Err(error) => return Err(Refusal::Conflict(format!("token {serial}: {error}")).into()),
         };
         check_enable_limits(cx, std::slice::from_ref(&serial))?;
         rules.advance(Arc::make_mut(&mut usage), proof);

@@ -148,13 +148,13 @@ fn parse_resolver_list(configuration: &Configuration, list: &str) -> Result<Vec<
     for item in list.split(',') {
         let item: String = item.chars().filter(|c| !matches!(c, '"' | '\'') && !c.is_whitespace()).collect();
         let Some((kind, name)) = parse_spec(&item) else {
-            return Err(Refusal::Other(format!(
+            return Err(Refusal::Invalid(format!(
                 "'{item}' is not a resolver specification such as useridresolver.PasswdIdResolver.IdResolver.name"
-            )));
+            )).about("resolvers"));
         };
         let spec = spec(kind, name);
         if !configuration.sources.contains_key(&spec) {
-            return Err(Refusal::Other(format!("resolver {spec} not found")));
+            return Err(Refusal::NotFound(format!("resolver {spec} not found")).about("resolvers"));
         }
         if !resolvers.contains(&spec) {
             resolvers.push(spec);
@@ -169,7 +169,7 @@ fn parse_resolver_list(configuration: &Configuration, list: &str) -> Result<Vec<
 /// Administrators also cannot remove the resolver that authenticated them from their own realm.
 fn check_lockout(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec]) -> Result<(), Refusal> {
     if name.as_str() == ADMIN_REALM && !resolvers.iter().any(is_local_admin_resolver) {
-        return Err(Refusal::Other(format!(
+        return Err(Refusal::Conflict(format!(
             "realm {name} must include the resolver {LOCAL_ADMIN_RESOLVER}; otherwise you would lock yourself out \
              if the other resolvers fail"
         )));
@@ -179,7 +179,7 @@ fn check_lockout(cx: &Context<'_>, name: &RealmName, resolvers: &[ResolverSpec])
         return Ok(());
     }
     let own_resolver = name_of(&admin.resolver);
-    Err(Refusal::Other(format!(
+    Err(Refusal::Conflict(format!(
         "the resolver {own_resolver} cannot be removed from {name}: you would lock yourself out"
     )))
 }
@@ -193,7 +193,7 @@ impl Request for DelRealm {
         let name = RealmName::normalized(required(self.realm.as_deref(), "realm")?);
         cx.audit.realm = name.as_str().into();
         if name.as_str() == ADMIN_REALM {
-            return Err(Refusal::Other(format!("the admin realm {name} cannot be deleted")).into());
+            return Err(Refusal::Denied(format!("the admin realm {name} cannot be deleted")).into());
         }
         let configuration = cx.view.configuration();
         if !configuration.realms.contains_key(&name) {
@@ -393,7 +393,7 @@ mod tests {
         assert_eq!(state.run(&delete("corp")), Ok(false));
         assert_eq!(state.token("H1").realms, [RealmName::from("lab")]);
         assert_eq!(names(&state.run(&GetDefaultRealm).unwrap()), ["lab", "linotp_admins"]);
-        assert!(matches!(state.run(&delete("LinOTP_admins")), Err(Refusal::Other(_))));
+        assert!(matches!(state.run(&delete("LinOTP_admins")), Err(Refusal::Denied(_))));
         assert_eq!(state.run(&DelRealm::default()), Err(Refusal::MissingParameter("realm")));
     }
 

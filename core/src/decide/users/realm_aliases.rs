@@ -34,15 +34,18 @@ impl Request for ChangeRealmAliases {
         cx.audit.realm = realm.as_str().into();
         let configuration = cx.view.configuration();
         if !configuration.realms.contains_key(&realm) {
-            return Err(Refusal::Other(format!("realm {realm} not found")).into());
+            return Err(Refusal::NotFound(format!("realm {realm} not found")).about("realm").into());
         }
         if realm.as_str() == ADMIN_REALM {
-            return Err(Refusal::Other(format!("the admin realm {realm} cannot have aliases")).into());
+            return Err(Refusal::Invalid(format!("the admin realm {realm} cannot have aliases"))
+                .about("realm")
+                .into());
         }
         if format_level(cx) < ALIASES_LEVEL {
-            return Err(
-                Refusal::Other("aliases can be added once all nodes run this version".to_owned()).into()
-            );
+            return Err(Refusal::UpgradePending(
+                "aliases can be added once all nodes run this version".to_owned(),
+            )
+            .into());
         }
         let before: BTreeSet<RealmName> = configuration.aliases_of(&realm).cloned().collect();
         let mut after = before.clone();
@@ -52,7 +55,9 @@ impl Request for ChangeRealmAliases {
         for alias in &self.add {
             after.insert(parse_alias(&configuration, &realm, alias)?);
             if after.len() > ALIASES_MAX {
-                return Err(Refusal::Other(format!("a realm can have at most {ALIASES_MAX} aliases")).into());
+                return Err(Refusal::Invalid(format!("a realm can have at most {ALIASES_MAX} aliases"))
+                    .about("aliases")
+                    .into());
             }
         }
         for alias in before.difference(&after) {
@@ -73,12 +78,13 @@ impl Request for ChangeRealmAliases {
 fn parse_alias(configuration: &Configuration, realm: &RealmName, text: &str) -> Result<RealmName, Refusal> {
     let alias = RealmName::normalized(text);
     if alias.as_str().len() > ALIAS_LEN_MAX || RealmName::parse(text).as_ref() != Ok(&alias) {
-        return Err(Refusal::Other(format!(
+        return Err(Refusal::Invalid(format!(
             "an alias must be 1 to {ALIAS_LEN_MAX} letters, digits, '_', '-' or '.'"
-        )));
+        ))
+        .about("aliases"));
     }
     if configuration.realms.contains_key(&alias) {
-        return Err(Refusal::Other(format!("{alias} is already the name of a realm")));
+        return Err(Refusal::Conflict(format!("{alias} is already the name of a realm")).about("aliases"));
     }
     if configuration.realm_aliases.get(&alias) != Some(realm) {
         check_unused(configuration, &alias)?;
@@ -89,7 +95,7 @@ fn parse_alias(configuration: &Configuration, realm: &RealmName, text: &str) -> 
 /// Fails if the name is an alias.
 pub(super) fn check_unused(configuration: &Configuration, name: &RealmName) -> Result<(), Refusal> {
     match configuration.realm_aliases.get(name) {
-        Some(realm) => Err(Refusal::Other(format!("{name} is already an alias of realm {realm}"))),
+        Some(realm) => Err(Refusal::Conflict(format!("{name} is already an alias of realm {realm}"))),
         None => Ok(()),
     }
 }

@@ -120,7 +120,9 @@ impl Request for GetResolver {
             return Err(Refusal::MissingParameter("resolver").into());
         };
         if name.is_empty() {
-            return Err(Refusal::Other("the 'resolver' parameter is empty".to_owned()).into());
+            return Err(Refusal::Invalid("the 'resolver' parameter is empty".to_owned())
+                .about("resolver")
+                .into());
         }
         cx.audit.success = true;
         cx.audit.info = name.into();
@@ -139,7 +141,7 @@ impl Request for DelResolver {
         let name = required(self.resolver.as_deref(), "resolver")?;
         cx.audit.info = name.into();
         if name == LOCAL_ADMIN_RESOLVER {
-            return Err(Refusal::Other(format!("the resolver {name} cannot be deleted")).into());
+            return Err(Refusal::Denied(format!("the resolver {name} cannot be deleted")).into());
         }
         let name = ResolverName::from(name);
         let configuration = cx.view.configuration();
@@ -153,7 +155,7 @@ impl Request for DelResolver {
             .collect();
         if !realm_names.is_empty() {
             let text = format!("resolver {name} is still used by these realms: {}", realm_names.join(", "));
-            return Err(Refusal::Other(text).into());
+            return Err(Refusal::Conflict(text).into());
         }
         cx.view.delete(Key::Resolver(name));
         mark_modified(cx);

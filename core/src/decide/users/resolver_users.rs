@@ -44,7 +44,7 @@ fn authorized_spec(cx: &mut Context<'_>, resolver: &str) -> Result<ResolverSpec,
 }
 
 fn unavailable_error(resolver: &str) -> Refusal {
-    Refusal::Other(format!("resolver {resolver} is unavailable"))
+    Refusal::Unavailable(format!("resolver {resolver} is unavailable"))
 }
 
 impl Request for ResolverUsers {

@@ -98,7 +98,7 @@ pub(super) fn is_allowed(models: &[Box<str>], model: &str) -> bool {
 }
 
 fn load_credential(token: &TokenV1) -> Result<StoredCredential, Refusal> {
-    StoredCredential::from_token(token).map_err(|error| Refusal::Other(error.to_string()))
+    StoredCredential::from_token(token).map_err(|error| Refusal::Internal(error.to_string()))
 }
 
 /// Rejects the login unless `authorization` policies allow the passkey's authenticator model.
@@ -118,7 +118,7 @@ fn require_allowed_authenticator_model(
     if is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, subject)?, &stored.aaguid) {
         return Ok(());
     }
-    Err(Refusal::Other(format!("authenticator model {} is not allowed", stored.aaguid)).into())
+    Err(Refusal::Denied(format!("authenticator model {} is not allowed", stored.aaguid)).into())
 }
 
 pub(super) fn issue_challenge(

@@ -83,7 +83,7 @@ impl RegistrationPolicy {
         }
         if rp_id.parse::<IpAddr>().is_ok() {
             let text = format!("fido2_rp_id is the IP address {rp_id}, but passkeys require a domain name");
-            return Err(Refusal::Other(text).into());
+            return Err(Refusal::Conflict(text).into());
         }
         let rp_name = value(cx, &FIDO2_RP_NAME, subject)?.filter(|name| !name.trim().is_empty());
         let WordList(kinds) = value(cx, &FIDO2_AUTHENTICATOR_TYPES, subject)?.unwrap_or_default();
@@ -111,7 +111,7 @@ impl RegistrationPolicy {
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
     if draft.token.info.contains_key(CREDENTIAL_INFO_KEY) {
         let text = format!("token {} already has a passkey: enroll another token", draft.serial);
-        return Err(Refusal::Other(text).into());
+        return Err(Refusal::Conflict(text).into());
     }
     let owner = owner_of(cx, draft)?;
     let policy = RegistrationPolicy::load(cx, &owner, &draft.issuer)?;
@@ -197,7 +197,7 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     let pending = token_info::text(&draft.token.info, CHALLENGE_KEY).and_then(Fido2Challenge::read);
     let pending = pending.ok_or_else(|| {
         let text = format!("no passkey registration is pending for token {}", draft.serial);
-        Stop::from(Refusal::Other(text))
+        Stop::from(Refusal::Conflict(text))
     })?;
     let rp_id = token_info::text(&draft.token.info, RP_ID).unwrap_or_default().to_owned();
     let answer = Attestation::read(answer)
@@ -222,11 +222,13 @@ pub(super) fn finish(cx: &mut Context<'_>, draft: &mut TokenDraft, answer: &str)
     }
     let model = format_aaguid(&new_credential.aaguid);
     if !is_allowed(&merged_list(cx, &FIDO2_ALLOWED_AUTHENTICATORS, PolicyTarget::user(&owner))?, &model) {
-        return Err(Refusal::Other(format!("authenticator model {model} cannot be enrolled")).into());
+        return Err(Refusal::Denied(format!("authenticator model {model} cannot be enrolled")).into());
     }
     let id = base64url::encode(new_credential.id);
     if !cx.view.index(&IndexKey::TokensWithCredential(id.as_str().into())).is_empty() {
-        return Err(Refusal::Other("this passkey is already registered to another token".to_owned()).into());
+        return Err(
+            Refusal::Conflict("this passkey is already registered to another token".to_owned()).into()
+        );
     }
     let info = &mut draft.token.info;
     let is_required = token_info::text(info, "resident_key_requirement") == Some("required");

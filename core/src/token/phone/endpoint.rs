@@ -26,7 +26,7 @@ pub(in crate::token) fn check(action: &str, url: Option<&str>, expected: &str) -
     let without_query = url.and_then(|url| url.split(['?', '#']).next()).unwrap_or_default();
     let normalized = without_query.trim_end_matches('/').to_ascii_lowercase();
     match KNOWN_ENDPOINTS.into_iter().find(|endpoint| normalized.ends_with(endpoint)) {
-        Some(found) if found != expected => Err(Refusal::Other(format!(
+        Some(found) if found != expected => Err(Refusal::Conflict(format!(
             "policy action {action}: this token's app must pair at {expected}, but the URL points to {found}"
         ))),
         Some(_) | None => Ok(()),

@@ -40,9 +40,8 @@ pub(in crate::token) fn begin(cx: &mut Context<'_>, token: &mut TokenV1) -> Resu
         None => None,
     };
     let partition = match from_policy {
-        Some(number) => {
-            u32::try_from(number).map_err(|_| Refusal::Other(format!("invalid partition number {number}")))?
-        }
+        Some(number) => u32::try_from(number)
+            .map_err(|_| Refusal::Invalid(format!("invalid partition number {number}")))?,
         None if format_level(cx) < GUARDS_LEVEL => 0,
         None => {
             if cluster_secret(cx, ROOT_KEY)?.is_none() {
@@ -109,7 +108,9 @@ pub(crate) fn existing_key(cx: &mut Context<'_>, partition: u32) -> Result<Optio
     let key = seed.and_then(|seed| ServerKey::new(seed).ok());
     match key {
         Some(key) => Ok(Some(key)),
-        None => Err(Refusal::Other(format!("{name} is not a valid key: expected 64 bytes in base64")).into()),
+        None => {
+            Err(Refusal::Conflict(format!("{name} is not a valid key: expected 64 bytes in base64")).into())
+        }
     }
 }
 

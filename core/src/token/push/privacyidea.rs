@@ -93,7 +93,7 @@ fn hash(credential: &str) -> String {
 fn normalize_url(url: &str) -> Result<String, Stop> {
     let refuse = |problem: &str| {
         let text = format!("policy action {}: {problem}", PUSHTOKEN_PAIRING_URL.name);
-        Stop::from(Refusal::Other(text))
+        Stop::from(Refusal::Conflict(text))
     };
     let (scheme, rest) = url.trim().split_once("://").ok_or_else(|| refuse("expected a URL"))?;
     let scheme = scheme.to_lowercase();
@@ -155,13 +155,13 @@ pub(super) fn clear_pairing(info: &mut TokenInfo) {
 
 /// Returns the request signing key, generating it on first use. Every phone stores the corresponding public key.
 fn signing_key(cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
-    let unusable = || Stop::from(Refusal::Other("the push signing key is corrupt".to_owned()));
+    let unusable = || Stop::from(Refusal::Internal("the push signing key is corrupt".to_owned()));
     if let Some(stored) = cluster_secret(cx, SIGNING_KEY)? {
         return SigningKey::read(&stored).ok_or_else(unusable);
     }
     let generated = match cx.ask(Outside::GenerateSigningKey)?.signing_key()? {
         Ok(generated) => generated.clone(),
-        Err(problem) => return Err(Refusal::Other(problem.to_owned()).into()),
+        Err(problem) => return Err(Refusal::Internal(problem.to_owned()).into()),
     };
     let der = data_encoding::BASE64.decode(generated.expose().as_bytes()).map(zeroize::Zeroizing::new);
     let der = der.map_err(|_| unusable())?;
@@ -313,7 +313,7 @@ pub(super) fn issue_challenge(
     prompt: String,
 ) -> Result<(String, PushPrompt), Stop> {
     if !trigger.token.info.contains_key(PUBLIC_KEY) {
-        return Err(Refusal::Other("the token is not paired with a phone".to_owned()).into());
+        return Err(Refusal::Conflict("the token is not paired with a phone".to_owned()).into());
     }
     let owner = match trigger.auth.user {
         Some(user) => Some(user.clone()),

@@ -155,7 +155,7 @@ cases! {
         assert_eq!(site.state.token("N1").realms, ["r2".into()], "defaults to one of the administrator's realms");
         assert!(site.state.last_audit().action_detail.starts_with("tokennum = "));
         let elsewhere = ImportBatch { realm: Some("r1".into()), ..all.clone() };
-        assert!(matches!(site.state.run(&elsewhere), Err(Refusal::Other(_))));
+        assert!(matches!(site.state.run(&elsewhere), Err(Refusal::Invalid(_))));
         site.policy(policy_with_action("show").name("I").scope("admin").realm("r2").user("superadmin"));
         assert!(matches!(site.state.run(&all), Err(Refusal::NotAllowed(_))));
     }

@@ -143,14 +143,14 @@ async fn first_row_error(
 /// Converts a refusal to a message. Policy denials are returned as errors, because LinOTP always sends them as JSON.
 fn refusal_message(refusal: Refusal) -> Result<String, Failure> {
     if let Refusal::NotAllowed(problem) = refusal {
-        return Err(Refusal::Other(problem).into());
+        return Err(Refusal::Denied(problem).into());
     }
     Ok(refusal.to_string())
 }
 
 /// Audits the rejection and renders it in the request's reply format.
 async fn reject_import(call: &Call, form: &ImportReplyFormat, problem: String) -> Result<Reply, Failure> {
-    match call.run(RejectedRequest::new(Refusal::Other(problem.clone()))).await {
+    match call.run(RejectedRequest::new(Refusal::Invalid(problem.clone()))).await {
         Err(Failure::Run(error)) => Ok(error::reply_for_run_error(&error)),
         Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
             Ok(form.failure(&problem))
@@ -172,7 +172,7 @@ fn take_uploaded_file(params: &mut Params) -> Result<(Vec<u8>, ImportReplyFormat
 }
 
 fn empty_file_error() -> Refusal {
-    Refusal::Other("Error loading tokens. File or Type empty!".to_owned())
+    Refusal::Invalid("Error loading tokens. File or Type empty!".to_owned())
 }
 
 fn read(

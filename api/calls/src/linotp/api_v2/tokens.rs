@@ -264,7 +264,7 @@ pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {
         (Some(row), None) => Ok(reply::value(Token::new(row))),
         (None, _) => Ok(reply::value(EmptyObject {})),
         (Some(_), Some(_)) => {
-            let refusal = Refusal::Other(format!("more than one token matches {serial}"));
+            let refusal = Refusal::Invalid(format!("more than one token matches {serial}")).about("serial");
             Err(Failure::Refused { refusal, id: 1 })
         }
     }

@@ -53,7 +53,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
             .run_in_session("verify", VerifyFactor::new(VerifyPurpose::Test, VerifyStep::Challenge, serial))
             .await?
             .prompt;
-        let refusal = Refusal::Other("cannot issue a challenge for this token".to_owned());
+        let refusal = Refusal::Conflict("cannot issue a challenge for this token".to_owned());
         return Ok(response::verdict_reply(
             false,
             1,
@@ -63,9 +63,9 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
     let poll =
         call.run_in_session("verify", PollChallenges { transaction, ..PollChallenges::default() }).await?;
     let [status] = poll.challenges.as_slice() else {
-        return Err(
-            Refusal::Other("the transaction ID must match exactly one open challenge".to_owned()).into()
-        );
+        return Err(Refusal::NotFound("the transaction ID must match exactly one open challenge".to_owned())
+            .about("transactionid")
+            .into());
     };
     if poll.phone_has_responded {
         call.run_in_session(

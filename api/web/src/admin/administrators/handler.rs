@@ -76,7 +76,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             "create"
         }
         "password" if local_admin_username(call) == Some(username) => {
-            return Err(Refusal::Other(
+            return Err(Refusal::Invalid(
                 "changing your own password requires the current password".to_owned(),
             )
             .into());
@@ -100,7 +100,7 @@ async fn run_action(call: &mut Call, action: &str, username: &str) -> Result<Rep
             call.run_as_action("admins/remove", RemoveAdmin { login }).await?;
             "remove"
         }
-        _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
+        _ => return Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
     };
     Ok(Flash { action: flash_action, subject: username, count: 1 }.redirect_to(call, PAGE))
 }

@@ -48,7 +48,7 @@ impl RoleForm {
 
     /// Returns the selection. No field has a default, so that an incomplete form grants nothing.
     pub(super) fn selection(&self, language: Language) -> Result<RoleParams, Refusal> {
-        let problem = |english, german| Refusal::Other(language.say(english, german).to_owned());
+        let problem = |english, german| Refusal::Invalid(language.say(english, german).to_owned());
         let role = self.role.ok_or_else(|| problem("Choose a role.", "Wählen Sie eine Rolle."))?;
         let has_all = self.realms.iter().any(|realm| realm == ALL_REALMS);
         if role != Role::Owner && (self.realms.is_empty() || (has_all && self.realms.len() > 1)) {

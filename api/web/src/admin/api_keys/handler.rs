@@ -72,11 +72,11 @@ async fn run_action(call: &Call, dialog: &Dialog) -> Result<Reply, Failure> {
         }
         Dialog::Revoke(name) => {
             if !call.run_as_action("admins/keys/revoke", RevokeApiKey { name: Some(name.clone()) }).await? {
-                return Err(Refusal::Other(format!("API key '{name}' not found")).into());
+                return Err(Refusal::NotFound(format!("API key '{name}' not found")).into());
             }
             Ok(Flash { action: "revoke", subject: name, count: 1 }.redirect_to(call, PAGE))
         }
-        Dialog::Closed => Err(Refusal::Other("unknown action".to_owned()).into()),
+        Dialog::Closed => Err(Refusal::Invalid("unknown action".to_owned()).into()),
     }
 }
 

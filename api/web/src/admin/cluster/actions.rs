@@ -47,7 +47,7 @@ pub(crate) async fn snapshot(call: Call) -> Result<Reply, Failure> {
     )
     .await?;
     let started = call.shared.node.store().trigger_snapshot_on(node).await;
-    let started = started.map_err(|error| Refusal::Other(error.to_string()).into());
+    let started = started.map_err(|error| Refusal::Unavailable(error.to_string()).into());
     report_result(&call, started, "snapshot", node).await
 }
 

@@ -45,7 +45,7 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
         "assign" => assign(&call).await,
         "register" => register(&mut call).await,
         "confirm" => return verify_first_code(&mut call).await,
-        _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
+        _ => Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
     };
     match result {
         Ok(reply) => Ok(reply),

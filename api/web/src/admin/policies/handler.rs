@@ -121,7 +121,7 @@ fn scopes() -> Vec<templates::Scope> {
 }
 
 fn not_found(name: &str) -> Refusal {
-    Refusal::Other(format!("policy '{name}' not found"))
+    Refusal::NotFound(format!("policy '{name}' not found"))
 }
 
 async fn load_draft(call: &Call, name: &str) -> Result<Draft, Failure> {

@@ -45,7 +45,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let all = list_providers(&call, channel).await?;
     let is_only = all.len() == 1;
     let found = all.into_iter().find(|provider| provider.name.as_str() == name);
-    let missing = || Refusal::Other(format!("{} provider {name} not found", channel.name()));
+    let missing = || Refusal::NotFound(format!("{} provider {name} not found", channel.name()));
     let stored = found.ok_or_else(missing)?;
     let kind = kind(&stored).ok_or_else(|| invalid_param("class", "not supported by this version"))?;
     ProviderContext { channel, kind, name, is_only_provider: is_only, stored: Some(stored) }
@@ -228,7 +228,7 @@ impl ProviderContext {
                 )?;
                 Ok(redirect("remove", "/manage/messages"))
             }
-            _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
+            _ => Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
         }
     }
 
@@ -288,7 +288,7 @@ impl ProviderContext {
 fn ensure_changed(outcome: ProviderChangeOutcome) -> Result<(), Refusal> {
     match outcome {
         ProviderChangeOutcome::Applied => Ok(()),
-        ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Other(problem)),
+        ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Conflict(problem)),
     }
 }
 

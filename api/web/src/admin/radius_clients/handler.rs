@@ -56,7 +56,7 @@ async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
             return render_page(call, TestResult { user, nas_identifier, reply, attributes, reason }, None)
                 .await;
         }
-        _ => return Err(Refusal::Other("unknown action".to_owned()).into()),
+        _ => return Err(Refusal::Invalid("unknown action".to_owned()).into()),
     }
     Ok(Flash { action, subject: &name, count: 1 }.redirect_to(call, PAGE))
 }

@@ -24,7 +24,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Resolvers).await?;
     let overview = call.run_as_action("system/getResolvers", GetResolverOverview::default()).await?;
     let realm = overview.realms.iter().find(|realm| realm.name == name);
-    let realm = realm.ok_or_else(|| Refusal::Other(format!("realm {name} not found")))?;
+    let realm = realm.ok_or_else(|| Refusal::NotFound(format!("realm {name} not found")))?;
     let problem = match call.params.text("action") {
         None => None,
         Some(action) => match run_action(&call, action, realm, &overview).await {

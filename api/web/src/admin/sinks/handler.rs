@@ -50,7 +50,7 @@ async fn run_action(call: &mut Call, action: &str) -> Result<Reply, Failure> {
             let error = run_test(call).await?;
             return render_page(call, Some(Dialog::Tested { name, error }), None).await;
         }
-        _ => return Err(Refusal::Other("unknown action".to_owned()).into()),
+        _ => return Err(Refusal::Invalid("unknown action".to_owned()).into()),
     }
     Ok(Flash { action, subject: &name, count: 1 }.redirect_to(call, PAGE))
 }

@@ -37,7 +37,7 @@ pub(crate) async fn apply(call: &Call, action: &str, serial: &str) -> Result<(),
             let request = Remove { serials: vec![serial.to_owned()], user: UserParams::default() };
             call.run_as_action("admin/remove", request).await.map(drop)
         }
-        _ => Err(Refusal::Other(format!("unknown action '{action}'")).into()),
+        _ => Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
     }
 }
 
@@ -78,7 +78,7 @@ pub(crate) async fn test_code(call: &mut Call, serial: &str) -> Result<(), Failu
                 "Dieser Code passt nicht zum Token. Prüfen Sie das Gerät und das Konto in der App.",
             ),
         };
-    Err(Refusal::Other(problem.to_owned()).into())
+    Err(Refusal::Invalid(problem.to_owned()).into())
 }
 
 pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failure> {

@@ -67,9 +67,10 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
         "assign" => actions::assign(call, serial).await?,
         "resync" => {
             if !actions::resync(call, serial).await? {
-                return Err(
-                    Refusal::Other("these are not two consecutive codes from this token".to_owned()).into()
-                );
+                return Err(Refusal::Invalid(
+                    "these are not two consecutive codes from this token".to_owned(),
+                )
+                .into());
             }
         }
         "try" => actions::test_code(call, serial).await?,

@@ -112,7 +112,7 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
         "sign-out" => {
             call.run_as_action("admin/endsessions", EndSessions { user: selection.user }).await?;
         }
-        _ => return Err(Refusal::Other(format!("unknown action '{action}'")).into()),
+        _ => return Err(Refusal::Invalid(format!("unknown action '{action}'")).into()),
     }
     let action = if action == "enable" { "unblock" } else { action };
     Ok(Flash { action, subject: &user.user, count: 1 }.redirect_with_undo(call, page))

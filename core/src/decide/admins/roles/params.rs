@@ -96,7 +96,7 @@ impl HolderParams {
             (None, Some(group), None, Some(resolver)) => Ok(Holder::Group { resolver, group }),
             (None, Some(_), None, None) => Err(Refusal::MissingParameter("resolver")),
             (None, None, Some(name), None) => Ok(Holder::ApiKey(name)),
-            _ => Err(Refusal::Other("specify exactly one user, group or API key".to_owned())),
+            _ => Err(Refusal::Invalid("specify exactly one user, group or API key".to_owned())),
         }
     }
 
@@ -131,12 +131,14 @@ impl HolderParams {
                     }
                     UserLookup::Absent => false,
                     UserLookup::Unavailable => {
-                        return Err(Refusal::Other(format!("resolver {resolver} is unavailable")).into());
+                        return Err(
+                            Refusal::Unavailable(format!("resolver {resolver} is unavailable")).into()
+                        );
                     }
                 }
             }
         };
-        if exists { Ok((holder, user)) } else { Err(Refusal::Other(format!("{holder} not found")).into()) }
+        if exists { Ok((holder, user)) } else { Err(Refusal::NotFound(format!("{holder} not found")).into()) }
     }
 }
 

@@ -28,7 +28,7 @@ fn listed_names(policies: &PolicySet, resolver: &str, user: &UserEntry) -> BTree
 }
 
 fn unavailable(holder: &Holder) -> Stop {
-    Refusal::Other(format!("resolver {} is unavailable", holder.resolver())).into()
+    Refusal::Unavailable(format!("resolver {} is unavailable", holder.resolver())).into()
 }
 
 /// Returns the names under which a holder's roles are listed. A listed name is not looked up, so that its role can be
@@ -78,7 +78,7 @@ pub(super) fn make_room(cx: &mut Context<'_>, holder: &Holder, user: &UserEntry)
                 "the role listed for this login belongs to {}; assign their role first",
                 moved.holder
             );
-            return Err(Refusal::Other(problem).into());
+            return Err(Refusal::Conflict(problem).into());
         }
         for policy in policies.iter().filter(|policy| policy.role.as_ref() == Some(role)) {
             store::move_policy(cx, policy, &moved);

@@ -23,7 +23,10 @@ pub(crate) fn assign(
 ) -> Result<(), Stop> {
     // Older nodes would apply the policies, but would not protect administrators from each other.
     if format_level(cx) < GUARDS_LEVEL {
-        return Err(Refusal::Other("roles can be assigned once all nodes run this version".to_owned()).into());
+        return Err(Refusal::UpgradePending(
+            "roles can be assigned once all nodes run this version".to_owned(),
+        )
+        .into());
     }
     let Assignment { holder, role } = assignment;
     let names: Vec<&str> = realms.iter().map(RealmName::as_str).collect();
@@ -179,5 +182,5 @@ fn check_lockout(cx: &mut Context<'_>, changed: &Holder) -> Result<(), Stop> {
     let problem = format!(
         "'{changed_login}' is the last local Owner; give another local administrator that role first"
     );
-    Err(Refusal::Other(problem).into())
+    Err(Refusal::Conflict(problem).into())
 }

@@ -68,7 +68,9 @@ pub(super) fn begin(
     let verdict = issue_challenge(cx, auth, serial.clone(), LINK_SENT_PROMPT, Vec::new())?;
     for challenged in verdict.challenges() {
         let missing = || {
-            Refusal::Other("failed to send the link: missing email provider or user email address".to_owned())
+            Refusal::Conflict(
+                "failed to send the link: missing email provider or user email address".to_owned(),
+            )
         };
         let email =
             compose_link_email(cx, user, (&serial, &challenged.transaction_id), &link, LINK_LIFETIME_HOURS)?

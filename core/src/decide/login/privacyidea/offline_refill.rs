@@ -96,7 +96,7 @@ impl Request for Refill {
             return Ok(None);
         };
         UsedToken::record(cx, serial, token.token_type);
-        let unknown = || Refusal::Other("the owner of the token cannot be found".to_owned());
+        let unknown = || Refusal::NotFound("the owner of the token cannot be found".to_owned());
         let owner = match resolve_owner(cx, &token)? {
             Some(owner) => owner,
             None if cx.resolver_unavailable => return Err(unknown().into()),
@@ -115,7 +115,7 @@ impl Request for Refill {
             return Ok(Some(passkey_credentials(&token)));
         }
         let used = consumed_code_position(cx, (serial, &token), self.pass.expose(), OFFLINE_CODE_COUNT)?;
-        let used = used.ok_or_else(|| Refusal::Other(FailureReason::WrongOtp.sentence().to_owned()))?;
+        let used = used.ok_or_else(|| Refusal::Denied(FailureReason::WrongOtp.sentence().to_owned()))?;
         issue_codes(cx, (serial, &token), self.pass.expose(), used).map(Some)
     }
 }
@@ -208,7 +208,7 @@ fn generate_offline_codes(
         (cx.view.configuration(), UsageV1 { next_counter: from, ..UsageV1::default() });
     let attempt = Attempt::standalone((serial, token, &usage), "", &cx.facts, &configuration.settings);
     let Ok(UpcomingOtps::Counters(codes)) = token.token_type.rules().upcoming_otps(&attempt, count) else {
-        return Err(Refusal::Other(format!("failed to compute the codes for token {serial}")).into());
+        return Err(Refusal::Internal(format!("failed to compute the codes for token {serial}")).into());
     };
     Ok(codes)
 }

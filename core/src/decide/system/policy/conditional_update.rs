@@ -82,7 +82,7 @@ fn check_lockout(cx: &mut Context<'_>, writer: &PolicyWriter) -> Result<(), Stop
     }
     let admin_names =
         if before.unrestricted { "every administrator".to_owned() } else { before.names().join(", ") };
-    Err(Refusal::Other(format!(
+    Err(Refusal::Conflict(format!(
         "no administrator would be able to change policies; currently allowed: {admin_names}"
     ))
     .into())

@@ -42,10 +42,10 @@ pub struct PolicyExplanation {
 
 /// Parses draft policies into their stored form.
 fn parse_drafts(file: &str) -> Result<PolicyChanges, Refusal> {
-    let policies = import_export::import(file).map_err(|error| Refusal::Other(error.to_string()))?;
+    let policies = import_export::import(file).map_err(|error| Refusal::Invalid(error.to_string()))?;
     let compile = |(name, record): (String, _)| {
         let record =
-            normalize_policy(record).map_err(|error| Refusal::Other(format!("policy {name}: {error}")))?;
+            normalize_policy(record).map_err(|error| Refusal::Invalid(format!("policy {name}: {error}")))?;
         let name = PolicyName::from(name.as_str());
         Ok((name.clone(), Some(Arc::new(Policy::compile(name, Arc::new(rename_legacy_actions(record)))))))
     };
@@ -77,7 +77,8 @@ impl Request for ExplainPolicy {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<PolicyExplanation>, Stop> {
         let name = non_empty(self.scope.as_deref()).ok_or(Refusal::MissingParameter("scope"))?;
         let action = non_empty(self.action.as_deref()).ok_or(Refusal::MissingParameter("action"))?;
-        let scope = Scope::find(name).ok_or_else(|| Refusal::Other(format!("unknown scope '{name}'")))?;
+        let scope = Scope::find(name)
+            .ok_or_else(|| Refusal::Invalid(format!("unknown scope '{name}'")).about("scope"))?;
         let client = parse_simulated_client(self.client.as_deref().unwrap_or_default().trim())?;
         if let Some(file) = non_empty(self.draft.as_deref()) {
             require(cx, &WRITE)?;

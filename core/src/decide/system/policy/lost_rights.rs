@@ -35,13 +35,13 @@ impl Request for PreviewLostRights {
         let mut lost = LostRights::new();
         let Some(caller) = &cx.facts.caller.administrator else { return Ok(lost) };
         let imported = self.imported.as_deref().map(import_export::import).transpose();
-        let imported = imported.map_err(|error| Refusal::Other(error.to_string()))?;
+        let imported = imported.map_err(|error| Refusal::Invalid(error.to_string()))?;
         let saved =
             self.saved.iter().map(|policy| (policy.name.clone().unwrap_or_default(), policy.record()));
         let mut changes: PolicyChanges = self.deleted.iter().map(|name| (name.trim().into(), None)).collect();
         for (name, record) in imported.into_iter().flatten().chain(saved) {
             super::validate_fields(&name, &record)?;
-            let invalid = |problem: String| Refusal::Other(format!("policy {name}: {problem}"));
+            let invalid = |problem: String| Refusal::Invalid(format!("policy {name}: {problem}"));
             let record = normalize_policy(record).map_err(|error| invalid(error.to_string()))?;
             let policy = Policy::compile(PolicyName::from(name.as_str()), Arc::new(record));
             if let Some(error) = policy.first_error() {

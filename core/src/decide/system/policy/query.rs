@@ -191,7 +191,8 @@ impl Request for CheckPolicy {
         let scope = required(&self.scope, "scope")?;
         let action = required(&self.action, "action")?;
         let client = parse_simulated_client(required(&self.client, "client")?.trim())?;
-        let scope = Scope::find(&scope).ok_or_else(|| Refusal::Other(format!("unknown scope '{scope}'")))?;
+        let scope = Scope::find(&scope)
+            .ok_or_else(|| Refusal::Invalid(format!("unknown scope '{scope}'")).about("scope"))?;
         let configuration = cx.view.configuration();
         cx.audit.success = true;
         let is_permission_scope = matches!(scope, Scope::Admin | Scope::System);
@@ -277,7 +278,10 @@ impl Request for GetPolicyDef {
         let scopes: Vec<Scope> = match non_empty(self.scope.as_deref()) {
             None => Scope::ALL.into_iter().filter(|scope| definitions(*scope).next().is_some()).collect(),
             Some(name) => {
-                vec![Scope::find(name).ok_or_else(|| Refusal::Other(format!("unknown scope '{name}'")))?]
+                vec![
+                    Scope::find(name)
+                        .ok_or_else(|| Refusal::Invalid(format!("unknown scope '{name}'")).about("scope"))?,
+                ]
             }
         };
         cx.audit.success = true;

@@ -35,7 +35,7 @@ pub(crate) fn check_sign_in(cx: &mut Context<'_>) -> Result<(), Stop> {
         && let Access::Prohibited(name) = owner_access(cx, &after)?
         && !matches!(owner_access(cx, &before.policies)?, Access::Prohibited(_))
     {
-        return Err(Refusal::Other(format!(
+        return Err(Refusal::Conflict(format!(
             "policy {name}: administrators might lock themselves out: no local Owner could sign in from your address; \
              send enforce=true to apply the change anyway"
         ))

@@ -45,7 +45,9 @@ impl Request for TestProvider {
         }
         let configuration = cx.view.configuration();
         let Some(definition) = configuration.providers.get(&(channel, name.clone())).cloned() else {
-            return Err(Refusal::Other(format!("{} provider {name} does not exist", channel.name())).into());
+            return Err(Refusal::NotFound(format!("{} provider {name} does not exist", channel.name()))
+                .about("name")
+                .into());
         };
         test(cx, channel, ProviderRef { name, definition }, self.to.as_deref())
     }

@@ -19,7 +19,7 @@ pub(super) fn check_format_level(
 ) -> Result<(), Refusal> {
     let is_preset = matches!(class, ProviderClass::TwilioSms | ProviderClass::VonageSms);
     if (is_preset || is_set(config, OAUTH_URL.key)) && format_level(cx) < GUARDS_LEVEL {
-        return Err(Refusal::Other(
+        return Err(Refusal::UpgradePending(
             "Twilio, Vonage and OAuth can be configured once all nodes run this version".to_owned(),
         ));
     }

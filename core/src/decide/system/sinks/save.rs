@@ -94,7 +94,7 @@ impl SetSink {
 
     fn existing_sink(&self, cx: &mut Context<'_>, name: &SinkName) -> Result<Option<Arc<SinkV1>>, Refusal> {
         if format_level(cx) < SINKS_LEVEL {
-            return Err(Refusal::Other(
+            return Err(Refusal::UpgradePending(
                 "event sinks can be added once all nodes run this version".to_owned(),
             ));
         }
@@ -112,7 +112,7 @@ impl SetSink {
             (Some(Record::Sink(sink)), _) => Ok(Some(sink)),
             (_, Some(false)) => Err(not_found(name)),
             _ if sink_count(cx) < SINKS_MAX => Ok(None),
-            _ => Err(Refusal::Other(format!("at most {SINKS_MAX} event sinks are allowed"))),
+            _ => Err(Refusal::Conflict(format!("at most {SINKS_MAX} event sinks are allowed"))),
         }
     }
 

@@ -83,7 +83,7 @@ fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>)
     let login = user.login;
     if cx.resolver_unavailable {
         let text = format!("failed to look up user {login}: a resolver is unavailable");
-        return Err(Refusal::Other(text).into());
+        return Err(Refusal::Unavailable(text).into());
     }
     let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
     Err(Refusal::UnknownOwner { login, realm }.into())

@@ -44,7 +44,7 @@ impl Request for EndSessions {
         };
         if user.is_administrator() && format_level(cx) < GUARDS_LEVEL {
             let text = "administrator sessions can only be revoked once all nodes run this version";
-            return Err(Refusal::Other(text.to_owned()).into());
+            return Err(Refusal::UpgradePending(text.to_owned()).into());
         }
         let ended = end_all_user_sessions(cx, &user, LinkScope::UserCreated)?;
         cx.audit.success = true;

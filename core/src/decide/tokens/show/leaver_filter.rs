@@ -46,7 +46,7 @@ impl LeaverFilter {
         );
         let problem =
             "cannot tell which tokens are unused: login times are not recorded; turn on token.last_access";
-        period.map(|period| Some(Self::Unused(period))).ok_or_else(|| Refusal::Other(problem.to_owned()))
+        period.map(|period| Some(Self::Unused(period))).ok_or_else(|| Refusal::Conflict(problem.to_owned()))
     }
 
     /// Applies the part of the filter that needs no resolver.
@@ -90,7 +90,7 @@ fn retain_departed(
     }
     let unknown = |problem: DirectoryProblem| {
         let (resolver, problem) = (name_of(spec), problem.name());
-        Refusal::Other(format!(
+        Refusal::Unavailable(format!(
             "cannot tell which tokens are orphaned: the user list of resolver {resolver} is {problem}"
         ))
     };

@@ -32,7 +32,7 @@ impl Request for TestResolver {
         cx.audit.info = name.into();
         let configuration = cx.view.configuration();
         let Some(definition) = configuration.resolvers.get(&ResolverName::from(name)) else {
-            return Err(Refusal::Other(format!("resolver {name} not found")).into());
+            return Err(Refusal::NotFound(format!("resolver {name} not found")).about("name").into());
         };
         let spec = crate::resolver_name::spec(definition.kind, name);
         let kind = definition.kind;
@@ -43,7 +43,7 @@ impl Request for TestResolver {
             return Ok(TestResolverReply { kind, outcome: Ok(rows) });
         }
         let Some(resolver) = configuration.sources.get(&spec).cloned() else {
-            return Err(Refusal::Other(format!("resolver {name} not found")).into());
+            return Err(Refusal::NotFound(format!("resolver {name} not found")).into());
         };
         let outcome = cx.ask(Question::TestResolver { resolver })?.resolver_test()?;
         cx.audit.success = outcome.is_ok();

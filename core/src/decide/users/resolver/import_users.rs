@@ -38,11 +38,11 @@ impl Request for ImportUsers {
         let configuration = cx.view.configuration();
         let stored = match configuration.resolvers.get(&self.resolver) {
             Some(_) if self.resolver.as_str() == LOCAL_ADMIN_RESOLVER => {
-                return Err(Refusal::Other("local administrators cannot be imported".to_owned()).into());
+                return Err(Refusal::Denied("local administrators cannot be imported".to_owned()).into());
             }
             Some(existing) if existing.kind != ResolverKind::Sql || !existing.readonly => {
                 let text = format!("resolver {} already exists and is not a managed resolver", self.resolver);
-                return Err(Refusal::Other(text).into());
+                return Err(Refusal::Conflict(text).about("resolver").into());
             }
             Some(existing) => stored_users(existing, &self.resolver, cx.facts.keyring)?,
             None if !is_valid_name(self.resolver.as_str()) => {
@@ -53,7 +53,7 @@ impl Request for ImportUsers {
         };
         let diff = UserDiff::between(&stored, &self.users);
         if let Some(problem) = find_mangled_id(&stored, &diff) {
-            return Err(Refusal::Other(problem).into());
+            return Err(Refusal::Invalid(problem).about("file").into());
         }
         let UserDiff { created, modified, deleted, .. } = &diff;
         let counts = (created.len(), modified.len(), deleted.len());
@@ -72,7 +72,8 @@ impl Request for ImportUsers {
 
 impl ImportUsers {
     fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
-        let text = serialize_users(&self.users).map_err(|problem| Refusal::Other(problem.to_string()))?;
+        let text = serialize_users(&self.users)
+            .map_err(|problem| Refusal::Invalid(problem.to_string()).about("file"))?;
         let sealed = cx.seal(Purpose::Resolver, &secret_identity(&self.resolver, USERS), &text)?;
         let parameters = BTreeMap::from([(Box::from(USERS), Parameter::Secret(sealed))]);
         let definition = ResolverV1 { kind: ResolverKind::Sql, parameters, readonly: true };

@@ -56,7 +56,7 @@ pub(super) fn move_tokens(
     });
     if moving.len() > TOKENS_MAX {
         let text = format!("cannot reassign more than {TOKENS_MAX} tokens at once");
-        return Err(Refusal::Other(text).into());
+        return Err(Refusal::Conflict(text).into());
     }
     cx.counter_rule = CounterRule::Unaffected;
     let moved = MoveCounts { tokens: moving.len(), total };
@@ -105,7 +105,7 @@ pub(super) fn map_user_ids(
         let Some(users) = search_resolver(cx, resolver, &[])? else {
             let text =
                 format!("failed to compare users: resolver {} is unavailable", name_of(&resolver.spec));
-            return Err(Refusal::Other(text).into());
+            return Err(Refusal::Unavailable(text).into());
         };
         all.push(users);
     }
@@ -152,7 +152,7 @@ impl Request for MigrateResolver {
         let (from, from_view) = find_resolver(cx, self.from.as_deref(), "from")?;
         let (to, to_view) = find_resolver(cx, self.to.as_deref(), "to")?;
         if from.spec == to.spec {
-            return Err(Refusal::Other("source and target must differ".to_owned()).into());
+            return Err(Refusal::Invalid("source and target must differ".to_owned()).about("to").into());
         }
         let ids = map_user_ids(cx, &from, &to)?;
         let MoveCounts { tokens, total: scanned } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
@@ -171,7 +171,9 @@ fn find_resolver(
     parameter: &str,
 ) -> Result<(ResolverRef, ResolverView), Stop> {
     let Some(name) = name.filter(|name| !name.is_empty()) else {
-        return Err(Refusal::Other(format!("the '{parameter}' parameter is missing")).into());
+        return Err(Refusal::Invalid(format!("the '{parameter}' parameter is missing"))
+            .about(parameter)
+            .into());
     };
     let configuration = cx.view.configuration();
     let key = ResolverName::from(name);
@@ -180,9 +182,9 @@ fn find_resolver(
     let found = view.and_then(|view| Some((resolver_ref(cx, &view.spec)?, view)));
     match found {
         Some((resolver, _)) if is_local_admin_resolver(&resolver.spec) => {
-            Err(Refusal::Other("local administrators cannot be migrated".to_owned()).into())
+            Err(Refusal::Denied("local administrators cannot be migrated".to_owned()).into())
         }
         Some(found) => Ok(found),
-        None => Err(Refusal::Other(format!("resolver {name} not found")).into()),
+        None => Err(Refusal::NotFound(format!("resolver {name} not found")).about(parameter).into()),
     }
 }

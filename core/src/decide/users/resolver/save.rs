@@ -51,7 +51,7 @@ impl Request for SetResolver {
         let kind = self.kind(&name)?;
         if kind.is_http() && format_level(cx) < HTTP_RESOLVERS_LEVEL {
             let problem = "SCIM and Entra ID resolvers can be added once all nodes run this version";
-            return Err(Refusal::Other(problem.to_owned()).into());
+            return Err(Refusal::UpgradePending(problem.to_owned()).into());
         }
         let previous = self.previous_definition(cx, &name, kind)?;
         let definition = self.definition(cx, &name, kind, readonly, previous.as_ref())?;
@@ -106,7 +106,7 @@ impl SetResolver {
     pub(super) fn parse_kind(&self) -> Result<ResolverKind, Refusal> {
         let requested = required(self.kind.as_deref(), "type")?;
         let known = KINDS.iter().find(|known| known.1 == requested).map(|known| known.0);
-        known.ok_or_else(|| Refusal::Other(format!("unknown resolver type '{requested}'")))
+        known.ok_or_else(|| Refusal::Invalid(format!("unknown resolver type '{requested}'")).about("type"))
     }
 
     /// Returns the definition to replace, with its name, or `None` when creating.
@@ -120,7 +120,7 @@ impl SetResolver {
         let previous = self.previous_name.as_deref().filter(|text| !text.is_empty()).map(ResolverName::from);
         for affected in previous.iter().chain([name]) {
             if affected.as_str() == LOCAL_ADMIN_RESOLVER {
-                return Err(Refusal::Other(format!("the resolver {affected} cannot be changed")));
+                return Err(Refusal::Denied(format!("the resolver {affected} cannot be changed")));
             }
         }
         if previous.as_ref() != Some(name) && configuration.resolvers.contains_key(name) {
@@ -128,10 +128,12 @@ impl SetResolver {
         }
         let Some(previous) = previous else { return Ok(None) };
         let Some(old) = configuration.resolvers.get(&previous) else {
-            return Err(Refusal::Other(format!("resolver {previous} not found")));
+            return Err(Refusal::NotFound(format!("resolver {previous} not found")).about("previous_name"));
         };
         if old.kind != kind {
-            return Err(Refusal::Other(format!("cannot change the type of resolver {previous}")));
+            return Err(
+                Refusal::Conflict(format!("cannot change the type of resolver {previous}")).about("type")
+            );
         }
         Ok(Some((previous, old.clone())))
     }
@@ -159,14 +161,14 @@ impl SetResolver {
         }
         if let Some(previous) = previous.filter(|previous| previous.definition.readonly) {
             if readonly == Some(false) || !self.is_unchanged(previous.definition) {
-                return Err(Refusal::Other("a managed resolver can only be renamed".to_owned()).into());
+                return Err(Refusal::Conflict("a managed resolver can only be renamed".to_owned()).into());
             }
             let parameters = reseal_for_rename(&reader, previous, &mut cx.random)?;
             return Ok(Arc::new(ResolverV1 { kind, parameters, readonly: true }));
         }
         if kind == ResolverKind::Sql && readonly == Some(true) {
             let text = "to create a managed resolver, import its users";
-            return Err(Refusal::Other(text.to_owned()).into());
+            return Err(Refusal::Invalid(text.to_owned()).about("readonly").into());
         }
         let parameters = reader.read(&mut cx.random)?;
         Ok(Arc::new(ResolverV1 { kind, parameters, readonly: readonly.unwrap_or(false) }))

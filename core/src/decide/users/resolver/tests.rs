@@ -59,7 +59,7 @@ fn creates_updates_and_reads_passwd_resolver() {
     assert_eq!(state.run(&GetResolvers).unwrap().len(), 3);
     assert_eq!(get_view(&mut state, "unknown"), None);
     let empty = GetResolver { resolver: Some(String::new()) };
-    assert!(matches!(state.run(&empty), Err(Refusal::Other(_))));
+    assert!(matches!(state.run(&empty), Err(refusal) if refusal.parameter() == Some("resolver")));
     assert_eq!(state.run(&GetResolver::default()), Err(Refusal::MissingParameter("resolver")));
 }
 
@@ -260,7 +260,7 @@ fn resolver_in_use_cannot_be_deleted() {
     let text = state.run(&delete("staff")).unwrap_err().to_string();
     assert!(text.contains("corp"), "{text}");
     assert!(get_view(&mut state, "staff").is_some());
-    assert!(matches!(state.run(&delete("LinOTP_local_admins")), Err(Refusal::Other(_))));
+    assert!(matches!(state.run(&delete("LinOTP_local_admins")), Err(Refusal::Denied(_))));
     assert_eq!(state.run(&DelResolver::default()), Err(Refusal::MissingParameter("resolver")));
 }
 
@@ -444,11 +444,14 @@ fn migration_moves_tokens_of_users_in_both_resolvers() {
     assert_eq!(state.token("T1").owner, Some(owner_of("guests", "g1")));
     assert_eq!(state.token("T2").owner, Some(owner_of("staff", "u2")));
     for (from, to) in [("staff", "missing"), ("", "guests"), ("staff", "staff")] {
-        assert!(matches!(state.run(&migrate(from, to)), Err(Refusal::Other(_))), "{from} {to}");
+        assert!(
+            matches!(state.run(&migrate(from, to)), Err(refusal) if matches!(refusal.parameter(), Some("from" | "to"))),
+            "{from} {to}"
+        );
     }
     // An unavailable resolver must not be mistaken for an empty one.
     state.unavailable_resolvers.insert(TestState::spec("guests"));
-    assert!(matches!(state.run(&migrate("guests", "staff")), Err(Refusal::Other(_))));
+    assert!(matches!(state.run(&migrate("guests", "staff")), Err(Refusal::Unavailable(_))));
 }
 
 #[test]
@@ -462,7 +465,7 @@ fn connection_test_returns_the_resolver_result() {
     assert!(problem.message.contains("does not answer"), "{problem}");
     assert_eq!(problem.cause.code(), "connection_refused");
     assert!(!state.last_audit().success);
-    assert!(matches!(state.run(&test("missing")), Err(Refusal::Other(_))));
+    assert!(matches!(state.run(&test("missing")), Err(refusal) if refusal.parameter() == Some("name")));
     assert_eq!(state.run(&TestResolver::default()), Err(Refusal::MissingParameter("name")));
 }
 

@@ -57,7 +57,7 @@ async fn verify_audit_log(call: &Call, mut from: u64) -> Result<AuditIntegrity, 
     loop {
         let check = call.shared.node.verify_audit(from.max(1), BATCH_SIZE).await;
         let check =
-            check.map_err(|error| Refusal::Other(format!("failed to read the audit log: {error}")))?;
+            check.map_err(|error| Refusal::Unavailable(format!("failed to read the audit log: {error}")))?;
         let errors = [check.chain.error.map(|cause| cause.row()), check.error.map(|cause| cause.row())];
         if let Some(first) = errors.into_iter().flatten().min() {
             return Ok(AuditIntegrity::Broken(first));

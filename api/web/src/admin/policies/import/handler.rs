@@ -76,7 +76,7 @@ async fn preview(
     let request = PreviewLostRights { imported: Some(stored.clone()), ..PreviewLostRights::default() };
     let lost = call.run_as_action("system/previewLostRights", request).await?;
     let policies: Vec<Policy> = import_export::import(&stored)
-        .map_err(|problem| Refusal::Other(problem.to_string()))?
+        .map_err(|problem| Refusal::Invalid(problem.to_string()))?
         .into_iter()
         .map(|(name, record)| Policy::compile(PolicyName::from(name.as_str()), Arc::new(record)))
         .collect();
@@ -106,7 +106,7 @@ async fn write(call: &Call, text: String) -> Result<usize, Failure> {
     let request = ImportPolicy { file: Some(text), dry_run: true };
     let preview = call.run_as_action("system/importPolicy", request.clone()).await?;
     if preview.writers.is_some_and(|writers| writers.is_empty()) {
-        return Err(Refusal::Other("no administrator would be able to change policies".to_owned()).into());
+        return Err(Refusal::Conflict("no administrator would be able to change policies".to_owned()).into());
     }
     let imported =
         call.run_as_action("system/importPolicy", ImportPolicy { dry_run: false, ..request }).await?;

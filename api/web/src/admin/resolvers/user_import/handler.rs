@@ -125,7 +125,7 @@ async fn import(call: &Call, ctx: &AdminContext, name: &str, is_new: bool) -> Re
 
 /// Parses the uploaded users and hashes any plain-text passwords.
 async fn uploaded_users(call: &Call, name: &str, dry_run: bool) -> Result<ParsedUsers, Failure> {
-    let to_failure = |problem: String| Failure::from(Refusal::Other(problem));
+    let to_failure = |problem: String| Failure::from(Refusal::Invalid(problem));
     let is_plaintext = call.params.is_set("passwords_in_plaintext");
     let UserFile { parsed, format: file_format } = read(call)?;
     if is_plaintext || file_format != UserFileFormat::Passwd {
@@ -140,12 +140,12 @@ async fn uploaded_users(call: &Call, name: &str, dry_run: bool) -> Result<Parsed
 
 fn read(call: &Call) -> Result<UserFile, Refusal> {
     let content = call.params.file("file").filter(|content| !content.is_empty());
-    let content = content.ok_or_else(|| Refusal::Other("no file was chosen, or it is empty".to_owned()))?;
+    let content = content.ok_or_else(|| Refusal::Invalid("no file was chosen, or it is empty".to_owned()))?;
     let encoding = call.params.text("encoding").unwrap_or_default();
     let text =
-        decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Other(problem.to_string()))?;
+        decode_text(content.to_vec(), encoding).map_err(|problem| Refusal::Invalid(problem.to_string()))?;
     let form = if is_passwd(&text) { UserFileFormat::Passwd } else { UserFileFormat::default() };
-    let parsed = parse(&text, &form).map_err(|problem| Refusal::Other(problem.to_string()))?;
+    let parsed = parse(&text, &form).map_err(|problem| Refusal::Invalid(problem.to_string()))?;
     Ok(UserFile { parsed, format: form })
 }
 

@@ -71,7 +71,7 @@ async fn matching_serials(call: &Call) -> Result<Vec<String>, Failure> {
         let found = Search::run(call, &ctx, (page, PAGE_SIZE)).await?.page;
         if found.tokens > MAX_TOKENS {
             let problem = format!("more than {MAX_TOKENS} tokens match; narrow the search");
-            return Err(Refusal::Other(problem).into());
+            return Err(Refusal::Invalid(problem).into());
         }
         serials.extend(found.rows.iter().map(|row| row.serial.to_string()));
         if page >= found.pages {
