@@ -10,6 +10,7 @@ use tessera_api_http::endpoint_doc::ParamType::Text;
 use tessera_api_http::endpoint_doc::{Content, Doc, bare_json, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, ReplyOutcome, VERSION_NUMBER};
+use tessera_core::decision::Refusal;
 
 #[derive(Serialize, JsonSchema)]
 struct Status {
@@ -53,7 +54,8 @@ pub(crate) async fn ready(call: Call) -> Result<Reply, Failure> {
         Ok(()) => plain_text_reply("ready\n"),
         Err(problem) => plain_text_reply(format!("{problem}\n"))
             .status(StatusCode::SERVICE_UNAVAILABLE)
-            .outcome(ReplyOutcome::Unavailable),
+            .outcome(ReplyOutcome::Unavailable)
+            .with_error(&Refusal::Unavailable(problem.to_string())),
     })
 }
 

@@ -1,6 +1,6 @@
 //! Exit codes, which scripts can rely on.
 
-use tessera_client::ClientError;
+use tessera_client::{ClientError, ErrorKind};
 
 #[cfg(test)]
 pub(crate) const SUCCESS: u8 = 0;
@@ -74,7 +74,7 @@ pub(crate) fn code(error: &anyhow::Error) -> u8 {
     }
     match error.downcast_ref::<ClientError>() {
         Some(error) if is_transient(error) => UNREACHABLE,
-        Some(ClientError::NotAuthenticated { .. }) => NOT_LOGGED_IN,
+        Some(ClientError::NotAuthenticated { .. } | ClientError::OtpRequired { .. }) => NOT_LOGGED_IN,
         Some(ClientError::NoUrls | ClientError::InvalidUrl { .. }) => USAGE,
         _ => FAILED,
     }
@@ -97,7 +97,21 @@ pub(crate) fn explain_error(error: &anyhow::Error) -> String {
     if text.contains("UnknownIssuer") {
         text.push_str("; specify the servers' CA certificate with --ca FILE");
     }
+    if let Some(hint) = error.downcast_ref().and_then(hint) {
+        text.push_str(hint);
+    }
     text
+}
+
+/// Returns the next step for errors whose message does not name a command.
+fn hint(error: &ClientError) -> Option<&'static str> {
+    match error.kind() {
+        Some(ErrorKind::UpgradePending) => Some("; `tessera cluster status` shows each node's version"),
+        Some(ErrorKind::SecondFactorRequired) => {
+            Some("; run `tessera login` in a terminal, or use an API key")
+        }
+        _ => None,
+    }
 }
 
 /// Returns true if the error is worth retrying because no server could respond, as during an election or restart.

@@ -2,7 +2,9 @@
 
 mod table;
 
+use std::collections::BTreeSet;
 use std::io::{IsTerminal as _, Write as _};
+use std::sync::{Mutex, PoisonError};
 
 use serde::Serialize;
 use serde_json::Value;
@@ -58,7 +60,7 @@ pub(crate) fn print_raw(text: &[u8]) {
 /// Prints an error to standard error. Continuation lines are indented so that they do not look like new messages.
 pub(crate) fn error(text: &str) {
     let lines: Vec<String> = text.trim_end().split('\n').map(|line| sanitize(line.trim())).collect();
-    let text = dedup_error_code(&lines.join("\n  "));
+    let text = trim_error_codes(&lines.join("\n  "));
     let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&format!("tessera: {text}")));
 }
 
@@ -95,12 +97,22 @@ pub(crate) fn print_prompt(text: &str) {
 
 /// Prints an informational message to standard error.
 pub(crate) fn note(text: &str) {
-    let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&dedup_error_code(&sanitize(text))));
+    let _ = writeln!(std::io::stderr().lock(), "{}", wrap_for_stderr(&trim_error_codes(&sanitize(text))));
 }
 
-/// Removes the repeated code from server errors such as `error 1102: ERR1102: …`. JSON output keeps it.
-fn dedup_error_code(text: &str) -> String {
+/// Prints a warning from a server's reply, but only once, because a command may repeat a call for many tokens.
+pub(crate) fn server_warning(text: &str) {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    if PRINTED.lock().unwrap_or_else(PoisonError::into_inner).insert(text.to_owned()) {
+        note(&format!("warning: {text}"));
+    }
+}
+
+/// Removes the generic code from server errors, and the repeated one from `error 1102: ERR1102: …`. JSON output keeps
+/// both.
+fn trim_error_codes(text: &str) -> String {
     const SERVER_ERROR_PREFIX: &str = "the server reported error ";
+    let text = text.replace(&format!("{SERVER_ERROR_PREFIX}-311: "), "");
     let strip_code = |chunk| {
         let split = str::split_once(chunk, ": ERR");
         split.filter(|(code, rest)| rest.starts_with(&format!("{code}: "))).map_or(chunk, |(_, rest)| rest)
@@ -199,17 +211,17 @@ mod tests {
     }
 
     #[test]
-    fn a_repeated_error_code_is_printed_once() {
+    fn generic_and_repeated_error_codes_are_not_printed() {
         for (text, expected) in [
             (
                 "L1: the server reported error 1102: ERR1102: no token",
                 "L1: the server reported error 1102: no token",
             ),
-            ("the server reported error -311: ERR1102: x", "the server reported error -311: ERR1102: x"),
+            ("the server reported error -311: ERR1102: x", "ERR1102: x"),
             ("the server reported error 410: no right", "the server reported error 410: no right"),
             ("nothing", "nothing"),
         ] {
-            assert_eq!(dedup_error_code(text), expected);
+            assert_eq!(trim_error_codes(text), expected);
         }
     }
 

@@ -62,7 +62,7 @@ impl Client {
         }
         // Any other reply is short: either an error envelope or empty.
         let body = transport::read_body(&url, request.path, response).await?;
-        let raw = RawReply { url, status, headers, body };
+        let raw = RawReply { url, status, headers, body, reporting: self.transport().reporting };
         reply::parse_untyped_json(request.path, &raw)?;
         Err(ClientError::bad_reply(request.path, "unexpected content type"))
     }

@@ -8,6 +8,7 @@ use reqwest::redirect::Policy;
 
 use crate::client::Client;
 use crate::error::ClientError;
+use crate::reply::Reporting;
 use crate::secret::Secret;
 use crate::session::Session;
 use crate::tls;
@@ -41,6 +42,7 @@ pub struct ClientBuilder {
     any_host_name: bool,
     session: Option<Session>,
     api_key: Option<Secret>,
+    reporting: Reporting,
 }
 
 impl ClientBuilder {
@@ -123,6 +125,21 @@ impl ClientBuilder {
         self
     }
 
+    /// Returns [`ClientError::Detailed`] instead of [`ClientError::Api`], and [`ClientError::OtpRequired`] for a login
+    /// that needs an OTP. This is off by default, so that code that matches on `Api` keeps working.
+    #[must_use]
+    pub fn detailed_errors(mut self, enabled: bool) -> Self {
+        self.reporting.detailed_errors = enabled;
+        self
+    }
+
+    /// Calls `handler` for each entry in a reply's `detail.warnings`.
+    #[must_use]
+    pub fn on_warning(mut self, handler: fn(&str)) -> Self {
+        self.reporting.on_warning = Some(handler);
+        self
+    }
+
     /// Builds the client without connecting.
     ///
     /// Proxy environment variables are ignored and redirects are not followed, so OTPs go to the given URLs and nowhere
@@ -164,7 +181,14 @@ impl ClientBuilder {
             .user_agent(concat!("tessera-client/", env!("CARGO_PKG_VERSION")))
             .build()
             .map_err(|error| ClientError::Setup(error.without_url()))?;
-        Ok(Client::new(Transport::new(http, urls, self.choice, self.connect_retry, self.session)))
+        Ok(Client::new(Transport::new(
+            http,
+            urls,
+            self.choice,
+            self.connect_retry,
+            self.session,
+            self.reporting,
+        )))
     }
 }
 

@@ -199,7 +199,8 @@ impl Client {
         let (url, response) = self.transport.start_stream(&request).await?;
         let (status, headers) = (response.status().as_u16(), response.headers().clone());
         let body = read_body(&url, path, response).await?;
-        Reply::parse(path, &RawReply { url, status, headers, body })?.ensure_ok()
+        Reply::parse(path, &RawReply { url, status, headers, body, reporting: self.transport.reporting })?
+            .ensure_ok()
     }
 
     async fn send_raw(

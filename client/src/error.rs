@@ -1,5 +1,7 @@
 //! The client's error type. No variant ever contains a password, PIN, OTP or cookie.
 
+use crate::error_kind::ErrorKind;
+
 /// An error from building a client or making a request.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -92,6 +94,27 @@ pub enum ClientError {
     /// The operating system's random number generator failed.
     #[error("failed to get random bytes from the operating system")]
     NoRandomness,
+    /// Replaces [`Self::Api`] with [`crate::ClientBuilder::detailed_errors`].
+    #[error("the server reported error {code}: {message}")]
+    #[non_exhaustive]
+    Detailed {
+        /// The LinOTP error code; -311 for errors without a specific code.
+        code: i64,
+        /// The server's error message.
+        message: String,
+        /// `None` if the server sent no kind, or one that this version does not know.
+        kind: Option<ErrorKind>,
+        /// The request parameter at fault.
+        parameter: Option<String>,
+    },
+    /// The password is correct, but the login also needs an OTP. Without [`crate::ClientBuilder::detailed_errors`],
+    /// this is [`Self::NotAuthenticated`].
+    #[error("not authenticated: {message}")]
+    #[non_exhaustive]
+    OtpRequired {
+        /// The server's error message.
+        message: String,
+    },
 }
 
 /// Returns a hint to append to the message for an HTTP status.
@@ -104,6 +127,28 @@ const fn status_hint(status: u16) -> &'static str {
 }
 
 impl ClientError {
+    /// Returns the class of the error, if it is known. For code -311, that needs
+    /// [`crate::ClientBuilder::detailed_errors`].
+    pub fn kind(&self) -> Option<ErrorKind> {
+        match self {
+            Self::Detailed { kind, code, .. } => kind.or_else(|| ErrorKind::from_code(*code)),
+            Self::Api { code, .. } => ErrorKind::from_code(*code),
+            Self::Status { code } => ErrorKind::from_status(*code),
+            Self::NotAuthenticated { .. } => Some(ErrorKind::Unauthenticated),
+            Self::OtpRequired { .. } => Some(ErrorKind::SecondFactorRequired),
+            Self::Connect { .. } | Self::Timeout { .. } | Self::Broken { .. } => Some(ErrorKind::Unavailable),
+            Self::NoUrls
+            | Self::InvalidUrl { .. }
+            | Self::InvalidCaCertificate { .. }
+            | Self::Tls(_)
+            | Self::UnusableApiKey
+            | Self::Setup(_)
+            | Self::Refused { .. }
+            | Self::BadReply { .. }
+            | Self::NoRandomness => None,
+        }
+    }
+
     /// Returns true if the request may or may not have been processed.
     ///
     /// An OTP sent with such a request must be treated as used.

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::lenient;
-use crate::reply::Reply;
+use crate::reply::{ErrorBody, Reply};
 
 /// A policy. See the manual for the syntax of each field.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
@@ -180,14 +180,16 @@ impl Client {
             return Ok(count);
         }
         if let (Some(code), Some(message)) = (element("code"), element("message")) {
-            return Err(ClientError::Api { code: code.parse().unwrap_or(-311), message });
+            let [kind, parameter] = ["kind", "parameter"].map(|name| element(name).unwrap_or_default());
+            let error = ErrorBody { code: code.parse().unwrap_or(-311), message, kind, parameter };
+            return Err(self.transport().reporting.error(error));
         }
         // If the server rejects the request before reading the file, it returns the usual JSON error.
         let reply: Option<Value> = serde_json::from_str(&text).ok();
-        let field = |pointer: &str| reply.as_ref().and_then(|reply| reply.pointer(pointer));
-        if let Some(message) = field("/result/error/message").and_then(Value::as_str) {
-            let code = field("/result/error/code").and_then(Value::as_i64).unwrap_or(-311);
-            return Err(ClientError::Api { code, message: message.to_owned() });
+        let error =
+            reply.and_then(|reply| serde_json::from_value(reply.pointer("/result/error")?.clone()).ok());
+        if let Some(error) = error {
+            return Err(self.transport().reporting.error(error));
         }
         Err(ClientError::bad_reply(path, "expected a value or an error"))
     }

@@ -6,7 +6,48 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::error::ClientError;
+use crate::error_kind::ErrorKind;
 use crate::lenient;
+
+/// How a server that is too old to send `detail.reason` asks for an OTP.
+const LEGACY_OTP_REQUEST: &str = "The OTP of your token is needed, too: parameter otp";
+
+/// How errors and warnings reach the caller.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Reporting {
+    pub(crate) detailed_errors: bool,
+    pub(crate) on_warning: Option<fn(&str)>,
+}
+
+impl Reporting {
+    pub(crate) fn error(self, ErrorBody { code, message, kind, parameter }: ErrorBody) -> ClientError {
+        if !self.detailed_errors {
+            return ClientError::Api { code, message };
+        }
+        let parameter = Some(parameter).filter(|name| !name.is_empty());
+        ClientError::Detailed { code, message, kind: ErrorKind::from_name(&kind), parameter }
+    }
+
+    fn rejected_login(self, detail: Option<&Value>) -> ClientError {
+        let field = |name: &str| detail?.get(name).map(lenient::to_string);
+        let message = field("message").unwrap_or_default();
+        let needs_otp =
+            field("reason").map_or(message == LEGACY_OTP_REQUEST, |reason| reason == "otp_required");
+        if needs_otp && self.detailed_errors {
+            ClientError::OtpRequired { message }
+        } else {
+            ClientError::NotAuthenticated { message }
+        }
+    }
+
+    fn warn(self, detail: Option<&Value>) {
+        if let Some(on_warning) = self.on_warning
+            && let Some(warnings) = detail.and_then(|detail| detail.get("warnings")?.as_array())
+        {
+            warnings.iter().filter_map(Value::as_str).for_each(on_warning);
+        }
+    }
+}
 
 /// An HTTP response with its complete body.
 pub(crate) struct RawReply {
@@ -15,6 +56,7 @@ pub(crate) struct RawReply {
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,
     pub(crate) body: Vec<u8>,
+    pub(crate) reporting: Reporting,
 }
 
 /// A parsed reply that contains no error object.
@@ -30,7 +72,7 @@ pub(crate) struct Reply {
     pub(crate) page: Option<i64>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 struct Envelope {
     result: Option<ResultBody>,
     detail: Option<Value>,
@@ -50,11 +92,15 @@ struct ResultBody {
 }
 
 #[derive(Deserialize)]
-struct ErrorBody {
+pub(crate) struct ErrorBody {
     #[serde(default, deserialize_with = "lenient::integer")]
-    code: i64,
+    pub(crate) code: i64,
     #[serde(default, deserialize_with = "lenient::string")]
-    message: String,
+    pub(crate) message: String,
+    #[serde(default, deserialize_with = "lenient::string")]
+    pub(crate) kind: String,
+    #[serde(default, deserialize_with = "lenient::string")]
+    pub(crate) parameter: String,
 }
 
 impl Reply {
@@ -68,8 +114,9 @@ impl Reply {
             .map_err(|_| ClientError::bad_reply(path, "expected a JSON envelope"))?;
         let result = envelope.result.ok_or_else(|| ClientError::bad_reply(path, "missing `result`"))?;
         if let (false, Some(error)) = (result.status, result.error) {
-            return Err(ClientError::Api { code: error.code, message: error.message });
+            return Err(raw.reporting.error(error));
         }
+        raw.reporting.warn(envelope.detail.as_ref());
         Ok(Self {
             path: path.to_owned(),
             processed: result.status,
@@ -119,17 +166,12 @@ pub(crate) fn check_status(raw: &RawReply) -> Result<(), ClientError> {
     if raw.status == 200 {
         return Ok(());
     }
-    let envelope = serde_json::from_slice::<Envelope>(&raw.body).ok();
-    let detail_message = envelope
-        .as_ref()
-        .and_then(|envelope| envelope.detail.as_ref()?.get("message"))
-        .map(lenient::to_string)
-        .unwrap_or_default();
-    let error = envelope.and_then(|envelope| envelope.result?.error);
+    let Envelope { result, detail } = serde_json::from_slice(&raw.body).unwrap_or_default();
+    let error = result.and_then(|result| result.error);
     match (raw.status, error) {
         (401, Some(error)) => Err(ClientError::NotAuthenticated { message: error.message }),
-        (401, None) => Err(ClientError::NotAuthenticated { message: detail_message }),
-        (_, Some(error)) => Err(ClientError::Api { code: error.code, message: error.message }),
+        (401, None) => Err(raw.reporting.rejected_login(detail.as_ref())),
+        (_, Some(error)) => Err(raw.reporting.error(error)),
         (code, None) => Err(ClientError::Status { code }),
     }
 }
@@ -142,5 +184,6 @@ pub(crate) fn parse_untyped_json(path: &str, raw: &RawReply) -> Result<Value, Cl
     if value.pointer("/result/status") == Some(&Value::Bool(false)) {
         Reply::parse(path, raw)?.ensure_ok()?;
     }
+    raw.reporting.warn(value.get("detail"));
     Ok(value)
 }

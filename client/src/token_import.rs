@@ -139,7 +139,7 @@ impl Client {
             Err(error) => parse_error = Some(error),
         };
         let (url, response) = self.transport().start_stream(&request).await?;
-        read_lines(&url, path, response, &mut on_line).await?;
+        read_lines(&url, path, response, self.transport().reporting, &mut on_line).await?;
         match parse_error {
             Some(parse_error) => Err(parse_error),
             None if finished => Ok(()),

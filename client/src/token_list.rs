@@ -180,7 +180,9 @@ impl Client {
         let needs_fallback = match &found {
             Ok(page) => page.rows.is_empty(),
             // The server rejects an out-of-range page number even if the result is empty.
-            Err(ClientError::Api { .. }) => request.page.is_some_and(|page| page > 1),
+            Err(ClientError::Api { .. } | ClientError::Detailed { .. }) => {
+                request.page.is_some_and(|page| page > 1)
+            }
             Err(_) => false,
         };
         if needs_fallback {

@@ -12,7 +12,7 @@ use reqwest::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderValue};
 use reqwest::{Method, Response};
 
 use crate::error::ClientError;
-use crate::reply::{RawReply, Reply};
+use crate::reply::{RawReply, Reply, Reporting};
 use crate::session::Session;
 
 /// Maximum size of a reply body.
@@ -110,6 +110,7 @@ pub(crate) struct Transport {
     next: AtomicUsize,
     started: Instant,
     session: Mutex<Option<Session>>,
+    pub(crate) reporting: Reporting,
 }
 
 impl Transport {
@@ -119,6 +120,7 @@ impl Transport {
         choice: UrlChoice,
         connect_retry: Duration,
         session: Option<Session>,
+        reporting: Reporting,
     ) -> Self {
         let pinned_index =
             session.as_ref().and_then(|session| urls.iter().position(|url| *url == session.url));
@@ -130,6 +132,7 @@ impl Transport {
             next: AtomicUsize::new(pinned_index.unwrap_or(0)),
             started: Instant::now(),
             session: Mutex::new(session),
+            reporting,
         }
     }
 
@@ -252,7 +255,7 @@ impl Transport {
             self.store_cookies(&sent, &headers);
         }
         let body = read_body(url, request.path, response).await?;
-        Ok(RawReply { url: url.to_owned(), status, headers, body })
+        Ok(RawReply { url: url.to_owned(), status, headers, body, reporting: self.reporting })
     }
 
     /// Starts a request with a streamed reply. The timeout applies to the headers and to each chunk, not to
@@ -379,6 +382,7 @@ pub(crate) async fn read_lines(
     url: &str,
     path: &str,
     mut response: Response,
+    reporting: Reporting,
     callback: &mut (dyn FnMut(&[u8]) + Send),
 ) -> Result<(), ClientError> {
     let (status, headers) = (response.status().as_u16(), response.headers().clone());
@@ -386,7 +390,7 @@ pub(crate) async fn read_lines(
         headers.get(CONTENT_TYPE).and_then(|content_type| content_type.to_str().ok()).unwrap_or_default();
     if status != 200 || !content_type.starts_with(NDJSON) {
         let body = read_body(url, path, response).await?;
-        let raw = RawReply { url: url.to_owned(), status, headers, body };
+        let raw = RawReply { url: url.to_owned(), status, headers, body, reporting };
         Reply::parse(path, &raw)?.ensure_ok()?;
         return Err(ClientError::bad_reply(path, "expected line-delimited JSON"));
     }

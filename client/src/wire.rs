@@ -6,7 +6,7 @@ use reqwest::header::HeaderMap;
 
 pub use crate::builder::base_url;
 use crate::error::ClientError;
-use crate::reply::{RawReply, Reply};
+use crate::reply::{RawReply, Reply, Reporting};
 pub use crate::tls::config_without_host_name_check;
 use crate::validate::{self, CheckRequest, TransactionStatus, Verdict};
 
@@ -40,5 +40,14 @@ pub fn decode_check_status(
 }
 
 fn parse(path: &str, status: u16, body: Vec<u8>) -> Result<Reply, ClientError> {
-    Reply::parse(path, &RawReply { url: String::new(), status, headers: HeaderMap::new(), body })
+    Reply::parse(
+        path,
+        &RawReply {
+            url: String::new(),
+            status,
+            headers: HeaderMap::new(),
+            body,
+            reporting: Reporting::default(),
+        },
+    )
 }

@@ -104,6 +104,9 @@ pub enum Refusal {
     MissingParameter(&'static str),
     #[error("parameter '{name}': {problem}")]
     InvalidParameter { name: String, problem: String },
+    /// A well-formed value that cannot be used, such as a name that is taken.
+    #[error("parameter '{name}': {problem}")]
+    UnusableParameter { kind: ErrorKind, name: String, problem: String },
     #[error("no usable parameter given: expected one of {0}")]
     Usage(&'static str),
     #[error("specify either 'otpkey' or 'genkey', not both")]
@@ -224,6 +227,11 @@ impl Refusal {
         Self::InvalidParameter { name: name.into(), problem: problem.into() }
     }
 
+    #[must_use]
+    pub fn unusable(kind: ErrorKind, name: &str, problem: String) -> Self {
+        Self::UnusableParameter { kind, name: name.to_owned(), problem }
+    }
+
     /// Names the request parameter at fault, and keeps the kind and text. The result has the generic error code.
     #[must_use]
     pub fn about(self, parameter: &str) -> Self {
@@ -247,7 +255,6 @@ impl Refusal {
             | Self::UnknownTokenType(_)
             | Self::NoSelection
             | Self::Unsupported { .. }
-            | Self::AuditSearchFailed(_)
             | Self::InvalidSeed(_)
             | Self::InvalidPin(_)
             | Self::InvalidPolicyName(_)
@@ -274,10 +281,12 @@ impl Refusal {
             Self::QuotaExceeded(_) | Self::RateLimited(_) => ErrorKind::RateLimited,
             Self::NoSession | Self::Unauthenticated(_) => ErrorKind::Unauthenticated,
             Self::StepUpRequired => ErrorKind::SecondFactorRequired,
-            Self::ResolverFailed(_) | Self::Unavailable(_) => ErrorKind::Unavailable,
+            Self::ResolverFailed(_) | Self::AuditSearchFailed(_) | Self::Unavailable(_) => {
+                ErrorKind::Unavailable
+            }
             Self::UpgradePending(_) => ErrorKind::UpgradePending,
             Self::Internal(_) => ErrorKind::Internal,
-            Self::Detailed { kind, .. } => *kind,
+            Self::UnusableParameter { kind, .. } | Self::Detailed { kind, .. } => *kind,
         }
     }
 
@@ -286,7 +295,7 @@ impl Refusal {
     pub fn parameter(&self) -> Option<&str> {
         match self {
             Self::MissingParameter(name) => Some(name),
-            Self::InvalidParameter { name, .. } => Some(name),
+            Self::InvalidParameter { name, .. } | Self::UnusableParameter { name, .. } => Some(name),
             Self::Detailed { parameter, .. } => parameter.as_deref(),
             Self::UnknownOwner { .. } | Self::UnknownUser(_) | Self::AmbiguousUser(_) => Some("user"),
             Self::UnknownTokenType(_) | Self::TokenTypeMismatch { .. } => Some("type"),

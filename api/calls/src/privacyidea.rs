@@ -17,7 +17,8 @@ use serde_json::{Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{AnyJson, Content, bare_json};
 use tessera_api_http::params::BodyKind;
-use tessera_api_http::reply::{Reply, ReplyOutcome};
+use tessera_api_http::reply::{ApiError, Reply, ReplyOutcome};
+use tessera_core::decision::ErrorKind;
 
 use self::plugin::Plugin;
 
@@ -50,9 +51,11 @@ fn result(value: impl Into<Value>, authentication: &str) -> Value {
 
 /// Renders an error with a code that privacyIDEA's plugins depend on. All other errors have the same format in LinOTP
 /// and privacyIDEA.
-fn error(call: &Call, code: u16, message: &str) -> Reply {
-    let error = json!({ "code": code, "message": format!("ERR{code}: {message}") });
-    envelope(call, json!({ "result": { "status": false, "error": error } })).outcome(ReplyOutcome::Refused)
+fn error(call: &Call, kind: ErrorKind, code: i32, message: &str) -> Reply {
+    let error = ApiError { code, ..ApiError::new(kind, format!("ERR{code}: {message}")) };
+    envelope(call, json!({ "result": { "status": false, "error": error } }))
+        .outcome(ReplyOutcome::Refused)
+        .with_error(error)
 }
 
 /// Adds the members of one object to another.

@@ -1,20 +1,20 @@
 //! Maps refusals to LinOTP's error codes and builds error replies.
 
 use http::StatusCode;
-use tessera_core::decision::Refusal;
+use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_node::RunError;
 
+use crate::endpoint_doc::Doc;
 use crate::params::DecodeError;
-use crate::reply::{self, Reply, ReplyOutcome, error_page, plain_page};
-
-/// The fallback for errors without a specific code.
-pub const GENERIC_ERROR_CODE: i32 = -311;
+pub use crate::reply::GENERIC_ERROR_CODE;
+use crate::reply::{self, ApiError, Reply, ReplyOutcome, error_page, plain_page};
 
 /// Returns LinOTP's error code for a refusal.
 #[must_use]
 pub const fn code(refusal: &Refusal) -> i32 {
     match refusal {
         Refusal::InvalidParameter { .. }
+        | Refusal::UnusableParameter { .. }
         | Refusal::Unsupported { .. }
         | Refusal::IdempotencyKeyReused(_)
         | Refusal::UnknownResolver(_)
@@ -62,6 +62,15 @@ pub fn message(refusal: &Refusal) -> String {
     match code(refusal) {
         GENERIC_ERROR_CODE => refusal.to_string(),
         number => format!("ERR{number}: {refusal}"),
+    }
+}
+
+impl From<&Refusal> for ApiError {
+    fn from(refusal: &Refusal) -> Self {
+        let cause =
+            if let Refusal::ResolverFailed(failure) = refusal { Some(failure.cause.code()) } else { None };
+        let parameter = refusal.parameter().map(str::to_owned);
+        Self { code: code(refusal), cause, parameter, ..Self::new(refusal.kind(), message(refusal)) }
     }
 }
 
@@ -117,7 +126,8 @@ pub fn reply_for_run_error(error: &RunError) -> Reply {
     match error {
         RunError::Busy => Reply::busy(),
         RunError::Unavailable | RunError::OutcomeUnknown => Reply::unavailable(),
-        RunError::Defect(_) => Reply::empty(StatusCode::INTERNAL_SERVER_ERROR, ReplyOutcome::Unavailable),
+        RunError::Defect(_) => Reply::empty(StatusCode::INTERNAL_SERVER_ERROR, ReplyOutcome::Unavailable)
+            .with_error(ApiError::new(ErrorKind::Internal, "internal error; see the node's log")),
     }
 }
 
@@ -137,6 +147,7 @@ pub struct HttpErrors<'a> {
     pub requested: Option<&'a str>,
     /// The `errors` setting, which restricts `httperror` to these codes.
     pub(crate) allowed_codes: Option<&'a str>,
+    pub(crate) doc: Option<&'a Doc>,
 }
 
 impl HttpErrors<'_> {
@@ -158,13 +169,15 @@ impl HttpErrors<'_> {
     /// Renders an error as JSON, or as an error page if the client requested one. `forced_status` overrides the
     /// requested status.
     pub fn reply(self, refusal: &Refusal, id: u64, forced_status: Option<StatusCode>) -> Reply {
-        let (code, message) = (code(refusal), &message(refusal));
-        let cause =
-            if let Refusal::ResolverFailed(failure) = refusal { Some(failure.cause.code()) } else { None };
-        match self.status(code) {
-            Some(requested) => error_page(forced_status.unwrap_or(requested), requested, code, message),
-            None => reply::failure_with_cause(code, message, cause, id)
-                .status(forced_status.unwrap_or(StatusCode::OK)),
+        let mut error = ApiError::from(refusal);
+        // Endpoints share refusals, so a refusal may name a parameter that this endpoint does not have.
+        error.parameter = error.parameter.filter(|name| self.doc.is_none_or(|doc| doc.has_param(name)));
+        match self.status(error.code) {
+            Some(requested) => {
+                error_page(forced_status.unwrap_or(requested), requested, error.code, &error.message)
+                    .with_error(error)
+            }
+            None => reply::failure(error, id).status(forced_status.unwrap_or(StatusCode::OK)),
         }
     }
 }
@@ -230,7 +243,7 @@ mod tests {
     #[test]
     fn httperror_selects_the_http_status() {
         let status = |requested, allowed_codes, code| {
-            HttpErrors { requested, allowed_codes }.status(code).map(|s| s.as_u16())
+            HttpErrors { requested, allowed_codes, doc: None }.status(code).map(|s| s.as_u16())
         };
         for (requested, allowed_codes, code, expected) in [
             (None, None, 905, None),
@@ -257,7 +270,7 @@ mod tests {
     #[test]
     fn forced_status_overrides_httperror() {
         let unauthorized = Some(StatusCode::UNAUTHORIZED);
-        let errors = HttpErrors { requested: Some("403"), allowed_codes: None };
+        let errors = HttpErrors { requested: Some("403"), allowed_codes: None, doc: None };
         let page = errors.reply(&Refusal::NoSession, 1, unauthorized);
         assert_eq!(page.status, StatusCode::UNAUTHORIZED);
         assert!(String::from_utf8_lossy(&page.body).contains("403 403 Forbidden"));

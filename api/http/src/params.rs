@@ -6,6 +6,7 @@
 
 mod boolean;
 mod decode;
+mod spelling;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

@@ -29,7 +29,7 @@ use crate::error::{Failure, HttpErrors};
 use crate::metrics::Limit;
 use crate::page_request::PageRequest;
 use crate::params::{Params, invalid_param};
-use crate::reply::{Reply, ReplyOutcome, plain_page};
+use crate::reply::{Reply, ReplyOutcome, accepts_problem, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::selfservice_cookie::UserCookie;
 use crate::state::SharedState;
@@ -61,12 +61,14 @@ pub(crate) async fn serve(route: Arc<Route>, peer: IpAddr, request: Request<Body
     let Route { shared, endpoint, .. } = &*route;
     let id = RequestId::from_headers(request.headers());
     let header = id.header();
+    let accepts_problem = !endpoint.is_page && accepts_problem(request.headers());
     let reply = if endpoint.methods.allows(request.method()) {
         let log_context = RequestLogContext { id: id.0.clone(), endpoint: endpoint.metrics.path };
         log_context.scope(pin!(handle_with_timeout(&route, peer, request, id))).await
     } else {
         unsupported_method(endpoint.methods, request.method())
     };
+    let reply = reply.negotiate(accepts_problem);
     reply.with_security_headers(shared.settings.https).header(request_id::HEADER, header).into_response()
 }
 
@@ -154,8 +156,8 @@ async fn handle(
     let auth_result = admin_auth::admit(&mut call, endpoint, &parts).await;
     // Reload the state after the read barrier to pick up changes made on other nodes.
     let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
-    let errors =
-        HttpErrors { requested: httperror.as_deref(), allowed_codes: configuration.settings.text("errors") };
+    let allowed_codes = configuration.settings.text("errors");
+    let errors = HttpErrors { requested: httperror.as_deref(), allowed_codes, doc: Some(endpoint.doc) };
     if let Err(denied) = auth_result {
         if endpoint.is_page && matches!(denied, AccessError::NotAuthenticated) {
             return page_request.redirect_to_login();
@@ -168,7 +170,7 @@ async fn handle(
     call.headers = parts.headers;
     let (session, audit) = (call.session.clone(), FailureContext::capture(&call, endpoint));
     let handler_result = match prepare(&mut call, endpoint).await {
-        Ok(()) => handler(call).await,
+        Ok(warnings) => handler(call).await.map(|reply| reply.with_warnings(warnings)),
         Err(failure) => Err(failure),
     };
     let reply = match handler_result {
@@ -185,14 +187,14 @@ async fn handle(
     admin_auth::refresh_session(shared, session.as_ref(), reply)
 }
 
-/// Authorizes the call and prepares it for the handler.
-async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<(), Failure> {
+/// Authorizes the call and prepares it for the handler. Returns warnings about its parameters.
+async fn prepare(call: &mut Call, endpoint: &Endpoint) -> Result<Vec<String>, Failure> {
     admin_auth::authorize(call, call.access).await?;
     if call.access.needs_session() && call.params.has_invalid_utf8() {
         return Err(Failure::Unaudited(invalid_param("request", "not valid UTF-8")));
     }
     call.params.set_endpoint_doc(endpoint.doc);
-    Ok(())
+    Ok(if call.access.is_administrative() { call.params.spelling_warnings(endpoint.doc) } else { Vec::new() })
 }
 
 /// Returns the `Idempotency-Key`, if any, or an error if it is invalid.

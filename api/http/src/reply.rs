@@ -1,5 +1,6 @@
 //! Replies: LinOTP's JSON envelopes and other formats.
 
+mod api_error;
 mod batches;
 mod chunked;
 mod csv;
@@ -11,6 +12,7 @@ mod ndjson;
 mod paged_list;
 mod problem;
 mod qr;
+mod warnings;
 mod xml;
 
 use std::borrow::Cow;
@@ -27,7 +29,9 @@ use http::header::{
 use http::{HeaderMap, StatusCode};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
+use tessera_core::decision::ErrorKind;
 
+pub use self::api_error::{ApiError, GENERIC_ERROR_CODE};
 pub use self::batches::{BatchSender, batches};
 pub use self::chunked::{ChunkSender, ChunkedBody};
 pub use self::csv::{escape_token_cell, quoted_cell, spreadsheet, token_table};
@@ -38,7 +42,9 @@ pub use self::lazy_list::LazyList;
 pub use self::ndjson::Lines;
 pub use self::paged_list::{Page, list_with_detail};
 pub use self::problem::Problem;
+pub(crate) use self::problem::accepts_problem;
 pub use self::qr::{QrFormat, image_tag, png_uri, qr_reply, svg_uri};
+pub use self::warnings::Warnings;
 pub use self::xml::{xml_failure, xml_success};
 
 /// The product and version string in replies. Clients require it to contain `LinOTP <digits>.`.
@@ -95,6 +101,8 @@ pub struct Reply {
     pub outcome: ReplyOutcome,
     /// Replaces `body` if the reply is too long to be held in memory.
     stream: Option<Body>,
+    /// Set by [`Self::with_error`].
+    error: Option<Box<ApiError>>,
 }
 
 impl IntoResponse for Reply {
@@ -110,7 +118,14 @@ impl Reply {
     pub fn new(content_type: HeaderValue, body: impl Into<Bytes>) -> Self {
         let mut headers = HeaderMap::with_capacity(6);
         headers.insert(CONTENT_TYPE, content_type);
-        Self { status: StatusCode::OK, headers, body: body.into(), outcome: ReplyOutcome::Ok, stream: None }
+        Self {
+            status: StatusCode::OK,
+            headers,
+            body: body.into(),
+            outcome: ReplyOutcome::Ok,
+            stream: None,
+            error: None,
+        }
     }
 
     /// Creates a reply with a streamed body.
@@ -153,12 +168,15 @@ impl Reply {
     }
 
     pub fn empty(status: StatusCode, outcome: ReplyOutcome) -> Self {
-        Self { status, headers: HeaderMap::new(), body: Bytes::new(), outcome, stream: None }
+        Self { status, headers: HeaderMap::new(), body: Bytes::new(), outcome, stream: None, error: None }
     }
 
     /// Returns an empty 503: the request failed or its outcome is unknown. It must never look like a rejection.
     pub fn unavailable() -> Self {
+        let message =
+            "the cluster is unavailable or overloaded; the request may or may not have taken effect";
         Self::empty(StatusCode::SERVICE_UNAVAILABLE, ReplyOutcome::Unavailable)
+            .with_error(ApiError::new(ErrorKind::Unavailable, message))
     }
 
     /// Returns a 503 with `Retry-After` for an overloaded node.
@@ -220,15 +238,7 @@ struct Success<V> {
 #[derive(Serialize)]
 struct ErrorResult<'a> {
     status: bool,
-    error: ErrorBody<'a>,
-}
-
-#[derive(Serialize)]
-struct ErrorBody<'a> {
-    code: i32,
-    message: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    cause: Option<&'a str>,
+    error: &'a ApiError,
 }
 
 /// A typed `None` for replies without a detail.
@@ -262,6 +272,15 @@ pub fn value<V: Serialize>(value: V) -> Reply {
     success(value, 1, NO_DETAIL)
 }
 
+/// Like [`value`], for endpoints whose value reports a missing object. `parameter` names the object.
+pub fn value_or_not_found<V: Serialize>(result: V, is_found: bool, object: &str, parameter: &str) -> Reply {
+    if is_found {
+        return value(result);
+    }
+    let error = ApiError::new(ErrorKind::NotFound, format!("{object} not found"));
+    value(result).with_error(ApiError { parameter: Some(parameter.to_owned()), ..error })
+}
+
 /// Like [`value`], for a value that contains a potentially long list.
 pub fn list<V: Serialize + Send + 'static>(should_stream: bool, value: V) -> Reply {
     Reply::from_writer(JSON, should_stream, move |out| {
@@ -269,13 +288,11 @@ pub fn list<V: Serialize + Send + 'static>(should_stream: bool, value: V) -> Rep
     })
 }
 
-pub fn failure(code: i32, message: &str, id: u64) -> Reply {
-    failure_with_cause(code, message, None, id)
-}
-
-pub(crate) fn failure_with_cause(code: i32, message: &str, cause: Option<&str>, id: u64) -> Reply {
-    envelope(ErrorResult { status: false, error: ErrorBody { code, message, cause } }, id, NO_DETAIL)
+pub fn failure(error: impl Into<ApiError>, id: u64) -> Reply {
+    let error = error.into();
+    envelope(ErrorResult { status: false, error: &error }, id, NO_DETAIL)
         .outcome(ReplyOutcome::Refused)
+        .with_error(error)
 }
 
 /// A `detail` object with a single message.
@@ -287,20 +304,6 @@ pub struct Message {
 impl Message {
     pub fn new(text: impl Into<String>) -> Self {
         Self { message: text.into() }
-    }
-}
-
-/// A `detail` object with the warnings of a successful call.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct Warnings {
-    pub warnings: Vec<String>,
-}
-
-impl Warnings {
-    /// Returns `None` if there are no warnings.
-    #[must_use]
-    pub fn new(warnings: Vec<String>) -> Option<Self> {
-        (!warnings.is_empty()).then_some(Self { warnings })
     }
 }
 
@@ -394,11 +397,12 @@ mod tests {
 
     #[test]
     fn error_envelope_has_neither_value_nor_detail() {
-        let reply = failure(905, "ERR905: Missing parameter: 'serial'", 1);
+        let reply = failure(&tessera_core::decision::Refusal::MissingParameter("serial"), 1);
         let expected = concat!(
             "{\n   \"jsonrpc\": \"2.0802\",\n   \"result\": {\n      \"status\": false,\n      \
             \"error\": {\n         \"code\": 905,\n         \
-            \"message\": \"ERR905: Missing parameter: 'serial'\"\n      }\n   },\n   \
+            \"message\": \"ERR905: Missing parameter: 'serial'\",\n         \
+            \"kind\": \"invalid\",\n         \"parameter\": \"serial\"\n      }\n   },\n   \
             \"version\": \"LinOTP 4.0.0 (Tessera ",
             env!("CARGO_PKG_VERSION"),
             ")\",\n   \"versionNumber\": \"4.0.0\",\n   \"id\": 1\n}"

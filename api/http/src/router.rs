@@ -22,7 +22,7 @@ use crate::endpoint_doc::{Content, Doc};
 use crate::error::Failure;
 use crate::pipeline::{Handler, Route};
 use crate::rate_limit;
-use crate::reply::{Reply, ReplyOutcome, plain_page};
+use crate::reply::{Reply, ReplyOutcome, accepts_problem, plain_page};
 use crate::request_id::{self, RequestId};
 use crate::state::SharedState;
 
@@ -138,9 +138,11 @@ impl RouteTable {
         let https = self.shared.settings.https;
         let router = self.router.fallback(move |request: Request<Body>| {
             let (unknown, id) = (unknown.clone(), RequestId::from_headers(request.headers()));
+            let accepts_problem = accepts_problem(request.headers());
             async move {
                 unknown.observe(ReplyOutcome::Refused, Duration::ZERO);
-                let page = plain_page(StatusCode::NOT_FOUND, "The requested URL was not found.");
+                let page = plain_page(StatusCode::NOT_FOUND, "The requested URL was not found.")
+                    .negotiate(accepts_problem);
                 page.with_security_headers(https).header(request_id::HEADER, id.header()).into_response()
             }
         });

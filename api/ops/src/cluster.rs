@@ -7,7 +7,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::cluster::key_rotation::SwitchKey;
-use tessera_core::decide::cluster::node_registry::{AuditClusterCommand, RetireNode};
+use tessera_core::decide::cluster::node_registry::{AuditClusterCommand, RetireNode, nodes};
 use tessera_core::decision::Refusal;
 use tessera_core::secret::KeyId;
 
@@ -29,7 +29,7 @@ pub async fn rotate_key(call: &Call) -> Result<(KeyId, KeyId), Failure> {
 
 /// Removes a member. Returns false if it was already removed.
 pub async fn remove_node(call: &Call, node: u64) -> Result<bool, Failure> {
-    call.shared.node.check_may_remove(node).await.map_err(audited_failure)?;
+    call.shared.node.check_may_remove(node).await.map_err(|reason| node_failure(call, node, reason))?;
     call.run(RetireNode { node }).await
 }
 
@@ -53,11 +53,19 @@ pub async fn leave_cluster_on_stop(call: &Call) -> Result<(), Failure> {
 
 /// Transfers leadership to a member and returns how long it took.
 pub async fn transfer_leadership(call: &Call, node: u64) -> Result<Duration, Failure> {
-    call.shared.node.check_may_lead(node).await.map_err(audited_failure)?;
+    call.shared.node.check_may_lead(node).await.map_err(|reason| node_failure(call, node, reason))?;
     call.run(AuditClusterCommand { description: format!("leadership handed over to node {node}") }).await?;
     let started = Instant::now();
     call.shared.node.store().request_leadership_transfer(node).await.map_err(audited_failure)?;
     Ok(started.elapsed())
+}
+
+/// Like [`audited_failure`], for a node that the caller named and that may not exist.
+fn node_failure(call: &Call, node: u64, reason: impl std::fmt::Display) -> Failure {
+    if nodes(&*call.shared.node.store().view()).nodes.contains_key(&node) {
+        return audited_failure(reason);
+    }
+    Refusal::NotFound(reason.to_string()).about("node").into()
 }
 
 /// Wraps a reason in a refusal that will be audited.

@@ -4,12 +4,11 @@ pub mod preview;
 
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::error::GENERIC_ERROR_CODE;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{self, Lines, Reply, xml_failure, xml_success};
 use tessera_api_http::upload_budget::offload_if_large;
 use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
-use tessera_core::decision::Refusal;
+use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::import::duo_csv::TokenModel;
 use tessera_core::import::format::{Format, Options};
 use tessera_core::import::notes::ImportNotes;
@@ -35,10 +34,10 @@ pub enum ImportReplyFormat {
 }
 
 impl ImportReplyFormat {
-    pub fn failure(&self, message: &str) -> Reply {
+    pub fn failure(&self, refusal: &Refusal) -> Reply {
         match self {
-            Self::Xml(_) => xml_failure(GENERIC_ERROR_CODE, message),
-            Self::Json | Self::Lines => reply::failure(GENERIC_ERROR_CODE, message, 1),
+            Self::Xml(_) => xml_failure(refusal),
+            Self::Json | Self::Lines => reply::failure(refusal, 1),
         }
     }
 }
@@ -108,6 +107,8 @@ pub fn stream_progress(
 
 /// Builds the final progress line of an interrupted import. Includes a `stop_code` if the error is retryable.
 fn interruption_line(error: &ImportJobError) -> Value {
+    let permanent =
+        |kind: ErrorKind| json!({ "done": false, "error": error.to_string(), "kind": kind.name() });
     // Do not change these messages: existing clients use them to decide whether to retry.
     let (code, message) = match error {
         ImportJobError::Run(RunError::Unavailable) => ("unavailable", "the cluster is not available"),
@@ -115,11 +116,10 @@ fn interruption_line(error: &ImportJobError) -> Value {
             ("outcome_unknown", "the outcome of the request is not known")
         }
         ImportJobError::Run(RunError::Busy) => ("busy", "the node is busy"),
-        ImportJobError::Run(RunError::Defect(_)) | ImportJobError::Refused(_) => {
-            return json!({ "done": false, "error": error.to_string() });
-        }
+        ImportJobError::Run(RunError::Defect(_)) => return permanent(ErrorKind::Internal),
+        ImportJobError::Refused(refusal) => return permanent(refusal.kind()),
     };
-    json!({ "done": false, "error": message, "stop_code": code })
+    json!({ "done": false, "error": message, "stop_code": code, "kind": ErrorKind::Unavailable.name() })
 }
 
 /// An import that can run on its own task.
@@ -343,7 +343,7 @@ mod tests {
         ] {
             assert_eq!(
                 interruption_line(&error.into()),
-                json!({"done": false, "error": message, "stop_code": code})
+                json!({"done": false, "error": message, "stop_code": code, "kind": "unavailable"})
             );
         }
         assert_eq!(interruption_line(&ImportJobError::Refused(Refusal::NoSession)).get("stop_code"), None);

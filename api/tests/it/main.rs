@@ -15,6 +15,7 @@ mod concurrent;
 mod consistency;
 mod dashboard;
 mod endpoints_reference;
+mod errors;
 mod floods;
 mod gettoken;
 mod health;

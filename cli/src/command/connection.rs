@@ -13,7 +13,7 @@ use tessera_client::{Client, ClientBuilder, Secret, Session};
 use super::prompt;
 use super::session_file::{self, SavedSession, Sessions};
 use crate::exit::{NotLoggedIn, UsageError};
-use crate::output::Format;
+use crate::output::{self, Format};
 
 /// Options of every command that talks to a server.
 #[derive(Args, Clone, Debug)]
@@ -119,6 +119,8 @@ impl Connection {
             return Err(Self::no_server_error().into());
         }
         let mut builder = Client::builder()
+            .detailed_errors(true)
+            .on_warning(output::server_warning)
             .urls(urls.iter().cloned())
             .timeout(Duration::from_secs(self.timeout))
             .connect_retry(Duration::from_secs(self.connect_retry));

@@ -16,9 +16,6 @@ use crate::output::{self, Format};
 /// Timeout for fetching the node URLs. The login succeeds even if this request fails.
 const NODES_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The start of the server's error message when the administrator must also supply an OTP.
-const OTP_REQUIRED_PREFIX: &str = "The OTP of your token is needed";
-
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:\n  tessera login --url https://otp1:7480 --url https://otp2:7480\n  \
     tessera login --user admin --password - < password.txt\n  tessera login --list\n  \
@@ -59,7 +56,7 @@ impl Login {
         let client = connection.anonymous()?;
         let (user, password) = credentials(&connection)?;
         let session = match client.login(&user, password.expose()).await {
-            Err(ClientError::NotAuthenticated { message }) if message.starts_with(OTP_REQUIRED_PREFIX) => {
+            Err(ClientError::OtpRequired { message, .. }) => {
                 anyhow::ensure!(prompt::is_interactive(), "{message}");
                 let otp = prompt::prompt_secret(&format!("OTP for {user}"))?;
                 client.login_with_otp(&user, password.expose(), otp.expose()).await?

@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use tessera_client::{Client, ClientError, ShowRequest, TokenRow, passwd_resolver_spec};
+use tessera_client::{Client, ClientError, ErrorKind, ShowRequest, TokenRow, passwd_resolver_spec};
 
 use super::prompt::Confirmation;
 use super::resolver::format_resolvers;
@@ -125,7 +125,9 @@ fn has_name(realm: &str, name: &str) -> bool {
 async fn deletion_prompt(client: &Client, name: &str) -> anyhow::Result<String> {
     let tokens = match count_tokens(client, name).await {
         // Omit the count, to avoid revealing tokens that the administrator may not see.
-        Ok(TokenCount { number: 0, .. }) | Err(ClientError::Api { .. }) => String::new(),
+        Ok(TokenCount { number: 0, .. }) => String::new(),
+        Err(ClientError::Detailed { kind, .. }) if kind != Some(ErrorKind::Unavailable) => String::new(),
+        Err(ClientError::Detailed { .. }) => " Its tokens could not be counted.".to_owned(),
         Ok(TokenCount { number, all: false }) => {
             format!(" At least {number} tokens will be removed from it.")
         }

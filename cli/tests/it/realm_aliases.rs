@@ -17,6 +17,8 @@ fn aliases_are_added_used_and_removed() {
     let added = env.run_ok(&["realm", "alias", "office", "--add", "CORP", "--add", "corp.example"]);
     assert_eq!(added.trim(), "aliases of realm office: corp, corp.example");
     assert!(env.run_ok(&["realm", "list"]).contains("corp, corp.example"));
+    let error = env.run_expecting_failure(&["realm", "alias", "nowhere", "--add", "x"]);
+    assert_eq!(error.trim(), "tessera: realm nowhere not found");
     assert!(
         env.run_expecting_failure(&["realm", "set", "corp", "--resolver", "files"])
             .contains("alias of realm office")

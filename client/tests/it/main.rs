@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "test support code may panic")]
 
 mod api;
+mod errors;
 mod failover;
 mod owner;
 mod server;

@@ -7,7 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, Text, optional, value, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
-use tessera_api_http::reply::{self, Reply, ReplyOutcome};
+use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::system::maintenance::SetLogLevel;
 
 pub(crate) const SET_LOG_LEVEL: Doc = Doc::new("Sets the log level of all nodes.", &[value::<bool>()])
@@ -50,7 +50,7 @@ pub(crate) const CHECK_STATUS: Doc =
 pub(crate) async fn check_status(call: Call) -> Result<Reply, Failure> {
     let node = &call.shared.node;
     if node.store().barrier().await.is_err() {
-        return Ok(Reply::empty(StatusCode::INTERNAL_SERVER_ERROR, ReplyOutcome::Unavailable));
+        return Ok(Reply::unavailable().status(StatusCode::INTERNAL_SERVER_ERROR));
     }
     let entries = node.configuration().settings.iter().count();
     Ok(reply::success(true, 0, Some(Status { config: Config { entries } })))

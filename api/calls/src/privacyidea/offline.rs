@@ -10,6 +10,7 @@ use tessera_api_http::reply::Reply;
 use tessera_core::algo::pbkdf2;
 use tessera_core::base64url;
 use tessera_core::decide::login::privacyidea::offline_refill::{OfflineCredentials, Refill};
+use tessera_core::decision::ErrorKind;
 use tessera_core::secret::SecretText;
 use tessera_node::RunError;
 use uuid::Uuid;
@@ -43,8 +44,10 @@ pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
             merge(&mut members, json!({ "result": { "status": true, "value": true } }));
             return Ok(envelope(&call, members));
         }
-        Ok(None) => error(&call, 905, "Token is not an offline token or refill token is incorrect"),
-        Err(Failure::Refused { refusal, .. }) => error(&call, 401, &refusal.to_string()),
+        Ok(None) => {
+            error(&call, ErrorKind::Denied, 905, "Token is not an offline token or refill token is incorrect")
+        }
+        Err(Failure::Refused { refusal, .. }) => error(&call, refusal.kind(), 401, &refusal.to_string()),
         Err(other) => return Err(other),
     };
     Ok(refused.status(StatusCode::BAD_REQUEST))

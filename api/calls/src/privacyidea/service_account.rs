@@ -9,6 +9,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, png_uri};
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
+use tessera_core::decision::ErrorKind;
 use tessera_core::resolver_name::name_of;
 use tessera_core::token::init::{Init, SeedSource};
 
@@ -42,11 +43,14 @@ pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's se
 pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
     let mut call = normalize(call, "admin/login");
     let password = call.params.take_secret("password").unwrap_or_default();
-    let admin = match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await?
-    {
-        Ok(admin) => admin,
-        Err(why) => return Ok(error(&call, 4031, why.message).status(StatusCode::UNAUTHORIZED)),
-    };
+    let admin =
+        match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await? {
+            Ok(admin) => admin,
+            Err(why) => {
+                return Ok(error(&call, ErrorKind::Unauthenticated, 4031, why.message)
+                    .status(StatusCode::UNAUTHORIZED));
+            }
+        };
     let node = &call.shared.node;
     let Ok(token) =
         ScopedToken::PRIVACYIDEA.issue(&*node.store().view(), &node.keyring(), &admin, node.store().now())

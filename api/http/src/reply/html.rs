@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use http::StatusCode;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderName, HeaderValue, LOCATION, REFERRER_POLICY, VARY};
 
-use super::{PRODUCT, Reply, ReplyOutcome};
+use super::{ApiError, PRODUCT, Reply, ReplyOutcome};
 
 /// The UI's Content Security Policy: same-origin styles, scripts and forms, and a single Trusted Types policy.
 const CSP: HeaderValue = HeaderValue::from_static(
@@ -69,6 +69,7 @@ fn page(status: StatusCode, title: &str, text: &str) -> Reply {
 /// Renders an error for requests that never reached an endpoint: unknown path, wrong method, unreadable body.
 pub fn plain_page(status: StatusCode, text: &str) -> Reply {
     page(status, &format!("{} {}", status.as_u16(), status.canonical_reason().unwrap_or("Error")), text)
+        .with_error(ApiError::from_status(status, text))
 }
 
 /// Renders the error page that is sent instead of JSON when `httperror` is set. `requested` appears in the heading,

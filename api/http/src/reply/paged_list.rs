@@ -4,10 +4,10 @@ use std::io;
 
 use serde::Serialize;
 use tessera_core::decide::tokens::show::ROWS_MAX;
-use tessera_core::decision::Refusal;
+use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_node::ListPermits;
 
-use super::{API_VERSION, JSON, PRODUCT, Reply, ReplyOutcome};
+use super::{API_VERSION, ApiError, JSON, PRODUCT, Reply, ReplyOutcome};
 use crate::params::Params;
 use crate::reply;
 
@@ -83,11 +83,16 @@ impl Page {
 }
 
 fn invalid_page_reply() -> Reply {
+    let code = INVALID_PAGE_ERROR_CODE;
+    let message = format!("ERR{code}: parameter 'page' is not a number");
+    let error =
+        ApiError { code, parameter: Some("page".to_owned()), ..ApiError::new(ErrorKind::Invalid, message) };
     let body = format!(
-        "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": false, \"error\": {{\"code\": {INVALID_PAGE_ERROR_CODE}, \
-         \"message\": \"ERR{INVALID_PAGE_ERROR_CODE}: parameter 'page' is not a number\"}}}}, \"version\": \"{PRODUCT}\", \"id\": 1}}"
+        "{{\"jsonrpc\": \"{API_VERSION}\", \"result\": {{\"status\": false, \"error\": {}}}, \
+         \"version\": \"{PRODUCT}\", \"id\": 1}}",
+        String::from_utf8_lossy(&reply::to_single_line_json(&error))
     );
-    Reply::new(JSON, body).outcome(ReplyOutcome::Refused)
+    Reply::new(JSON, body).outcome(ReplyOutcome::Refused).with_error(error)
 }
 
 /// Streams a reply that contains a list followed by a `detail` field. The reply includes `page` if the request

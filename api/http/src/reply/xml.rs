@@ -2,7 +2,7 @@
 
 use http::header::HeaderValue;
 
-use super::{PRODUCT, Reply, ReplyOutcome, escape};
+use super::{ApiError, PRODUCT, Reply, ReplyOutcome, escape};
 
 const XML: HeaderValue = HeaderValue::from_static("text/xml; charset=utf-8");
 
@@ -17,13 +17,18 @@ pub fn xml_success(value: &str, options: &[(&str, String)]) -> Reply {
     document("2.0", &result, &options)
 }
 
-pub fn xml_failure(code: i32, message: &str) -> Reply {
+pub fn xml_failure(error: impl Into<ApiError>) -> Reply {
+    let error = error.into();
+    let (code, kind) = (error.code, error.kind.name());
+    let parameter = error.parameter.as_deref().map(escape);
+    let parameter =
+        parameter.map(|name| format!("\n            <parameter>{name}</parameter>")).unwrap_or_default();
     let result = format!(
         "<status>False</status>\n        <error>\n            <code>{code}</code>\n            \
-         <message>{}</message>\n        </error>",
-        escape(message)
+         <message>{}</message>\n            <kind>{kind}</kind>{parameter}\n        </error>",
+        escape(&error.message)
     );
-    document("2.0802", &result, "").outcome(ReplyOutcome::Refused)
+    document("2.0802", &result, "").outcome(ReplyOutcome::Refused).with_error(error)
 }
 
 fn document(version: &str, result: &str, options: &str) -> Reply {
@@ -59,9 +64,12 @@ mod tests {
 
     #[test]
     fn failure_has_code_and_escaped_message() {
-        let text = text(&xml_failure(-311, "line 1: <a> & \"b\""));
+        let text = text(&xml_failure(ApiError::new(
+            tessera_core::decision::ErrorKind::Invalid,
+            "line 1: <a> & \"b\"",
+        )));
         assert!(text.contains("<jsonrpc version=\"2.0802\">") && text.contains("<status>False</status>"));
-        assert!(text.contains("<code>-311</code>"), "{text}");
+        assert!(text.contains("<code>-311</code>") && text.contains("<kind>invalid</kind>"), "{text}");
         assert!(text.contains("line 1: &lt;a&gt; &amp;"), "{text}");
     }
 }

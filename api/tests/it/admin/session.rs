@@ -19,7 +19,7 @@ use crate::server::{ADMIN, Admin, Server, TestResponse, form_request, wait_until
 #[track_caller]
 pub(super) fn assert_unauthenticated(answer: &TestResponse) {
     assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
-    let expected = json!({"status": false, "error": {"code": -311, "message": "Not authenticated"}});
+    let expected = json!({"status": false, "error": {"code": -311, "message": "Not authenticated", "kind": "unauthenticated"}});
     assert_eq!(answer.json()["result"], expected);
 }
 

@@ -121,7 +121,7 @@ impl TestResponse {
 
     #[track_caller]
     pub(super) fn assert_signed_out(&self) {
-        let error = json!({ "code": -311, "message": "No valid session" });
+        let error = json!({ "code": -311, "message": "No valid session", "kind": "unauthenticated" });
         assert_eq!((self.status.as_u16(), &self.json()["result"]["error"]), (401, &error));
     }
 }

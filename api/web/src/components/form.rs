@@ -55,7 +55,9 @@ pub(crate) fn field(
 
 /// Formats a refusal for display in a form, without the API's error codes and parameter syntax.
 pub(crate) fn problem_text(refusal: &Refusal) -> String {
-    let mut text = if let Refusal::InvalidParameter { name, problem } = refusal {
+    let mut text = if let Refusal::InvalidParameter { name, problem }
+    | Refusal::UnusableParameter { name, problem, .. } = refusal
+    {
         format!("{}: {problem}", name.replace('_', " "))
     } else if let Refusal::MissingParameter(name) = refusal {
         format!("{} is required", name.replace('_', " "))

@@ -31,6 +31,7 @@ pub(crate) fn refusal_page(
         Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::NotFound, StatusCode::NOT_FOUND),
         Refusal::MissingParameter(_)
         | Refusal::InvalidParameter { .. }
+        | Refusal::UnusableParameter { .. }
         | Refusal::Usage(_)
         | Refusal::SeedAndGenkey
         | Refusal::AmbiguousSerial(_)

@@ -1,7 +1,7 @@
 //! Writes resolvers, realms, providers and settings.
 
 use anyhow::{Context as _, bail};
-use tessera_client::{Client, ClientError, ImportedUsers, ResolverCheck, Secret};
+use tessera_client::{Client, ClientError, ErrorKind, ImportedUsers, ResolverCheck, Secret};
 use tessera_core::resolver_name::{ADMIN_REALM, type_name};
 use tessera_migrate::Plan;
 use tessera_migrate::plan::ResolverDefinition;
@@ -89,7 +89,9 @@ pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::
 /// Writes the providers and settings. Items that the server rejects are reported as left out.
 pub(super) async fn write_providers_and_settings(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
     let mut record = |kind, name: &str, result| match result {
-        Err(ClientError::Api { message, .. }) => {
+        Err(ClientError::Detailed { message, kind: error_kind, .. })
+            if error_kind != Some(ErrorKind::Unavailable) =>
+        {
             plan.report.entry(kind, name).mark_left_out(message);
             Ok(())
         }

@@ -72,7 +72,9 @@ impl Change {
         let selection = &TokenSelector::serial(serial);
         batch_runner::with_retries(|attempt| async move {
             match self.request(client, selection).await {
-                Err(ClientError::Api { code: UNKNOWN_SERIAL, .. }) if self == Self::Remove && attempt > 1 => {
+                Err(ClientError::Detailed { code: UNKNOWN_SERIAL, .. })
+                    if self == Self::Remove && attempt > 1 =>
+                {
                     Ok(())
                 }
                 result => result.map(drop),

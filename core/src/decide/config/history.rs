@@ -124,7 +124,7 @@ pub(super) fn between(cx: &mut Context<'_>, from: u64, to: u64) -> Result<Vec<De
     let ConfigHistoryV1 { oldest, current, .. } = required_extent(cx)?;
     if let Some(version) = [to, from].into_iter().find(|version| !(oldest..=current).contains(version)) {
         let problem = format!("version {version} not found; the history has versions {oldest} to {current}");
-        return Err(Refusal::NotFound(problem).into());
+        return Err(Refusal::NotFound(problem).about("version").into());
     }
     (from + 1..=to).map(|version| details(cx, version)).collect()
 }

@@ -215,7 +215,7 @@ fn provider_params(channel: Channel, name: &str) -> ProviderParams {
 fn require_applied(outcome: ProviderChangeOutcome) -> Result<(), Stop> {
     match outcome {
         ProviderChangeOutcome::Applied => Ok(()),
-        ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Conflict(problem).into()),
+        ProviderChangeOutcome::Rejected(refusal) => Err(refusal.into()),
     }
 }
 

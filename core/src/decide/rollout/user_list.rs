@@ -8,7 +8,7 @@ use super::status::{StatusCounts, UserStatus};
 use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::check_length;
 use crate::decide::rights::{granted_realms, permission_denied, require_realm};
-use crate::decision::{Refusal, Stop};
+use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, Key, Record, TokenHead, TokenType, UsageV1};
 use crate::resolver_name::ADMIN_REALM;
@@ -43,7 +43,9 @@ impl UserFilter {
         cx.audit.realm = realm.as_str().into();
         require_realm(cx, &admin::USERLIST, Some(&realm))?;
         if !realms.contains(&realm) {
-            return Err(Refusal::invalid("realm", format!("realm {realm} not found")).into());
+            return Err(
+                Refusal::unusable(ErrorKind::NotFound, "realm", format!("realm {realm} not found")).into()
+            );
         }
         Ok(vec![realm])
     }

@@ -78,7 +78,7 @@ pub struct SetDefaultProvider(pub ProviderParams);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProviderChangeOutcome {
     Applied,
-    Rejected(String),
+    Rejected(Refusal),
 }
 
 impl ProviderParams {
@@ -293,25 +293,24 @@ impl Request for DelProvider {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if self.0.stored(cx)?.is_none() {
-            return Ok(ProviderChangeOutcome::Rejected(format!(
-                "{} provider {name} does not exist",
-                channel.name()
-            )));
+            return Ok(ProviderChangeOutcome::Rejected(
+                Refusal::NotFound(format!("{} provider {name} does not exist", channel.name())).about("name"),
+            ));
         }
         let configuration = cx.view.configuration();
         let policies = policies_using_provider(&configuration.policies, channel, name.as_str());
         if !policies.is_empty() {
             let names: Vec<&str> = policies.iter().map(|policy| policy.as_str()).collect();
-            return Ok(ProviderChangeOutcome::Rejected(format!(
+            return Ok(ProviderChangeOutcome::Rejected(Refusal::Conflict(format!(
                 "provider {name} is used by these policies: {}",
                 names.join(", ")
-            )));
+            ))));
         }
         let all = configuration.providers_of(channel);
         if all.default_provider() == Some(&name) {
             if all.names.len() > 1 {
                 let text = format!("provider {name} is the default; set another default first");
-                return Ok(ProviderChangeOutcome::Rejected(text));
+                return Ok(ProviderChangeOutcome::Rejected(Refusal::Conflict(text)));
             }
             cx.view.delete(Key::Setting(SettingKey::from(channel.default_provider_key())));
         }
@@ -329,10 +328,9 @@ impl Request for SetDefaultProvider {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ProviderChangeOutcome, Stop> {
         let (channel, name) = (self.0.channel()?, self.0.name()?);
         if !cx.view.configuration().providers.contains_key(&(channel, name.clone())) {
-            return Ok(ProviderChangeOutcome::Rejected(format!(
-                "{} provider {name} does not exist",
-                channel.name()
-            )));
+            return Ok(ProviderChangeOutcome::Rejected(
+                Refusal::NotFound(format!("{} provider {name} does not exist", channel.name())).about("name"),
+            ));
         }
         set_default(cx, channel, &name);
         mark_modified(cx);

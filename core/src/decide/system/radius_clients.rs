@@ -8,7 +8,7 @@ use ipnet::IpNet;
 use crate::context::{Context, RADIUS_CLIENTS_LEVEL, RADIUS_OPTIONS_LEVEL, Request, format_level};
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::Verdict;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::nas_identifier::{NasKey, is_valid_nas_identifier};
 use crate::policy::catalogue::access::SystemRight;
 use crate::radius_client::RadiusClientEntry;
@@ -70,7 +70,14 @@ impl Request for SetRadiusClient {
             None => existing.as_ref().and_then(|existing| existing.realm.clone()),
             Some(realm) if realm.as_str().is_empty() => None,
             Some(realm) if configuration.realms.contains_key(&realm) => Some(realm),
-            Some(realm) => return Err(Refusal::invalid("realm", format!("unknown realm '{realm}'")).into()),
+            Some(realm) => {
+                return Err(Refusal::unusable(
+                    ErrorKind::NotFound,
+                    "realm",
+                    format!("unknown realm '{realm}'"),
+                )
+                .into());
+            }
         };
         let (credential, generated) = self.credential(cx, &name, existing.as_deref())?;
         let allows_unsigned =
@@ -126,9 +133,11 @@ impl SetRadiusClient {
         }
         let configuration = cx.view.configuration();
         match (find_radius_client(&configuration, name.as_str()), self.is_new) {
-            (Ok(_), Some(true)) => {
-                Err(Refusal::invalid("name", format!("RADIUS client {name} already exists")))
-            }
+            (Ok(_), Some(true)) => Err(Refusal::unusable(
+                ErrorKind::Conflict,
+                "name",
+                format!("RADIUS client {name} already exists"),
+            )),
             (Ok(existing), _) => Ok(Some(existing.record.clone())),
             (Err(unknown), Some(false)) => Err(unknown),
             (Err(_), _) if configuration.radius_clients.len() < CLIENTS_MAX => Ok(None),

@@ -150,7 +150,7 @@ fn invalid_value(name: &str, problem: &str) -> Refusal {
             other => other,
         })
         .collect();
-    Refusal::Invalid(format!("[set] {text}"))
+    Refusal::Invalid(format!("[set] {text}")).about(name)
 }
 
 fn parse_int(name: &str, value: &str, max: u32) -> Result<u32, Refusal> {
@@ -459,7 +459,8 @@ mod tests {
         for (serial, seconds, refusal) in table {
             assert_eq!(state.run(&set(serial, &[("timestep", seconds)])), Err(refusal), "{serial}");
         }
-        let Err(Refusal::Invalid(message)) = state.run(&set("T1", &[("pin", "9"), ("timestep", "45")]))
+        let Err(Refusal::Detailed { message, .. }) =
+            state.run(&set("T1", &[("pin", "9"), ("timestep", "45")]))
         else {
             panic!("45 seconds were accepted");
         };
@@ -492,12 +493,12 @@ mod tests {
             ("validityperiodend", "31/02/26 12:00"),
         ];
         for (name, value) in table {
-            let Err(Refusal::Invalid(message)) = TokenProperty::parse(name, value) else {
+            let Err(Refusal::Detailed { message, .. }) = TokenProperty::parse(name, value) else {
                 panic!("{name}={value}")
             };
             assert!(message.starts_with("[set] setting "), "{message}");
         }
-        let Err(Refusal::Invalid(message)) = TokenProperty::parse("otplen", "<\"&'>") else {
+        let Err(Refusal::Detailed { message, .. }) = TokenProperty::parse("otplen", "<\"&'>") else {
             panic!("accepted")
         };
         assert!(message.contains(":[|+:]:"), "{message}");

@@ -56,7 +56,7 @@ impl Request for ChangeRealmAliases {
             after.insert(parse_alias(&configuration, &realm, alias)?);
             if after.len() > ALIASES_MAX {
                 return Err(Refusal::Invalid(format!("a realm can have at most {ALIASES_MAX} aliases"))
-                    .about("aliases")
+                    .about("add")
                     .into());
             }
         }
@@ -81,10 +81,10 @@ fn parse_alias(configuration: &Configuration, realm: &RealmName, text: &str) -> 
         return Err(Refusal::Invalid(format!(
             "an alias must be 1 to {ALIAS_LEN_MAX} letters, digits, '_', '-' or '.'"
         ))
-        .about("aliases"));
+        .about("add"));
     }
     if configuration.realms.contains_key(&alias) {
-        return Err(Refusal::Conflict(format!("{alias} is already the name of a realm")).about("aliases"));
+        return Err(Refusal::Conflict(format!("{alias} is already the name of a realm")).about("add"));
     }
     if configuration.realm_aliases.get(&alias) != Some(realm) {
         check_unused(configuration, &alias)?;

@@ -94,12 +94,14 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let (options, text) = match read(&mut call.params, content, &form) {
         Ok(read) => read,
         Err(ReadError::Json(refusal)) => return Err(refusal.into()),
-        Err(ReadError::Formatted(problem)) => return reject_import(&call, &form, problem).await,
+        Err(ReadError::Formatted(problem)) => {
+            return reject_import(&call, &form, Refusal::Invalid(problem)).await;
+        }
     };
     let (strict, dry_run) = (call.params.flag("strict")?.unwrap_or(true), call.params.is_set("dryrun"));
     let parsed_file = match parse_file(&call.shared.node, options, text).await {
         Ok(parsed_file) => parsed_file,
-        Err(problem) => return reject_import(&call, &form, problem.to_string()).await,
+        Err(problem) => return reject_import(&call, &form, invalid_file(&problem)).await,
     };
     if strict && let Some(problem) = first_row_error(&call, &parsed_file.job, &parsed_file.failed).await? {
         return reject_import(&call, &form, problem).await;
@@ -119,7 +121,7 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
     let Ok((summary, end)) = task.await else { return Ok(Reply::unavailable()) };
     match end {
         Ok(()) => Ok(summary.reply(&form, dry_run)),
-        Err(ImportJobError::Refused(refusal)) => reject_import(&call, &form, refusal_message(refusal)?).await,
+        Err(ImportJobError::Refused(refusal)) => reject_import(&call, &form, without_code(refusal)?).await,
         Err(ImportJobError::Run(problem)) => Ok(error::reply_for_run_error(&problem)),
     }
 }
@@ -129,28 +131,32 @@ async fn first_row_error(
     call: &Call,
     job: &ImportJob,
     failed: &[ImportError],
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<Refusal>, Failure> {
     if let Some(problem) = failed.first() {
-        return Ok(Some(problem.to_string()));
+        return Ok(Some(invalid_file(problem)));
     }
     match call.shared.node.first_failure(job, &call.caller).await {
-        Ok(found) => Ok(found.map(|problem| problem.to_string())),
-        Err(ImportJobError::Refused(refusal)) => refusal_message(refusal).map(Some),
+        Ok(found) => Ok(found.map(|problem| invalid_file(&problem))),
+        Err(ImportJobError::Refused(refusal)) => without_code(refusal).map(Some),
         Err(ImportJobError::Run(problem)) => Err(problem.into()),
     }
 }
 
-/// Converts a refusal to a message. Policy denials are returned as errors, because LinOTP always sends them as JSON.
-fn refusal_message(refusal: Refusal) -> Result<String, Failure> {
+fn invalid_file(problem: &impl ToString) -> Refusal {
+    Refusal::Invalid(problem.to_string()).about("file")
+}
+
+/// Drops a refusal's error code. Policy denials are returned as errors, because LinOTP always sends them as JSON.
+fn without_code(refusal: Refusal) -> Result<Refusal, Failure> {
     if let Refusal::NotAllowed(problem) = refusal {
         return Err(Refusal::Denied(problem).into());
     }
-    Ok(refusal.to_string())
+    Ok(refusal.reworded(refusal.to_string()))
 }
 
 /// Audits the rejection and renders it in the request's reply format.
-async fn reject_import(call: &Call, form: &ImportReplyFormat, problem: String) -> Result<Reply, Failure> {
-    match call.run(RejectedRequest::new(Refusal::Invalid(problem.clone()))).await {
+async fn reject_import(call: &Call, form: &ImportReplyFormat, problem: Refusal) -> Result<Reply, Failure> {
+    match call.run(RejectedRequest::new(problem.clone())).await {
         Err(Failure::Run(error)) => Ok(error::reply_for_run_error(&error)),
         Ok(_) | Err(Failure::Unaudited(_) | Failure::Refused { .. } | Failure::Status { .. }) => {
             Ok(form.failure(&problem))

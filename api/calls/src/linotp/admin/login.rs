@@ -10,6 +10,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, Reply, ReplyOutcome};
 use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin};
 use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
+use tessera_core::decision::ErrorKind;
 use tessera_core::secret::SecretText;
 
 pub(crate) const LOGIN: Doc = Doc::new(
@@ -74,7 +75,7 @@ pub(crate) async fn sign_in(
 }
 
 /// The `detail` of a rejected login.
-#[derive(Clone, Copy, Serialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 pub(crate) struct Rejection {
     pub(crate) message: &'static str,
     /// A stable reason code: `bad_credentials`, `otp_required`, `token_required` or `basic_auth_required`. This field
@@ -93,7 +94,12 @@ const NEEDS_OTP: Rejection =
     Rejection { message: "The OTP of your token is needed, too: parameter otp", reason: "otp_required" };
 
 pub(super) fn login_rejected(rejection: Rejection) -> Reply {
-    reply::success(false, 1, Some(rejection)).status(StatusCode::UNAUTHORIZED).outcome(ReplyOutcome::Rejected)
+    let kind =
+        if rejection == NEEDS_OTP { ErrorKind::SecondFactorRequired } else { ErrorKind::Unauthenticated };
+    reply::success(false, 1, Some(rejection))
+        .with_kind_header(kind)
+        .status(StatusCode::UNAUTHORIZED)
+        .outcome(ReplyOutcome::Rejected)
 }
 
 pub(super) fn start_session(call: &Call, admin: &AuthenticatedAdmin, is_legacy: bool) -> Reply {

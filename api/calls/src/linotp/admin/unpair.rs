@@ -11,10 +11,10 @@ pub(crate) const UNPAIR: Doc =
         .with_params(&[SERIAL, USER])
         .differs_from_linotp("The next phone needs a new pairing URL from `/admin/init`.");
 
-/// Unpairs a token. The reply never says why a request was rejected; only the audit log does.
+/// Unpairs a token. LinOTP's envelope does not say why a request was rejected.
 pub(crate) async fn unpair(call: Call) -> Result<Reply, Failure> {
     match call.run(Unpair { selection: call.selection() }).await {
-        Err(Failure::Refused { .. }) => Ok(status_false_reply()),
+        Err(Failure::Refused { refusal, .. }) => Ok(status_false_reply().with_error(&refusal)),
         Err(failure @ (Failure::Unaudited(_) | Failure::Status { .. } | Failure::Run(_))) => Err(failure),
         Ok(()) => Ok(reply::value(true)),
     }

@@ -262,7 +262,7 @@ pub(crate) async fn get(call: Call) -> Result<Reply, Failure> {
     let mut rows = found.rows.into_iter();
     match (rows.next(), rows.next()) {
         (Some(row), None) => Ok(reply::value(Token::new(row))),
-        (None, _) => Ok(reply::value(EmptyObject {})),
+        (None, _) => Ok(reply::value(EmptyObject {}).with_error(&Refusal::UnknownSerial(serial))),
         (Some(_), Some(_)) => {
             let refusal = Refusal::Invalid(format!("more than one token matches {serial}")).about("serial");
             Err(Failure::Refused { refusal, id: 1 })

@@ -13,7 +13,7 @@ use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, File, Flag, Number, OneOf, Param, Text, optional, path_param, required, value,
     value_with_detail,
 };
-use tessera_api_http::error::{self, Failure};
+use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
 use tessera_core::decide::system::policy::{
@@ -167,7 +167,12 @@ pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
     let entries =
         deleted.iter().flat_map(|name| FIELDS.map(|field| (format!("linotp.Policy.{name}.{field}"), true)));
     let result = Members(vec![("result".to_owned(), Members(entries.collect()))]);
-    Ok(reply::value(Members(vec![("delPolicy".to_owned(), result)])))
+    Ok(reply::value_or_not_found(
+        Members(vec![("delPolicy".to_owned(), result)]),
+        !deleted.is_empty(),
+        "policy",
+        "name",
+    ))
 }
 
 fn filter(params: &Params) -> GetPolicy {
@@ -474,7 +479,7 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
         Err(Failure::Refused { refusal, .. })
             if is_upload && !matches!(refusal, Refusal::MissingParameter(_)) =>
         {
-            Ok(xml_failure(error::code(&refusal), &error::message(&refusal)))
+            Ok(xml_failure(&refusal))
         }
         Err(other) => Err(other),
     }

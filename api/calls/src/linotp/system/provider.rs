@@ -54,10 +54,12 @@ fn provider_params(call: &mut Call) -> ProviderParams {
 fn change_reply(outcome: ProviderChangeOutcome) -> Reply {
     match outcome {
         ProviderChangeOutcome::Applied => reply::value(true),
-        ProviderChangeOutcome::Rejected(message) => {
-            reply::success(false, 1, Some(Message::new(message))).outcome(ReplyOutcome::Rejected)
-        }
+        ProviderChangeOutcome::Rejected(refusal) => false_reply(refusal.to_string()).with_error(&refusal),
     }
+}
+
+fn false_reply(message: String) -> Reply {
+    reply::success(false, 1, Some(Message::new(message))).outcome(ReplyOutcome::Rejected)
 }
 
 pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message provider.", &[value::<bool>()])
@@ -151,5 +153,5 @@ pub(crate) async fn test_provider(call: Call) -> Result<Reply, Failure> {
         ProviderParams { channel: params.get_owned("type"), name: params.get_owned("name"), managed: None };
     let request = TestProvider { params: target, to: params.get_owned("to") };
     let outcome = call.run(request).await?;
-    Ok(change_reply(outcome.problem.map_or(ProviderChangeOutcome::Applied, ProviderChangeOutcome::Rejected)))
+    Ok(outcome.problem.map_or_else(|| reply::value(true), false_reply))
 }

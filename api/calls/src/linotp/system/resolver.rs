@@ -136,7 +136,12 @@ pub(crate) async fn get_resolver(mut call: Call) -> Result<Reply, Failure> {
         Some(view) => render(view),
         None => {
             let resolver = name.unwrap_or_default();
-            reply::value(MissingResolver { kind: None, data: BTreeMap::new(), resolver })
+            reply::value_or_not_found(
+                MissingResolver { kind: None, data: BTreeMap::new(), resolver },
+                false,
+                "resolver",
+                "resolver",
+            )
         }
     })
 }
@@ -158,7 +163,8 @@ pub(crate) const DEL_RESOLVER: Doc =
 
 pub(crate) async fn del_resolver(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
-    Ok(reply::value(call.run(DelResolver { resolver: call.params.get_owned("resolver") }).await?))
+    let is_found = call.run(DelResolver { resolver: call.params.get_owned("resolver") }).await?;
+    Ok(reply::value_or_not_found(is_found, is_found, "resolver", "resolver"))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
     Content, Doc, OneOf, Text, optional, required, value, value_with_detail,
 };
-use tessera_api_http::error::{self, Failure};
+use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, xml_failure, xml_success};
 use tessera_api_ops::license_upload::read_license;
 use tessera_core::decide::system::subscription::{GetSupportInfo, IsSupportValid, SetSupport};
@@ -52,9 +52,7 @@ pub(crate) async fn set_support(call: Call) -> Result<Reply, Failure> {
     match call.run(SetSupport { license }).await {
         Ok(()) if as_xml => Ok(xml_success("True", &[])),
         Ok(()) => Ok(reply::value(true)),
-        Err(Failure::Refused { refusal, .. }) if as_xml => {
-            Ok(xml_failure(error::code(&refusal), &error::message(&refusal)))
-        }
+        Err(Failure::Refused { refusal, .. }) if as_xml => Ok(xml_failure(&refusal)),
         Err(other) => Err(other),
     }
 }

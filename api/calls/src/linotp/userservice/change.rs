@@ -34,8 +34,8 @@ async fn run(call: &Call, change: Change, key: &str) -> Result<Reply, Failure> {
                 reply::value(json!({ key: if is_flag { Value::from(done) } else { Value::from(1) } }));
             Ok(response.outcome(if done { ReplyOutcome::Ok } else { ReplyOutcome::Rejected }))
         }
-        Err(Failure::Refused { refusal: Refusal::UnknownSerial(_), .. }) if is_silent => {
-            Ok(reply::value(json!({})).outcome(ReplyOutcome::Rejected))
+        Err(Failure::Refused { refusal: refusal @ Refusal::UnknownSerial(_), .. }) if is_silent => {
+            Ok(reply::value(json!({})).outcome(ReplyOutcome::Rejected).with_error(&refusal))
         }
         Err(other) => Err(other),
     }

@@ -80,5 +80,6 @@ pub(crate) const REVOKE: Doc =
         .with_params(&[&[required("name", Text, "key name")]]);
 
 pub(crate) async fn revoke(call: Call) -> Result<Reply, Failure> {
-    Ok(reply::value(call.run(RevokeApiKey { name: call.params.get_owned("name") }).await?))
+    let is_found = call.run(RevokeApiKey { name: call.params.get_owned("name") }).await?;
+    Ok(reply::value_or_not_found(is_found, is_found, "API key", "name"))
 }

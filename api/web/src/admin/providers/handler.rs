@@ -288,7 +288,7 @@ impl ProviderContext {
 fn ensure_changed(outcome: ProviderChangeOutcome) -> Result<(), Refusal> {
     match outcome {
         ProviderChangeOutcome::Applied => Ok(()),
-        ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Conflict(problem)),
+        ProviderChangeOutcome::Rejected(refusal) => Err(refusal),
     }
 }
 

@@ -70,7 +70,7 @@ impl LegacyProviderKey {
         }
         match DelProvider(provider_params(channel)).decide(cx)? {
             ProviderChangeOutcome::Applied => Ok(()),
-            ProviderChangeOutcome::Rejected(problem) => Err(Refusal::Conflict(problem).into()),
+            ProviderChangeOutcome::Rejected(refusal) => Err(refusal.into()),
         }
     }
 }

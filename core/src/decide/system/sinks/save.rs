@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::not_found;
 use crate::context::{Context, Request, SINKS_LEVEL, format_level};
 use crate::decide::rights::require_sink_rights;
-use crate::decision::{Refusal, Stop};
+use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::event::destination::Destination;
 use crate::event::filter::is_known_pattern;
 use crate::event::webhook::{encode_secret, signing_key};
@@ -106,9 +106,11 @@ impl SetSink {
             ));
         }
         match (cx.view.get(&Key::Sink(name.clone())), self.is_new) {
-            (Some(_), Some(true)) => {
-                Err(Refusal::invalid("name", format!("event sink {name} already exists")))
-            }
+            (Some(_), Some(true)) => Err(Refusal::unusable(
+                ErrorKind::Conflict,
+                "name",
+                format!("event sink {name} already exists"),
+            )),
             (Some(Record::Sink(sink)), _) => Ok(Some(sink)),
             (_, Some(false)) => Err(not_found(name)),
             _ if sink_count(cx) < SINKS_MAX => Ok(None),
@@ -155,7 +157,11 @@ impl SetSink {
             let realms: Vec<_> = names.iter().map(|name| configuration.canonical_realm(name)).collect();
             for added in realms.iter().filter(|realm| !filter.realms.contains(realm)) {
                 if cx.view.get(&Key::Realm(added.clone())).is_none() {
-                    return Err(Refusal::invalid("realms", format!("unknown realm '{added}'")));
+                    return Err(Refusal::unusable(
+                        ErrorKind::NotFound,
+                        "realms",
+                        format!("unknown realm '{added}'"),
+                    ));
                 }
             }
             filter.realms = realms;
