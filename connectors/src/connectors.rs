@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use data_encoding::HEXLOWER;
 use futures::future::BoxFuture;
+use futures::stream::{FuturesUnordered, TryStreamExt as _};
 use sha2::{Digest as _, Sha256};
 use tessera_core::facts::{Answer, Question, ResolverRef};
 use tessera_core::message::OutgoingMessage;
@@ -23,6 +24,7 @@ use crate::foreign_hash::ForeignHasher;
 use crate::message::last_delivery::LastDeliveries;
 use crate::message::{DeliveryError, Messenger};
 use crate::password::PasswordVerdict;
+use crate::password_health::PasswordHealth;
 use crate::push_signing_key;
 use crate::resolver::{
     Definition, Entra, HttpResolver, LdapResolver, ManagedResolver, PasswdConfig, PasswdResolver,
@@ -47,6 +49,7 @@ pub struct Connectors {
     resolvers: ResolverCache,
     users: UserCache,
     rosters: RosterCache,
+    password_health: PasswordHealth,
     backoff: Arc<Backoff>,
     hash_permits: Semaphore,
     foreign_hasher: ForeignHasher,
@@ -80,6 +83,7 @@ impl Connectors {
             resolvers: ResolverCache::default(),
             users: UserCache::default(),
             rosters: RosterCache::default(),
+            password_health: PasswordHealth::default(),
             backoff: Arc::default(),
             hash_permits: Semaphore::new(MAX_CONCURRENT_HASHES),
             foreign_hasher: ForeignHasher::new(),
@@ -169,9 +173,12 @@ impl Connectors {
             {
                 Answer::Verdict(false)
             }
-            Question::CheckPassword { resolver, user_id, password } => password_answer(
-                self.resolver(resolver, keyring).await?.check_password(user_id, password).await?,
-            ),
+            Question::CheckPassword { resolver, user_id, password } => {
+                let verdict = self.resolver(resolver, keyring).await?.check_password(user_id, password).await;
+                self.password_health.record(&resolver.spec, verdict.is_ok());
+                password_answer(verdict?)
+            }
+            Question::PasswordCheckHealth { resolver } => self.password_health.answer(&resolver.spec),
             Question::PasswordFingerprint { resolver, user_id } => {
                 let version = self.resolver(resolver, keyring).await?.password_version(user_id).await?;
                 // Return only a digest, so that the password hash itself never leaves this process.
@@ -217,11 +224,7 @@ impl Connectors {
                 Answer::Remote(self.forward.forward(servers, login).await?)
             }
             Question::UsersById { resolver, user_ids, .. } => {
-                let mut users = Vec::with_capacity(user_ids.len());
-                for user_id in user_ids {
-                    users.extend(self.user_for_list(resolver, user_id, keyring).await?);
-                }
-                Answer::Users(users)
+                Answer::Users(self.users_by_id(resolver, user_ids, keyring).await?)
             }
             // The node handles queueing itself.
             Question::ListPermit { .. } => Answer::Loaded,
@@ -262,6 +265,33 @@ impl Connectors {
         Ok(user)
     }
 
+    /// Looks up several users concurrently, and fails as soon as one lookup does.
+    async fn users_by_id(
+        &self,
+        resolver: &ResolverRef,
+        ids: &[UserId],
+        keyring: &Keyring,
+    ) -> Result<Vec<Arc<UserEntry>>, ConnectorError> {
+        let (mut users, mut lookups) = (Vec::with_capacity(ids.len()), FuturesUnordered::new());
+        // The first lookup runs alone: it connects, and a resolver that is recovering admits only one.
+        let mut limit = 1;
+        for id in ids {
+            if let Some(user) = self.users.get(resolver, &LookupKey::Id(id.as_str().into()), Instant::now()) {
+                users.push(user);
+                continue;
+            }
+            lookups.push(self.user_for_list(resolver, id, keyring));
+            if lookups.len() >= limit {
+                users.extend(lookups.try_next().await?.flatten());
+                limit = concurrent_lookups(resolver.definition.kind);
+            }
+        }
+        while let Some(user) = lookups.try_next().await? {
+            users.extend(user);
+        }
+        Ok(users)
+    }
+
     /// Looks up a user without their groups. The result is not cached, because logins need the groups.
     async fn user_for_list(
         &self,
@@ -272,9 +302,7 @@ impl Connectors {
         if resolver.attributes.is_empty() {
             return self.user_by_id(resolver, id, keyring).await;
         }
-        if let Some(user) = self.users.get(resolver, &LookupKey::Id(id.as_str().into()), Instant::now()) {
-            return Ok(Some(user));
-        }
+
         Ok(self.resolver(resolver, keyring).await?.find_for_listing(id).await?)
     }
 
@@ -367,11 +395,24 @@ impl Connectors {
     }
 }
 
-const fn password_answer(verdict: PasswordVerdict) -> Answer {
-    if let PasswordVerdict::Refused(restriction) = verdict {
-        Answer::PasswordRefused(restriction)
-    } else {
-        Answer::Verdict(verdict.is_match())
+/// The concurrency of one batch. It leaves at least half of a resolver's connections to logins.
+const fn concurrent_lookups(kind: ResolverKind) -> usize {
+    match kind {
+        ResolverKind::Passwd => 1,
+        ResolverKind::Sql => 5,
+        ResolverKind::Ldap => 16,
+        ResolverKind::Scim | ResolverKind::Entra => 32,
+    }
+}
+
+fn password_answer(verdict: PasswordVerdict) -> Answer {
+    match verdict {
+        PasswordVerdict::Match => Answer::Verdict(true),
+        PasswordVerdict::Mismatch | PasswordVerdict::Unusable(_) => Answer::Verdict(false),
+        PasswordVerdict::Refused(restriction) => Answer::PasswordRefused(restriction),
+        PasswordVerdict::Undisclosed { prefix, code } => Answer::PasswordCheckRefused(
+            code.map_or_else(|| "no error code".to_owned(), |code| format!("{prefix}{code}")),
+        ),
     }
 }
 

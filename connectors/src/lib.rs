@@ -19,6 +19,7 @@ mod http;
 mod message;
 mod oauth;
 pub mod password;
+mod password_health;
 mod push_signing_key;
 pub mod resolver;
 mod resolver_cache;

@@ -45,6 +45,11 @@ pub enum PasswordVerdict {
     Unusable(UnusableHash),
     /// The directory rejected the password because of the account's state.
     Refused(AccountRestriction),
+    /// The directory would not say whether the password is correct. `prefix` says what kind of error code it gave.
+    Undisclosed {
+        prefix: &'static str,
+        code: Option<u64>,
+    },
 }
 
 impl PasswordVerdict {

@@ -2,6 +2,7 @@
 
 use crate::audit::reason::FailureReason;
 use crate::audit::{AuditRowV1, HistoryRow};
+use crate::availability::{Availability, Outage};
 use crate::decision::{Defect, Effect, LoginSubject, Refusal, Stop};
 use crate::facts::{
     Answer, Facts, LongList, ProviderTest, Question, Random, RemoteReply, ResolverTest, SerialPage,
@@ -13,7 +14,7 @@ use crate::record::{Key, Record, TokenV1};
 use crate::resolver_failure::ResolverFailure;
 use crate::roster::Roster;
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
-use crate::user::{Owner, Serial, TransactionId, UserEntry};
+use crate::user::{Serial, TransactionId, UserEntry};
 use crate::view::View;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -116,6 +117,8 @@ pub struct Context<'a> {
     pub(crate) renamed_resolvers: BTreeMap<String, String>,
     /// Set if a resolver did not respond, in which case "unknown user" and "no token" results are unreliable.
     pub resolver_unavailable: bool,
+    /// The resolver outages that this request has met.
+    pub(crate) outages: Vec<Outage>,
     /// Overrides the client address that policies see, for simulating another user's login.
     pub(crate) simulated_client: Option<String>,
     pub(crate) intent: TokenIntent,
@@ -134,7 +137,7 @@ pub struct Context<'a> {
     pub(crate) concurrent_questions: Vec<Question>,
 }
 
-impl Context<'_> {
+impl<'a> Context<'a> {
     /// Returns true if cached resolver results may be used.
     ///
     /// Only requests from authenticated administrators may use the cache. A real or simulated login must check that the
@@ -193,7 +196,7 @@ impl Context<'_> {
     }
 
     /// Returns the answer to `question`, or [`Stop::Ask`] if it has not been answered yet.
-    pub fn ask(&self, question: Question) -> Result<&Answer, Stop> {
+    pub fn ask(&self, question: Question) -> Result<&'a Answer, Stop> {
         match self.facts.answers.iter().find(|(asked, _)| *asked == question) {
             Some((_, answer)) => Ok(answer),
             None => Err(Stop::Ask(question)),
@@ -231,23 +234,9 @@ impl Context<'_> {
         }
     }
 
-    /// Asks a yes/no question. A failure to answer counts as "no" and is recorded in the audit row.
-    pub fn ask_bool(&mut self, question: Question) -> Result<bool, Stop> {
-        let owner = if let Question::CheckPassword { resolver, user_id, .. } = &question {
-            Some(Owner { resolver: resolver.spec.clone(), user_id: user_id.clone() })
-        } else {
-            None
-        };
-        let problem = match self.ask(question)?.verdict()? {
-            Ok(false) => return Ok(false),
-            Ok(true) => {
-                self.verified_subject = owner.map(LoginSubject::User).or(self.verified_subject.take());
-                return Ok(true);
-            }
-            Err(problem) => problem.to_owned(),
-        };
-        self.note(&problem);
-        Ok(false)
+    /// Describes the outages that may have left the reply incomplete.
+    pub(crate) fn outage_warnings(&self) -> Vec<String> {
+        self.outages.iter().map(|outage| format!("{outage}, so details of its users are missing")).collect()
     }
 
     /// Discards the writes and effects of the request so far. The audit row is kept.
@@ -288,6 +277,22 @@ impl Context<'_> {
             format!("{}{}", self.audit.action_detail, reason.message_with_value(value)).into();
     }
 
+    /// Records a login whose user was not found: as an outage if a resolver did not answer, and otherwise as `reason`.
+    pub(crate) fn record_failed_lookup(&mut self, reason: FailureReason) {
+        self.record_failure_reason(if self.resolver_unavailable {
+            FailureReason::ResolverUnavailable
+        } else {
+            reason
+        });
+    }
+
+    /// Like [`Self::note`], unless the row already has this note.
+    pub(crate) fn note_once(&mut self, text: &str) {
+        if !self.audit.info.contains(text) {
+            self.note(text);
+        }
+    }
+
     /// Appends a note to the audit row's `info`.
     pub fn note(&mut self, text: &str) {
         let info = &self.audit.info;
@@ -296,23 +301,24 @@ impl Context<'_> {
 }
 
 impl Answer {
-    /// Returns the error message if this answer reports a failure. Any other answer yields a `Defect`.
-    fn error_message(&self, expected: &'static str) -> Result<&str, Defect> {
-        if let Self::ResolverFailed(failure) = self {
-            return Ok(&failure.message);
-        }
-        if let Self::Unavailable(problem) = self {
-            Ok(problem)
-        } else {
-            Err(Defect::UnexpectedAnswer(expected))
-        }
+    /// Returns the failure that this answer reports. Any other answer yields a `Defect`.
+    fn outage<T>(&self, expected: &'static str) -> Result<Availability<T>, Defect> {
+        let failure = self.resolver_failure().ok_or(Defect::UnexpectedAnswer(expected))?;
+        Ok(Availability::Unavailable(Outage(failure.message)))
     }
 
-    pub(crate) fn verdict(&self) -> Result<Result<&bool, &str>, Defect> {
+    pub(crate) fn verdict(&self) -> Result<Availability<bool>, Defect> {
         if matches!(self, Self::PasswordRefused(_)) {
-            return Ok(Ok(&false));
+            return Ok(Availability::Available(false));
         }
-        if let Self::Verdict(value) = self { Ok(Ok(value)) } else { self.error_message("a boolean").map(Err) }
+        if let Self::PasswordCheckRefused(code) = self {
+            return Ok(Availability::Unavailable(Outage(format!("password not checked: {code}"))));
+        }
+        if let Self::Verdict(value) = self {
+            Ok(Availability::Available(*value))
+        } else {
+            self.outage("a boolean")
+        }
     }
 
     pub(crate) fn resolver_test(&self) -> Result<Result<ResolverTest, ResolverFailure>, Defect> {
@@ -332,13 +338,13 @@ impl Answer {
     }
 }
 
-/// Generates accessors for an [`Answer`] that return the expected value or an error message. An answer of any other
+/// Generates accessors for an [`Answer`] that return the expected value or the outage. An answer of any other
 /// kind indicates a bug.
 macro_rules! answers {
     ($($name:ident: $variant:ident($type:ty) = $asked:literal;)*) => {
         impl Answer {
-            $(pub(crate) fn $name(&self) -> Result<Result<&$type, &str>, Defect> {
-                if let Self::$variant(value) = self { Ok(Ok(value)) } else { self.error_message($asked).map(Err) }
+            $(pub(crate) fn $name(&self) -> Result<Availability<&$type>, Defect> {
+                if let Self::$variant(value) = self { Ok(Availability::Available(value)) } else { self.outage($asked) }
             })*
         }
     };

@@ -139,6 +139,7 @@ pub fn decide_dyn(
         commits: true,
         renamed_resolvers: BTreeMap::new(),
         resolver_unavailable: false,
+        outages: Vec::new(),
         simulated_client: None,
         intent: TokenIntent::Unstated,
         nas: None,
@@ -175,6 +176,7 @@ pub fn decide_dyn(
         }
         Err(Stop::Defect(defect)) => return Step::Defect(defect),
         Err(Stop::Refuse(refusal)) => {
+            let refusal = directory::outage::explain_denial(&cx, refusal);
             cx.discard_changes();
             cx.audit.success = false;
             cx.note(&mask(&refusal.to_string(), Syntax::Text));

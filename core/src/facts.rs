@@ -8,6 +8,7 @@ use sha2::Sha256;
 use zeroize::Zeroizing;
 
 use crate::account::AccountRestriction;
+use crate::availability::Outage;
 use crate::foreign_hash::ForeignHash;
 use crate::message::ProviderRef;
 use crate::message::template::Content;
@@ -163,6 +164,10 @@ pub enum Question {
         user_id: UserId,
         password: SecretText,
     },
+    /// Asks whether this node's latest password check at the resolver has failed. Contacts no server.
+    PasswordCheckHealth {
+        resolver: ResolverRef,
+    },
     SearchUsers {
         resolver: ResolverRef,
         /// All terms have to match.
@@ -219,7 +224,7 @@ pub enum Question {
         servers: Vec<RemoteServer>,
         login: Box<ForwardedLogin>,
     },
-    /// Looks up several users. Unknown IDs are omitted from the answer.
+    /// Looks up several users. The answer is unordered and omits unknown IDs.
     UsersById {
         resolver: ResolverRef,
         /// The user IDs, in order.
@@ -259,6 +264,8 @@ pub struct SerialPage {
     pub tokens: u64,
     /// Token counts by state, if requested.
     pub counts_by_state: [u64; 6],
+    /// The outages that affected the search.
+    pub outages: Vec<Outage>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -322,7 +329,9 @@ pub enum Answer {
     Verdict(bool),
     /// Answers `CheckPassword` if the directory rejected the password because of the account's state.
     PasswordRefused(AccountRestriction),
-    /// Signals success for `LoadResolver` and `ListPermit`.
+    /// Answers `CheckPassword` if the directory would not say whether the password is correct. Holds its error code.
+    PasswordCheckRefused(String),
+    /// Signals success for `LoadResolver`, `PasswordCheckHealth` and `ListPermit`.
     Loaded,
     /// Answers `HashPassword` and `PasswordFingerprint`.
     Hash(SecretText),

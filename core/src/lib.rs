@@ -16,6 +16,7 @@ pub mod account;
 pub mod algo;
 pub mod ascii_json;
 pub mod audit;
+pub mod availability;
 pub mod backoff;
 pub mod base64url;
 pub mod branding;

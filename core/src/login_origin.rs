@@ -168,6 +168,8 @@ pub struct LoginObservations {
     /// The user who was looked up last.
     pub(crate) user: Option<(Owner, Familiarity)>,
     pub(crate) failure: Option<FailureReason>,
+    /// Whether the input was compared with a secret and did not match. Such a request is a guess even during an outage.
+    pub(crate) has_wrong_guess: bool,
     pub(crate) verified_token: Option<Serial>,
     /// Whether the request is a phone's signed answer. The phone is not where the user logs in.
     pub(crate) is_from_phone: bool,
@@ -180,6 +182,24 @@ pub struct LoginObservations {
 }
 
 impl LoginObservations {
+    /// Returns true if the login failed only because an external system gave no answer.
+    #[must_use]
+    pub const fn is_outage(&self) -> bool {
+        use FailureReason::{
+            ForwardUnavailable, OtpServerUnavailable, PasswordCheckRefused, ResolverUnavailable,
+        };
+        !self.has_wrong_guess
+            && matches!(
+                self.failure,
+                Some(ResolverUnavailable | OtpServerUnavailable | ForwardUnavailable | PasswordCheckRefused)
+            )
+    }
+
+    #[must_use]
+    pub const fn has_wrong_guess(&self) -> bool {
+        self.has_wrong_guess
+    }
+
     #[must_use]
     pub const fn has_origin(&self) -> bool {
         self.origin.is_some()

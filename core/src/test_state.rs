@@ -453,6 +453,7 @@ impl TestState {
                 Answer::Unavailable("no answer in time".to_owned())
             }
             Question::TestProvider { .. } => Answer::ProviderTested(successful_provider_test()),
+            Question::PasswordCheckHealth { .. } => Answer::Loaded,
             Question::VerifySignature { .. } => Answer::Verdict(false),
             Question::GenerateSigningKey => Answer::SigningKey(SIGNING_KEY.into()),
         }

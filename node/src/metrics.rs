@@ -182,6 +182,7 @@ impl NodeMetrics {
                 | Answer::Roster(_)
                 | Answer::Verdict(_)
                 | Answer::PasswordRefused(_)
+                | Answer::PasswordCheckRefused(_)
                 | Answer::Loaded
                 | Answer::Hash(_)
                 | Answer::SigningKey(_)
@@ -225,6 +226,7 @@ const fn question_label(question: &Question) -> &'static str {
         Question::UserByLogin { .. } => "user_by_login",
         Question::UserById { .. } => "user_by_id",
         Question::CheckPassword { .. } => "check_password",
+        Question::PasswordCheckHealth { .. } => "password_check_health",
         Question::SearchUsers { .. } => "search_users",
         Question::Roster { .. } => "list_users",
         Question::LoadResolver { .. } => "load_resolver",

@@ -283,8 +283,17 @@ pub fn value_or_not_found<V: Serialize>(result: V, is_found: bool, object: &str,
 
 /// Like [`value`], for a value that contains a potentially long list.
 pub fn list<V: Serialize + Send + 'static>(should_stream: bool, value: V) -> Reply {
+    list_with_warnings(should_stream, value, Vec::new())
+}
+
+/// Like [`list`], for a list that may be incomplete.
+pub fn list_with_warnings<V: Serialize + Send + 'static>(
+    should_stream: bool,
+    value: V,
+    warnings: Vec<String>,
+) -> Reply {
     Reply::from_writer(JSON, should_stream, move |out| {
-        json::write_pretty(out, &Envelope::new(Success { status: true, value }, 1, NO_DETAIL))
+        json::write_pretty(out, &Envelope::new(Success { status: true, value }, 1, Warnings::new(warnings)))
     })
 }
 

@@ -54,6 +54,9 @@ struct GuardObservations {
     /// The subject whose credential was verified.
     verified_key: Option<LimitKey>,
     has_issued_challenge: bool,
+    /// Whether an external system failed the request.
+    has_outage: bool,
+    has_wrong_guess: bool,
     /// Whether the login came from a familiar network or from the user's phone.
     is_familiar: bool,
     /// The user, if the login came from a network that is unfamiliar to them.
@@ -236,6 +239,7 @@ pub fn record_outcome(
         // No credential was verified: the form was empty, the request was a poll, or a policy skipped the check.
         // Earlier failures are therefore not refunded.
         (ReplyOutcome::Ok, None) | (ReplyOutcome::Unavailable, _) => {}
+        _ if observed.has_outage && !observed.has_wrong_guess => {}
         (ReplyOutcome::Rejected | ReplyOutcome::Refused, verified) => {
             // A challenge was issued, so the PIN was correct. Do not count a failure against the client, because it
             // would never be refunded if the client only polls for the result from here on.

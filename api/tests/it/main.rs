@@ -31,6 +31,7 @@ mod migration;
 mod model;
 mod monitoring;
 mod openapi;
+mod outages;
 mod policy_editor;
 mod protection;
 mod radius;

@@ -227,9 +227,10 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
     }
 
     fn search<'a>(&'a self, terms: &'a [SearchTerm]) -> ResolverFuture<'a, Vec<Arc<UserEntry>>> {
-        self.run(SEARCH_TIMEOUT, move |deadline| async move {
-            // Servers differ too much in the filters they support, so patterns are matched here.
-            let exact = terms.iter().find(|term| term.field == "username" && !term.pattern.contains('*'));
+        // Servers differ too much in the filters they support, so patterns are matched here.
+        let exact = terms.iter().find(|term| term.field == "username" && !term.pattern.contains('*'));
+        let timeout = if exact.is_some() { LOOKUP_TIMEOUT } else { SEARCH_TIMEOUT };
+        self.run(timeout, move |deadline| async move {
             let users = match exact {
                 Some(term) => self.by_login(&term.pattern, deadline).await?,
                 None => self.all_users(deadline).await?,
@@ -265,6 +266,9 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
                 Some(user) => self.test_lookups(user, deadline).await?,
                 None => String::new(),
             };
+            let untested = if self.checks_passwords { D::UNTESTED_PASSWORDS } else { "" };
+            let problems: Vec<_> = [&problem, untested].into_iter().filter(|text| !text.is_empty()).collect();
+            let problem = problems.join("; ");
             let uids = users
                 .iter()
                 .take(TEST_USERS_MAX)

@@ -220,11 +220,15 @@ async fn only_an_issued_token_proves_a_password() {
     let (_clock, server) = (Clock::stop(), JsonServer::start(graph).await);
     assert_eq!(entra(&server, &[]).accepts_id("u1", "right").await, Ok(false));
     let users = entra(&server, &[("CHECK_PASSWORDS", "True")]);
-    for (id, password, expected) in
-        [("u1", "right", true), ("u1", "wrong", false), ("u2", "right", false), ("u3", "right", false)]
-    {
+    for (id, password, expected) in [("u1", "right", true), ("u1", "wrong", false), ("u3", "right", false)] {
         assert_eq!(users.accepts_id(id, password).await, Ok(expected), "{id} {password}");
     }
+    let question = Question::CheckPassword {
+        resolver: users.resolver.clone(),
+        user_id: "u2".into(),
+        password: "right".into(),
+    };
+    assert_eq!(users.ask(&question).await, Answer::PasswordCheckRefused("AADSTS50076".to_owned()));
     let sent = server.requests("/token");
     assert_eq!(sent.iter().filter(|request| request.param("grant_type") == "password").count(), 3);
 }

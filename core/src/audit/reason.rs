@@ -111,6 +111,8 @@ reasons! {
     RadiusPasswordTooLong = "radius_password_too_long", "the password is too long: RADIUS allows 128 bytes";
     UnfamiliarNetwork = "unfamiliar_network", "the token is locked for unfamiliar networks";
     SourceBlocked = "source_blocked", "the source is blocked for password spraying";
+    /// The directory would not say whether the password is correct, for example because it demands its own MFA.
+    PasswordCheckRefused = "password_check_refused", "the directory refused to check the password ({})";
 }
 
 impl FailureReason {

@@ -3,6 +3,7 @@
 pub(crate) mod account_status;
 pub(crate) mod departed;
 pub(crate) mod known_logins;
+pub(crate) mod outage;
 pub(crate) mod roster_search;
 pub mod user;
 pub(crate) mod user_listing;
@@ -11,6 +12,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::availability::{Availability, Outage};
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::facts::{Answer, LongList, Question, ResolverRef, SearchTerm, SerialPage};
@@ -20,15 +22,17 @@ use crate::user::{AdminLogin, Owner, ResolverSpec, UserEntry, UserId};
 use crate::user_input::{has_single_unicode_form, to_nfc, to_nfd, unicode_forms};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use]
 pub enum UserLookup {
     Entry(Arc<UserEntry>),
     Absent,
     /// The resolver is unreachable or undefined. This is recorded in the audit row.
-    Unavailable,
+    Unavailable(Outage),
 }
 
 /// The users that match a login name in one resolver.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use]
 pub(crate) enum LoginMatch {
     /// At most one user matches.
     One(UserLookup),
@@ -58,9 +62,7 @@ pub(crate) fn match_login(
     for spelling in unicode_forms(login) {
         match (match_exact_form(cx, spec, &spelling)?, &found) {
             (LoginMatch::Ambiguous, _) => return Ok(LoginMatch::Ambiguous),
-            (LoginMatch::One(UserLookup::Unavailable), _) => {
-                return Ok(LoginMatch::One(UserLookup::Unavailable));
-            }
+            (unavailable @ LoginMatch::One(UserLookup::Unavailable(_)), _) => return Ok(unavailable),
             (LoginMatch::One(UserLookup::Entry(other)), UserLookup::Entry(known))
                 if other.user_id != known.user_id =>
             {
@@ -78,13 +80,13 @@ fn match_exact_form(cx: &mut Context<'_>, spec: &ResolverSpec, login: &str) -> R
         return Ok(LoginMatch::One(local_admin(cx, login)));
     }
     let Some(resolver) = resolver_ref(cx, spec) else {
-        return Ok(LoginMatch::One(record_unavailable(cx, spec)));
+        return Ok(LoginMatch::One(UserLookup::Unavailable(outage::record(cx, spec, None))));
     };
     let answer = cx.ask(Question::UserByLogin { resolver, login: login.to_owned() })?;
     if matches!(answer, Answer::Users(_)) {
         return Ok(LoginMatch::Ambiguous);
     }
-    Ok(LoginMatch::One(lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, spec))))
+    Ok(LoginMatch::One(lookup_from_answer(cx, spec, answer)?))
 }
 
 /// Queries all resolvers concurrently before [`match_login`] evaluates them in order, so that the lookup takes no
@@ -113,44 +115,42 @@ pub fn user_by_id(cx: &mut Context<'_>, owner: &Owner) -> Result<UserLookup, Sto
         return Ok(local_admin(cx, owner.user_id.as_str()));
     }
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else {
-        return Ok(record_unavailable(cx, &owner.resolver));
+        return Ok(UserLookup::Unavailable(outage::record(cx, &owner.resolver, None)));
     };
     let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
-    Ok(lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, &owner.resolver)))
+    lookup_from_answer(cx, &owner.resolver, answer)
 }
 
-/// Looks up users by ID. If the resolver is unavailable, notes that in the audit row and returns `None`.
+/// Looks up users by ID. If the resolver is unavailable, notes that in the audit row.
 pub(crate) fn users_by_id(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
     user_ids: Vec<UserId>,
     page: Option<Arc<SerialPage>>,
-) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
+) -> Result<Availability<Vec<Arc<UserEntry>>>, Stop> {
     if is_local_admin_resolver(spec) {
         let mut found = search_local_admins(cx, &[]);
         found.retain(|entry| user_ids.contains(&entry.user_id));
-        return Ok(Some(found));
+        return Ok(Availability::Available(found));
     }
     let Some(resolver) = resolver_ref(cx, spec) else {
-        record_unavailable(cx, spec);
-        return Ok(None);
+        return Ok(Availability::Unavailable(outage::record(cx, spec, None)));
     };
     query_users(cx, &resolver, Question::UsersById { resolver: resolver.clone(), user_ids, page })
 }
 
 /// Returns the users that match all terms, in any Unicode normalization form. If the resolver is unavailable, notes
-/// that in the audit row and returns `None`.
+/// that in the audit row.
 pub fn search_users(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
     terms: &[SearchTerm],
-) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
+) -> Result<Availability<Vec<Arc<UserEntry>>>, Stop> {
     if is_local_admin_resolver(spec) {
-        return Ok(Some(search_local_admins(cx, terms)));
+        return Ok(Availability::Available(search_local_admins(cx, terms)));
     }
     let Some(resolver) = resolver_ref(cx, spec) else {
-        record_unavailable(cx, spec);
-        return Ok(None);
+        return Ok(Availability::Unavailable(outage::record(cx, spec, None)));
     };
     search_resolver(cx, &resolver, terms)
 }
@@ -169,7 +169,7 @@ pub(crate) fn search_resolver(
     cx: &mut Context<'_>,
     resolver: &ResolverRef,
     terms: &[SearchTerm],
-) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
+) -> Result<Availability<Vec<Arc<UserEntry>>>, Stop> {
     if !is_narrow_search(terms) {
         cx.acquire_permit(LongList::Users, None)?;
     }
@@ -178,14 +178,17 @@ pub(crate) fn search_resolver(
     cx.ask_all(questions.clone())?;
     let mut found: Vec<Arc<UserEntry>> = Vec::new();
     for question in questions {
-        let Some(mut users) = query_users(cx, resolver, question)? else { return Ok(None) };
+        let mut users = match query_users(cx, resolver, question)? {
+            Availability::Available(users) => users,
+            unavailable @ Availability::Unavailable(_) => return Ok(unavailable),
+        };
         if !found.is_empty() {
             let known: BTreeSet<UserId> = found.iter().map(|entry| entry.user_id.clone()).collect();
             users.retain(|entry| !known.contains(&entry.user_id));
         }
         found.append(&mut users);
     }
-    Ok(Some(found))
+    Ok(Availability::Available(found))
 }
 
 /// Returns the terms in each distinct Unicode normalization form. Usually there is only one.
@@ -209,22 +212,30 @@ fn query_users(
     cx: &mut Context<'_>,
     resolver: &ResolverRef,
     question: Question,
-) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
-    match cx.ask(question)?.users()? {
-        Ok(users) => Ok(Some(users.iter().map(with_normalized_login).collect())),
-        Err(_) => {
-            record_unavailable(cx, &resolver.spec);
-            Ok(None)
+) -> Result<Availability<Vec<Arc<UserEntry>>>, Stop> {
+    let answer = cx.ask(question)?;
+    Ok(match answer.users()? {
+        Availability::Available(users) => {
+            Availability::Available(users.iter().map(with_normalized_login).collect())
         }
-    }
+        Availability::Unavailable(_) => {
+            Availability::Unavailable(outage::record(cx, &resolver.spec, answer.resolver_failure()))
+        }
+    })
 }
 
-/// Extracts the lookup result from a resolver's answer. Returns `None` if the resolver was unavailable.
-fn lookup_from_answer(answer: &Answer) -> Result<Option<UserLookup>, Stop> {
-    Ok(answer.user()?.ok().map(|found| match found {
-        Some(entry) => UserLookup::Entry(with_normalized_login(entry)),
-        None => UserLookup::Absent,
-    }))
+fn lookup_from_answer(
+    cx: &mut Context<'_>,
+    spec: &ResolverSpec,
+    answer: &Answer,
+) -> Result<UserLookup, Stop> {
+    Ok(match answer.user()? {
+        Availability::Available(Some(entry)) => UserLookup::Entry(with_normalized_login(entry)),
+        Availability::Available(None) => UserLookup::Absent,
+        Availability::Unavailable(_) => {
+            UserLookup::Unavailable(outage::record(cx, spec, answer.resolver_failure()))
+        }
+    })
 }
 
 /// Normalizes the login name to NFC, because policies and searches compare it with user input.
@@ -243,13 +254,9 @@ pub(crate) fn resolver_ref(cx: &mut Context<'_>, spec: &ResolverSpec) -> Option<
     Some(resolver)
 }
 
-fn record_unavailable(cx: &mut Context<'_>, spec: &ResolverSpec) -> UserLookup {
-    cx.resolver_unavailable = true;
-    let sentence = format!("Failed to connect to:{spec}, ");
-    if !cx.audit.action_detail.contains(&sentence) {
-        cx.audit.action_detail = format!("{}{sentence}", cx.audit.action_detail).into();
-    }
-    UserLookup::Unavailable
+/// Returns true if an administrator has deleted the resolver, and its users with it.
+pub(crate) fn is_deleted(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {
+    !is_local_admin_resolver(spec) && !cx.view.configuration().sources.contains_key(spec)
 }
 
 /// Looks up a local administrator in the replicated state.

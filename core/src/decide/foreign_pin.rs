@@ -1,5 +1,6 @@
 //! Stores, verifies and replaces the PIN hashes that came from another server.
 
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::facts::Question;
@@ -30,17 +31,20 @@ pub(crate) fn copy(
     seal(cx, to, &hash)
 }
 
-/// Verifies a PIN or password. Returns `None` if the node failed to compute a slow hash in time.
-pub(crate) fn verify(cx: &mut Context<'_>, hash: ForeignHash, password: &str) -> Result<Option<bool>, Stop> {
+/// Verifies a PIN or password. The node may fail to compute a slow hash in time.
+pub(crate) fn verify(
+    cx: &mut Context<'_>,
+    hash: ForeignHash,
+    password: &str,
+) -> Result<Availability<bool>, Stop> {
     if let Some(is_match) = hash.verify_if_fast(password) {
-        return Ok(Some(is_match));
+        return Ok(Availability::Available(is_match));
     }
-    let problem = match cx.ask(Question::VerifyForeignHash { hash, password: password.into() })?.verdict()? {
-        Ok(is_match) => return Ok(Some(*is_match)),
-        Err(problem) => format!("failed to check a migrated hash: {problem}"),
-    };
-    cx.note(&problem);
-    Ok(None)
+    let verdict = cx.ask(Question::VerifyForeignHash { hash, password: password.into() })?.verdict()?;
+    if let Availability::Unavailable(outage) = &verdict {
+        cx.note(&format!("failed to check a migrated hash: {outage}"));
+    }
+    Ok(verdict)
 }
 
 /// The PINs that have matched a foreign hash during one request.

@@ -13,9 +13,10 @@ mod otp_format;
 use self::hints::Hints;
 pub(crate) use self::otp_format::OtpFormat;
 use self::otp_format::{PasswordPart, candidate_splits, split_by_format};
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, resolver_ref};
-use crate::decision::Stop;
+use crate::decision::{LoginSubject, Stop};
 use crate::facts::{Answer, Question};
 use crate::fields::resolver::CHECK_PASSWORDS;
 use crate::record::Parameter;
@@ -36,8 +37,8 @@ const ENCODING_ERROR_MESSAGE: &str = "password not checked: it contains undecoda
 /// token or an account.
 pub(crate) fn has_encoding_errors(cx: &mut Context<'_>, submitted: &str) -> bool {
     let is_undecodable = is_garbled(submitted);
-    if is_undecodable && !cx.audit.info.contains(ENCODING_ERROR_MESSAGE) {
-        cx.note(ENCODING_ERROR_MESSAGE);
+    if is_undecodable {
+        cx.note_once(ENCODING_ERROR_MESSAGE);
     }
     is_undecodable
 }
@@ -66,13 +67,29 @@ pub(crate) struct AmbiguousInput<'a> {
     pub(crate) is_challenge_response: bool,
 }
 
+/// Asks whether a password is correct. The cause of an outage goes to the audit row.
+pub(crate) fn check(cx: &mut Context<'_>, question: Question) -> Result<PasswordResult, Stop> {
+    Ok(match cx.ask(question)?.verdict()? {
+        Availability::Available(true) => PasswordResult::Correct,
+        Availability::Available(false) => {
+            cx.login.has_wrong_guess = true;
+            PasswordResult::NotAccepted
+        }
+        Availability::Unavailable(outage) => {
+            cx.note_once(&outage.0);
+            PasswordResult::Unavailable
+        }
+    })
+}
+
 /// Verifies the user's password, for cases where the input is known to be a password.
 pub(crate) fn verify(cx: &mut Context<'_>, user: &KnownUser, password: &str) -> Result<PasswordResult, Stop> {
     let Some(question) = question(cx, &user.owner, password) else { return Ok(PasswordResult::NotAccepted) };
-    let is_unavailable = cx.ask(question.clone())?.resolver_failure().is_some();
-    if !cx.ask_bool(question)? {
-        return Ok(if is_unavailable { PasswordResult::Unavailable } else { PasswordResult::NotAccepted });
+    let result = check(cx, question)?;
+    if !result.is_correct() {
+        return Ok(result);
     }
+    cx.verified_subject = Some(LoginSubject::User(user.owner.clone()));
     if let Some(mut hints) = load_hints(cx, user) {
         hints.record_login(password)?;
         hints.store(cx);
@@ -227,15 +244,13 @@ fn probe(
     candidate: &str,
 ) -> Result<PasswordResult, Stop> {
     let Some(question) = question(cx, &user.owner, candidate) else { return Ok(PasswordResult::NotAccepted) };
-    let answer = cx.ask(question)?;
-    if answer.resolver_failure().is_some() {
-        return Ok(PasswordResult::Unavailable);
-    }
+    let result = check(cx, question.clone())?;
     // If the account is locked, the answer does not reveal whether the candidate password is correct, so record no
     // hint.
-    let Answer::Verdict(is_correct) = answer else { return Ok(PasswordResult::NotAccepted) };
-    hints.record_result(candidate, *is_correct)?;
-    Ok(if *is_correct { PasswordResult::Correct } else { PasswordResult::NotAccepted })
+    if let Answer::Verdict(is_correct) = cx.ask(question)? {
+        hints.record_result(candidate, *is_correct)?;
+    }
+    Ok(result)
 }
 
 /// Returns the `Question` that checks `password`, or `None` if the password must not be sent to the resolver.
@@ -247,9 +262,7 @@ fn question(cx: &mut Context<'_>, owner: &Owner, password: &str) -> Option<Quest
     let (resolver, password) = (resolver_ref(cx, &owner.resolver)?, SecretText::from(password));
     if matches!(resolver.definition.parameters.get(CHECK_PASSWORDS.key), Some(Parameter::Plain(text)) if &**text == "False")
     {
-        if !cx.audit.info.contains(CHECKS_OFF_MESSAGE) {
-            cx.note(CHECKS_OFF_MESSAGE);
-        }
+        cx.note_once(CHECKS_OFF_MESSAGE);
         return None;
     }
     let mut is_settled = false;

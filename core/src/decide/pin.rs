@@ -4,6 +4,7 @@ use super::auth_context::AuthContext;
 use super::foreign_pin::{self, VerifiedPins};
 use super::password::{self, PasswordResult};
 use super::policy_lookup::{PolicyTarget, value, value_for_entry_point};
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decision::{Refusal, Stop};
@@ -270,11 +271,11 @@ impl<'a> PinCheck<'a> {
                 Pin::Foreign(foreign) => {
                     let hash = foreign_pin::open(cx, serial, foreign)?;
                     let result = foreign_pin::verify(cx, hash, &spelling)?;
-                    self.last_hash_failed = result.is_none();
-                    if result == Some(true) {
+                    self.last_hash_failed = matches!(result, Availability::Unavailable(_));
+                    if result == Availability::Available(true) {
                         self.verified_pins.add(serial, &spelling);
                     }
-                    result == Some(true)
+                    result == Availability::Available(true)
                 }
             };
             if is_match {

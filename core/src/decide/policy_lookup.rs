@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::directory::{LoginMatch, UserLookup, match_login, user_by_id, user_by_login};
 use crate::context::Context;
+use crate::decide::directory::is_deleted;
 use crate::decide::directory::user::{KnownUser, realms_of};
 use crate::decision::{Refusal, Stop};
 use crate::entry_rules::Authorization;
@@ -63,6 +64,20 @@ pub(crate) fn resolve_owner(cx: &mut Context<'_>, token: &TokenV1) -> Result<Opt
     Ok(Some(KnownUser::new(entry, owner.clone(), realm, &login)))
 }
 
+/// Like [`resolve_owner`], but fails during an outage, so that a change cannot escape the owner's policies.
+pub(crate) fn resolve_owner_for_change(
+    cx: &mut Context<'_>,
+    token: &TokenV1,
+) -> Result<Option<KnownUser>, Stop> {
+    if let Some(owner) = &token.owner
+        && !is_deleted(cx, &owner.resolver)
+        && let UserLookup::Unavailable(outage) = user_by_id(cx, owner)?
+    {
+        return Err(outage.refusal("look up the token's owner").into());
+    }
+    resolve_owner(cx, token)
+}
+
 /// Returns a realm shared by the token and its owner, or else the owner's first realm.
 pub(crate) fn realm_of_owner(cx: &mut Context<'_>, token: &TokenV1, owner: &Owner) -> Option<RealmName> {
     let realms = realms_of(cx, owner);
@@ -81,7 +96,7 @@ impl Directory for Context<'_> {
         };
         match user_by_login(self, &spec(record.kind, resolver), login)? {
             UserLookup::Entry(entry) if !has_taken_callers_login(self, resolver, &entry) => Ok(Some(entry)),
-            UserLookup::Entry(_) | UserLookup::Absent | UserLookup::Unavailable => Ok(None),
+            UserLookup::Entry(_) | UserLookup::Absent | UserLookup::Unavailable(_) => Ok(None),
         }
     }
 
@@ -91,7 +106,7 @@ impl Directory for Context<'_> {
             return Ok(false);
         };
         let found = match_login(self, &spec(record.kind, resolver), login)?;
-        Ok(matches!(found, LoginMatch::Ambiguous | LoginMatch::One(UserLookup::Unavailable)))
+        Ok(matches!(found, LoginMatch::Ambiguous | LoginMatch::One(UserLookup::Unavailable(_))))
     }
 }
 

@@ -208,7 +208,9 @@ impl GrantedRealms {
         }
         let realm = match user {
             UserResolution::Known(user) => Some(user.realm.clone()),
-            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => user.realm.clone(),
+            UserResolution::Unknown(user)
+            | UserResolution::Ambiguous(user)
+            | UserResolution::Unavailable(user, _) => user.realm.clone(),
             UserResolution::NoUser => named_realm.or_else(|| settings.default_realm()),
         };
         realm.is_some_and(|realm| self.has_realm(&realm))
@@ -316,7 +318,8 @@ pub(crate) fn require_permission_for_selection(
     selected: &token_selection::SelectedTokens,
 ) -> Result<(), Stop> {
     let Some(requested) = selection.serial_pattern() else {
-        return require_user(cx, action, &selection.user, &selected.user);
+        require_user(cx, action, &selection.user, &selected.user)?;
+        return Ok(selected.user.require_available()?);
     };
     let named = [Serial::from(requested)];
     let serials = if selected.serials.is_empty() { &named } else { selected.serials.as_slice() };

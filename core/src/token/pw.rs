@@ -61,6 +61,9 @@ impl TokenRules for Pw {
         let stored = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let is_match = match parse_stored(&stored) {
             Some(hash) => attempt.keyring.verify_pin(&hash, attempt.otp)?,
+            None if matches!(attempt.answer, Some(Answer::Unavailable(_))) => {
+                return Err(TokenError::Unusable("the migrated password hash was not checked"));
+            }
             None if parse_foreign(&stored).is_some() => attempt.answer == Some(&Answer::Verdict(true)),
             None => return Err(TokenError::Unusable("the stored password hash is malformed")),
         };

@@ -340,7 +340,7 @@ fn interpret_reply(attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
                     None => Verification::Refused(ResyncUpdate::Keep),
                 }
             }
-            Err(_) => Verification::Refused(ResyncUpdate::Keep),
+            Err(_) => return Err(TokenError::Unusable("the remote OTP server's reply is not JSON")),
         },
     })
 }

@@ -162,7 +162,7 @@ fn rows_with_a_user_fail_if_the_resolver_is_unavailable() {
     state.unavailable_resolvers.insert(TestState::spec("staff"));
     let results = import_for_users(&mut state, &["alice", ""], Some("corp"), OwnerMode::AsWritten);
     assert!(
-        matches!(&results[0], ImportOutcome::Failed(why) if why.to_string().contains("a resolver is unavailable")),
+        matches!(&results[0], ImportOutcome::Failed(why) if why.to_string().contains("resolver staff is unavailable")),
         "{results:?}"
     );
     state.unavailable_resolvers.clear();

@@ -131,8 +131,9 @@ fn resolver_outage_does_not_trigger_pass_through_settings() {
             assert!(!check(state, user, "anything"), "{user}");
             state.last_audit().action_detail.to_string()
         };
-        assert!(text(&mut state, "mallory@both").contains("User not found"), "{setting}");
-        assert!(text(&mut state, "bob@both").contains("User has no tokens assigned"), "{setting}");
+        for user in ["mallory@both", "bob@both"] {
+            assert!(text(&mut state, user).ends_with("no answer from the user store"), "{setting} {user}");
+        }
     }
 }
 
@@ -386,7 +387,7 @@ fn unreachable_resolver_is_noted() {
         "alice",
         "pin870581",
         false,
-        &format!("Failed to connect to:{spec}, User not found"),
+        &format!("Failed to connect to:{spec}, no answer from the user store"),
     );
 }
 

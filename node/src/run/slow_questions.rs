@@ -4,6 +4,11 @@ use std::time::Duration;
 
 use tessera_core::facts::{Answer, Question};
 
+/// Each lookup in a batch has its own timeout, so only a resolver that keeps answering can use this time.
+const TIME_PER_USER: Duration = Duration::from_millis(50);
+/// The most extra time for reading many users.
+const LISTING_TIME: Duration = Duration::from_secs(20);
+
 /// Extra time for verifying a foreign hash. These slow hashes queue up when many users log in for the first time after
 /// a migration.
 const FOREIGN_HASH_TIME: Duration = Duration::from_secs(10);
@@ -12,6 +17,10 @@ const FOREIGN_HASH_TIME: Duration = Duration::from_secs(10);
 pub(super) fn extra_time(question: &Question) -> Duration {
     if let Question::ForwardLogin { login, .. } = question {
         Duration::from_secs(login.timeout_seconds.unwrap_or(0))
+    } else if let Question::UsersById { user_ids, .. } = question {
+        LISTING_TIME.min(TIME_PER_USER.saturating_mul(u32::try_from(user_ids.len()).unwrap_or(u32::MAX)))
+    } else if matches!(question, Question::SearchUsers { terms, .. } if terms.is_empty()) {
+        LISTING_TIME
     } else if matches!(question, Question::VerifyForeignHash { .. }) {
         FOREIGN_HASH_TIME
     } else {

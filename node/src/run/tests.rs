@@ -144,7 +144,7 @@ impl Request for Probe {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let revision = cx.view.read(&Key::Revocation("x".into())).map_or(0, |slot| slot.revision.0);
-        cx.ask_bool(question("a"))?;
+        cx.ask(question("a"))?;
         Ok((revision, *cx.facts.entropy))
     }
 }
@@ -304,10 +304,11 @@ impl Request for HashProbe {
     type Reply = bool;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
-        cx.ask_bool(Question::VerifyPasswordHash {
+        cx.ask(Question::VerifyPasswordHash {
             hash: SecretText::from("hash"),
             password: SecretText::from("a"),
         })
+        .map(|answer| *answer == Answer::Verdict(true))
     }
 }
 

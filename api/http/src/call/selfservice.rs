@@ -41,17 +41,8 @@ impl Call {
         });
     }
 
-    /// Starts a session. Returns `None` if the sign-in is rejected for any reason.
+    /// Starts a session. A rejection includes the details that may be disclosed to the user.
     pub async fn sign_in(
-        &mut self,
-        name: &str,
-        request: SignIn,
-    ) -> Result<Option<(IssuedSession, SessionStage)>, Failure> {
-        Ok(self.sign_in_with_failure_reason(name, request).await?.ok())
-    }
-
-    /// Like [`Self::sign_in`], but a rejection includes the details that may be disclosed to the user.
-    pub async fn sign_in_with_failure_reason(
         &mut self,
         name: &str,
         request: SignIn,
@@ -60,6 +51,7 @@ impl Call {
         let outcome = match self.run_as_action(&format!("userservice/{name}"), ExplainedSignIn(request)).await
         {
             Ok(outcome) => outcome,
+            Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => Err(SignInFailure::Unavailable),
             Err(Failure::Refused { .. }) => Err(SignInFailure::Undisclosed),
             Err(other) => return Err(other),
         };

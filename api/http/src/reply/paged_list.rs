@@ -58,7 +58,13 @@ impl Page {
 
     /// Renders this page of results as a single line of JSON, holding the permits until the reply is sent. The
     /// `queried` field counts the rows up to the end of the page.
-    pub fn render<R, T>(self, rows: Vec<R>, convert: fn(&R) -> T, permits: ListPermits) -> Reply
+    pub fn render<R, T>(
+        self,
+        rows: Vec<R>,
+        convert: fn(&R) -> T,
+        permits: ListPermits,
+        warnings: Vec<String>,
+    ) -> Reply
     where
         R: Send + 'static,
         T: Serialize + 'static,
@@ -77,7 +83,11 @@ impl Page {
                 queried,
                 number,
             )?;
-            write!(out, "}}, \"version\": \"{PRODUCT}\", \"id\": 1}}")
+            out.write_all(b"}")?;
+            if let Some(detail) = reply::Warnings::new(warnings) {
+                write!(out, ", \"detail\": {}", serde_json::to_string(&detail)?)?;
+            }
+            write!(out, ", \"version\": \"{PRODUCT}\", \"id\": 1}}")
         })
     }
 }
@@ -146,7 +156,7 @@ mod tests {
     }
 
     fn render<T: Clone + Serialize + Send + 'static>(page: Page, rows: Vec<T>) -> Reply {
-        page.render(rows, T::clone, ListPermits::default())
+        page.render(rows, T::clone, ListPermits::default(), Vec::new())
     }
 
     fn body(reply: &Reply) -> (String, Value) {

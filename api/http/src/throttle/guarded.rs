@@ -40,7 +40,16 @@ pub async fn run<R: Request>(
     observed.has_issued_challenge |= last.issues_challenge;
     observed.unfamiliar_user = last.unfamiliar_user.or(observed.unfamiliar_user.take());
     observed.throttle_reason = observed.throttle_reason.or(last.throttled);
-    Ok(reply)
+    observed.has_outage |=
+        last.is_outage || matches!(reply, Ok((_, Delivery::Failed)) | Err(Refusal::Unavailable(_)));
+    observed.has_wrong_guess |= last.has_wrong_guess;
+    Ok(reply.map(|(reply, _)| reply))
+}
+
+/// Whether the messages of a request were sent, if it had any.
+enum Delivery {
+    Complete,
+    Failed,
 }
 
 /// Wraps a request and aborts it if the user turns out to have exceeded a rate limit.
@@ -59,6 +68,8 @@ struct Attempt {
     subjects: Vec<LimitKey>,
     verified_subject: Option<LimitKey>,
     issues_challenge: bool,
+    is_outage: bool,
+    has_wrong_guess: bool,
     is_familiar: bool,
     unfamiliar_user: Option<Owner>,
     throttled: Option<ThrottleReason>,
@@ -83,7 +94,7 @@ enum AttemptOutcome {
 // Trait items with defaults must also be forwarded to the inner request. A test checks this for the constants.
 #[deny(clippy::missing_trait_methods)]
 impl<R: Request> Request for GuardedRequest<'_, R> {
-    type Reply = R::Reply;
+    type Reply = (R::Reply, Delivery);
 
     const AUDITED: bool = R::AUDITED;
     const NEEDS_READ_BARRIER: bool = R::NEEDS_READ_BARRIER;
@@ -91,8 +102,8 @@ impl<R: Request> Request for GuardedRequest<'_, R> {
     const QUESTIONS_MAX: usize = R::QUESTIONS_MAX;
     const REQUIRED_RIGHT: Option<SystemRight> = R::REQUIRED_RIGHT;
 
-    fn on_delivery_failure(reply: R::Reply, challenge: &TransactionId) -> R::Reply {
-        R::on_delivery_failure(reply, challenge)
+    fn on_delivery_failure((reply, _): Self::Reply, challenge: &TransactionId) -> Self::Reply {
+        (R::on_delivery_failure(reply, challenge), Delivery::Failed)
     }
 
     fn needs_long_timeout(&self) -> bool {
@@ -103,7 +114,7 @@ impl<R: Request> Request for GuardedRequest<'_, R> {
         self.request.queue_key()
     }
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<R::Reply, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let decision = self.request.decide(cx);
         let end = match &decision {
             Ok(_) => AttemptOutcome::Replied,
@@ -115,7 +126,7 @@ impl<R: Request> Request for GuardedRequest<'_, R> {
         };
         let mut attempt = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         attempt.check(self.shared, self.limit_state, cx, end, R::AUDITED)?;
-        decision
+        decision.map(|reply| (reply, Delivery::Complete))
     }
 }
 
@@ -151,6 +162,7 @@ impl Attempt {
         if limit_state.client.is_empty() {
             return Ok(());
         }
+        (self.is_outage, self.has_wrong_guess) = (cx.login.is_outage(), cx.login.has_wrong_guess());
         self.subjects.clear();
         self.subjects.extend(cx.subjects.iter().map(rate_limit::subject_key));
         self.verified_subject = cx.verified_subject.as_ref().map(|verified| {

@@ -283,6 +283,7 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         }
         R::TokenTypeNotAuthorized => ("Token type is not allowed", "Token-Typ ist nicht erlaubt"),
         R::SerialNotAuthorized => ("Token is not allowed", "Token ist nicht erlaubt"),
+        R::PasswordCheckRefused => ("Password check refused", "Passwortprüfung verweigert"),
         R::ResolverUnavailable => ("No response from the resolver", "Keine Antwort vom Resolver"),
         R::OtpServerUnavailable => {
             ("No response from the validation server", "Keine Antwort vom Validierungsserver")

@@ -169,6 +169,7 @@ pub(crate) enum FormError {
     Credentials,
     /// The password is correct, but the directory denies the login because of an account restriction.
     Restricted(AccountRestriction),
+    Outage,
     WrongCode,
     ResyncFailed,
     Passkey,
@@ -219,6 +220,10 @@ pub(crate) fn error_note(viewer: Viewer<'_>, error: Option<&FormError>) -> Marku
         FormError::Credentials => (
             "Sign-in failed. Check your details and try again.",
             "Die Anmeldung ist fehlgeschlagen. Prüfen Sie Ihre Eingaben und versuchen Sie es erneut.",
+        ),
+        FormError::Outage => (
+            "Your details could not be checked because a service is unavailable. Try again later.",
+            "Ihre Angaben konnten nicht geprüft werden, weil ein Dienst nicht verfügbar ist. Versuchen Sie es später erneut.",
         ),
         FormError::Restricted(restriction) => restriction_text(*restriction),
         FormError::WrongCode => (

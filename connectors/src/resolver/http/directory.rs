@@ -30,6 +30,8 @@ pub(crate) struct User {
 pub(crate) trait Directory: Debug + Send + Sync {
     /// Whether policies may identify groups by their display names.
     const TRUSTS_DISPLAY_NAMES: bool;
+    /// The warning to give if the connection test cannot show that password checks work.
+    const UNTESTED_PASSWORDS: &'static str = "";
 
     /// Returns the server's name for a submitted login.
     fn full_login(&self, login: &str) -> String {

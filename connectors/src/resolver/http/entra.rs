@@ -40,6 +40,7 @@ const DEFAULT_ATTRIBUTES: [(&str, &str); 5] = [
 // AADSTS error codes.
 const ACCOUNT_LOCKED: u64 = 50053;
 const PASSWORD_EXPIRED: u64 = 50055;
+const VALIDATION_FAILED: u64 = 50064;
 const WRONG_PASSWORD: u64 = 50126;
 
 #[derive(Debug)]
@@ -174,6 +175,8 @@ impl Entra {
 impl Directory for Entra {
     /// Display names are not unique, and by default every user can create groups.
     const TRUSTS_DISPLAY_NAMES: bool = false;
+    const UNTESTED_PASSWORDS: &'static str = "password checks were not tested, so try a login; they need the \
+        delegated permission User.Read with admin consent, and fail whenever Entra ID requires its own MFA";
 
     fn full_login(&self, login: &str) -> String {
         if login.contains('@') || self.default_domain.is_empty() {
@@ -244,12 +247,12 @@ impl Directory for Entra {
             return self.read_grant(reply).map(|_| PasswordVerdict::Match);
         }
         Ok(match microsoft_error_code(&reply.body) {
-            Some(WRONG_PASSWORD) => PasswordVerdict::Mismatch,
+            Some(WRONG_PASSWORD | VALIDATION_FAILED) => PasswordVerdict::Mismatch,
             Some(ACCOUNT_LOCKED) => PasswordVerdict::Refused(AccountRestriction::Locked),
             Some(PASSWORD_EXPIRED) => PasswordVerdict::Refused(AccountRestriction::PasswordExpired),
             code => {
                 tracing::warn!(login = %user.login, aadsts = code, "Entra ID blocked a password check");
-                PasswordVerdict::Mismatch
+                PasswordVerdict::Undisclosed { prefix: "AADSTS", code }
             }
         })
     }

@@ -48,6 +48,8 @@ pub(super) enum TimeoutSource {
 
 /// The password is wrong, or there is no such account (RFC 4511, appendix A).
 const INVALID_CREDENTIALS: u32 = 49;
+/// `strongerAuthRequired` and `confidentialityRequired`, which the server returns whatever the password is.
+const ENCRYPTION_REQUIRED: [u32; 2] = [8, 13];
 
 /// The servers of one resolver.
 #[derive(Debug)]
@@ -312,6 +314,9 @@ impl Servers {
                 reason = %bind_failure_reason(result),
                 "directory rejected a user's bind"
             );
+        }
+        if ENCRYPTION_REQUIRED.contains(&result.rc) {
+            return PasswordVerdict::Undisclosed { prefix: "LDAP result ", code: Some(result.rc.into()) };
         }
         restriction.map_or(PasswordVerdict::Mismatch, PasswordVerdict::Refused)
     }

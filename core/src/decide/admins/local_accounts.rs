@@ -215,7 +215,7 @@ pub(crate) fn put_admin(cx: &mut Context<'_>, login: &str, password: &SecretText
         return Err(Refusal::invalid("admin", "an administrator needs a login and a password").into());
     }
     let hash_result = cx.ask(Question::HashPassword { password: password.clone() })?.hash()?;
-    let hash = hash_result.map_err(|problem| Refusal::Internal(problem.to_owned()))?.clone();
+    let hash = hash_result.needed_to("set the password")?;
     let password = cx.seal(Purpose::Administrator, login, hash.expose().as_bytes())?;
     cx.view.put(Key::Admin(AdminLogin::from(login)), Record::Admin(Arc::new(AdminV1 { password })));
     Ok(())

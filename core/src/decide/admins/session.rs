@@ -10,13 +10,14 @@ use super::local_accounts::{audit_name, put_admin};
 use super::recovery::is_in_grace_period;
 use super::roles::bindings::bind_at_sign_in;
 use crate::audit::reason::FailureReason;
+use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status::{BlockReason, reported_restriction};
-use crate::decide::directory::prefetch_login;
 use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
+use crate::decide::directory::{outage, prefetch_login};
 use crate::decide::foreign_pin;
-use crate::decide::password::has_encoding_errors;
+use crate::decide::password::{self, has_encoding_errors};
 use crate::decide::policy_lookup::PolicyTarget;
 use crate::decide::protection;
 use crate::decide::rights::grants::lacks_role;
@@ -81,6 +82,34 @@ impl Request for AdminLogin {
     }
 }
 
+/// An [`AdminLogin`] that tells an outage from a rejection.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExplainedAdminLogin(pub AdminLogin);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AdminLoginResult {
+    Accepted(AuthenticatedAdmin),
+    Rejected,
+    /// A resolver could not check the password. This is no refusal, because a guess at another one must be committed.
+    Unavailable,
+}
+
+impl Request for ExplainedAdminLogin {
+    type Reply = AdminLoginResult;
+
+    fn queue_key(&self) -> Option<String> {
+        self.0.queue_key()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<AdminLoginResult, Stop> {
+        Ok(match self.0.decide(cx)? {
+            Some(admin) => AdminLoginResult::Accepted(admin),
+            None if outage::affects_sign_in(cx)? => AdminLoginResult::Unavailable,
+            None => AdminLoginResult::Rejected,
+        })
+    }
+}
+
 fn is_admitted(cx: &mut Context<'_>, owner: &Owner) -> bool {
     let auth = AuthContext::direct(cx, EntryPoint::Admin, None);
     is_in_grace_period(cx, owner) || protection::admit(cx, auth, Some(owner))
@@ -130,6 +159,10 @@ impl AdminLogin {
         }
         if let Some(restriction) = reported_restriction(cx) {
             cx.record_failure_reason(restriction.reason());
+        }
+        let is_unexplained = cx.login.failure.is_none() && !cx.login.has_wrong_guess;
+        if is_unexplained && !outage::record_unchecked_password(cx) && cx.resolver_unavailable {
+            cx.record_failure_reason(FailureReason::ResolverUnavailable);
         }
         // The audit row has no reason for this case, but the failure counts as a guess.
         cx.login.failure.get_or_insert(FailureReason::WrongPassword);
@@ -185,8 +218,10 @@ impl AdminLogin {
         let credential = credential(cx, &owner)?;
         let Some(resolver) = resolver_ref(cx, spec) else { return Ok(None) };
         let (user_id, password) = (owner.user_id.clone(), self.password.clone());
-        let is_correct = cx.ask_bool(Question::CheckPassword { resolver, user_id, password })?;
+        let is_correct =
+            password::check(cx, Question::CheckPassword { resolver, user_id, password })?.is_correct();
         if is_correct {
+            cx.verified_subject = Some(LoginSubject::User(owner.clone()));
             bind_at_sign_in(cx, name_of(spec), &entry);
         }
         Ok(is_correct.then(|| AuthenticatedAdmin {
@@ -200,18 +235,22 @@ impl AdminLogin {
     /// Verifies the password of a migrated administrator. If it is correct, replaces the old server's hash with
     /// Tessera's own.
     fn verify_and_replace(&self, cx: &mut Context<'_>, hash: ForeignHash) -> Result<bool, Stop> {
-        if foreign_pin::verify(cx, hash, self.password.expose())? != Some(true) {
+        if !foreign_pin::verify(cx, hash, self.password.expose())?.needed_to("check the password")? {
             return Ok(false);
         }
         put_admin(cx, &self.login, &self.password)?;
         Ok(true)
     }
 
+    fn matches_hash(&self, cx: &Context<'_>, hash: SecretText) -> Result<bool, Stop> {
+        let question = Question::VerifyPasswordHash { hash, password: self.password.clone() };
+        Ok(cx.ask(question)?.verdict()?.needed_to("check the password")?)
+    }
+
     pub(crate) fn local_password_matches(&self, cx: &mut Context<'_>) -> Result<bool, Stop> {
         let key = Key::Admin(Login::from(self.login.as_str()));
         let Some(Record::Admin(admin)) = cx.view.get(&key) else {
-            let hash = SecretText::from(DUMMY_HASH);
-            cx.ask_bool(Question::VerifyPasswordHash { hash, password: self.password.clone() })?;
+            self.matches_hash(cx, DUMMY_HASH.into())?;
             return Ok(false);
         };
         let hash = cx.facts.keyring.open(Purpose::Administrator, &self.login, &admin.password)?;
@@ -221,8 +260,9 @@ impl AdminLogin {
         };
         let is_correct = match ForeignHash::from_stored(hash.expose().as_bytes()) {
             Some(foreign) => self.verify_and_replace(cx, foreign)?,
-            None => cx.ask_bool(Question::VerifyPasswordHash { hash, password: self.password.clone() })?,
+            None => self.matches_hash(cx, hash)?,
         };
+        cx.login.has_wrong_guess |= !is_correct;
         if is_correct {
             let resolver = spec(ResolverKind::Sql, LOCAL_ADMIN_RESOLVER);
             cx.verified_subject =
@@ -318,7 +358,7 @@ impl Request for RevalidateAdmin {
             Ok(UserLookup::Absent) | Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => {
                 return Ok(AdminStatus::Inactive);
             }
-            Ok(UserLookup::Unavailable) => return Ok(AdminStatus::Unknown),
+            Ok(UserLookup::Unavailable(_)) => return Ok(AdminStatus::Unknown),
             Ok(UserLookup::Entry(entry)) if BlockReason::from_entry(cx, &entry).is_some() => {
                 return Ok(AdminStatus::Inactive);
             }
@@ -342,9 +382,8 @@ fn credential(cx: &mut Context<'_>, owner: &Owner) -> Result<Option<SecretText>,
     let Some(resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
     let fingerprint =
         cx.ask(Question::PasswordFingerprint { resolver, user_id: owner.user_id.clone() })?.hash()?;
-    Ok(fingerprint
-        .ok()
-        .map(|fingerprint| SecretText::new(format!("{}\n{}", fingerprint.expose(), owner.user_id))))
+    let Availability::Available(fingerprint) = fingerprint else { return Ok(None) };
+    Ok(Some(SecretText::new(format!("{}\n{}", fingerprint.expose(), owner.user_id))))
 }
 
 /// Returns the key that signs session tokens, or `None` before bootstrap has completed.

@@ -80,7 +80,7 @@ pub(super) fn record_issuer(cx: &mut Context<'_>, node: u64) -> Result<(), Stop>
             UserLookup::Entry(entry) => {
                 Owner { resolver: administrator.resolver.clone(), user_id: entry.user_id.clone() }
             }
-            UserLookup::Absent | UserLookup::Unavailable => {
+            UserLookup::Absent | UserLookup::Unavailable(_) => {
                 return Err(node_registry::rejection("failed to look up your account"));
             }
         },

@@ -9,7 +9,7 @@
 use std::borrow::Cow;
 
 use super::user::KnownUser;
-use super::{UserLookup, lookup_from_answer, record_unavailable, resolver_ref, user_by_login};
+use super::{UserLookup, lookup_from_answer, outage, resolver_ref, user_by_login};
 use crate::account::{AccountRestriction, SQL_DISABLED_FIELD, SQL_ENABLED_FIELD};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
@@ -69,7 +69,7 @@ impl BlockReason {
         let Some(mut resolver) = resolver_ref(cx, &owner.resolver) else { return Ok(None) };
         resolver.max_age = resolver.max_age.map(|_| 0);
         let answer = cx.ask(Question::UserById { resolver, user_id: owner.user_id.clone() })?;
-        Ok(match lookup_from_answer(answer)?.unwrap_or_else(|| record_unavailable(cx, &owner.resolver)) {
+        Ok(match lookup_from_answer(cx, &owner.resolver, answer)? {
             UserLookup::Entry(entry) => {
                 let block_reason = Self::from_entry(cx, &entry);
                 // Record the user name in the audit row, because `tessera why` searches by it.
@@ -79,7 +79,7 @@ impl BlockReason {
                 block_reason
             }
             UserLookup::Absent => Some(Self::Deleted),
-            UserLookup::Unavailable => Some(Self::Unverified),
+            UserLookup::Unavailable(_) => Some(Self::Unverified),
         })
     }
 
@@ -112,6 +112,13 @@ pub(crate) fn password_failure(cx: &Context<'_>, user: Option<&KnownUser>) -> Fa
         .and_then(|user| user.entry.account.restriction)
         .filter(|restriction| *restriction == AccountRestriction::Locked);
     reported_restriction(cx).or(lock).map_or(FailureReason::WrongPassword, AccountRestriction::reason)
+}
+
+/// Records why a login that depends on the user's password alone has failed.
+pub(crate) fn record_password_failure(cx: &mut Context<'_>, user: &KnownUser) {
+    if !outage::record_unchecked_password(cx) {
+        cx.record_failure_reason(password_failure(cx, Some(user)));
+    }
 }
 
 fn reports_account_status(cx: &mut Context<'_>, spec: &ResolverSpec) -> bool {

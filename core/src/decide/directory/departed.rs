@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{query_users, resolver_ref};
+use super::{outage, query_users, resolver_ref};
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::facts::Question;
@@ -32,10 +33,10 @@ pub(crate) fn complete_roster(
 ) -> Result<Result<Arc<Roster>, DirectoryProblem>, Stop> {
     let Some(resolver) = resolver_ref(cx, spec) else { return Ok(Err(DirectoryProblem::Undefined)) };
     Ok(match cx.ask(Question::Roster { resolver, freshness: Freshness::Current })?.roster()? {
-        Err(_) => Err(DirectoryProblem::Unavailable),
-        Ok(roster) if roster.is_truncated => Err(DirectoryProblem::Truncated),
-        Ok(roster) if roster.users().is_empty() => Err(DirectoryProblem::Empty),
-        Ok(roster) => Ok(roster.clone()),
+        Availability::Unavailable(_) => Err(DirectoryProblem::Unavailable),
+        Availability::Available(roster) if roster.is_truncated => Err(DirectoryProblem::Truncated),
+        Availability::Available(roster) if roster.users().is_empty() => Err(DirectoryProblem::Empty),
+        Availability::Available(roster) => Ok(roster.clone()),
     })
 }
 
@@ -43,13 +44,15 @@ pub(crate) fn complete_roster(
 pub(crate) struct Logins(BTreeMap<String, String>);
 
 impl Logins {
-    /// Looks up users without the cache. Returns `None` if the resolver is unavailable.
+    /// Looks up users without the cache.
     pub(crate) fn look_up(
         cx: &mut Context<'_>,
         spec: &ResolverSpec,
         ids: &BTreeSet<UserId>,
-    ) -> Result<Option<Self>, Stop> {
-        let Some(mut resolver) = resolver_ref(cx, spec) else { return Ok(None) };
+    ) -> Result<Availability<Self>, Stop> {
+        let Some(mut resolver) = resolver_ref(cx, spec) else {
+            return Ok(Availability::Unavailable(outage::record(cx, spec, None)));
+        };
         resolver.max_age = resolver.max_age.map(|_| 0);
         let question = Question::UsersById {
             resolver: resolver.clone(),

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use super::resolver_ref;
+use super::{outage, resolver_ref};
+use crate::availability::Availability;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
@@ -67,15 +68,19 @@ pub(crate) fn prefetch_rosters<'s, S: IntoIterator<Item = &'s ResolverSpec>>(
     cx.ask_all(questions)
 }
 
-/// Returns a resolver's roster, or `None` if the resolver is unavailable.
 pub(crate) fn roster(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
     freshness: Freshness,
-) -> Result<Option<Arc<Roster>>, Stop> {
+) -> Result<Availability<Arc<Roster>>, Stop> {
     if is_local_admin_resolver(spec) {
-        return Ok(Some(Arc::new(Roster::from_entries(&super::search_local_admins(cx, &[])))));
+        return Ok(Availability::Available(Arc::new(Roster::from_entries(&super::search_local_admins(
+            cx,
+            &[],
+        )))));
     }
-    let Some(question) = question(cx, spec, freshness) else { return Ok(None) };
-    Ok(cx.ask(question)?.roster()?.ok().cloned())
+    let Some(question) = question(cx, spec, freshness) else {
+        return Ok(Availability::Unavailable(outage::record(cx, spec, None)));
+    };
+    Ok(cx.ask(question)?.roster()?.map(Arc::clone))
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use super::known_logins::accounts_named;
 use super::{LoginMatch, match_login, prefetch_login};
+use crate::availability::Outage;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decision::{Refusal, Stop};
@@ -53,13 +54,22 @@ pub struct KnownUser {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use]
 pub enum UserResolution {
     NoUser,
     /// The user is in none of the realm's resolvers, or the realm does not exist.
     Unknown(RequestUser),
     /// Several users in the realm share the login name, in one resolver or across resolvers.
     Ambiguous(RequestUser),
+    /// No resolver that answered has the user, but one did not answer.
+    Unavailable(RequestUser, Outage),
     Known(KnownUser),
+}
+
+impl RequestUser {
+    pub(crate) fn lookup_failure(&self, outage: &Outage) -> Refusal {
+        outage.refusal(&format!("look up user {}", self.login))
+    }
 }
 
 impl KnownUser {
@@ -127,9 +137,20 @@ impl UserResolution {
         Err(Refusal::UnknownOwner { login: user.login, realm })
     }
 
-    /// Returns the user, if found. Fails if the login name is ambiguous.
+    /// Fails if an outage leaves open whether the user exists.
+    pub(crate) fn require_available(&self) -> Result<(), Refusal> {
+        if let Self::Unavailable(user, outage) = self { Err(user.lookup_failure(outage)) } else { Ok(()) }
+    }
+
+    /// Returns true if no resolver that answered has the user.
+    pub(crate) const fn is_unmatched(&self) -> bool {
+        matches!(self, Self::Unknown(_) | Self::Unavailable(..))
+    }
+
+    /// Returns the user, if found. Fails if the login name is ambiguous or could not be looked up.
     pub fn into_known_user(self) -> Result<Option<KnownUser>, Refusal> {
         match self {
+            Self::Unavailable(user, outage) => Err(user.lookup_failure(&outage)),
             Self::Known(user) => Ok(Some(user)),
             Self::NoUser | Self::Unknown(_) => Ok(None),
             Self::Ambiguous(user) => Err(Refusal::AmbiguousUser(user.login)),
@@ -147,10 +168,13 @@ pub fn identify_user(cx: &mut Context<'_>, params: &UserParams) -> Result<UserRe
         return Ok(UserResolution::NoUser);
     };
     let mut resolution = find(cx, &configuration, &parsed)?;
-    if matches!(resolution, UserResolution::Unknown(_))
+    if resolution.is_unmatched()
         && let Some(second) = alternative_login_split(&configuration, params, &parsed)
     {
-        resolution = find(cx, &configuration, &second)?;
+        resolution = match (resolution, find(cx, &configuration, &second)?) {
+            (first @ UserResolution::Unavailable(..), UserResolution::Unknown(_)) => first,
+            (_, second) => second,
+        };
     }
     if let (UserResolution::Known(user), Some(submitted)) = (&mut resolution, params.realm())
         && submitted.eq_ignore_ascii_case(user.realm.as_str())
@@ -193,7 +217,9 @@ fn audit_user(cx: &mut Context<'_>, resolution: &UserResolution) {
     }
     let (login, realm) = match resolution {
         UserResolution::NoUser => return,
-        UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => (&user.login, user.realm.as_ref()),
+        UserResolution::Unknown(user)
+        | UserResolution::Ambiguous(user)
+        | UserResolution::Unavailable(user, _) => (&user.login, user.realm.as_ref()),
         UserResolution::Known(user) => (&user.login, Some(&user.realm)),
     };
     cx.audit.user = login.as_str().into();
@@ -220,9 +246,12 @@ fn find(
         configuration.sources.get(spec).is_some_and(|source| is_active_directory(&source.definition))
     };
     let (first, fallback) = parsed.lookup_order();
-    let mut resolution = find_spelling(cx, name, &mut resolvers, first)?;
+    let mut outage = None;
+    let mut resolution = find_spelling(cx, name, &mut resolvers, &mut outage, first)?;
     match (&resolution, fallback) {
-        (None, Some(fallback)) => resolution = find_spelling(cx, name, &mut resolvers, fallback)?,
+        (None, Some(fallback)) => {
+            resolution = find_spelling(cx, name, &mut resolvers, &mut outage, fallback)?
+        }
         // If the realm is named after a DNS domain, `login@realm` can also be another user's principal name.
         (Some(UserResolution::Known(user)), Some(full_name))
             if parsed.is_realm_qualified && name.as_str().contains('.') =>
@@ -234,7 +263,7 @@ fn find(
             resolvers.retain(|spec| is_windows_domain(spec) || is_http(spec));
             let is_same_user =
                 |other| matches!(other, UserResolution::Known(other) if user.matches_owner(&other.owner));
-            if !find_spelling(cx, name, &mut resolvers, full_name)?.is_none_or(is_same_user) {
+            if !find_spelling(cx, name, &mut resolvers, &mut outage, full_name)?.is_none_or(is_same_user) {
                 return Ok(UserResolution::Ambiguous(request_user()));
             }
         }
@@ -254,7 +283,10 @@ fn find(
         user.has_redundant_domain = split_login(&user.submitted_login).1.is_some()
             && matches!(record.resolvers.as_slice(), [only] if is_windows_domain(only));
     }
-    Ok(resolution.unwrap_or_else(|| UserResolution::Unknown(request_user())))
+    Ok(resolution.unwrap_or_else(|| match outage {
+        Some(outage) => UserResolution::Unavailable(request_user(), outage),
+        None => UserResolution::Unknown(request_user()),
+    }))
 }
 
 /// Looks up one variant of the login name, which must resolve to exactly one user ID. Returns `None` if no resolver
@@ -265,6 +297,7 @@ fn find_spelling(
     cx: &mut Context<'_>,
     realm: &RealmName,
     resolvers: &mut Vec<&ResolverSpec>,
+    outage: &mut Option<Outage>,
     login: &str,
 ) -> Result<Option<UserResolution>, Stop> {
     // Prefetching only helps if there is more than one query.
@@ -283,7 +316,8 @@ fn find_spelling(
         let entry = match match_login(cx, spec, login)? {
             LoginMatch::One(UserLookup::Entry(entry)) => entry,
             LoginMatch::One(UserLookup::Absent) => continue,
-            LoginMatch::One(UserLookup::Unavailable) => {
+            LoginMatch::One(UserLookup::Unavailable(cause)) => {
+                *outage = Some(cause);
                 unavailable.push(spec);
                 continue;
             }

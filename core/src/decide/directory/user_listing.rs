@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use super::{is_narrow_search, search_users};
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::facts::SearchTerm;
@@ -16,10 +17,11 @@ pub(crate) fn list_users(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
     terms: &[SearchTerm],
-) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
-    let Some(mut users) = search_users(cx, spec, terms)? else { return Ok(None) };
-    if !is_narrow_search(terms) {
-        users.retain(|user| !user.account.is_system);
-    }
-    Ok(Some(users))
+) -> Result<Availability<Vec<Arc<UserEntry>>>, Stop> {
+    Ok(search_users(cx, spec, terms)?.map(|mut users| {
+        if !is_narrow_search(terms) {
+            users.retain(|user| !user.account.is_system);
+        }
+        users
+    }))
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::departed::Logins;
 use crate::decide::rights::protected_owners;
@@ -121,7 +122,7 @@ pub(super) fn confirm(
     }
     let rules = Rules::load(cx, as_of);
     for (spec, ids) in ids {
-        let Some(logins) = Logins::look_up(cx, spec, &ids)? else {
+        let Availability::Available(logins) = Logins::look_up(cx, spec, &ids)? else {
             confirmed.unavailable.insert(spec.clone());
             continue;
         };

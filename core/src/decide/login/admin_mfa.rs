@@ -39,6 +39,8 @@ pub enum SecondFactorResult {
     NotNeeded(Grant),
     Accepted(Grant),
     Rejected,
+    /// The resolver or the server that checks the OTP gave no answer.
+    Unavailable,
     /// Administrators need a token, and this one has none that counts.
     NoToken,
     /// A second factor is required and has not been provided yet.
@@ -75,13 +77,13 @@ impl Request for SecondFactor {
         // the commit conflict until this node has applied that change.
         cx.view.read(&Key::Admin(self.administrator.login.as_str().into()));
         let Some(user) = self.user(cx)? else {
-            cx.record_failure_reason(FailureReason::UnknownUser);
-            return Ok(SecondFactorResult::Rejected);
+            cx.record_failed_lookup(FailureReason::UnknownUser);
+            return Ok(failure(cx));
         };
         let (auth, login_user) =
             (AuthContext::direct(cx, EntryPoint::Admin, Some(&user)), LoginUser::known(user.clone()));
         let Some(admission) = admit(cx, auth, (&login_user).into())? else {
-            return Ok(SecondFactorResult::Rejected);
+            return Ok(failure(cx));
         };
         if is_in_grace_period(cx, &user.owner) && !has_own_factor(cx, &user) {
             return grant_by_password(cx, &admission);
@@ -119,9 +121,13 @@ impl Request for SecondFactor {
                 prompt: challenge.message.to_string(),
                 transaction: Some(challenge.transaction_id.to_string()),
             },
-            None => verdict.grant().map_or(SecondFactorResult::Rejected, SecondFactorResult::Accepted),
+            None => verdict.grant().map_or(failure(cx), SecondFactorResult::Accepted),
         })
     }
+}
+
+const fn failure(cx: &Context<'_>) -> SecondFactorResult {
+    if cx.login.is_outage() { SecondFactorResult::Unavailable } else { SecondFactorResult::Rejected }
 }
 
 fn has_own_factor(cx: &mut Context<'_>, user: &KnownUser) -> bool {

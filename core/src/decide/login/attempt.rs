@@ -208,7 +208,11 @@ impl<'a> TokenChecker<'a> {
                     Ok(result) => Ok((limits, result)),
                     Err(Interruption::Deferred) => Ok((limits, CheckResult::Deferred)),
                     Err(Interruption::Stop(stop)) => return Err(stop),
-                    Err(Interruption::Token(error) | Interruption::Unavailable(error)) => Err(error),
+                    Err(Interruption::Token(error)) => Err(error),
+                    Err(Interruption::Unavailable(error)) => {
+                        self.skip_reason = Some(FailureReason::OtpServerUnavailable);
+                        Err(error)
+                    }
                 }
             }
             (Err(error), _) => Err(error.into()),
@@ -321,8 +325,12 @@ impl<'a> TokenChecker<'a> {
             waiting.insert(subject.serial.clone());
             return Ok(false);
         }
-        let submitted = self.login.submitted.expose();
-        self.check_pin(cx, subject, submitted)
+        let is_pin = self.check_pin(cx, subject, self.login.submitted.expose())?;
+        if self.pin_check.last_hash_failed() && !self.may_contain_otp(cx, subject.serial, subject.otp_token())
+        {
+            return Err(Interruption::Unavailable(TokenError::Unusable("the PIN was not checked")));
+        }
+        Ok(is_pin)
     }
 
     fn is_challenge_response(
@@ -444,16 +452,16 @@ impl<'a> TokenChecker<'a> {
             keyring: cx.facts.keyring,
             caller: cx.facts.caller,
         };
-        let answer: Answer;
+
         if let Some(question) = rules.question(&attempt)? {
             if !self.may_query_upstream {
                 return Err(Interruption::Deferred);
             }
-            answer = cx.ask(question).map_err(Interruption::Stop)?.clone();
-            if let Answer::Unavailable(problem) = &answer {
+            let answer = cx.ask(question).map_err(Interruption::Stop)?;
+            if let Answer::Unavailable(problem) = answer {
                 cx.note(problem);
             }
-            attempt.answer = Some(&answer);
+            attempt.answer = Some(answer);
         }
         let verification = match rules.verify(&attempt) {
             Err(error @ TokenError::Unusable(_)) if attempt.answer.is_some() => {

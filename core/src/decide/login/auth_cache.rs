@@ -10,8 +10,10 @@ use super::check_request::Check;
 use super::idempotency::fingerprint;
 use super::verdict::{UsedToken, Verdict};
 use super::without_pin::{effective_token, is_usable_by};
+use crate::audit::reason::FailureReason;
 use crate::context::{ALIASES_LEVEL, Context, RADIUS_CLIENTS_LEVEL, format_level};
 use crate::decide::auth_context::{AuthContext, LoginSource};
+use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::policy_lookup::{PolicyTarget, value};
@@ -75,10 +77,14 @@ impl<'a> CacheSlot<'a> {
         cx: &mut Context<'_>,
         check: impl FnOnce(&mut Context<'_>) -> Result<Verdict, Stop>,
     ) -> Result<Verdict, Stop> {
-        match self.try_reuse(cx)? {
-            Some(verdict) => Ok(verdict),
-            None => check(cx).inspect(|verdict| self.store(cx, verdict)),
+        if let Some(verdict) = self.try_reuse(cx)? {
+            return Ok(verdict);
         }
+        let verdict = check(cx)?;
+        // A cached OTP would have been accepted without the server, so the rate limit must still apply.
+        cx.login.has_wrong_guess |= cx.login.failure == Some(FailureReason::OtpServerUnavailable);
+        self.store(cx, &verdict);
+        Ok(verdict)
     }
 
     /// Returns the verdict if the login is cached and may be reused once more.
@@ -91,6 +97,9 @@ impl<'a> CacheSlot<'a> {
             && seed_nonce(cx, &token) == login.seed_nonce
             && self.is_still_valid(cx, &login.serial, &token)?;
         if !is_valid {
+            if record_unchecked_password(cx) {
+                return Ok(Some(Verdict::default()));
+            }
             cx.view.delete(self.key.clone());
             return Ok(None);
         }

@@ -64,10 +64,7 @@ impl LoginUser {
         }
         let Some(mut owner) = resolve_owner(cx, &token)? else {
             cx.audit.serial = serial.as_str().into();
-            cx.record_failure_reason(match cx.resolver_unavailable {
-                true => FailureReason::ResolverUnavailable,
-                false => FailureReason::UnknownUser,
-            });
+            cx.record_failed_lookup(FailureReason::UnknownUser);
             return Ok(None);
         };
         if let Some(realm) = preferred.filter(|realm| realms_of(cx, &owner.owner).contains(realm)) {
@@ -94,7 +91,9 @@ impl LoginUser {
         let (submitted, canonical) = match &login_user.resolution {
             UserResolution::NoUser => return Ok(login_user),
             UserResolution::Known(user) => (&user.submitted_login, &user.login),
-            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => (&user.login, &user.login),
+            UserResolution::Unknown(user)
+            | UserResolution::Ambiguous(user)
+            | UserResolution::Unavailable(user, _) => (&user.login, &user.login),
         };
         let target = login_user.policy_subject();
         if target.realm.is_some_and(|realm| realm.as_str() == ADMIN_REALM) {
@@ -159,7 +158,9 @@ impl LoginUser {
         match &self.resolution {
             UserResolution::NoUser => PolicyTarget { user: None, realm: self.default_realm.as_ref() },
             UserResolution::Known(user) => PolicyTarget::user(user),
-            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => {
+            UserResolution::Unknown(user)
+            | UserResolution::Ambiguous(user)
+            | UserResolution::Unavailable(user, _) => {
                 let realm = user.realm.as_ref();
                 let identity = Identity {
                     login: &user.login,
@@ -174,7 +175,10 @@ impl LoginUser {
     pub(super) fn as_known_user(&self) -> Option<&KnownUser> {
         match &self.resolution {
             UserResolution::Known(user) => Some(user),
-            UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => None,
+            UserResolution::NoUser
+            | UserResolution::Unknown(_)
+            | UserResolution::Ambiguous(_)
+            | UserResolution::Unavailable(..) => None,
         }
     }
 }
@@ -197,7 +201,7 @@ fn challenged_realm(
         let is_owner = match user_by_login(cx, &owner.resolver, login)? {
             UserLookup::Entry(entry) => entry.user_id == owner.user_id,
             // Stay in this realm, so that the failure does not count against a same-named user in another realm.
-            UserLookup::Unavailable => true,
+            UserLookup::Unavailable(_) => true,
             UserLookup::Absent => false,
         };
         if is_owner {
@@ -219,12 +223,21 @@ pub(crate) fn may_log_in(cx: &mut Context<'_>, login_user: &LoginUser) -> Result
         return Ok(true);
     }
     let subject = subject(cx, login_user.policy_subject())?;
-    match configuration.policies.authorize(&subject, login_user.is_admin_login, cx)? {
+    let was_unavailable = std::mem::take(&mut cx.resolver_unavailable);
+    let authorization = configuration.policies.authorize(&subject, login_user.is_admin_login, cx)?;
+    // A condition that could not be evaluated bars the user only for as long as the outage lasts.
+    let reason = if cx.resolver_unavailable {
+        FailureReason::ResolverUnavailable
+    } else {
+        FailureReason::ClientNotAuthorized
+    };
+    cx.resolver_unavailable |= was_unavailable;
+    match authorization {
         Authorization::Allowed => return Ok(true),
         Authorization::NotListed => {}
         Authorization::Prohibited(policy) => cx.note(&format!("prohibited by policy {}", policy.name)),
     }
-    cx.record_failure_reason(FailureReason::ClientNotAuthorized);
+    cx.record_failure_reason(reason);
     Ok(false)
 }
 

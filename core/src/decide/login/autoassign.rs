@@ -4,6 +4,7 @@
 //! that the user still has no tokens, and that the realm's token index and the chosen token are unchanged. This is
 //! enough to prevent two users from getting the same token.
 
+use crate::availability::Availability;
 use crate::decide::login::verdict::UsedToken;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use super::verdict::Verdict;
 use crate::context::Context;
 use crate::decide::challenge::is_probably_challenge_response;
 use crate::decide::directory::user::{KnownUser, UserParams};
-use crate::decide::password::{self, AmbiguousInput, OtpFormat};
+use crate::decide::password::{self, AmbiguousInput, OtpFormat, PasswordResult};
 use crate::decide::pin::{PinOtpSplit, store_pin};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, check_owner_limits, check_realm_limits};
@@ -68,7 +69,10 @@ pub(crate) fn try_with_otp(
     let from = value(cx, &AUTOASSIGNMENT_FROM_REALM, target)?;
     let from = from.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
     let realm = from.map_or_else(|| user.realm.clone(), RealmName::normalized);
-    let Some(hit) = unique_match(cx, &realm, check, OtpPinMode::OnlyOtp) else { return Ok(None) };
+    let Some(hit) = unique_match(cx, &realm, check, OtpPinMode::OnlyOtp) else {
+        cx.login.has_wrong_guess = true;
+        return Ok(None);
+    };
     assign(cx, user, hit, Some(Pin::Unset))
 }
 
@@ -85,12 +89,18 @@ pub(crate) fn try_with_password(
     }
     let hit = match unique_match(cx, &user.realm, check, OtpPinMode::TokenPin) {
         Some(hit) if !check.form.allows_password(hit.pin.expose()) => None,
-        Some(hit) if password::verify(cx, user, hit.pin.expose())?.is_correct() => Some(hit),
-        Some(_) => {
-            cx.note("not assigned: wrong user password");
-            None
+        Some(hit) => match password::verify(cx, user, hit.pin.expose())? {
+            PasswordResult::Correct => Some(hit),
+            PasswordResult::NotAccepted => {
+                cx.note("not assigned: wrong user password");
+                None
+            }
+            PasswordResult::Unavailable => None,
+        },
+        None => {
+            cx.login.has_wrong_guess = true;
+            remote_match(cx, user, check)?
         }
-        None => remote_match(cx, user, check)?,
     };
     let Some(hit) = hit else { return Ok(None) };
     let pin = match is_on(cx, &IGNORE_AUTOASSIGNMENT_PIN, target)? {
@@ -252,7 +262,11 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
     cx.ask_all(claims.iter().map(|(question, _)| question.clone()).collect())?;
     let mut found: Option<TokenMatch> = None;
     for (question, hit) in claims {
-        if !is_accepted(cx.ask(question)?) {
+        let answer = cx.ask(question)?;
+        if let Availability::Unavailable(outage) = answer.remote()? {
+            cx.note_once(&format!("not assigned: {outage}"));
+        }
+        if !is_accepted(answer) {
             continue;
         }
         if found.is_some() {

@@ -55,7 +55,7 @@ pub(crate) fn try_with_password(
         return Ok(Some(verdict));
     }
     let Some(password) = verified_password(cx, user, check)? else {
-        cx.record_failure_reason(account_status::password_failure(cx, Some(user)));
+        account_status::record_password_failure(cx, user);
         return Ok(Some(Verdict::default()));
     };
     if needs_device_setup(init.requested_type()?) {

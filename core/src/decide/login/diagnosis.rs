@@ -243,9 +243,9 @@ fn protection_status(
 fn login_and_realm(resolution: &UserResolution) -> (String, Option<RealmName>) {
     match resolution {
         UserResolution::Known(user) => (user.login.clone(), Some(user.realm.clone())),
-        UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => {
-            (user.login.clone(), user.realm.clone())
-        }
+        UserResolution::Unknown(user)
+        | UserResolution::Ambiguous(user)
+        | UserResolution::Unavailable(user, _) => (user.login.clone(), user.realm.clone()),
         UserResolution::NoUser => (String::new(), None),
     }
 }
@@ -273,7 +273,11 @@ fn diagnose(
             } else if protection.client_blocked_until.is_some() {
                 DiagnosisReason::SourceBlocked
             } else if !may_log_in(cx, login_user)? {
-                DiagnosisReason::UserForbidden
+                if cx.login.is_outage() {
+                    DiagnosisReason::ResolverUnavailable
+                } else {
+                    DiagnosisReason::UserForbidden
+                }
             } else if (is_forwarded(cx, user)? || tokens.is_empty()) && is_blocked(cx, user)? {
                 DiagnosisReason::Disabled
             } else if is_forwarded(cx, user)? {
@@ -298,6 +302,7 @@ fn diagnose(
                     .unwrap_or(DiagnosisReason::NoToken)
             }
         }
+        UserResolution::Unavailable(..) => DiagnosisReason::ResolverUnavailable,
         UserResolution::Ambiguous(_) => DiagnosisReason::AmbiguousUser,
         UserResolution::Unknown(_) | UserResolution::NoUser if cx.resolver_unavailable => {
             DiagnosisReason::ResolverUnavailable

@@ -10,6 +10,7 @@ use super::check_request::Check;
 use super::grant::Evidence;
 use super::verdict::{LoginDetail, LoginStatus, Verdict};
 use crate::audit::reason::FailureReason;
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, non_empty, tokens_of};
 use crate::decide::password::has_encoding_errors;
@@ -95,15 +96,14 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
             .and_then(|seconds| seconds.try_into().ok()),
     };
     let reply = match cx.ask(Question::ForwardLogin { servers, login: Box::new(login) })?.remote()? {
-        Ok(reply) => reply.clone(),
-        Err(problem) => {
-            let problem = problem.to_owned();
-            cx.note(&problem);
+        Availability::Available(reply) => reply,
+        Availability::Unavailable(outage) => {
+            cx.note(&outage.0);
             cx.record_failure_reason(FailureReason::ForwardUnavailable);
             return Ok(Some(Verdict::default()));
         }
     };
-    let mut verdict = verdict_from_reply(cx, &reply);
+    let mut verdict = verdict_from_reply(cx, reply);
     if verdict.is_verified() {
         if verdict.remote_serial().is_some()
             || non_empty(check.transaction_id.as_deref()).is_some()
@@ -211,7 +211,8 @@ fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
             }
             Err(_) => {
                 cx.note("the server's reply is not a valid LinOTP response");
-                (false, None)
+                cx.record_failure_reason(FailureReason::ForwardUnavailable);
+                return Verdict::default();
             }
         },
     };

@@ -93,6 +93,10 @@ pub(crate) fn admit<'a>(
     {
         return Ok(None);
     }
+    if matches!(named, UserResolution::Unavailable(..)) {
+        cx.record_failure_reason(FailureReason::ResolverUnavailable);
+        return Ok(None);
+    }
     if authorization == Authorization::AdminRealmPolicies {
         subject.to_mut().is_admin_login = true;
     }

@@ -186,8 +186,9 @@ impl CheckPasskey {
             UserResolution::Known(_)
             | UserResolution::NoUser
             | UserResolution::Unknown(_)
-            | UserResolution::Ambiguous(_) => {
-                cx.record_failure_reason(FailureReason::PasskeyOwnerUnknown);
+            | UserResolution::Ambiguous(_)
+            | UserResolution::Unavailable(..) => {
+                cx.record_failed_lookup(FailureReason::PasskeyOwnerUnknown);
                 return Ok((PasskeyVerdict::default(), None));
             }
         };
@@ -309,7 +310,7 @@ impl CheckPasskey {
         cx.audit.token_type = TokenType::Fido2.stored_name().into();
         let Some(token) = cx.view.token(serial) else { return Ok(None) };
         let Some(owner) = resolve_owner(cx, &token)? else {
-            cx.record_failure_reason(FailureReason::PasskeyOwnerUnknown);
+            cx.record_failed_lookup(FailureReason::PasskeyOwnerUnknown);
             return Ok(None);
         };
         Ok(Some((owner, serial.clone())))

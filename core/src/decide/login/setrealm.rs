@@ -25,8 +25,7 @@ pub(super) fn map_unknown_domain(
     let (login, domain) = (to_nfc(login), RealmName::normalized(domain));
     let identity = Identity { login: &login, realm: Some(domain.as_str()), ..Identity::default() };
     let target = PolicyTarget { user: Some(identity), realm: Some(&domain) };
-    if !matches!(in_default_realm, UserResolution::Unknown(_)) && !has_explicit_realm(cx, &SETREALM, target)?
-    {
+    if !in_default_realm.is_unmatched() && !has_explicit_realm(cx, &SETREALM, target)? {
         return Ok(None);
     }
     map_user(cx, params, target, &[params.user.trim(), &login])
@@ -56,7 +55,7 @@ pub(super) fn map_user(
             res_conf: params.res_conf.clone(),
         };
         resolution = Some(identify_user(cx, &mapped)?);
-        if !matches!(resolution, Some(UserResolution::Unknown(_))) {
+        if !resolution.as_ref().is_some_and(UserResolution::is_unmatched) {
             break;
         }
     }

@@ -173,7 +173,7 @@ impl Enrollment {
                     });
                 }
                 LoginMatch::Ambiguous => self.merge_ownership(TokenOwnership::Unknown, true),
-                LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable) => {}
+                LoginMatch::One(UserLookup::Absent | UserLookup::Unavailable(_)) => {}
             }
             if alias_has_tokens(cx, user, &same_id)? {
                 self.add_owner_tokens(cx, user, &same_id);
@@ -242,7 +242,7 @@ fn alias_has_tokens(cx: &mut Context<'_>, user: &KnownUser, other: &Owner) -> Re
     Ok(match look_up_elsewhere(cx, other)? {
         UserLookup::Entry(entry) => entry.login.to_lowercase() == user.login.to_lowercase(),
         UserLookup::Absent => false,
-        UserLookup::Unavailable => true,
+        UserLookup::Unavailable(_) => true,
     })
 }
 

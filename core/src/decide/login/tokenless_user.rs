@@ -8,7 +8,8 @@ use super::verdict::Verdict;
 use super::{autoassign, autoenroll};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
-use crate::decide::directory::account_status::password_failure;
+use crate::decide::directory::account_status::record_password_failure;
+use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
@@ -43,7 +44,7 @@ pub(crate) fn decide_login(
             return Ok(exempt(cx, "Authenticated against Resolver"));
         }
         Some(OtpBypass::Passthru) => {
-            cx.record_failure_reason(password_failure(cx, Some(user)));
+            record_password_failure(cx, user);
             return Ok(Verdict::default());
         }
         Some(OtpBypass::PassOnNoToken) => {
@@ -65,7 +66,11 @@ pub(crate) fn decide_login(
     } else if ownership == TokenOwnership::Unknown && !cx.resolver_unavailable {
         cx.note("another user of the same name in the realm has a token");
     }
-    cx.record_failure_reason(FailureReason::UserHasNoToken);
+    if ownership == TokenOwnership::Unknown {
+        cx.record_failed_lookup(FailureReason::UserHasNoToken);
+    } else if !record_unchecked_password(cx) {
+        cx.record_failure_reason(FailureReason::UserHasNoToken);
+    }
     Ok(Verdict::default())
 }
 

@@ -5,6 +5,7 @@
 
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::account_status;
+use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::login::verdict::UsedToken;
 use crate::decide::protection;
 use crate::decision::{Refusal, Stop, required};
@@ -200,7 +201,14 @@ impl Request for CheckStatus {
         });
         cx.audit.success = !challenges.is_empty();
         if challenges.is_empty() {
-            cx.record_failure_reason(FailureReason::ChallengeNotVisible);
+            if !cx.login.is_outage() && !record_unchecked_password(cx) {
+                let is_outage = matches!(login_user.resolution, UserResolution::Unavailable(..));
+                cx.record_failure_reason(if is_outage {
+                    FailureReason::ResolverUnavailable
+                } else {
+                    FailureReason::ChallengeNotVisible
+                });
+            }
         } else if answered.is_none() {
             return Ok(TransactionStatus { challenges, detail: None });
         }
@@ -237,7 +245,9 @@ impl CheckStatus {
         let user = match &login_user.resolution {
             UserResolution::NoUser => None,
             UserResolution::Known(user) => Some(user),
-            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => return Ok(Vec::new()),
+            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) | UserResolution::Unavailable(..) => {
+                return Ok(Vec::new());
+            }
         };
         let auth = AuthContext::direct(cx, EntryPoint::Validate, user);
         let mut challenges = challenge::find_by_transaction(cx, requested);
@@ -342,7 +352,7 @@ impl Request for CheckYubikey {
         let owner = match token.as_ref().and_then(|token| token.owner.as_ref()) {
             Some(owner) => match user_by_id(cx, owner)? {
                 UserLookup::Entry(entry) => Some(entry.login.clone()),
-                UserLookup::Absent | UserLookup::Unavailable => None,
+                UserLookup::Absent | UserLookup::Unavailable(_) => None,
             },
             None => None,
         };

@@ -113,8 +113,13 @@ impl Check {
                 UserResolution::NoUser => request.check_selected(cx, None, &by_serial),
                 UserResolution::Known(user) => request.check(cx, user),
                 UserResolution::Unknown(user) => handle_unknown_user(cx, &self.user, user),
+                // Such a login is not admitted.
+                UserResolution::Unavailable(..) => Ok(Verdict::default()),
                 UserResolution::Ambiguous(user) => {
                     cx.note(&Refusal::AmbiguousUser(user.login.clone()).to_string());
+                    if cx.resolver_unavailable {
+                        cx.record_failure_reason(FailureReason::ResolverUnavailable);
+                    }
                     Ok(Verdict::default())
                 }
             };
@@ -353,7 +358,9 @@ impl CheckSerial {
         serials.retain(|serial| match resolution {
             UserResolution::NoUser => true,
             UserResolution::Known(user) => cx.view.token(serial).is_some_and(|token| user.has_token(&token)),
-            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => false,
+            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) | UserResolution::Unavailable(..) => {
+                false
+            }
         });
         Ok(serials)
     }
@@ -382,6 +389,7 @@ impl CheckSerial {
 fn sole_token_serial(cx: &mut Context<'_>, resolution: &UserResolution) -> Result<Option<Serial>, Stop> {
     let problem = match resolution {
         UserResolution::NoUser => return Err(Refusal::NoSelection.into()),
+        UserResolution::Unavailable(..) => return Ok(None),
         UserResolution::Unknown(user) => Refusal::UnknownUser(user.login.clone()).to_string(),
         UserResolution::Ambiguous(user) => Refusal::AmbiguousUser(user.login.clone()).to_string(),
         UserResolution::Known(user) => match tokens_of(cx, user).as_slice() {
@@ -404,7 +412,7 @@ fn handle_unknown_user(
     if params.resolver().is_none() && unknown_user::is_accepted(cx, params, user)? {
         return Ok(exempt(cx, "authenticated by PassOnUserNotFound"));
     }
-    cx.record_failure_reason(FailureReason::UnknownUser);
+    cx.record_failed_lookup(FailureReason::UnknownUser);
     Ok(Verdict::default())
 }
 

@@ -176,10 +176,10 @@ fn find_owner(
     unavailable: &mut BTreeSet<ResolverSpec>,
 ) -> Result<Option<KnownUser>, Stop> {
     let has_failed = unavailable.contains(&owner.resolver);
-    match if has_failed { UserLookup::Unavailable } else { user_by_id(cx, owner)? } {
-        UserLookup::Entry(entry) => Ok(Some(KnownUser::new(entry, owner.clone(), realm.clone(), ""))),
-        UserLookup::Absent => Ok(None),
-        UserLookup::Unavailable => {
+    match if has_failed { None } else { Some(user_by_id(cx, owner)?) } {
+        Some(UserLookup::Entry(entry)) => Ok(Some(KnownUser::new(entry, owner.clone(), realm.clone(), ""))),
+        Some(UserLookup::Absent) => Ok(None),
+        Some(UserLookup::Unavailable(_)) | None => {
             unavailable.insert(owner.resolver.clone());
             Err(Refusal::Unavailable(format!("resolver {} is unavailable", name_of(&owner.resolver))).into())
         }

@@ -87,11 +87,7 @@ pub(super) fn record_success(cx: &mut Context<'_>) {
 }
 
 fn is_guess(cx: &Context<'_>) -> bool {
-    let Some(reason) = cx.login.failure else { return false };
-    // While a directory is down, correct names and passwords fail too.
-    let is_outage = matches!(reason, FailureReason::UnknownUser | FailureReason::WrongPassword)
-        && cx.facts.answers.iter().any(|(_, answer)| answer.resolver_failure().is_some());
-    GUESSES.contains(&reason) && !is_outage
+    cx.login.failure.is_some_and(|reason| GUESSES.contains(&reason))
 }
 
 fn block(cx: &mut Context<'_>, address: IpAddr, block: SourceBlockV1) {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::grants::{Grants, local_admins, local_identity};
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::directory::{UserLookup, resolver_ref, user_by_id, user_by_login, users_by_id};
@@ -126,7 +127,7 @@ fn may_exist_in(cx: &mut Context<'_>, directory: &ResolverSpec, owner: &Owner) -
     Ok(match user_by_login(cx, directory, owner.user_id.as_str())? {
         UserLookup::Entry(entry) => entry.user_id == owner.user_id,
         UserLookup::Absent => false,
-        UserLookup::Unavailable => true,
+        UserLookup::Unavailable(_) => true,
     })
 }
 
@@ -140,7 +141,7 @@ fn is_same_person(cx: &mut Context<'_>, owner: &Owner, account: &KnownUser) -> R
     Ok(match user_by_id(cx, owner)? {
         UserLookup::Entry(entry) => entry.login.to_lowercase() == account.login.to_lowercase(),
         UserLookup::Absent => false,
-        UserLookup::Unavailable => true,
+        UserLookup::Unavailable(_) => true,
     })
 }
 
@@ -162,7 +163,10 @@ fn look_up(
             && policy.user().is_ok_and(|users| users.attributes().next().is_some())
     });
     if is_local_admin_resolver(spec) || (ids.len() > CONCURRENT_LOOKUPS && !needs_attributes) {
-        return Ok(users_by_id(cx, spec, ids, None)?.ok_or_else(unavailable)?);
+        let Availability::Available(users) = users_by_id(cx, spec, ids, None)? else {
+            return Err(unavailable().into());
+        };
+        return Ok(users);
     }
     // Split the lookup budget among the admin realm's resolvers, not counting the local one.
     let limit = LOOKUPS_MAX / admin_resolvers.saturating_sub(1).max(1);
@@ -179,7 +183,7 @@ fn look_up(
             match user_by_id(cx, &Owner { resolver: spec.clone(), user_id: id.clone() })? {
                 UserLookup::Entry(entry) => entries.push(entry),
                 UserLookup::Absent => {}
-                UserLookup::Unavailable => return Err(unavailable().into()),
+                UserLookup::Unavailable(_) => return Err(unavailable().into()),
             }
         }
     }

@@ -173,7 +173,8 @@ impl Selection {
     /// match the serial. Fails if the login is ambiguous.
     pub fn resolve(&self, cx: &mut Context<'_>) -> Result<SelectedTokens, Stop> {
         let user = identify_user(cx, &self.user)?;
-        let known = user.clone().into_known_user()?;
+        // An outage is reported after the permission check.
+        let known = if user.is_unmatched() { None } else { user.clone().into_known_user()? };
         let requested = self.serial_pattern();
         let mut serials =
             requested.map_or_else(Vec::new, |serial| select_by_serial(cx, serial, self.range.as_ref()));

@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::status::UserStatus;
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::roster_search::{SearchWords, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
@@ -107,18 +108,24 @@ impl RealmUsers {
         let has_matches = |roster: &Roster| {
             !roster.is_truncated && roster.users().iter().any(|user| user.matches(&self.words.folded))
         };
-        if freshness == Freshness::BestEffort && !found.as_deref().is_some_and(has_matches) {
+        if freshness == Freshness::BestEffort
+            && !matches!(&found, Availability::Available(roster) if has_matches(roster))
+        {
             found = match list_users(cx, spec, &self.words.terms)? {
-                Some(entries) if entries.is_empty() => found.or_else(|| Some(Arc::default())),
+                Availability::Available(entries)
+                    if entries.is_empty() && matches!(found, Availability::Available(_)) =>
+                {
+                    found
+                }
                 entries => entries.map(|entries| Arc::new(Roster::from_entries(&entries))),
             };
         }
         match found {
-            Some(roster) => {
+            Availability::Available(roster) => {
                 let statuses = vec![UserStatus::NotEnrolled; roster.users().len()];
                 self.sources.push(Source { spec: spec.clone(), roster, statuses });
             }
-            None => self.unavailable_resolvers.push(name_of(spec).to_owned()),
+            Availability::Unavailable(_) => self.unavailable_resolvers.push(name_of(spec).to_owned()),
         }
         Ok(())
     }

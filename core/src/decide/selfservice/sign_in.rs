@@ -5,8 +5,8 @@ pub use crate::audit::SECOND_FACTOR_NEEDED;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, split_login};
+use crate::decide::directory::{account_status, outage};
 use crate::decide::login::attempt::append_audit_detail;
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::grant::{Evidence, Grant, admit};
@@ -79,7 +79,7 @@ impl Request for SignIn {
     }
 }
 
-/// A [`SignIn`] that explains a failure if the password was correct but the directory rejected it.
+/// A [`SignIn`] that reports an outage, and a correct password that the directory rejected.
 #[derive(Clone, Debug)]
 pub struct ExplainedSignIn(pub SignIn);
 
@@ -88,17 +88,25 @@ pub enum SignInFailure {
     /// The cause must not be revealed.
     Undisclosed,
     Restricted(AccountRestriction),
+    /// The resolver or the server that checks the OTP gave no answer.
+    Unavailable,
 }
 
 impl Request for ExplainedSignIn {
     type Reply = Result<(IssuedSession, SessionStage), SignInFailure>;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        let session = self.0.decide(cx)?;
-        Ok(session.ok_or_else(|| {
-            account_status::reported_restriction(cx)
-                .filter(|restriction| restriction.implies_correct_password())
-                .map_or(SignInFailure::Undisclosed, SignInFailure::Restricted)
+        if let Some(session) = self.0.decide(cx)? {
+            return Ok(Ok(session));
+        }
+        let is_outage =
+            if cx.verified_subject.is_some() { cx.login.is_outage() } else { outage::affects_sign_in(cx)? };
+        Ok(Err(match account_status::reported_restriction(cx) {
+            Some(restriction) if restriction.implies_correct_password() => {
+                SignInFailure::Restricted(restriction)
+            }
+            _ if is_outage => SignInFailure::Unavailable,
+            _ => SignInFailure::Undisclosed,
         }))
     }
 }
@@ -128,7 +136,7 @@ impl SignInFields {
         let auth = AuthContext::direct(cx, entry, None);
         let Some(user) = user else {
             if protection::admit(cx, auth, None) {
-                cx.record_failure_reason(FailureReason::UnknownUser);
+                cx.record_failed_lookup(FailureReason::UnknownUser);
             }
             return Ok(None);
         };
@@ -145,7 +153,7 @@ impl SignInFields {
         // Guesses are rate limited by the submitted name, not by the resolved user. Otherwise the limit would reveal
         // which names exist, and anyone who can reach the portal could block the user's other logins.
         if !password::verify(cx, &user, self.password.expose())?.is_correct() {
-            cx.record_failure_reason(account_status::password_failure(cx, Some(&user)));
+            account_status::record_password_failure(cx, &user);
             return Ok(None);
         }
         // The login page must know whether MFA is required before the user is known, so this cannot vary by user.

@@ -73,6 +73,8 @@ pub struct VerifyFactor {
 #[derive(Clone, Debug, Default)]
 pub struct VerifyOutcome {
     pub accepted: bool,
+    /// Whether the answer was left unchecked because an external system is unavailable.
+    pub is_outage: bool,
     pub prompt: Option<FactorPrompt>,
     pub new_session: Option<IssuedSession>,
     /// The resulting fail counter, if exactly one token was checked.
@@ -153,7 +155,11 @@ impl SelfServiceAction for VerifyFactor {
             VerifyStep::CollectPhoneResponse => collect_phone_response(cx, session, &tokens, transaction)?,
         };
         let verdict = verdict.conclude(cx, &admission)?;
-        let mut outcome = VerifyOutcome { accepted: verdict.accepted(), ..VerifyOutcome::default() };
+        let mut outcome = VerifyOutcome {
+            accepted: verdict.accepted(),
+            is_outage: cx.login.is_outage(),
+            ..VerifyOutcome::default()
+        };
         if let [(serial, token)] = tokens.as_slice() {
             outcome.fail_count =
                 effective_fail_count(token.fail_count_max, &cx.view.usage(serial), cx.facts.now);

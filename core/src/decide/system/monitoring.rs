@@ -181,8 +181,7 @@ impl Request for CheckLicense {
 /// User counts by realm and resolver.
 pub type UserCounts = Vec<(RealmName, BTreeMap<String, u64>)>;
 
-/// `monitoring/userinfo`: counts the users of each realm's resolvers. An unavailable resolver counts as 0 and is named
-/// in the audit row.
+/// `monitoring/userinfo`: counts the users of each realm's resolvers. Fails if one of them is unavailable.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CountUsers {
     /// The raw `realms` parameter.
@@ -201,7 +200,7 @@ impl Request for CountUsers {
             let Some(realm) = configuration.realms.get(&name) else { continue };
             let mut resolvers = BTreeMap::new();
             for spec in &realm.resolvers {
-                let users = list_users(cx, spec, &[])?.unwrap_or_default();
+                let users = list_users(cx, spec, &[])?.needed_to("count users")?;
                 resolvers.insert(name_of(spec).to_owned(), u64::try_from(users.len()).unwrap_or(u64::MAX));
             }
             counts.push((name, resolvers));

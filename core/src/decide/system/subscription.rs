@@ -5,6 +5,7 @@
 
 use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 
+use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting, set_secret};
 use crate::decision::{Refusal, Stop};
@@ -143,8 +144,12 @@ pub(crate) fn license_problem(cx: &mut Context<'_>, license: &License) -> Result
             message: license.signed_text.clone(),
             signature: license.signature.clone(),
         };
-        if !cx.ask_bool(question)? {
-            return Ok(Some("its signature is not valid".to_owned()));
+        match cx.ask(question)?.verdict()? {
+            Availability::Available(true) => {}
+            Availability::Available(false) => return Ok(Some("its signature is not valid".to_owned())),
+            Availability::Unavailable(outage) => {
+                return Ok(Some(format!("its signature could not be checked: {outage}")));
+            }
         }
     }
     let day = installation_date(cx, license)?;

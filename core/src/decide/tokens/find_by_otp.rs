@@ -2,10 +2,12 @@
 //!
 //! `admin/getSerialByOtp` and `admin/totp_lookup` are read-only, so the OTP stays valid for a login.
 
+use super::show::OWNER_UNAVAILABLE;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use crate::context::{Context, Request};
+use crate::decide::directory::is_deleted;
 use crate::decide::directory::{UserLookup, user_by_id};
 use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::rights::{has_all_rights, protected_owners, require_permission_for_tokens, require_realm};
@@ -77,12 +79,18 @@ impl Request for SerialByOtp {
         let login = match &token.owner {
             None => String::new(),
             Some(owner) => match user_by_id(cx, owner)? {
-                UserLookup::Entry(entry) => entry.login.clone(),
-                UserLookup::Absent | UserLookup::Unavailable => String::new(),
+                UserLookup::Entry(entry) => {
+                    cx.audit.user = entry.login.as_str().into();
+                    entry.login.clone()
+                }
+                UserLookup::Unavailable(_) if !is_deleted(cx, &owner.resolver) => {
+                    OWNER_UNAVAILABLE.to_owned()
+                }
+                UserLookup::Absent | UserLookup::Unavailable(_) => String::new(),
             },
         };
         cx.audit.success = true;
-        cx.audit.user = login.as_str().into();
+
         let resolver = token.owner.as_ref().map(|owner| owner.resolver.clone());
         Ok(Some(OtpOwner { serial, login, resolver }))
     }

@@ -38,7 +38,7 @@ impl Request for TokenOwner {
                     ("userid".to_owned(), owner.user_id.to_string()),
                     ("username".to_owned(), NO_USER_INFO.to_owned()),
                 ]),
-                UserLookup::Unavailable => {
+                UserLookup::Unavailable(_) => {
                     let problem = format!("token {serial} belongs to a user whose resolver is unavailable");
                     return Err(Refusal::Unavailable(problem).into());
                 }

@@ -31,14 +31,14 @@ use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, Serial};
 use crate::wildcard::matches_pattern;
 
-pub use row::{InfoView, RowUser, TokenRow};
+pub use row::{InfoView, OWNER_UNAVAILABLE, RowUser, TokenRow};
 pub use status::{GroupCounts, TokenGroup};
 pub use streaming::{LargePage, NextRows, ROWS_MAX, Rows, StreamTokens};
 
 pub(crate) use filter::NO_USER_INFO;
 use filter::{OwnerFilter, RealmFilter, TextFilter};
 use leaver_filter::LeaverFilter;
-use owner_names::OwnerNames;
+use owner_names::{OwnerName, OwnerNames};
 use sorting::SortBy;
 
 /// Lists tokens. The fields are raw request parameters, and empty strings are treated as absent.
@@ -89,6 +89,8 @@ pub struct TokenPage<R = Vec<TokenRow>> {
     pub page: u64,
     /// Token counts by state, if requested.
     pub groups: GroupCounts,
+    /// Says why owners or tokens may be missing.
+    pub warnings: Vec<String>,
 }
 
 /// A token's usage record, loaded lazily because most filters do not need it.
@@ -116,12 +118,12 @@ impl Request for ShowTokens {
     fn decide(&self, cx: &mut Context<'_>) -> Result<TokenPage, Stop> {
         let page = self.find(cx, false)?;
         let rows = row::rows(cx, &page.serials, &self.user_fields, Some(&page), &OwnerNames::default())?;
-        Ok(TokenPage::new(&page, rows))
+        Ok(TokenPage::new(cx, &page, rows))
     }
 }
 
 impl<R> TokenPage<R> {
-    const fn new(page: &SerialPage, rows: R) -> Self {
+    fn new(cx: &Context<'_>, page: &SerialPage, rows: R) -> Self {
         Self {
             rows,
             pages: page.pages,
@@ -129,13 +131,14 @@ impl<R> TokenPage<R> {
             tokens: page.tokens,
             page: page.number,
             groups: GroupCounts(page.counts_by_state),
+            warnings: cx.outage_warnings(),
         }
     }
 
     /// Converts the rows, keeping the pagination fields.
     pub fn map<T>(self, convert: impl FnOnce(R) -> T) -> TokenPage<T> {
-        let Self { rows, pages, page_size, tokens, page, groups } = self;
-        TokenPage { rows: convert(rows), pages, page_size, tokens, page, groups }
+        let Self { rows, pages, page_size, tokens, page, groups, warnings } = self;
+        TokenPage { rows: convert(rows), pages, page_size, tokens, page, groups, warnings }
     }
 }
 
@@ -154,9 +157,12 @@ impl ShowTokens {
         let existing_realm = realm.and_then(|name| configuration.find_realm(name));
         let realm = existing_realm.as_ref().map(RealmName::as_str).or(realm);
         let realms = self.restrict_realms(RealmFilter::parse(realm), &configuration, &granted)?;
-        let owners = OwnerFilter::parse(cx, &self.user)?;
+        let owners = OwnerFilter::parse(cx, &self.user, &granted)?;
         let page = match cached_page(cx) {
-            Some(page) => page,
+            Some(page) => {
+                cx.outages.clone_from(&page.outages);
+                page
+            }
             None => {
                 let (leavers, state) = (LeaverFilter::parse(cx, text)?, cx.view.untracked_state());
                 let text = TextFilter::parse(text.filter(|_| leavers.is_none()), &configuration);
@@ -200,7 +206,8 @@ impl ShowTokens {
                 let range = page.range(found.len());
                 let order = (sort_by, self.descending);
                 sorting::sort_page(&configuration, &mut found, order, range.clone());
-                Arc::new(page.with_tokens(found.get(range).unwrap_or_default(), groups))
+                let page = page.with_tokens(found.get(range).unwrap_or_default(), groups);
+                Arc::new(SerialPage { outages: cx.outages.clone(), ..page })
             }
         };
         cx.audit.success = true;
@@ -224,7 +231,7 @@ fn cached_page(cx: &Context<'_>) -> Option<Arc<SerialPage>> {
 pub(crate) fn row_without_owner(cx: &mut Context<'_>, serial: &Serial) -> Option<TokenRow> {
     let slot = cx.view.read(&Key::Token(serial.clone()))?;
     let token = row::PageToken::new(serial, slot)?;
-    Some(row::row(cx, &token, None, &[]))
+    Some(row::row(cx, &token, OwnerName::Gone, &[]))
 }
 
 impl ShowTokens {

@@ -59,11 +59,13 @@ impl<'a> Limits<'a> {
         if !has_policies(cx) {
             return Ok(None);
         }
+        if let Some(owner) = &restored.owner
+            && matches!(user_by_id(cx, owner)?, UserLookup::Unavailable(_))
+        {
+            return Ok(Some(SkipReason::ResolverUnavailable));
+        }
         let scope = EnrollmentScope::for_token(cx, restored)?;
         if let Some(owner) = &restored.owner {
-            if matches!(user_by_id(cx, owner)?, UserLookup::Unavailable) {
-                return Ok(Some(SkipReason::ResolverUnavailable));
-            }
             let is_new_owner = current.is_none_or(|current| current.owner != restored.owner);
             if is_new_owner && self.is_owner_full(cx, &scope, owner, restored)? {
                 return Ok(Some(SkipReason::TokenLimit));

@@ -9,6 +9,7 @@ use super::filter::UndoFilter;
 use super::outcome::{SkipReason, TokenOutcome};
 use super::permissions::Permissions;
 use crate::audit::AuditRowV1;
+use crate::availability::Availability;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::users_by_id;
 use crate::decide::rights::token_selection::audit_realms;
@@ -226,7 +227,9 @@ fn logins_of(cx: &mut Context<'_>, owners: &BTreeSet<Owner>) -> Result<BTreeMap<
     }
     let mut logins = BTreeMap::new();
     for (resolver, ids) in ids {
-        for user in users_by_id(cx, resolver, ids, None)?.unwrap_or_default() {
+        // The names are only for display. A token whose limits depend on its owner is skipped during an outage.
+        let Availability::Available(users) = users_by_id(cx, resolver, ids, None)? else { continue };
+        for user in users {
             logins.insert(
                 Owner { resolver: resolver.clone(), user_id: user.user_id.clone() },
                 user.login.clone(),

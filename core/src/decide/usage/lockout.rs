@@ -131,6 +131,7 @@ pub(crate) fn record_failure(
     (serial, token): (&Serial, &TokenV1),
     usage: &mut Arc<UsageV1>,
 ) -> Result<(), Stop> {
+    cx.login.has_wrong_guess = true;
     if unfamiliar::applies(cx, token) {
         return record_unfamiliar_failure(cx, user, (serial, token));
     }

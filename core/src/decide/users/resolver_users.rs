@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::resolver::{GetResolvers, ResolverView};
 use super::userlist::ListedUser;
+use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
 use crate::decide::directory::user_listing::list_users;
@@ -54,7 +55,9 @@ impl Request for ResolverUsers {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ListedUser>, Stop> {
         let spec = authorized_spec(cx, &self.resolver)?;
         let found = list_users(cx, &spec, &self.terms)?;
-        let found = found.ok_or_else(|| unavailable_error(&self.resolver))?;
+        let Availability::Available(found) = found else {
+            return Err(unavailable_error(&self.resolver).into());
+        };
         cx.audit.success = true;
         Ok(found.into_iter().map(|entry| ListedUser { resolver: spec.clone(), entry }).collect())
     }
@@ -73,7 +76,7 @@ impl Request for ResolverUser {
                 Ok(ListedUser { resolver: spec, entry: Arc::clone(&entry) })
             }
             UserLookup::Absent => Err(Refusal::UnknownUser(self.user_id.clone()).into()),
-            UserLookup::Unavailable => Err(unavailable_error(&self.resolver).into()),
+            UserLookup::Unavailable(_) => Err(unavailable_error(&self.resolver).into()),
         }
     }
 }

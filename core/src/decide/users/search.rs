@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::directory::roster_search::{SearchWords, check_length, prefetch_rosters, roster};
 use crate::decide::directory::user_listing::list_users;
@@ -68,7 +69,7 @@ impl Request for FindUsers {
         }
         let mut result = UserSearchResult::default();
         for (spec, realm) in resolver_realms {
-            let Some(entries) =
+            let Availability::Available(entries) =
                 find_in_resolver(cx, spec, &SearchWords::new(&configuration, &self.text, realm))?
             else {
                 result.unavailable_resolvers.push(name_of(spec).to_owned());
@@ -91,10 +92,11 @@ fn find_in_resolver(
     cx: &mut Context<'_>,
     spec: &ResolverSpec,
     words: &SearchWords,
-) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
-    let Some(mut entries) = list_users(cx, spec, &words.terms)? else { return Ok(None) };
+) -> Result<Availability<Vec<Arc<UserEntry>>>, Stop> {
+    let mut result = list_users(cx, spec, &words.terms)?;
     if !words.folded.is_empty()
-        && let Some(roster) = roster(cx, spec, Freshness::BestEffort)?
+        && let Availability::Available(entries) = &mut result
+        && let Availability::Available(roster) = roster(cx, spec, Freshness::BestEffort)?
     {
         let found: BTreeSet<_> = entries.iter().map(|entry| entry.user_id.clone()).collect();
         let others = roster
@@ -103,7 +105,7 @@ fn find_in_resolver(
             .filter(|user| user.matches(&words.folded) && !found.contains(&user.user_id));
         entries.extend(others.map(RosterUser::to_entry).map(Arc::new));
     }
-    Ok(Some(entries))
+    Ok(result)
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::availability::Availability;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution};
@@ -29,21 +30,38 @@ pub struct ListedUser {
     pub entry: Arc<UserEntry>,
 }
 
-impl Request for UserList {
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UserListing {
     /// All matching users, in realm and resolver order. The caller paginates.
-    type Reply = Vec<ListedUser>;
+    pub users: Vec<ListedUser>,
+    /// Names the resolvers whose users are missing.
+    pub warnings: Vec<String>,
+}
+
+impl Request for UserList {
+    type Reply = UserListing;
     const NEEDS_LONG_TIMEOUT: bool = true;
 
-    fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<ListedUser>, Stop> {
+    fn decide(&self, cx: &mut Context<'_>) -> Result<UserListing, Stop> {
         let configuration = cx.view.configuration();
         require_user(cx, &admin::USERLIST, &self.user, &UserResolution::NoUser)?;
-        let mut listed = Vec::new();
+        let (mut users, mut outage) = (Vec::new(), None);
         for spec in self.resolvers(cx, &configuration) {
-            let users = list_users(cx, &spec, &self.terms)?.unwrap_or_default();
-            listed.extend(users.into_iter().map(|entry| ListedUser { resolver: spec.clone(), entry }));
+            match list_users(cx, &spec, &self.terms)? {
+                Availability::Available(entries) => {
+                    users.extend(
+                        entries.into_iter().map(|entry| ListedUser { resolver: spec.clone(), entry }),
+                    );
+                }
+                Availability::Unavailable(cause) => outage = Some(cause),
+            }
+        }
+        // An empty list would say that there is no such user.
+        if let Some(outage) = outage.filter(|_| users.is_empty()) {
+            return Err(outage.refusal("list users").into());
         }
         cx.audit.success = true;
-        Ok(listed)
+        Ok(UserListing { users, warnings: cx.outage_warnings() })
     }
 }
 
@@ -121,7 +139,7 @@ mod tests {
             state.add_realm("old", &["fresh"]);
             state.delete(Key::Realm(RealmName::from("old")));
             state.add_user("fresh", "dora", "u4");
-            let listed = state.run(&list(user, realm, res_conf)).unwrap();
+            let listed = state.run(&list(user, realm, res_conf)).unwrap().users;
             let logins: Vec<&str> = listed.iter().map(|user| user.entry.login.as_str()).collect();
             assert_eq!(logins, expected, "user '{user}' realm '{realm}' resConf '{res_conf}'");
             assert!(state.last_audit().success);
@@ -146,7 +164,7 @@ mod tests {
         for typed in [one, two] {
             let mut state = TestState::with_users();
             let term = |pattern: &str| vec![SearchTerm { field: "username".into(), pattern: pattern.into() }];
-            let listed = state.run(&UserList { terms: term(typed), ..UserList::default() }).unwrap();
+            let listed = state.run(&UserList { terms: term(typed), ..UserList::default() }).unwrap().users;
             let queries: Vec<&[SearchTerm]> = state
                 .questions
                 .iter()
@@ -172,7 +190,7 @@ mod tests {
             let mut state = state_with_admins();
             let terms = vec![SearchTerm { field: field.into(), pattern: pattern.into() }];
             let request = UserList { terms, ..list("", "linotp_admins", "") };
-            assert_eq!(state.run(&request).unwrap().len(), found, "{field}={pattern}");
+            assert_eq!(state.run(&request).unwrap().users.len(), found, "{field}={pattern}");
         }
     }
 
@@ -180,7 +198,7 @@ mod tests {
     fn unavailable_resolver_does_not_fail_the_list() {
         let mut state = TestState::with_users();
         state.unavailable_resolvers.insert(TestState::spec("guests"));
-        let listed = state.run(&list("", "*", "")).unwrap();
+        let listed = state.run(&list("", "*", "")).unwrap().users;
         assert_eq!(listed.len(), 2);
         assert!(state.last_audit().action_detail.contains("Failed to connect to:"));
     }

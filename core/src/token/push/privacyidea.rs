@@ -159,10 +159,8 @@ fn signing_key(cx: &mut Context<'_>) -> Result<SigningKey, Stop> {
     if let Some(stored) = cluster_secret(cx, SIGNING_KEY)? {
         return SigningKey::read(&stored).ok_or_else(unusable);
     }
-    let generated = match cx.ask(Outside::GenerateSigningKey)?.signing_key()? {
-        Ok(generated) => generated.clone(),
-        Err(problem) => return Err(Refusal::Internal(problem.to_owned()).into()),
-    };
+    let generated =
+        cx.ask(Outside::GenerateSigningKey)?.signing_key()?.needed_to("generate a signing key")?;
     let der = data_encoding::BASE64.decode(generated.expose().as_bytes()).map(zeroize::Zeroizing::new);
     let der = der.map_err(|_| unusable())?;
     let key = SigningKey::read(&der).ok_or_else(unusable)?;

@@ -51,7 +51,10 @@ impl Request for Message<'_> {
     fn decide(&self, cx: &mut Context<'_>) -> Result<ComposedMessage, Stop> {
         let user = match identify_user(cx, &UserParams::login(self.user))? {
             UserResolution::Known(user) => Some(user),
-            UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => None,
+            UserResolution::NoUser
+            | UserResolution::Unknown(_)
+            | UserResolution::Ambiguous(_)
+            | UserResolution::Unavailable(..) => None,
         };
         let token = cx.view.token(&Serial::from(self.serial)).ok_or(Refusal::NoSelection)?;
         let recipient = Recipient::resolve(cx, user.as_ref(), &token)?;

@@ -87,11 +87,13 @@ fn only_the_otp_is_sent_if_the_pin_is_checked_locally() {
     mock_reply(&mut state, serial_query("654321"), REJECT_BODY);
     mock_reply(&mut state, serial_query("000000"), "<html>");
     login(&mut state, "pin123456", true);
-    for wrong in ["pin654321", "pin000000"] {
-        login(&mut state, wrong, false);
-        assert_eq!(&*state.last_audit().action_detail, "wrong otp value");
+    for (pass, reason) in
+        [("pin654321", "wrong otp value"), ("pin000000", "no answer from the server that checks the OTP")]
+    {
+        login(&mut state, pass, false);
+        assert_eq!(&*state.last_audit().action_detail, reason);
     }
-    assert_eq!((state.usage("A").fail_count, query_count(&state)), (2, 3));
+    assert_eq!((state.usage("A").fail_count, query_count(&state)), (1, 3));
     for wrong in ["nip123456", "123456", "pin", ""] {
         login(&mut state, wrong, false);
     }

@@ -8,9 +8,11 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Secret, Text, optional, required, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Message, Reply, ReplyOutcome};
-use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin};
+use tessera_core::decide::admins::session::{
+    AdminLogin, AdminLoginResult, AuthenticatedAdmin, ExplainedAdminLogin,
+};
 use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
-use tessera_core::decision::ErrorKind;
+use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::secret::SecretText;
 
 pub(crate) const LOGIN: Doc = Doc::new(
@@ -35,7 +37,10 @@ pub(crate) const LOGIN: Doc = Doc::new(
     optional("otp", Secret, "OTP of the administrator's own token, if a policy requires it (`mfa_login`)"),
     optional("transactionid", Text, "transaction ID of the challenge being answered"),
 ]])
-.statuses(&[(401, "The username or password is wrong, or an OTP is required.")])
+.statuses(&[
+    (401, "The username or password is wrong, or an OTP is required."),
+    (503, "The cluster, a resolver of the admin realm or the server that checks the OTP is unavailable."),
+])
 .differs_from_linotp(
     "The cookies have `SameSite=Lax`, so other sites can link to a page but cannot post with the \
      session.",
@@ -57,10 +62,13 @@ pub(crate) async fn sign_in(
     password: SecretText,
     second: Option<(SecretText, Option<String>)>,
 ) -> Result<Result<AuthenticatedAdmin, Rejection>, Failure> {
-    let admin = match call.run(AdminLogin { login: login.to_owned(), password }).await {
-        Ok(Some(admin)) => admin,
+    let request = ExplainedAdminLogin(AdminLogin { login: login.to_owned(), password });
+    let admin = match call.run(request).await {
+        Ok(AdminLoginResult::Accepted(admin)) => admin,
+        Ok(AdminLoginResult::Unavailable)
+        | Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => return Err(outage()),
         // Unknown users, ambiguous usernames and wrong passwords all get the same reply.
-        Ok(None) | Err(Failure::Refused { .. }) => return Ok(Err(BAD_CREDENTIALS)),
+        Ok(AdminLoginResult::Rejected) | Err(Failure::Refused { .. }) => return Ok(Err(BAD_CREDENTIALS)),
         Err(other) => return Err(other),
     };
     let (otp, transaction) = second.unzip();
@@ -69,9 +77,19 @@ pub(crate) async fn sign_in(
     Ok(match call.run(request).await? {
         SecondFactorResult::NotNeeded(_) | SecondFactorResult::Accepted(_) => Ok(admin),
         SecondFactorResult::Rejected => Err(BAD_CREDENTIALS),
+        SecondFactorResult::Unavailable => return Err(outage()),
         SecondFactorResult::NoToken => Err(NEEDS_TOKEN),
         SecondFactorResult::Needed { .. } => Err(NEEDS_OTP),
     })
+}
+
+/// The caller is not authenticated, so only the audit log has the cause.
+fn outage() -> Failure {
+    let text = "the credentials could not be checked because a service is unavailable; try again later";
+    Failure::Status {
+        refusal: Refusal::Unavailable(text.to_owned()),
+        status: StatusCode::SERVICE_UNAVAILABLE,
+    }
 }
 
 /// The `detail` of a rejected login.

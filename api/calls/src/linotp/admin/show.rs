@@ -123,7 +123,8 @@ pub(crate) const SHOW: Doc =
         ])
         .listing()
     .notes(
-        "A token has `LinOtp.LockedUntil` if its lock expires automatically.",
+        "A token has `LinOtp.LockedUntil` if its lock expires automatically. `User.username` is `/:no user info:/` \
+         if the owner no longer exists, and `/:resolver unavailable:/` if that is unknown. `detail.warnings` then says why.",
     )
     .differs_from_linotp(
         "A page beyond the last one gets a clear error message. CSV output doubles apostrophes within a \
@@ -163,7 +164,7 @@ fn json_reply(page: TokenPage<TokenRows>, structured: bool) -> Reply {
         ResultSet { pages: page.pages, pagesize: page.page_size, tokens: page.tokens, page: page.page };
     let should_stream = page.rows.should_stream;
     let data = page.rows.map_lazily(move |row| Members(json_fields(row, structured)));
-    reply::list(should_stream, Listing { data, resultset })
+    reply::list_with_warnings(should_stream, Listing { data, resultset }, page.warnings)
 }
 
 fn csv_reply(page: TokenPage<TokenRows>) -> Reply {
@@ -276,6 +277,7 @@ mod tests {
             last_match_at: None,
             realms: vec![RealmName::from("myrealm")],
             user: RowUser {
+                is_unavailable: false,
                 username: "alice".to_owned(),
                 user_id: "1001".to_owned(),
                 description: String::new(),
@@ -296,6 +298,7 @@ mod tests {
             tokens: 20,
             page: 2,
             groups: GroupCounts::default(),
+            warnings: Vec::new(),
         }
     }
 

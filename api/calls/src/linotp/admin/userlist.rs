@@ -20,8 +20,8 @@ pub(crate) async fn userlist(call: Call) -> Result<Reply, Failure> {
     let fields = call.params.iter().filter(|(name, _)| !RESERVED_PARAMS.contains(name));
     let terms =
         fields.map(|(name, text)| SearchTerm { field: name.to_owned(), pattern: text.to_owned() }).collect();
-    let (users, list) = call.run_list(UserList { user: call.user(), terms }).await?;
-    Ok(page.render(users, row, list.into_permits()))
+    let (found, list) = call.run_list(UserList { user: call.user(), terms }).await?;
+    Ok(page.render(found.users, row, list.into_permits(), found.warnings))
 }
 
 fn row(user: &ListedUser) -> Members<String> {

@@ -50,6 +50,6 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let page = Page::read_or_first_page(&call.params)?;
     let user = UserParams { realm: Some(call.path_param("realm").to_owned()), ..UserParams::default() };
     let request = UserList { user, terms: search_terms(&call.params, &["page", "rp"]) };
-    let (users, list) = call.run_list(request).await?;
-    Ok(page.render(users, User::new, list.into_permits()))
+    let (found, list) = call.run_list(request).await?;
+    Ok(page.render(found.users, User::new, list.into_permits(), found.warnings))
 }

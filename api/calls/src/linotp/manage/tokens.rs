@@ -44,7 +44,11 @@ pub(crate) async fn token_view(call: Call) -> Result<Reply, Failure> {
     let found = list_tokens(&call, show).await?;
     let should_stream = found.rows.should_stream;
     let rows = found.rows.map_lazily(|token| Row { id: token.serial.to_string(), cell: cells(token) });
-    Ok(reply::list(should_stream, Table { page: found.page, total: found.tokens, rows }))
+    Ok(reply::list_with_warnings(
+        should_stream,
+        Table { page: found.page, total: found.tokens, rows },
+        found.warnings,
+    ))
 }
 
 fn cells(token: TokenRow) -> Cells {

@@ -7,7 +7,7 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, LazyList, Reply};
 use tessera_api_ops::user_paging::{paginate, sort};
 use tessera_core::decide::directory::user::UserParams;
-use tessera_core::decide::users::userlist::{ListedUser, UserList};
+use tessera_core::decide::users::userlist::{ListedUser, UserList, UserListing};
 use tessera_core::facts::SearchTerm;
 
 use super::{GRID_PARAMS, GridQuery, Row, Table};
@@ -36,12 +36,13 @@ pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
         pattern: grid.query.unwrap_or_else(|| "*".to_owned()),
     };
     let user = UserParams { realm: call.params.get_owned("realm"), ..UserParams::default() };
-    let (mut users, list) = call.run_list(UserList { user, terms: vec![term] }).await?;
+    let (UserListing { mut users, warnings }, list) =
+        call.run_list(UserList { user, terms: vec![term] }).await?;
     sort(&mut users, grid.descending, |user| cell(user, column));
     let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
     let (is_long, users) = paginate(users, (grid.page - 1).saturating_mul(grid.size), grid.size);
     let rows = LazyList::with_permits(users.map(|user| row(&user)), list.into_permits());
-    Ok(reply::list(is_long, Table { page: grid.page, total, rows }))
+    Ok(reply::list_with_warnings(is_long, Table { page: grid.page, total, rows }, warnings))
 }
 
 fn cell(user: &ListedUser, column: &str) -> String {

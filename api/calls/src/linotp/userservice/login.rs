@@ -13,7 +13,7 @@ use tessera_api_http::selfservice_cookie::{AUTH_COOKIE, LOGIN_COOKIE};
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decide::selfservice::account::ShowAccount;
 use tessera_core::decide::selfservice::session::SignOut;
-use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFields};
+use tessera_core::decide::selfservice::sign_in::{Credentials, SignIn, SignInFailure, SignInFields};
 use tessera_core::decide::selfservice::verify_factor::{
     PollChallenges, VerifyFactor, VerifyOutcome, VerifyPurpose, VerifyStep,
 };
@@ -70,13 +70,19 @@ fn read_credentials(call: &Call, password: SecretText, otp: SecretText) -> SignI
     SignInFields { login, realm: call.params.get_owned("realm"), password, otp }
 }
 
+fn rejection(failure: SignInFailure) -> Reply {
+    let message = "sign-in is temporarily unavailable; try again later";
+    let detail = (failure == SignInFailure::Unavailable).then(|| json!({ "message": message }));
+    response::verdict_reply(false, 0, detail)
+}
+
 async fn first_step(mut call: Call, otp: SecretText) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password").unwrap_or_default();
     let credentials = Credentials::Password(read_credentials(&call, password, otp));
-    let Some((issued, stage)) =
-        call.sign_in("login", SignIn { kind: SessionKind::Userservice, credentials }).await?
-    else {
-        return Ok(response::verdict_reply(false, 0, None));
+    let request = SignIn { kind: SessionKind::Userservice, credentials };
+    let (issued, stage) = match call.sign_in("login", request).await? {
+        Ok(session) => session,
+        Err(failure) => return Ok(rejection(failure)),
     };
     let mut detail = None;
     if stage != SessionStage::Complete {
@@ -161,10 +167,10 @@ pub(crate) async fn auth(mut call: Call) -> Result<Reply, Failure> {
     };
     let credentials = Credentials::SingleStep(read_credentials(&call, password, otp));
     Ok(match call.sign_in("auth", SignIn { kind: SessionKind::Userservice, credentials }).await? {
-        Some((issued, _)) => {
+        Ok((issued, _)) => {
             call.with_linotp_cookie(response::verdict_reply(true, 0, None), AUTH_COOKIE, Some(&issued))
         }
-        None => response::verdict_reply(false, 0, None),
+        Err(failure) => rejection(failure),
     })
 }
 

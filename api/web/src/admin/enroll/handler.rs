@@ -147,7 +147,7 @@ impl Contact {
         let term = SearchTerm { field: "username".to_owned(), pattern: login.to_owned() };
         let user = UserParams { realm: Some(realm.to_owned()), ..UserParams::default() };
         let found = match call.run_list(UserList { user, terms: vec![term] }).await {
-            Ok((found, _permits)) => found,
+            Ok((found, _permits)) => found.users,
             Err(Failure::Refused { .. }) => return Ok(unknown),
             Err(other) => return Err(other),
         };

@@ -9,8 +9,11 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_api_http::page_request::{LANGUAGE_COOKIE, local_redirect};
 use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
-use tessera_core::decide::admins::session::{AdminLogin, AuthenticatedAdmin, RevokeSession};
+use tessera_core::decide::admins::session::{
+    AdminLogin, AdminLoginResult, AuthenticatedAdmin, ExplainedAdminLogin, RevokeSession,
+};
 use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
+use tessera_core::decision::Refusal;
 
 use super::view::{LoginPage, Problem, SecondFactorPage};
 use crate::brand::Brand;
@@ -34,20 +37,25 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         };
         return Ok(page(&call, &LoginPage { login: &login, next: &next, problem }));
     };
-    let admin =
-        match call.run_as_action(LOGIN_AUDIT_ACTION, AdminLogin { login: login.clone(), password }).await {
-            Ok(Some(admin)) => admin,
-            // An unknown username, an ambiguous username and a wrong password all get the same response.
-            Ok(None) | Err(Failure::Refused { .. }) => {
-                return Ok(rejection(&call, &login, &next, Problem::WrongCredentials));
-            }
-            Err(other) => return Err(other),
-        };
+    let request = ExplainedAdminLogin(AdminLogin { login: login.clone(), password });
+    let admin = match call.run_as_action(LOGIN_AUDIT_ACTION, request).await {
+        Ok(AdminLoginResult::Accepted(admin)) => admin,
+        Ok(AdminLoginResult::Unavailable)
+        | Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => {
+            return Ok(outage(&call, &login, &next));
+        }
+        // An unknown username, an ambiguous username and a wrong password all get the same response.
+        Ok(AdminLoginResult::Rejected) | Err(Failure::Refused { .. }) => {
+            return Ok(rejection(&call, &login, &next, Problem::WrongCredentials));
+        }
+        Err(other) => return Err(other),
+    };
     let request = SecondFactor { administrator: admin.administrator.clone(), otp: None, transaction: None };
     match call.run_as_action(LOGIN_AUDIT_ACTION, request).await? {
         SecondFactorResult::NotNeeded(_) | SecondFactorResult::Accepted(_) => {
             return Ok(start_session(&call, &admin, &next));
         }
+        SecondFactorResult::Unavailable => return Ok(outage(&call, &login, &next)),
         SecondFactorResult::NoToken => return Ok(rejection(&call, &login, &next, Problem::NoToken)),
         SecondFactorResult::Rejected | SecondFactorResult::Needed { .. } => {}
     }
@@ -86,6 +94,7 @@ async fn second_step(call: &mut Call, proof: &str, next: &str) -> Result<Reply, 
             })
         }
         SecondFactorResult::NoToken => Ok(rejection(call, "", next, Problem::NoToken)),
+        SecondFactorResult::Unavailable => Ok(outage(call, "", next)),
         SecondFactorResult::Rejected => {
             let retry_page = SecondFactorPage { problem: Some(Problem::WrongCode), ..step };
             Ok(second_factor_page(call, &retry_page)
@@ -104,6 +113,10 @@ fn rejection(call: &Call, login: &str, next: &str, problem: Problem) -> Reply {
     page(call, &LoginPage { login, next, problem: Some(problem) })
         .status(StatusCode::UNAUTHORIZED)
         .outcome(ReplyOutcome::Rejected)
+}
+
+fn outage(call: &Call, login: &str, next: &str) -> Reply {
+    rejection(call, login, next, Problem::Outage).status(StatusCode::SERVICE_UNAVAILABLE)
 }
 
 fn page(call: &Call, login: &LoginPage<'_>) -> Reply {

@@ -17,6 +17,7 @@ pub(crate) enum Problem {
     /// The username or password is wrong. The page does not reveal which.
     WrongCredentials,
     WrongCode,
+    Outage,
     NoToken,
     SessionExpired,
     /// A form was submitted after the session had ended.
@@ -33,6 +34,10 @@ impl Problem {
             Self::WrongCode => language.say(
                 "Incorrect code. Wait for the next one and try again.",
                 "Der Code ist falsch. Warten Sie auf den nächsten und versuchen Sie es erneut.",
+            ),
+            Self::Outage => language.say(
+                "Your details could not be checked because a service is unavailable. Try again later.",
+                "Ihre Angaben konnten nicht geprüft werden, weil ein Dienst nicht verfügbar ist. Versuchen Sie es später erneut.",
             ),
             Self::NoToken => language.say(
                 "You need a token to sign in. Ask an Owner to enroll one for you.",

@@ -52,6 +52,11 @@ impl DryRun<'_> {
                 "{user} was not found in any resolver. The result is based on the name alone.",
                 "{user} wurde in keinem Resolver gefunden. Das Ergebnis beruht nur auf dem Namen."
             ),
+            UserResolution::Unavailable(..) => say!(
+                language,
+                "{user} could not be looked up: a resolver is unavailable. The result is based on the name alone.",
+                "{user} konnte nicht gesucht werden: Ein Resolver ist nicht verfügbar. Das Ergebnis beruht nur auf dem Namen."
+            ),
             UserResolution::Ambiguous(_) => say!(
                 language,
                 "Several users have the username {user}.",

@@ -129,7 +129,7 @@ async fn render_page(
     };
     let pane = TokenDetail {
         serial: token.serial.as_str(),
-        owner: row::owner(&token).as_ref(),
+        owner: row::owner(ctx.language, &token).as_ref(),
         kind: row::row(call, &ctx, &token).kind,
         state: row::state(ctx.now, &token),
         active: token.active,

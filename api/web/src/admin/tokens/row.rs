@@ -1,6 +1,7 @@
 //! Converts tokens into page data.
 
 use tessera_api_http::call::Call;
+use tessera_api_http::language::Language;
 use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
 use tessera_core::decide::tokens::verify_enrollment::is_unverified;
 use tessera_core::record::{InfoValue, TokenType};
@@ -26,7 +27,7 @@ pub(crate) fn row(call: &Call, ctx: &AdminContext, token: &TokenRow) -> Row {
     Row {
         serial: token.serial.to_string(),
         address: token_url(token.serial.as_str()),
-        owner: owner(token),
+        owner: owner(ctx.language, token),
         kind: TokenTypeLabel::new(token.token_type, token.serial.as_str()),
         state: state(ctx.now, token),
         last_login: token.last_success_at.map(|at| ctx.timestamp(call, at)),
@@ -39,7 +40,7 @@ pub(crate) fn full_name(given: &str, surname: &str, login: &str) -> String {
     if name.trim().is_empty() { login.to_owned() } else { name.trim().to_owned() }
 }
 
-pub(crate) fn owner(token: &TokenRow) -> Option<Owner> {
+pub(crate) fn owner(language: Language, token: &TokenRow) -> Option<Owner> {
     token.owner.as_ref()?;
     let field = |requested: &str| {
         let fields = &token.user.fields;
@@ -47,6 +48,10 @@ pub(crate) fn owner(token: &TokenRow) -> Option<Owner> {
     };
     let login = token.user.username.as_str();
     let realms: Vec<&str> = token.realms.iter().map(|realm| realm.as_str()).collect();
+    if token.user.is_unavailable {
+        let name = language.say("Resolver unavailable", "Resolver nicht verfügbar").to_owned();
+        return Some(Owner { name, realm: realms.join(", "), address: String::new() });
+    }
     let owner_realm = realms.iter().find(|realm| **realm != ADMIN_REALM).or(realms.first());
     Some(Owner {
         name: full_name(field("givenname"), field("surname"), login),

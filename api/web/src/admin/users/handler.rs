@@ -125,10 +125,11 @@ async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure
         .await
     {
         Ok(page) => Ok(page.rows),
-        // The diagnosis already reports an unknown or ambiguous username.
-        Err(Failure::Refused { refusal: Refusal::AmbiguousUser(_) | Refusal::UnknownUser(_), .. }) => {
-            Ok(Vec::new())
-        }
+        // The diagnosis already reports an outage, and an unknown or ambiguous username.
+        Err(Failure::Refused {
+            refusal: Refusal::AmbiguousUser(_) | Refusal::UnknownUser(_) | Refusal::Unavailable(_),
+            ..
+        }) => Ok(Vec::new()),
         Err(other) => Err(other),
     }
 }
@@ -145,7 +146,12 @@ async fn entry(
     }
     let term = SearchTerm { field: "username".to_owned(), pattern: user.user.clone() };
     let realm = UserParams { user: String::new(), ..user.clone() };
-    let (users, _permits) = call.run_list(UserList { user: realm, terms: vec![term] }).await?;
+    let users = match call.run_list(UserList { user: realm, terms: vec![term] }).await {
+        Ok((listing, _permits)) => listing.users,
+        // The diagnosis reports the outage.
+        Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => return Ok(None),
+        Err(other) => return Err(other),
+    };
     let (_, mut first) = paginate(users, 0, 1);
     Ok(first.next().map(|user| user.entry))
 }

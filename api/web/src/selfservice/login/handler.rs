@@ -1,5 +1,6 @@
 //! Handlers for the portal's sign-in, sign-out and help pages.
 
+use http::StatusCode;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
@@ -48,14 +49,17 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         ),
     };
     let request = SignIn { kind: SessionKind::Portal, credentials };
-    let (issued, stage) = match call.sign_in_with_failure_reason("login", request).await? {
+    let (issued, stage) = match call.sign_in("login", request).await? {
         Ok(session) => session,
         Err(failure) => {
-            let error = match failure {
-                SignInFailure::Undisclosed => error,
-                SignInFailure::Restricted(restriction) => FormError::Restricted(restriction),
+            let (error, status) = match failure {
+                SignInFailure::Undisclosed => (error, StatusCode::OK),
+                SignInFailure::Restricted(restriction) => {
+                    (FormError::Restricted(restriction), StatusCode::OK)
+                }
+                SignInFailure::Unavailable => (FormError::Outage, StatusCode::SERVICE_UNAVAILABLE),
             };
-            return Ok(form(&call, Some(&error)).await?.outcome(ReplyOutcome::Rejected));
+            return Ok(form(&call, Some(&error)).await?.status(status).outcome(ReplyOutcome::Rejected));
         }
     };
     let reply = if stage == SessionStage::Complete {

@@ -75,6 +75,7 @@ pub(crate) async fn run_step(
             Ok(VerifyOutcome { accepted: true, new_session: issued, .. }) => {
                 return Ok(Step::Accepted(issued));
             }
+            Ok(VerifyOutcome { is_outage: true, .. }) => error = FormError::Outage,
             Ok(outcome) => {
                 if let Some(challenge) = outcome.prompt.and_then(|prompt| prompt.challenge) {
                     return Ok(Step::Prompt(Some(OpenChallenge::from_reply(&challenge)), None));

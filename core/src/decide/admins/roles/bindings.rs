@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::params::find_resolver;
+use crate::availability::Availability;
 use crate::context::{Context, Request, TRUST_LEVEL, format_level};
 use crate::decide::directory::{LoginMatch, UserLookup, match_login, search_users};
 use crate::decision::Stop;
@@ -138,7 +139,7 @@ impl Request for BindRole {
             LoginMatch::One(UserLookup::Entry(entry)) if holder.has_login_of(&entry) => {
                 (format!("bound to ID {}", entry.user_id), BoundAccount::DirectoryUser(entry.user_id.clone()))
             }
-            LoginMatch::One(UserLookup::Unavailable) => return Ok(false),
+            LoginMatch::One(UserLookup::Unavailable(_)) => return Ok(false),
             LoginMatch::One(UserLookup::Absent) if awaits_import(cx, &resolver)? => return Ok(false),
             LoginMatch::One(UserLookup::Entry(_) | UserLookup::Absent) | LoginMatch::Ambiguous => {
                 ("ended: the login is unknown or ambiguous".to_owned(), BoundAccount::Removed)
@@ -156,5 +157,6 @@ impl Request for BindRole {
 fn awaits_import(cx: &mut Context<'_>, resolver: &ResolverSpec) -> Result<bool, Stop> {
     let is_managed =
         cx.view.configuration().sources.get(resolver).is_some_and(|source| source.definition.readonly);
-    Ok(is_managed && search_users(cx, resolver, &[])?.is_none_or(|users| users.is_empty()))
+    Ok(is_managed
+        && !matches!(search_users(cx, resolver, &[])?, Availability::Available(users) if !users.is_empty()))
 }

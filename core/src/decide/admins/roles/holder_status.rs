@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::params::find_resolver;
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::users_by_id;
 use crate::decision::Stop;
@@ -52,7 +53,9 @@ pub(crate) fn holder_statuses(
     }
     for (resolver, roles) in bound {
         let ids: BTreeSet<UserId> = roles.iter().map(|(_, id)| (*id).clone()).collect();
-        let Some(users) = cx.uncached(|cx| users_by_id(cx, &resolver, Vec::from_iter(ids), None))? else {
+        let Availability::Available(users) =
+            cx.uncached(|cx| users_by_id(cx, &resolver, Vec::from_iter(ids), None))?
+        else {
             continue;
         };
         for (role, id) in roles {

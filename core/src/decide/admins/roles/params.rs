@@ -130,7 +130,7 @@ impl HolderParams {
                         !login.is_empty()
                     }
                     UserLookup::Absent => false,
-                    UserLookup::Unavailable => {
+                    UserLookup::Unavailable(_) => {
                         return Err(
                             Refusal::Unavailable(format!("resolver {resolver} is unavailable")).into()
                         );

@@ -46,7 +46,7 @@ pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet
     match user_by_login(cx, &resolver, holder.name())? {
         UserLookup::Entry(user) => Ok(listed_names(policies, holder.resolver(), &user)),
         UserLookup::Absent => Ok(BTreeSet::new()),
-        UserLookup::Unavailable => Err(unavailable(holder)),
+        UserLookup::Unavailable(_) => Err(unavailable(holder)),
     }
 }
 
@@ -69,7 +69,7 @@ pub(super) fn make_room(cx: &mut Context<'_>, holder: &Holder, user: &UserEntry)
                 entry.login.clone()
             }
             UserLookup::Entry(_) | UserLookup::Absent => continue,
-            UserLookup::Unavailable => return Err(unavailable(holder)),
+            UserLookup::Unavailable(_) => return Err(unavailable(holder)),
         };
         let moved =
             Assignment { holder: Holder::User { resolver: resolver.to_owned(), login }, role: role.role };

@@ -39,6 +39,7 @@ fn format_resolution(resolution: &UserResolution) -> String {
     let realm = |user: &RequestUser| user.realm.as_ref().map_or(String::new(), ToString::to_string);
     match resolution {
         UserResolution::NoUser => "-".to_owned(),
+        UserResolution::Unavailable(_, outage) => outage.to_string(),
         UserResolution::Unknown(user) => format!("?{}@{}", user.login, realm(user)),
         UserResolution::Ambiguous(user) => format!("!{}@{}", user.login, realm(user)),
         UserResolution::Known(user) => format!("{}@{}#{}", user.login, user.realm, user.owner.user_id),

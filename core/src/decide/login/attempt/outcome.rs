@@ -9,6 +9,7 @@ use crate::audit::CHALLENGE_CREATED;
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, StoredChallenge, TokenToChallenge, origin};
 use crate::decide::directory::account_status::password_failure;
+use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::login::{offline, rollout_tokens};
 use crate::decide::stored::message_quota::Quota;
@@ -191,11 +192,9 @@ impl TokenChecker<'_> {
             let token = audit_tokens(cx, candidates, |candidate| {
                 matches!(candidate.result, CheckResult::Unavailable)
             });
-            cx.record_failure_reason(if self.pin_check.resolver_unavailable() {
-                FailureReason::ResolverUnavailable
-            } else {
-                FailureReason::OtpServerUnavailable
-            });
+            if !record_unchecked_password(cx) {
+                cx.record_failure_reason(FailureReason::OtpServerUnavailable);
+            }
             return Ok(Verdict { token, ..Verdict::default() });
         }
         let reason = match (pin_matched, self.pin_check.mode()) {

@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::{Context, TokenChecker};
+use super::{CheckResult, Context, TokenChecker};
 use crate::decide::challenge;
 use crate::decide::password::{self, AmbiguousInput, OtpFormat, PasswordResult};
 use crate::decision::Stop;
@@ -35,18 +35,33 @@ impl TokenChecker<'_> {
         }
         self.check_upstream_tokens(cx)?;
         let waiting = self.awaiting_password.take().unwrap_or_default();
-        if !waiting.is_empty()
-            && !self.has_valid_token()
-            && self.verify_whole_input(cx, serials)? != PasswordResult::NotAccepted
-        {
-            self.candidates.retain(|candidate| !waiting.contains(&candidate.serial));
-            for serial in &waiting {
-                self.check_token(cx, serial)?;
+        if !waiting.is_empty() && !self.has_valid_token() && !self.pin_check.resolver_unavailable() {
+            match self.verify_whole_input(cx, serials)? {
+                PasswordResult::Correct => {
+                    self.candidates.retain(|candidate| !waiting.contains(&candidate.serial));
+                    for serial in &waiting {
+                        self.check_token(cx, serial)?;
+                    }
+                }
+                PasswordResult::Unavailable => self.excuse_unchecked_password(cx),
+                PasswordResult::NotAccepted => {}
             }
         }
         self.candidates
             .sort_by_cached_key(|candidate| serials.iter().position(|serial| *serial == candidate.serial));
         Ok(())
+    }
+
+    /// Handles input that may be the correct password alone. It counts only against the tokens for which it also held a
+    /// wrong OTP, because the reply to a correct one would have been different.
+    fn excuse_unchecked_password(&mut self, cx: &mut Context<'_>) {
+        let mut candidates = std::mem::take(&mut self.candidates);
+        for candidate in candidates.iter_mut().filter(|one| matches!(one.result, CheckResult::Invalid)) {
+            let token = candidate.target.as_ref().map_or(&candidate.token, |target| &target.token);
+            let is_guess = self.may_contain_otp(cx, &candidate.serial, token);
+            candidate.result = if is_guess { CheckResult::WrongAnswer } else { CheckResult::Unavailable };
+        }
+        self.candidates = candidates;
     }
 
     fn verify_whole_input(

@@ -54,7 +54,12 @@ impl TokenChecker<'_> {
             }
             ResponseMode::OptionalPin if !split.pin.is_empty() => {
                 if !self.accepts_response_pin(cx, subject, &split, &challenges)? {
-                    return Ok(CheckResult::WrongAnswer);
+                    let is_unchecked = self.pin_check.resolver_unavailable();
+                    return Ok(if is_unchecked {
+                        CheckResult::Unavailable
+                    } else {
+                        CheckResult::WrongAnswer
+                    });
                 }
                 true
             }
@@ -65,6 +70,8 @@ impl TokenChecker<'_> {
         };
         let otp = match self.login.transaction {
             _ if has_pin => split.otp,
+            // The password is sent only along with a correct OTP.
+            _ if self.pin_check.resolver_unavailable() => return Ok(CheckResult::Unavailable),
             Some(_) if !challenges.is_empty() => self.login.submitted.expose(),
             _ => return Ok(CheckResult::Invalid),
         };

@@ -5,13 +5,15 @@ use super::forward_target::{TargetUpdate, update_target};
 use super::push::is_unconfirmed_push;
 use super::{CheckResult, CheckedToken, Context, TokenChecker};
 use crate::audit::reason::FailureReason;
+use crate::decide::challenge;
 use crate::decide::login::verdict::Verdict;
 use crate::decide::password::OtpFormat;
 use crate::decide::usage::lockout;
 use crate::decision::Stop;
 use crate::policy::value::OtpPinMode;
-use crate::record::{Key, Record};
+use crate::record::{Key, Record, TokenV1};
 use crate::token::{LoginModes, ResponseMode};
+use crate::user::Serial;
 
 /// The maximum length of a word such as "OK", which users enter after confirming a push.
 const ACKNOWLEDGEMENT_CHARS_MAX: usize = 3;
@@ -85,6 +87,27 @@ impl TokenChecker<'_> {
             cx.note(&format!("token {serial}: the input counts as a wrong OTP"));
         }
         Ok(verdict)
+    }
+
+    /// Returns false if the input cannot be a guess at this token's OTP, whatever the PIN is.
+    pub(super) fn may_contain_otp(&self, cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) -> bool {
+        let rules = token.token_type.rules();
+        let profile = rules.profile();
+        let expects_none = match profile.response_mode {
+            ResponseMode::OnPhone => true,
+            ResponseMode::Anytime => false,
+            ResponseMode::ByTransaction | ResponseMode::OptionalPin | ResponseMode::WhileChallengeOpen => {
+                profile.modes == LoginModes::Challenge
+                    && !super::has_challenge_data(self.login.options)
+                    && challenge::all_for_token(cx, serial).is_empty()
+            }
+        };
+        let split =
+            rules.split(token, self.pin_check.mode(), self.prepend_pin, self.login.submitted.expose());
+        !expects_none
+            && !split.pin_only
+            && OtpFormat::for_token(token)
+                .is_none_or(|format| format.matches(rules.normalize_otp(split.otp).expose()))
     }
 
     /// Returns true if the submitted input counts as a guess against this token, because input in the same format could

@@ -38,7 +38,10 @@ pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, Log
     let token = cx.view.token(&serial).ok_or_else(|| Refusal::UnknownSerial(serial.to_string()))?;
     let mut params = check.user.clone();
     if params.user.is_empty() {
-        let owner = resolve_owner(cx, &token)?.ok_or(Refusal::MissingParameter("user"))?;
+        let owner = resolve_owner(cx, &token)?.ok_or_else(|| match cx.resolver_unavailable {
+            true => Refusal::Unavailable("the resolver is unavailable".to_owned()),
+            false => Refusal::MissingParameter("user"),
+        })?;
         let realm = params.realm().unwrap_or(owner.realm.as_str()).to_owned();
         params = UserParams { user: owner.login, realm: Some(realm), ..params };
     }

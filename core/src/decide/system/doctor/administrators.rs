@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::finding::{Administrators, Finding};
 use super::policies::{is_unconditional, unused_name, value};
 use super::tokens::is_second_factor;
+use crate::availability::Availability;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::admins::roles::holder_status::{HolderStatus, holder_statuses};
@@ -50,7 +51,7 @@ fn administrators(
 ) -> Result<Option<Vec<Arc<UserEntry>>>, Stop> {
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
-    let Some(mut users) = search_users(cx, resolver, &[])? else { return Ok(None) };
+    let Availability::Available(mut users) = search_users(cx, resolver, &[])? else { return Ok(None) };
     if is_local_admin_resolver(resolver) || !policies.has_roles() {
         return Ok(Some(users));
     }
@@ -60,7 +61,9 @@ fn administrators(
         if let Holder::Group { resolver: name, group } = &role.holder
             && name == name_of(resolver)
         {
-            let Some(roster) = roster(cx, resolver, Freshness::Cached)? else { return Ok(None) };
+            let Availability::Available(roster) = roster(cx, resolver, Freshness::Cached)? else {
+                return Ok(None);
+            };
             let found =
                 roster.members(&short_name(group)).iter().filter_map(|index| roster.users().get(*index));
             members.extend(found.map(|user| user.user_id.clone()));

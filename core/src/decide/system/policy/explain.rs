@@ -91,6 +91,7 @@ impl Request for ExplainPolicy {
         let params = UserParams { user, realm: realm.clone(), res_conf: None };
         let is_user_scope = !scope.applies_to_administrators();
         let known = if is_user_scope { identify_user(cx, &params)? } else { UserResolution::NoUser };
+        known.require_available()?;
         let known = SubjectUser::new(cx, &known, &params.user);
         let subject = Subject {
             user: identity(&params.user, realm.as_deref(), known),

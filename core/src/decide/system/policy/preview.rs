@@ -168,7 +168,9 @@ impl PreviewUser {
         let (login, realm) = match &identified {
             UserResolution::NoUser => (String::new(), None),
             UserResolution::Known(user) => (user.login.clone(), Some(user.realm.to_string())),
-            UserResolution::Unknown(user) | UserResolution::Ambiguous(user) => {
+            UserResolution::Unknown(user)
+            | UserResolution::Ambiguous(user)
+            | UserResolution::Unavailable(user, _) => {
                 (user.login.clone(), user.realm.as_ref().map(ToString::to_string))
             }
         };
@@ -184,7 +186,7 @@ impl PreviewUser {
         match &self.resolution {
             UserResolution::NoUser => None,
             UserResolution::Known(user) => Some(user.identity()),
-            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => {
+            UserResolution::Unknown(_) | UserResolution::Ambiguous(_) | UserResolution::Unavailable(..) => {
                 Some(Identity { login: &self.login, realm: self.realm.as_deref(), ..Identity::default() })
             }
         }

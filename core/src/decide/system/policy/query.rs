@@ -212,6 +212,7 @@ impl Request for CheckPolicy {
         let user = to_nfc(user.trim()).into_owned();
         let params = UserParams { user, realm: realm.map(str::to_owned), res_conf: None };
         let known = if is_permission_scope { UserResolution::NoUser } else { identify_user(cx, &params)? };
+        known.require_available()?;
         let subject_user = identity(&params.user, realm, SubjectUser::new(cx, &known, &params.user));
         let wall_time = (!is_permission_scope).then(|| local_time(cx));
         let subject =
@@ -244,9 +245,10 @@ impl<'a> SubjectUser<'a> {
         match identified {
             UserResolution::Known(known) => Self::User(known),
             UserResolution::NoUser if cx.view.get(&Key::Admin(user.into())).is_some() => Self::Administrator,
-            UserResolution::NoUser | UserResolution::Unknown(_) | UserResolution::Ambiguous(_) => {
-                Self::Unknown
-            }
+            UserResolution::NoUser
+            | UserResolution::Unknown(_)
+            | UserResolution::Ambiguous(_)
+            | UserResolution::Unavailable(..) => Self::Unknown,
         }
     }
 }

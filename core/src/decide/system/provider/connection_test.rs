@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{ProviderParams, SetProvider};
+use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::rights::require_system_right;
 use crate::decision::{Refusal, Stop};
@@ -80,8 +81,10 @@ fn test(
     let content = recipient(to).map(|to| Box::new(test_message(channel, to)));
     let question = Question::TestProvider { channel, provider, content };
     let test = match cx.ask(question)?.provider_tested()? {
-        Ok(test) => test.clone(),
-        Err(problem) => ProviderTest { problem: Some(problem.to_owned()), response: String::new() },
+        Availability::Available(test) => test.clone(),
+        Availability::Unavailable(outage) => {
+            ProviderTest { problem: Some(outage.0), response: String::new() }
+        }
     };
     cx.audit.success = test.problem.is_none();
     if let Some(problem) = &test.problem {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user};
+use crate::decide::directory::user::{KnownUser, UserParams, identify_user};
 use crate::decide::rights::{GrantedRealms, user_access_denied};
 use crate::decision::{Refusal, Stop};
 use crate::import::Row;
@@ -66,7 +66,6 @@ fn owner_login(row: &Row) -> Option<&str> {
 }
 
 fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>) -> Result<KnownUser, Stop> {
-    cx.resolver_unavailable = false;
     let identified = identify_user(cx, params)?;
     // Check permissions first, so that errors do not reveal which users exist in other realms.
     for (granted, action) in [(rights.import, &admin::IMPORT), (rights.assign_realms, &admin::ASSIGN)] {
@@ -74,17 +73,5 @@ fn resolve_owner(cx: &mut Context<'_>, params: &UserParams, rights: &Rights<'_>)
             return Err(user_access_denied(action, params));
         }
     }
-    let user = match identified {
-        UserResolution::Known(user) => return Ok(user),
-        UserResolution::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
-        UserResolution::Unknown(user) => user,
-        UserResolution::NoUser => return Err(Refusal::UnknownUser(params.user.clone()).into()),
-    };
-    let login = user.login;
-    if cx.resolver_unavailable {
-        let text = format!("failed to look up user {login}: a resolver is unavailable");
-        return Err(Refusal::Unavailable(text).into());
-    }
-    let realm = user.realm.map(|realm| realm.to_string()).unwrap_or_default();
-    Err(Refusal::UnknownOwner { login, realm }.into())
+    Ok(identified.into_new_owner()?.ok_or_else(|| Refusal::UnknownUser(params.user.clone()))?)
 }

@@ -39,6 +39,7 @@ impl Request for EndSessions {
         let user = match identified {
             UserResolution::Known(user) => user,
             UserResolution::NoUser => return Err(Refusal::MissingParameter("user").into()),
+            UserResolution::Unavailable(user, outage) => return Err(user.lookup_failure(&outage).into()),
             UserResolution::Unknown(user) => return Err(Refusal::UnknownUser(user.login).into()),
             UserResolution::Ambiguous(user) => return Err(Refusal::AmbiguousUser(user.login).into()),
         };

@@ -62,7 +62,7 @@ fn are_different_users(cx: &mut Context<'_>, owner: &Owner, other: &Owner) -> Re
     let other = match user_by_id(cx, other)? {
         UserLookup::Entry(entry) => entry,
         UserLookup::Absent => return Ok(true),
-        UserLookup::Unavailable => return Ok(false),
+        UserLookup::Unavailable(_) => return Ok(false),
     };
     let UserLookup::Entry(entry) = user_by_id(cx, owner)? else { return Ok(false) };
     Ok(logins(&entry).is_disjoint(&logins(&other)))

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::Candidate;
-use super::owner_names::{OwnerIds, OwnerNames};
+use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
 use crate::configuration::Configuration;
 use crate::context::Context;
-use crate::decide::directory::user::{KnownUser, UserParams, identify_user, tokens_of};
-use crate::decision::{Refusal, Stop};
+use crate::decide::directory::user::{UserParams, UserResolution, identify_user, tokens_of};
+use crate::decide::rights::GrantedRealms;
+use crate::decision::Stop;
 use crate::record::{OwnerHead, RawStr, TokenHead, TokenType};
 use crate::user::{RealmName, ResolverSpec, Serial};
 use crate::user_input::to_nfc;
@@ -190,13 +191,17 @@ pub(super) enum OwnerFilter {
 }
 
 impl OwnerFilter {
-    pub(super) fn parse(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
+    pub(super) fn parse(
+        cx: &mut Context<'_>,
+        params: &UserParams,
+        granted: &GrantedRealms,
+    ) -> Result<Self, Stop> {
         let user = params.user.trim();
         Ok(match user {
             "" => Self::Any,
             "/:no user:/" | "/:none:/" | "''" | "\"\"" => Self::Unassigned,
             _ if user.contains('*') || user == NO_USER_INFO => Self::Pattern(to_nfc(user).into_owned()),
-            _ => Self::Serials(user_tokens(cx, params)?),
+            _ => Self::Serials(user_tokens(cx, params, granted)?),
         })
     }
 
@@ -228,19 +233,25 @@ impl OwnerFilter {
             owners.add(owner.resolver.as_str(), owner.user_id.as_str());
         }
         let names = OwnerNames::look_up(cx, &owners, &[], None)?;
+        let mut outage = None;
         let matching: BTreeSet<OwnerHead<'_>> = owners
             .iter()
-            .filter(|(resolver, user_id)| {
-                matches_ignore_case(
-                    pattern,
-                    names.get(resolver, user_id).map_or(NO_USER_INFO, |name| &name.login),
-                )
+            .filter(|(resolver, user_id)| match names.get(resolver, user_id) {
+                OwnerName::Found(name) => matches_ignore_case(pattern, &name.login),
+                OwnerName::Gone => matches_ignore_case(pattern, NO_USER_INFO),
+                OwnerName::Unknown(cause) => {
+                    outage = Some(cause);
+                    pattern == "*"
+                }
             })
             .map(|(resolver, user_id)| OwnerHead {
                 resolver: resolver.as_str().into(),
                 user_id: user_id.as_str().into(),
             })
             .collect();
+        if let Some(outage) = outage.filter(|_| matching.is_empty()) {
+            return Err(outage.refusal("search token owners").into());
+        }
         let keep = |candidate: &Candidate<'_>| candidate.owner.is_some_and(|owner| matching.contains(&owner));
         found.retain(keep);
         Ok(())
@@ -248,37 +259,51 @@ impl OwnerFilter {
 }
 
 /// Returns a user's tokens in one realm, or in all realms if `realm=*`. The list is empty for an unknown user.
-fn user_tokens(cx: &mut Context<'_>, params: &UserParams) -> Result<Vec<Serial>, Stop> {
+fn user_tokens(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    granted: &GrantedRealms,
+) -> Result<Vec<Serial>, Stop> {
     if params.realm() != Some("*") {
-        return Ok(identify_user(cx, params)?
+        return Ok(find_user(cx, params, granted)?
             .into_known_user()?
             .map(|user| tokens_of(cx, &user))
             .unwrap_or_default());
     }
     let configuration = cx.view.configuration();
-    let mut users: Vec<KnownUser> = Vec::new();
-    for realm in configuration.realms.keys().map(RealmName::as_str) {
-        let params = UserParams { realm: Some(realm.to_owned()), ..params.clone() };
-        users.extend(unique_user(cx, &params)?);
+    let mut users = Vec::new();
+    for realm in configuration.realms.keys() {
+        users.push(find_user(cx, &UserParams { realm: Some(realm.to_string()), ..params.clone() }, granted)?);
     }
-    if users.is_empty() {
+    if !users.iter().any(|user| matches!(user, UserResolution::Known(_))) {
         // Try again without a realm, because the login may include one.
-        let params = UserParams { realm: None, ..params.clone() };
-        users.extend(unique_user(cx, &params)?);
+        users.push(find_user(cx, &UserParams { realm: None, ..params.clone() }, granted)?);
     }
     let mut serials = BTreeSet::new();
     for user in &users {
-        serials.extend(tokens_of(cx, user));
+        if let UserResolution::Known(user) = user {
+            serials.extend(tokens_of(cx, user));
+        }
+    }
+    if serials.is_empty() {
+        users.iter().try_for_each(UserResolution::require_available)?;
     }
     Ok(serials.into_iter().collect())
 }
 
-/// Looks up a user, treating an ambiguous login as not found. Used when listing across all realms.
-fn unique_user(cx: &mut Context<'_>, params: &UserParams) -> Result<Option<KnownUser>, Stop> {
-    match identify_user(cx, params).and_then(|identified| Ok(identified.into_known_user()?)) {
-        Err(Stop::Refuse(Refusal::AmbiguousUser(_))) => Ok(None),
-        found => found,
+/// Looks up a user. An outage in a realm that the administrator cannot access is not reported.
+fn find_user(
+    cx: &mut Context<'_>,
+    params: &UserParams,
+    granted: &GrantedRealms,
+) -> Result<UserResolution, Stop> {
+    let earlier_outages = cx.outages.len();
+    let user = identify_user(cx, params)?;
+    if granted.covers_user(cx, params, &user) {
+        return Ok(user);
     }
+    cx.outages.truncate(earlier_outages);
+    Ok(if user.is_unmatched() { UserResolution::NoUser } else { user })
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use super::Candidate;
 use super::owner_names::OwnerIds;
+use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::departed::{Logins, complete_roster};
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
@@ -101,7 +102,9 @@ fn retain_departed(
     };
     ids.retain(|id| roster.find(id.as_str()).is_none());
     if !ids.is_empty() {
-        let logins = Logins::look_up(cx, spec, ids)?.ok_or_else(|| unknown(DirectoryProblem::Unavailable))?;
+        let Availability::Available(logins) = Logins::look_up(cx, spec, ids)? else {
+            return Err(unknown(DirectoryProblem::Unavailable).into());
+        };
         ids.retain(|id| logins.get(id).is_none());
     }
     Ok(())

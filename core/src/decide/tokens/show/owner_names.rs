@@ -6,10 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::availability::{Availability, Outage};
 use crate::context::Context;
 use crate::decide::directory::user::{search_users, users_by_id};
+use crate::decide::directory::{is_deleted, resolver_ref};
 use crate::decision::Stop;
-use crate::facts::{LongList, SerialPage};
+use crate::facts::{LongList, Question, SerialPage};
+use crate::record::ResolverKind;
+use crate::resolver_name::{is_local_admin_resolver, name_of};
 use crate::user::{ResolverSpec, UserEntry, UserId};
 
 /// Maximum number of users per resolver to look up by ID. Above this, all users are listed in one query, which the
@@ -59,9 +63,72 @@ impl OwnerInfo {
     }
 }
 
-/// Lookup results by resolver and user ID. Unknown owners are omitted.
+#[derive(Clone, Copy)]
+pub(super) enum OwnerName<'a> {
+    Found(&'a OwnerInfo),
+    Gone,
+    Unknown(&'a Outage),
+}
+
+/// The owners that one resolver has returned.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct OwnerNames(BTreeMap<ResolverSpec, BTreeMap<UserId, OwnerInfo>>);
+struct ResolverOwners {
+    found: BTreeMap<UserId, OwnerInfo>,
+    /// Set if the other owners may exist too.
+    outage: Option<Outage>,
+}
+
+impl ResolverOwners {
+    fn look_up(
+        cx: &mut Context<'_>,
+        (spec, ids): (&ResolverSpec, &BTreeSet<UserId>),
+        fields: &[String],
+        page: Option<&Arc<SerialPage>>,
+    ) -> Result<Self, Stop> {
+        let mut owners = Self::default();
+        if is_deleted(cx, spec) {
+            return Ok(owners);
+        }
+        if ids.len() > ID_LOOKUPS_MAX {
+            cx.acquire_permit(LongList::Users, page)?;
+            owners.add(search_users(cx, spec, &[])?, ids, fields);
+            let kind = resolver_ref(cx, spec).map(|resolver| resolver.definition.kind);
+            let may_truncate = matches!(kind, Some(ResolverKind::Ldap | ResolverKind::Sql));
+            if !may_truncate || owners.outage.is_some() || owners.found.len() == ids.len() {
+                return Ok(owners);
+            }
+        }
+        // If too many owners are missing from a listing, a sample shows whether it was truncated.
+        let listed = owners.found.len();
+        let step = (ids.len() - listed).div_ceil(ID_LOOKUPS_MAX).max(1);
+        let missing =
+            ids.iter().filter(|id| !owners.found.contains_key(*id)).step_by(step).cloned().collect();
+        owners.add(users_by_id(cx, spec, missing, page.cloned())?, ids, fields);
+        if step > 1 && owners.found.len() > listed {
+            let outage = Outage(format!("the user list of resolver {} is truncated", name_of(spec)));
+            cx.outages.push(outage.clone());
+            owners.outage = Some(outage);
+        }
+        Ok(owners)
+    }
+
+    fn add(&mut self, users: Availability<Vec<Arc<UserEntry>>>, ids: &BTreeSet<UserId>, fields: &[String]) {
+        match users {
+            Availability::Available(users) => {
+                let requested = users.into_iter().filter(|entry| ids.contains(&entry.user_id));
+                self.found.append(
+                    &mut requested
+                        .map(|entry| (entry.user_id.clone(), OwnerInfo::new(&entry, fields)))
+                        .collect(),
+                );
+            }
+            Availability::Unavailable(outage) => self.outage = Some(outage),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct OwnerNames(BTreeMap<ResolverSpec, ResolverOwners>);
 
 impl OwnerNames {
     /// Looks up the owners. `page` is attached to the query so that it need not be recomputed.
@@ -71,19 +138,21 @@ impl OwnerNames {
         fields: &[String],
         page: Option<&Arc<SerialPage>>,
     ) -> Result<Self, Stop> {
+        // Ask concurrently, so that a slow resolver does not use up the time of the others.
+        let by_id = owners
+            .0
+            .iter()
+            .filter(|(spec, ids)| ids.len() <= ID_LOOKUPS_MAX && !is_local_admin_resolver(spec));
+        let questions = by_id
+            .filter_map(|(spec, ids)| {
+                let user_ids = ids.iter().cloned().collect();
+                Some(Question::UsersById { resolver: resolver_ref(cx, spec)?, user_ids, page: page.cloned() })
+            })
+            .collect();
+        cx.ask_all(questions)?;
         let mut names = Self::default();
         for (spec, ids) in &owners.0 {
-            let users = if ids.len() > ID_LOOKUPS_MAX {
-                cx.acquire_permit(LongList::Users, page)?;
-                search_users(cx, spec, &[])?
-            } else {
-                users_by_id(cx, spec, ids.iter().cloned().collect(), page.cloned())?
-            };
-            let requested =
-                users.unwrap_or_default().into_iter().filter(|entry| ids.contains(&entry.user_id));
-            let found =
-                requested.map(|entry| (entry.user_id.clone(), OwnerInfo::new(&entry, fields))).collect();
-            names.0.insert(spec.clone(), found);
+            names.0.insert(spec.clone(), ResolverOwners::look_up(cx, (spec, ids), fields, page)?);
         }
         Ok(names)
     }
@@ -93,7 +162,11 @@ impl OwnerNames {
         self.0.contains_key(resolver)
     }
 
-    pub(super) fn get(&self, resolver: &ResolverSpec, user_id: &UserId) -> Option<&OwnerInfo> {
-        self.0.get(resolver)?.get(user_id)
+    pub(super) fn get(&self, resolver: &ResolverSpec, user_id: &UserId) -> OwnerName<'_> {
+        match self.0.get(resolver).map(|owners| (owners.found.get(user_id), &owners.outage)) {
+            Some((Some(info), _)) => OwnerName::Found(info),
+            Some((None, Some(outage))) => OwnerName::Unknown(outage),
+            Some((None, None)) | None => OwnerName::Gone,
+        }
     }
 }

@@ -25,6 +25,7 @@ impl Page {
             size: self.size,
             pages: self.pages,
             tokens: self.tokens,
+            outages: Vec::new(),
             counts_by_state: groups.0,
         }
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::filter::NO_USER_INFO;
-use super::owner_names::{OwnerIds, OwnerInfo, OwnerNames};
+use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
 use super::status::TokenGroup;
 use crate::ascii_json::quoted;
 use crate::context::Context;
@@ -18,6 +18,9 @@ use crate::time::UnixMillis;
 use crate::token::skipped_otps;
 use crate::user::{Owner, RealmName, Serial};
 use crate::validity_date::parse_validity;
+
+/// Placeholder login for an owner who could not be looked up, and who may well exist.
+pub const OWNER_UNAVAILABLE: &str = "/:resolver unavailable:/";
 
 /// A token as administrators see it. Never carries a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,13 +71,15 @@ pub struct TokenRow {
 /// The owner's attributes; all empty if unassigned.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RowUser {
-    /// `User.username`; `/:no user info:/` if the owner cannot be resolved.
+    /// `User.username`; `/:no user info:/` if the owner no longer exists, or else possibly [`OWNER_UNAVAILABLE`].
     pub username: String,
-    /// `User.userid`, with the same placeholder as `username`.
+    /// `User.userid`; `/:no user info:/` if the owner no longer exists.
     pub user_id: String,
     pub description: String,
     /// `User.<field>` for each requested field, in the order of the request.
     pub fields: Vec<(String, String)>,
+    /// Whether the owner could not be looked up.
+    pub is_unavailable: bool,
 }
 
 /// The token info as one JSON object. Combines the token's settings with the values that change on login.
@@ -187,15 +192,16 @@ pub(super) fn rows(
         let names = if known.has_resolver(&owner.resolver) { known } else { &fetched_names };
         names.get(&owner.resolver, &owner.user_id)
     };
-    let row = |listed: &PageToken| row(cx, listed, listed.token.owner.as_ref().and_then(name), user_fields);
+    let row = |listed: &PageToken| {
+        row(cx, listed, listed.token.owner.as_ref().map_or(OwnerName::Gone, name), user_fields)
+    };
     Ok(listed.iter().map(row).collect())
 }
 
-/// Builds one row. If `name` is `None`, the owner is shown as unknown.
 pub(super) fn row(
     cx: &mut Context<'_>,
     page_token: &PageToken,
-    name: Option<&OwnerInfo>,
+    name: OwnerName<'_>,
     user_fields: &[String],
 ) -> TokenRow {
     let PageToken { serial, created, token } = page_token;
@@ -227,19 +233,28 @@ pub(super) fn row(
     }
 }
 
-fn row_user(owner: Option<&Owner>, name: Option<&OwnerInfo>, user_fields: &[String]) -> RowUser {
-    let mut values = name.into_iter().flat_map(|name| &name.fields);
+fn row_user(owner: Option<&Owner>, name: OwnerName<'_>, user_fields: &[String]) -> RowUser {
+    let mut values = if let OwnerName::Found(name) = name { name.fields.iter() } else { [].iter() };
     let mut next = || values.next().map(ToString::to_string).unwrap_or_default();
     let fields = user_fields.iter().map(|field| (field.clone(), next())).collect();
     match (owner, name) {
         (None, _) => RowUser { fields, ..RowUser::default() },
-        (Some(_), None) => RowUser {
+        (Some(owner), OwnerName::Unknown(_)) => RowUser {
+            username: OWNER_UNAVAILABLE.to_owned(),
+            user_id: owner.user_id.to_string(),
+            description: String::new(),
+            fields,
+            is_unavailable: true,
+        },
+        (Some(_), OwnerName::Gone) => RowUser {
+            is_unavailable: false,
             username: NO_USER_INFO.to_owned(),
             user_id: NO_USER_INFO.to_owned(),
             description: String::new(),
             fields,
         },
-        (Some(owner), Some(name)) => RowUser {
+        (Some(owner), OwnerName::Found(name)) => RowUser {
+            is_unavailable: false,
             username: name.login.to_string(),
             user_id: owner.user_id.to_string(),
             description: name.description.to_string(),

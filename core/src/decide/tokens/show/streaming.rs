@@ -71,7 +71,7 @@ impl Request for StreamTokens {
         } else {
             Rows::All(rows(cx, &page.serials, &show.user_fields, Some(&page), &OwnerNames::default())?)
         };
-        Ok(TokenPage::new(&page, found))
+        Ok(TokenPage::new(cx, &page, found))
     }
 }
 

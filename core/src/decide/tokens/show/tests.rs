@@ -1,6 +1,8 @@
 use super::*;
+
 use crate::decide::fixtures::{add_policy, add_token, root_admin};
-use crate::record::{AutoResync, InfoValue};
+use crate::facts::Answer;
+use crate::record::{AutoResync, InfoValue, Record, ResolverKind, ResolverV1, TokenV1};
 use crate::test_state::TestState;
 use crate::user::UserId;
 
@@ -366,4 +368,46 @@ fn audit_row_records_the_filters() {
     state.run(&request).unwrap();
     assert_eq!(&*state.last_audit().info, "realm: lab, filter: key");
     assert!(state.last_audit().success);
+}
+
+#[test]
+fn an_outage_orphans_no_token_but_deleting_the_resolver_does() {
+    let mut state = state();
+    let request = ShowTokens { serial: Some("C1".into()), ..ShowTokens::default() };
+    state.unavailable_resolvers.insert(TestState::spec("guests"));
+    let page = state.run(&request).unwrap();
+    assert_eq!((page.rows[0].user.username.as_str(), page.warnings.len()), (OWNER_UNAVAILABLE, 1));
+    let orphans =
+        state.run(&ShowTokens { user: UserParams::login(NO_USER_INFO), ..ShowTokens::default() }).unwrap();
+    assert_eq!((orphans.tokens, orphans.rows[0].serial.as_str(), orphans.warnings.len()), (1, "E1", 1));
+    state.delete(Key::Resolver("guests".into()));
+    let page = state.run(&request).unwrap();
+    assert_eq!((page.rows[0].user.username.as_str(), page.warnings.len()), (NO_USER_INFO, 0));
+}
+
+#[test]
+fn owners_missing_from_a_truncated_listing_are_not_orphans() {
+    let (mut state, spec) = (state(), crate::resolver_name::spec(ResolverKind::Ldap, "big"));
+    let definition = ResolverV1 { kind: ResolverKind::Ldap, parameters: [].into(), readonly: false };
+    state.put(Key::Resolver("big".into()), Record::Resolver(Arc::new(definition)));
+    for id in (0..1200).map(|number| format!("big{number}")) {
+        state.add_user("staff", &id, &id);
+        state.directory.last_mut().unwrap().resolver = spec.clone();
+        let owner = Some(Owner { resolver: spec.clone(), user_id: id.as_str().into() });
+        let token = TokenV1 { owner, ..TokenV1::clone(&state.token("A1")) };
+        state.put(Key::Token(id.as_str().into()), Record::Token(Arc::new(token)));
+    }
+    let request = ShowTokens { serial: Some("big*".into()), ..ShowTokens::default() };
+    state.run(&request).unwrap();
+    let listing = state.questions.pop().unwrap();
+    for (size_limit, unknown) in [(500, 0), (100, 550)] {
+        let users = state.directory.iter().rev().take(size_limit).map(|user| user.entry.clone());
+        state.answers = vec![(listing.clone(), Answer::Users(users.collect()))];
+        let page = state.run(&request).unwrap();
+        let count = |name| page.rows.iter().filter(|row| row.user.username == name).count();
+        assert_eq!(
+            (count(NO_USER_INFO), count(OWNER_UNAVAILABLE), page.warnings.is_empty()),
+            (0, unknown, unknown == 0)
+        );
+    }
 }

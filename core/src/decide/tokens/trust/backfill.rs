@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use super::{Factors, store};
+use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::directory::users_by_id;
 use crate::decision::Stop;
@@ -59,10 +60,10 @@ impl Request for Backfill {
         let (mut logins, mut unavailable) = (BTreeMap::new(), self.unavailable.clone());
         for (resolver, ids) in ids {
             match users_by_id(cx, resolver, ids.into_iter().collect(), None)? {
-                Some(users) => logins.extend(
+                Availability::Available(users) => logins.extend(
                     users.iter().map(|user| ((resolver, user.user_id.clone()), user.login.to_lowercase())),
                 ),
-                None => unavailable.extend([resolver.clone()]),
+                Availability::Unavailable(_) => unavailable.extend([resolver.clone()]),
             }
         }
         let mut people = BTreeMap::new();

@@ -149,7 +149,7 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
         UserLookup::Entry(entry) => {
             is_in_this_realm && entry.login.to_lowercase() == user.login.to_lowercase()
         }
-        UserLookup::Absent | UserLookup::Unavailable => true,
+        UserLookup::Absent | UserLookup::Unavailable(_) => true,
     })
 }
 

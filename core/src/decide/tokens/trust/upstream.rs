@@ -36,7 +36,7 @@ pub(crate) fn forwarded_realms(
                     may_forward(cx, &KnownUser::new(other, account, name.clone(), &entry.login))?
                 }
                 UserLookup::Entry(_) | UserLookup::Absent => false,
-                UserLookup::Unavailable => true,
+                UserLookup::Unavailable(_) => true,
             };
             if is_forwarded {
                 realms.push(name.clone());

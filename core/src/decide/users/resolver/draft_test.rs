@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::SetResolver;
 use super::parameters::plain_text;
+use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::facts::{LongList, Question, ResolverRef, ResolverTest};
@@ -75,12 +76,14 @@ fn sample_users(
     };
     cx.acquire_permit(LongList::Users, None)?;
     Ok(match cx.ask(Question::SearchUsers { resolver, terms: Vec::new() })?.users()? {
-        Ok(users) => {
+        Availability::Available(users) => {
             let people = users.iter().filter(|user| !user.account.is_system);
             let first = people.clone().take(SAMPLE_SIZE).cloned().collect();
             UserSample { first, users: to_u64(people.count()), problem }
         }
-        Err(error) => UserSample { first: Vec::new(), users: user_count, problem: error.to_owned() },
+        Availability::Unavailable(outage) => {
+            UserSample { first: Vec::new(), users: user_count, problem: outage.0 }
+        }
     })
 }
 

@@ -15,7 +15,7 @@ use crate::facts::{LongList, ResolverRef};
 use crate::policy::catalogue::access;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::IndexKey;
-use crate::resolver_name::{is_local_admin_resolver, name_of};
+use crate::resolver_name::is_local_admin_resolver;
 use crate::user::{Owner, ResolverName, ResolverSpec, Serial, UserId};
 
 /// Maximum number of tokens rewritten per transaction. Each takes about 330 bytes of the 4 MB transaction limit.
@@ -102,11 +102,7 @@ pub(super) fn map_user_ids(
     cx.acquire_permit(LongList::Tokens, None)?;
     let mut all = Vec::new();
     for resolver in [from, to] {
-        let Some(users) = search_resolver(cx, resolver, &[])? else {
-            let text =
-                format!("failed to compare users: resolver {} is unavailable", name_of(&resolver.spec));
-            return Err(Refusal::Unavailable(text).into());
-        };
+        let users = search_resolver(cx, resolver, &[])?.needed_to("compare users")?;
         all.push(users);
     }
     let [old, new] = all.as_slice() else { return Ok(UserIdMap::new()) };

@@ -33,7 +33,7 @@ fn user_with_the_same_name_does_not_waive_mfa() {
 fn outage_between_steps_does_not_waive_mfa() {
     let mut site = site_with_token_in_realm(ADMIN_REALM);
     site.state.unavailable_resolvers.insert(TestState::spec("res1"));
-    assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::Rejected);
+    assert_eq!(site.admin_sign_in("res1", ""), SecondFactorResult::Unavailable);
 }
 
 #[test]

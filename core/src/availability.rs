@@ -1,0 +1,42 @@
+//! Keeps "unknown" apart from "no" in the answers of external systems.
+
+use crate::decision::Refusal;
+
+/// Why an external system gave no answer. The text is meant for administrators.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Outage(pub(crate) String);
+
+impl Outage {
+    /// Fails a request that cannot do without the answer. `operation` completes "failed to".
+    pub(crate) fn refusal(&self, operation: &str) -> Refusal {
+        Refusal::Unavailable(format!("failed to {operation}: {self}"))
+    }
+}
+
+/// An external system's answer. "Not found" and "wrong password" are values of `T`.
+///
+/// There is deliberately no `ok()`, `unwrap_or_default()` or iterator: each caller decides what an outage means.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use]
+pub enum Availability<T> {
+    Available(T),
+    Unavailable(Outage),
+}
+
+impl<T> Availability<T> {
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Availability<U> {
+        match self {
+            Self::Available(value) => Availability::Available(convert(value)),
+            Self::Unavailable(outage) => Availability::Unavailable(outage),
+        }
+    }
+
+    /// Returns the value, or else [`Outage::refusal`].
+    pub(crate) fn needed_to(self, operation: &str) -> Result<T, Refusal> {
+        match self {
+            Self::Available(value) => Ok(value),
+            Self::Unavailable(outage) => Err(outage.refusal(operation)),
+        }
+    }
+}
