@@ -83,7 +83,7 @@ install_for_servers() {
         rsyslogd:rsyslog '/usr/lib/*/rsyslog/lmnsd_ossl.so:rsyslog-openssl' standardwebhooks==1.4.2 \
         '/usr/lib/postgresql/*/bin/initdb:postgresql' "${SERVERS_PYTHON[@]}"
     install_privacyidea
-    require scim2-server==0.8.3 scim2-models==0.12.4
+    require scim2-server==0.8.3 scim2-models==0.12.4 openapi-python-client==0.29.1
 }
 
 # It gets its own environment, so that its many dependencies cannot conflict with those of other tools.

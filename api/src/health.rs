@@ -13,6 +13,7 @@ use tessera_api_http::reply::{Reply, ReplyOutcome, VERSION_NUMBER};
 use tessera_core::decision::Refusal;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "HealthStatus")]
 struct Status {
     status: &'static str,
     /// Uptime in seconds, to one decimal place.

@@ -21,8 +21,7 @@ pub(crate) const METRICS: Doc = Doc::new(
 .notes(
     "Available to addresses in the node's `http.metrics_clients`. API keys with the `monitoring` scope get \
              additional detail.",
-)
-.statuses(&[(401, "The API key is not valid."), (403, "The caller is not allowed to read metrics.")]);
+);
 
 /// Serves the metrics, which never contain user or token names. Callers without an API key get a redacted version.
 pub(crate) async fn metrics(call: Call) -> Result<Reply, Failure> {

@@ -13,9 +13,10 @@ pub(crate) mod routes;
 mod service_account;
 
 use http::header::CONTENT_TYPE;
+use schemars::JsonSchema;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, bare_json};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, JsonObject, bare_json};
 use tessera_api_http::params::BodyKind;
 use tessera_api_http::reply::{ApiError, Reply, ReplyOutcome};
 use tessera_core::decision::ErrorKind;
@@ -25,7 +26,30 @@ use self::plugin::Plugin;
 /// The emulated privacyIDEA version. Plugins enable more features if they see a later version.
 const VERSION: &str = "3.11";
 
-const ENVELOPE: &[Content] = &[bare_json::<AnyJson>()];
+const ENVELOPE: &[Content] = &[bare_json::<PrivacyideaReply>()];
+
+/// privacyIDEA's envelope.
+#[derive(JsonSchema)]
+#[schemars(extend("required" = ["result"]))]
+#[expect(dead_code, reason = "only used for the schema")]
+struct PrivacyideaReply {
+    result: PrivacyideaResult,
+    detail: JsonObject,
+    /// Data for offline logins.
+    auth_items: JsonObject,
+}
+
+#[derive(JsonSchema)]
+#[schemars(extend("required" = ["status"]))]
+#[expect(dead_code, reason = "only used for the schema")]
+struct PrivacyideaResult {
+    /// False if the result has an `error` instead of a `value`.
+    status: bool,
+    value: AnyJson,
+    /// `ACCEPT`, `REJECT` or `CHALLENGE`.
+    authentication: String,
+    error: ApiError,
+}
 
 /// Wraps `result` and its sibling fields in the envelope.
 fn envelope(call: &Call, members: Value) -> Reply {

@@ -50,7 +50,7 @@ fn privacyidea_token(headers: &HeaderMap) -> Option<&str> {
 
 /// Returns the API key scope for a path. No scope covers managing administrators or keys, so those operations require a
 /// session.
-pub(crate) fn scope_for_path(path: &str) -> &str {
+pub fn scope_for_path(path: &str) -> &str {
     if path.starts_with(PRIVACYIDEA_PREFIX) {
         return "admin";
     }

@@ -2,13 +2,18 @@
 //!
 //! ```ignore
 //! pub(crate) const TOTP_LOOKUP: Doc = Doc::new("Looks up a TOTP code.", &[value::<bool>()])
-//!     .takes(&[&[required("serial", Text, "token serial number"), optional("window", Text, "search window")]]);
+//!     .with_params(&[ONE_SERIAL, &[optional("window", Text, "search window")]]);
 //! ```
 //!
 //! The shape of a reply is derived from the type that is serialized (`#[derive(Serialize, JsonSchema)]`). A debug build
 //! panics when a handler reads an undocumented parameter.
+//!
+//! A reply type's name becomes a class in generated clients, so it must be unique, make sense outside its module and
+//! never change. Use `#[schemars(rename = "…")]` where the Rust name does not qualify.
 
-use schemars::{JsonSchema, Schema, SchemaGenerator};
+use std::borrow::Cow;
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 
 pub use self::ParamType::{File, Flag, List, Number, OneOf, Secret, Text};
 
@@ -26,7 +31,8 @@ pub struct Doc {
     pub params: &'static [&'static [Param]],
     /// The description of free-form parameters, if the endpoint accepts them.
     pub extra_params: Option<&'static str>,
-    /// The possible reply formats, for status 200 and for the codes in `statuses`.
+    /// The possible reply formats, for status 200 and for the codes in `statuses`. Generated clients take the first
+    /// one that fits, so a type must come before another that has a subset of its fields.
     pub replies: &'static [Content],
     /// Statuses in addition to those that every endpoint can return.
     pub statuses: &'static [(u16, &'static str)],
@@ -73,7 +79,7 @@ pub enum ParamType {
     Flag,
     /// The parameter must be one of the listed values.
     OneOf(&'static [&'static str]),
-    /// One string, or several as `name[]`.
+    /// An array in JSON, a repeated `name[]` in a form, or a single string.
     List,
     /// An uploaded file.
     File,
@@ -88,6 +94,7 @@ pub enum Content {
         value: SchemaFn,
         /// `detail`, if the reply can have one.
         detail: Option<SchemaFn>,
+        is_detail_required: bool,
     },
     /// The envelope with `status` and `value` both false.
     FalseStatus,
@@ -190,7 +197,7 @@ pub const fn path_param(name: &'static str, description: &'static str) -> Param 
 
 /// Describes an envelope with `T` as `result.value`.
 pub const fn value<T: JsonSchema>() -> Content {
-    Content::Envelope { value: SchemaGenerator::subschema_for::<T>, detail: None }
+    Content::Envelope { value: SchemaGenerator::subschema_for::<T>, detail: None, is_detail_required: false }
 }
 
 /// Describes an envelope with `result.value` and an optional `detail`.
@@ -198,6 +205,16 @@ pub const fn value_with_detail<T: JsonSchema, D: JsonSchema>() -> Content {
     Content::Envelope {
         value: SchemaGenerator::subschema_for::<T>,
         detail: Some(SchemaGenerator::subschema_for::<D>),
+        is_detail_required: false,
+    }
+}
+
+/// Describes an envelope that always has a `detail`.
+pub const fn value_with_required_detail<T: JsonSchema, D: JsonSchema>() -> Content {
+    Content::Envelope {
+        value: SchemaGenerator::subschema_for::<T>,
+        detail: Some(SchemaGenerator::subschema_for::<D>),
+        is_detail_required: true,
     }
 }
 
@@ -249,5 +266,28 @@ pub const QR_PARAMS: &[Param] = &[
     optional("alt", Text, "alt text for the image in HTML output"),
 ];
 
-/// A value without a fixed schema.
-pub type AnyJson = serde_json::Value;
+/// Describes a value whose type varies. Client generators reject the schema of `serde_json::Value`, a bare `true`.
+pub struct AnyJson;
+
+impl JsonSchema for AnyJson {
+    fn schema_name() -> Cow<'static, str> {
+        "AnyJson".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "description": "Any JSON value." })
+    }
+}
+
+/// Describes an object without fixed properties.
+pub struct JsonObject;
+
+impl JsonSchema for JsonObject {
+    fn schema_name() -> Cow<'static, str> {
+        "JsonObject".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "type": "object", "additionalProperties": generator.subschema_for::<AnyJson>() })
+    }
+}

@@ -1,4 +1,4 @@
 //! Path prefixes that change how a request is authenticated and limited.
 
 /// The prefix of the privacyIDEA API.
-pub(crate) const PRIVACYIDEA_PREFIX: &str = "/privacyidea/";
+pub const PRIVACYIDEA_PREFIX: &str = "/privacyidea/";

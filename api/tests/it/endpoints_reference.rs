@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use serde_json::Value;
 
 use crate::markdown::{escape, table_row};
+use crate::openapi::resolve;
 use crate::server::Server;
 
 const INTRODUCTION: &str = "\
@@ -26,10 +27,12 @@ fn access(path: &str, operation: &Value) -> &'static str {
     let security = &operation["security"][0];
     if path == "/metrics" {
         "allowed address or API key"
-    } else if security.is_null() {
+    } else if security.is_null() || security.get("basic").is_some() {
         "no session required"
     } else if security.get("user").is_some() {
         "self-service session"
+    } else if operation["security"][1].is_null() {
+        "administrator session (no API key)"
     } else {
         "administrator"
     }
@@ -47,7 +50,7 @@ fn parameter_row(name: &str, schema: &Value, is_required: bool, description: &Va
     table_row(&[&name, &kind, text(description)])
 }
 
-fn parameter_rows(operation: &Value) -> String {
+fn parameter_rows(document: &Value, operation: &Value) -> String {
     let mut rows = String::new();
     for parameter in operation["parameters"].as_array().unwrap() {
         let (name, description) = (text(&parameter["name"]), &parameter["description"]);
@@ -58,9 +61,9 @@ fn parameter_rows(operation: &Value) -> String {
             rows.push_str(&parameter_row(name, &parameter["schema"], is_required, description));
         }
     }
-    // All media types of a request body share one schema.
+    // All media types of a request body have the same parameters.
     if let Some(content) = operation["requestBody"]["content"].as_object() {
-        let body = &content.values().next().unwrap()["schema"];
+        let body = resolve(document, &content.values().next().unwrap()["schema"]);
         let required: Vec<&str> = body["required"].as_array().unwrap().iter().map(text).collect();
         for (name, schema) in body["properties"].as_object().unwrap() {
             let is_required = required.contains(&name.as_str());
@@ -73,14 +76,14 @@ fn parameter_rows(operation: &Value) -> String {
     rows
 }
 
-fn endpoint(path: &str, methods: &[String], operation: &Value) -> String {
+fn endpoint(document: &Value, path: &str, methods: &[String], operation: &Value) -> String {
     let mut section = format!("\n### `{path}`\n\n{}\n", escape(text(&operation["summary"])));
     writeln!(section, "\n**Methods:** {}. **Access:** {}.", methods.join(", "), access(path, operation))
         .unwrap();
     if let Some(description) = operation["description"].as_str() {
         writeln!(section, "\n{}", escape(description)).unwrap();
     }
-    let rows = parameter_rows(operation);
+    let rows = parameter_rows(document, operation);
     if !rows.is_empty() {
         write!(section, "\n| Parameter | Type | Description |\n|---|---|---|\n{rows}").unwrap();
     }
@@ -99,7 +102,7 @@ async fn endpoints_reference_is_current() {
         let operation = operations.get("get").or_else(|| operations.get("post")).unwrap();
         let is_top_level = path.matches('/').count() == 1 || path.starts_with("/.");
         let group = if is_top_level { "node" } else { text(&operation["tags"][0]) };
-        groups.entry(group).or_default().push_str(&endpoint(path, &methods, operation));
+        groups.entry(group).or_default().push_str(&endpoint(&document, path, &methods, operation));
     }
     let mut page = INTRODUCTION.to_owned();
     for group in groups.keys() {

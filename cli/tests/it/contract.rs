@@ -1,5 +1,7 @@
 //! Checks the API against `/openapi.json`, using `schemathesis` to generate requests and validate the responses.
 //!
+//! A second test uses the API through a generated client.
+//!
 //! By default, the seed and the number of requests are fixed. Set `TESSERA_CONTRACT_SEED` to change the seed, or
 //! `TESSERA_CONTRACT_SECONDS` to fuzz for a given duration (see CONTRIBUTING.md).
 
@@ -7,7 +9,7 @@ use std::process::Command;
 
 use crate::dev::{Dev, PASSWORD, json};
 use crate::support::stdout;
-use crate::tools::require_program;
+use crate::tools::{python, require_program};
 
 const SEED: &str = "1";
 /// Number of requests to generate per operation.
@@ -60,5 +62,18 @@ fn replies_match_the_openapi_schema() {
         .output()
         .unwrap();
     assert!(output.status.success(), "seed {seed}: {}", stdout(&output));
+    dev.stop();
+}
+
+#[test]
+#[ignore = "servers: needs Python with openapi-python-client"]
+fn generated_python_client_enrolls_assigns_logs_in_and_removes() {
+    let directory = tempfile::tempdir().unwrap();
+    let all_endpoints =
+        [("TESSERA_HTTP_COMPATIBILITY", "privacyidea,getsession"), ("TESSERA_HTTP_DISABLED_CONTROLLERS", "")];
+    let (dev, http) = Dev::serve(&directory.path().join("dev"), &[], &all_endpoints);
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/generated_client.py");
+    let arguments = [script, &format!("http://127.0.0.1:{http}"), PASSWORD];
+    assert!(Command::new(python()).current_dir(directory.path()).args(arguments).status().unwrap().success());
     dev.stop();
 }

@@ -18,6 +18,7 @@ pub(crate) mod set;
 pub(crate) mod set_validity;
 pub(crate) mod show;
 pub(crate) mod testresolver;
+mod token_schema;
 pub(crate) mod unpair;
 pub(crate) mod userlist;
 pub(crate) mod why;

@@ -17,6 +17,7 @@ use tessera_core::resolver_name::{parse_spec, type_name};
 /// A page of a list.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "{T}Page")]
 struct Paged<T> {
     /// The page number, starting at 0.
     page: u64,

@@ -32,11 +32,13 @@ pub(crate) async fn set_log_level(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "MaintenanceStatus")]
 struct Status {
     config: Config,
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ConfigEntryCount")]
 struct Config {
     /// The number of configuration settings.
     entries: usize,

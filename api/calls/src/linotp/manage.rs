@@ -15,6 +15,7 @@ const DEFAULT_PAGE_SIZE: u64 = 20;
 
 /// A page of a table.
 #[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct Table<C> {
     /// The page number, starting at 1.
     page: u64,
@@ -24,6 +25,7 @@ struct Table<C> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct Row<C> {
     id: String,
     cell: C,

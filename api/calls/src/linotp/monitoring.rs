@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, Param, Text, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, JsonObject, Param, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::audit::search::timestamp;
@@ -38,6 +38,7 @@ fn label_counts(counts: &Counts, names: &[(String, Option<TokenStatus>)]) -> Mem
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TokenCounts")]
 struct Tokens {
     /// Totals across all realms. A token in several realms is counted once.
     #[serde(rename = "Summary")]
@@ -76,7 +77,6 @@ pub(crate) async fn tokens(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Config")]
 struct ConfigCounts {
     /// Whether this node's configuration is up to date. The node catches up before replying.
     sync: bool,
@@ -117,6 +117,7 @@ pub(crate) async fn config(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StorageEncryption")]
 struct Encryption {
     /// The spelling `cryptmodul` matches LinOTP.
     cryptmodul_type: &'static str,
@@ -138,8 +139,8 @@ pub(crate) async fn storage_encryption(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(Encryption { cryptmodul_type, cryptmodul_name, encryption }))
 }
 
-pub(crate) const LICENSE: Doc =
-    Doc::new("Shows the current subscription usage.", &[value::<Members<AnyJson>>()]).notes(
+pub(crate) const LICENSE: Doc = Doc::new("Shows the current subscription usage.", &[value::<JsonObject>()])
+    .notes(
         "Returns `token-num`, `token-active` and `token-left`, or their `user` equivalents. Without a valid \
          subscription (none is required), `valid` is false and `message` gives the reason.",
     );
@@ -165,6 +166,7 @@ pub(crate) async fn license(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "UserCounts")]
 struct Users {
     /// User counts by realm and resolver.
     #[serde(rename = "Realms")]
@@ -184,6 +186,7 @@ pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ActiveUserCounts")]
 struct ActiveUsers {
     /// User counts by realm and resolver.
     #[serde(rename = "Realms")]

@@ -69,12 +69,14 @@ pub(crate) async fn maximum(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PeriodReport")]
 struct Period {
     realms: Vec<RealmPeriod>,
     period: DateRange,
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "RealmPeriodReport")]
 struct RealmPeriod {
     name: String,
     /// The peak count per state in the period. Falls back to the last count before the period, then to `null`.
@@ -82,7 +84,6 @@ struct RealmPeriod {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Span")]
 struct DateRange {
     from: String,
     to: String,

@@ -6,11 +6,9 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Param, Secret, Text, optional, value_with_detail,
-};
+use tessera_api_http::endpoint_doc::{Content, Doc, Param, Secret, Text, optional, value, value_with_detail};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, NO_DETAIL, Reply, ReplyOutcome};
+use tessera_api_http::reply::{self, NO_DETAIL, Reply, ReplyOutcome};
 use tessera_core::decide::login::phone_app::{EnrollPhone, Poll, PrivacyideaPushResponse, UpdatePushAddress};
 use tessera_core::decision::Refusal;
 
@@ -31,7 +29,13 @@ const PARAMS: &[Param] = &[
 
 pub(crate) const PUSH: Doc = Doc::new(
     "Serves the privacyIDEA Authenticator: pairing, polling and responses.",
-    &[value_with_detail::<AnyJson, Members<AnyJson>>(), Content::Failure, Content::Other("text/html")],
+    &[
+        value_with_detail::<bool, PairingDetail>(),
+        value_with_detail::<bool, CodeDetail>(),
+        value::<Vec<BTreeMap<String, String>>>(),
+        Content::Failure,
+        Content::Other("text/html"),
+    ],
 )
 .statuses(&[(400, "The app's request is invalid.")])
 .notes(
@@ -43,13 +47,13 @@ pub(crate) const PUSH: Doc = Doc::new(
 .with_params(&[PARAMS]);
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Paired")]
+#[schemars(rename = "PushPairingDetail")]
 struct PairingDetail {
     public_key: String,
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Code")]
+#[schemars(rename = "PushCodeDetail")]
 struct CodeDetail {
     display_code: String,
     message: &'static str,

@@ -7,6 +7,7 @@ pub(crate) mod check_status;
 pub(crate) mod check_t;
 pub(crate) mod check_yubikey;
 mod detail;
+mod detail_schema;
 pub(crate) mod facets;
 mod idempotency;
 pub(crate) mod login_source;

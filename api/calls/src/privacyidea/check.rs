@@ -5,7 +5,9 @@ use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
 use serde_json::json;
 use tessera_api_http::admin_auth::identify_service_account;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Flag, Param, Secret, TRANSACTION_PARAMS, Text, USER, optional};
+use tessera_api_http::endpoint_doc::{
+    Content, Doc, Flag, Param, Secret, TRANSACTION_PARAMS, Text, USER, optional,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
@@ -70,9 +72,13 @@ pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
     }
 }
 
-pub(crate) const RADIUSCHECK: Doc =
-    Doc { summary: "Checks a login and replies with only an HTTP status.", notes: "", ..CHECK }
-        .statuses(&[(204, "Accepted."), (400, "Not accepted.")]);
+pub(crate) const RADIUSCHECK: Doc = Doc {
+    summary: "Checks a login and replies with only an HTTP status.",
+    notes: "",
+    replies: &[Content::Failure],
+    ..CHECK
+}
+.statuses(&[(204, "Accepted."), (400, "Not accepted.")]);
 
 pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
     // No extra decoding is needed: FreeRADIUS's `rest` module does not double-encode parameters, unlike the plugin with

@@ -18,6 +18,7 @@ const USERNAME_PARAM: Param = required("username", Text, "username");
 const PASSWORD: Param = required("password", Secret, "new password, at least 8 characters");
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Administrator")]
 struct Admin {
     username: String,
 }

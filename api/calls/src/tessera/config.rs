@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, File, Flag, Number, Param, Text, optional, required, value,
+    Doc, File, Flag, JsonObject, Number, Param, Text, optional, required, value,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
@@ -172,7 +172,7 @@ pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const EXPORT: Doc =
-    Doc::new("Returns the whole configuration, with secrets masked.", &[value::<AnyJson>()])
+    Doc::new("Returns the whole configuration, with secrets masked.", &[value::<JsonObject>()])
         .notes("The value has the structure of the file that `tessera config export` writes.");
 
 pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {

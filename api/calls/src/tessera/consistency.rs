@@ -30,7 +30,6 @@ struct Checkpoint {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "States")]
 struct StateDigests {
     node: u64,
     /// Index of the last entry applied.
@@ -69,6 +68,7 @@ struct NodeComparison {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StateComparison")]
 struct Comparison {
     node: u64,
     /// Whether all responding nodes have the same state as this node.
@@ -115,13 +115,14 @@ struct ChainPosition {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Fault")]
+#[schemars(rename = "ChainError")]
 struct ChainErrorReport {
     row: u64,
     text: String,
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AuditVerification")]
 struct History {
     node: u64,
     /// The last row removed by retention.
@@ -144,6 +145,7 @@ struct History {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AuditRowHash")]
 struct Row {
     node: u64,
     row: u64,

@@ -1,6 +1,7 @@
 //! An error as callers see it, independent of the reply's format.
 
 use http::StatusCode;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Serialize, Serializer};
 use tessera_core::decision::ErrorKind;
 
@@ -8,13 +9,15 @@ use tessera_core::decision::ErrorKind;
 pub const GENERIC_ERROR_CODE: i32 = -311;
 
 /// Serializes as `result.error`.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ApiError {
+    /// LinOTP's or privacyIDEA's error code, or -311 if the error has none.
     pub code: i32,
     pub message: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<&'static str>,
     #[serde(serialize_with = "serialize_kind")]
+    #[schemars(schema_with = "kind_schema")]
     pub kind: ErrorKind,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parameter: Option<String>,
@@ -26,6 +29,18 @@ pub struct ApiError {
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 fn serialize_kind<S: Serializer>(kind: &ErrorKind, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(kind.name())
+}
+
+/// The kinds are examples instead of an `enum`, with which a generated client would fail on a new kind.
+pub(super) fn kind_schema(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({
+        "type": "string",
+        "description": "The class of the error. Later versions may add kinds.",
+        "examples": [
+            "invalid", "unauthenticated", "second_factor_required", "denied", "not_found", "conflict",
+            "upgrade_pending", "too_large", "rate_limited", "internal", "unavailable",
+        ],
+    })
 }
 
 impl ApiError {

@@ -25,6 +25,7 @@ pub struct Problem {
     /// An explanation for people. Its wording may change.
     pub detail: String,
     /// The class of the error, such as `invalid` or `not_found`. Later versions may add kinds.
+    #[schemars(schema_with = "super::api_error::kind_schema")]
     pub kind: &'static str,
     /// LinOTP's or privacyIDEA's error code, or -311 if the error has none.
     pub code: i32,

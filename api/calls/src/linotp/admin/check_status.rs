@@ -4,20 +4,24 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Flag, SERIAL, TRANSACTION_PARAMS, USER, optional, value};
+use tessera_api_http::endpoint_doc::{
+    AnyJson, Doc, Flag, JsonObject, SERIAL, TRANSACTION_PARAMS, USER, optional, value,
+};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::tokens::list_challenges::{ChallengeView, CheckStatus, TokenChallenges};
 
 use super::show::{Cell, token_fields};
+use super::token_schema::TokenRecord;
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Values")]
+#[schemars(rename = "ChallengesBySerial")]
 struct StatusResponse {
     values: Members<Status>,
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TokenChallenges")]
 struct Status {
     challenges: Members<Challenge>,
     tokeninfo: TokenInfo,
@@ -29,6 +33,7 @@ struct Challenge {
     transid: String,
     challenge: String,
     tokenserial: String,
+    #[schemars(with = "AnyJson")]
     data: Value,
     timestamp: String,
     received_tan: bool,
@@ -37,6 +42,7 @@ struct Challenge {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ChallengeState")]
 struct Session {
     status: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -46,10 +52,13 @@ struct Session {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ChallengedToken")]
 struct TokenInfo {
     #[serde(rename = "type")]
     token_type: &'static str,
+    #[schemars(with = "TokenRecord")]
     token: Members<Cell>,
+    #[schemars(with = "JsonObject")]
     info: Map<String, Value>,
 }
 

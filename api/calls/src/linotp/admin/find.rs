@@ -14,6 +14,7 @@ use tessera_core::serial::{CheckSerialFree, SerialProposal};
 use tessera_core::time::UnixMillis;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OtpOwner")]
 struct Owner<'a> {
     success: bool,
     serial: &'a str,
@@ -59,6 +60,7 @@ pub(crate) async fn get_serial_by_otp(mut call: Call) -> Result<Reply, Failure> 
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SerialProposal")]
 struct Proposal<'a> {
     unique: bool,
     new_serial: &'a str,

@@ -15,7 +15,7 @@ use super::login::{Rejection, login_rejected, sign_in, start_session};
 
 pub(crate) const GETSESSION: Doc = Doc::new(
     "Starts an administrator session using HTTP Basic authentication.",
-    &[value_with_detail::<bool, Message>(), value_with_detail::<bool, Rejection>()],
+    &[value_with_detail::<bool, Rejection>(), value_with_detail::<bool, Message>()],
 )
 .notes(
     "Sets the same cookies as `/admin/login`, plus `admin_session`, which later calls must pass as \

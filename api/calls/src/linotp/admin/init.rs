@@ -5,7 +5,7 @@ use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
     AnyJson, Content, Doc, Flag, Number, ONE_SERIAL, OneOf, Param, QR_PARAMS, Secret, Text, USER, optional,
-    required, value, value_with_detail,
+    required, value, value_with_required_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
@@ -31,6 +31,7 @@ struct QrImage {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "EnrollmentDetail")]
 struct Detail<'a> {
     serial: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -46,15 +47,17 @@ struct Detail<'a> {
 /// A field specific to the token type.
 #[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
+#[schemars(rename = "EnrollmentField")]
 enum Member<'a> {
     Text(&'a str),
     Code(QrImage),
     Pairing(Pairing<'a>),
-    Json(AnyJson),
+    Json(#[schemars(with = "AnyJson")] serde_json::Value),
 }
 
 /// Phone pairing data. As in LinOTP, `order` is a number here.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PairingQrImage")]
 struct Pairing<'a> {
     order: u8,
     description: &'static str,
@@ -70,7 +73,11 @@ const COMMON_PARAMS: &[Param] = &[
     optional("description", Text, "description"),
     optional("pin", Secret, "the PIN entered before the OTP"),
     optional("encryptpin", Flag, "store the PIN encrypted so that it can be retrieved"),
-    optional("enable", Flag, "enable the token immediately (default: true)"),
+    optional(
+        "enable",
+        Flag,
+        "enable or disable the token; by default, a new token is enabled and an existing one keeps its status",
+    ),
     optional("verify", Flag, "keep the token pending until its first OTP is verified (`/admin/verify`)"),
     optional("scope", Text, "paths for which the token is valid, as JSON"),
     optional("rollout", Text, "if present, the token is valid only for self-service"),
@@ -135,7 +142,11 @@ const UPSTREAM_PARAMS: &[Param] = &[
 
 pub(crate) const INIT: Doc = Doc::new(
     "Enrolls a token.",
-    &[value_with_detail::<bool, Detail<'_>>(), Content::Other("image/png"), Content::Other("text/html")],
+    &[
+        value_with_required_detail::<bool, Detail<'_>>(),
+        Content::Other("image/png"),
+        Content::Other("text/html"),
+    ],
 )
 .notes(
     "If the serial number exists, that token is reinitialised. Its type must match. `timeWindow` is \

@@ -11,7 +11,7 @@ use tessera_core::audit::search::timestamp;
 use tessera_core::decide::tokens::enrollment_link::Invite;
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Invited")]
+#[schemars(rename = "Invitation")]
 struct InviteResponse<'a> {
     serial: &'a str,
     link: &'a str,

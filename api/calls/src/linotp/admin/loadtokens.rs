@@ -3,9 +3,11 @@
 //! Tessera adds the parameters `strict` (default true: as in LinOTP, one bad row aborts the import), `dryrun`,
 //! `owners`, `encoding` and `report=lines`, which streams one JSON object per batch instead of returning XML.
 
+use schemars::JsonSchema;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    Content, Doc, File, Flag, Number, OneOf, Secret, Text, optional, required, value,
+    Content, Doc, File, Flag, JsonObject, Number, OneOf, Secret, Text, optional, required,
+    value_with_required_detail,
 };
 use tessera_api_http::error::{self, Failure};
 use tessera_api_http::params::Params;
@@ -21,9 +23,23 @@ use tessera_core::import::format::Format;
 use tessera_core::secret::SecretText;
 use tessera_node::{ImportJob, ImportJobError};
 
+#[derive(JsonSchema)]
+#[expect(dead_code, reason = "only used for the schema")]
+struct TokenImport {
+    imported: u64,
+    /// The `line` and `reason` of each row that was not imported.
+    failed: Vec<JsonObject>,
+    ignored: Vec<String>,
+    warnings: Vec<String>,
+}
+
 pub(crate) const LOADTOKENS: Doc = Doc::new(
     "Imports a token file.",
-    &[value::<bool>(), Content::Other("text/xml"), Content::Other("application/x-ndjson")],
+    &[
+        value_with_required_detail::<String, TokenImport>(),
+        Content::Other("text/xml"),
+        Content::Other("application/x-ndjson"),
+    ],
 )
 .notes(
     "File uploads get an XML reply. With `report=lines`, the reply is one JSON line per batch. If a retry \

@@ -17,7 +17,7 @@ use tessera_core::secret::SecretText;
 
 pub(crate) const LOGIN: Doc = Doc::new(
     "Starts an administrator session.",
-    &[value_with_detail::<bool, Message>(), value_with_detail::<bool, Rejection>()],
+    &[value_with_detail::<bool, Rejection>(), value_with_detail::<bool, Message>()],
 )
 .notes(
     "Sets the cookies `access_token_cookie` and `csrf_access_token`, plus copies with \
@@ -94,6 +94,7 @@ fn outage() -> Failure {
 
 /// The `detail` of a rejected login.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "SignInRejection")]
 pub(crate) struct Rejection {
     pub(crate) message: &'static str,
     /// A stable reason code: `bad_credentials`, `otp_required`, `token_required` or `basic_auth_required`. This field

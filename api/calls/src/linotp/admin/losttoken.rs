@@ -9,6 +9,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ReplacementToken")]
 struct LostTokenValue<'a> {
     serial: &'a str,
     init: bool,

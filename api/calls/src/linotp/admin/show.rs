@@ -1,9 +1,8 @@
 //! `ANY /admin/show`: the token list.
 
-use std::borrow::Cow;
 use std::io;
 
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Number, OneOf, Text, USER, optional, value};
@@ -13,6 +12,7 @@ use tessera_api_http::reply::date::http_date;
 use tessera_api_http::reply::{self, LazyList, Members, Reply, escape_token_cell, token_table};
 use tessera_core::decide::tokens::show::{ShowTokens, TokenPage, TokenRow};
 
+use super::token_schema::TokenRecord;
 use crate::linotp::token_rows::TokenRows;
 use crate::linotp::token_rows::list_tokens;
 
@@ -37,20 +37,6 @@ impl Serialize for Cell {
     }
 }
 
-impl JsonSchema for Cell {
-    fn inline_schema() -> bool {
-        true
-    }
-
-    fn schema_name() -> Cow<'static, str> {
-        "Cell".into()
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({ "type": ["string", "integer", "boolean", "array", "object"] })
-    }
-}
-
 impl Cell {
     /// Formats the value like LinOTP's CSV export: `True`, `['realm']`.
     fn into_csv(self) -> String {
@@ -69,12 +55,15 @@ impl Cell {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TokenRecordPage")]
 struct Listing {
+    #[schemars(with = "Vec<TokenRecord>")]
     data: LazyList<Members<Cell>>,
     resultset: ResultSet,
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TokenRecordPaging")]
 struct ResultSet {
     pages: u64,
     pagesize: u64,

@@ -1,8 +1,9 @@
 //! `POST /admin/testresolver`: tests a resolver's connection.
 
+use schemars::JsonSchema;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, Text, required, value};
+use tessera_api_http::endpoint_doc::{AnyJson, Doc, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::users::resolver::{TestResolver, TestResolverReply};
@@ -10,21 +11,36 @@ use tessera_core::facts::ResolverTest;
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver_failure::ResolverFailure;
 
-pub(crate) const TESTRESOLVER: Doc = Doc::new("Tests a resolver's connection.", &[value::<Value>()])
-    .notes(
-        "A failed test has a `cause`: a stable code such as `credentials_refused` or `no_response`. The \
+#[derive(JsonSchema)]
+#[schemars(extend("required" = ["result", "desc"]))]
+#[expect(dead_code, reason = "only used for the schema")]
+struct ResolverTestReport {
+    /// A boolean for SQL and passwd resolvers. Otherwise `error`, or a string that starts with `success`.
+    #[schemars(extend("type" = ["boolean", "string"]))]
+    result: Value,
+    /// `rows` and `err_string` for SQL and passwd resolvers. Otherwise the users found, or an error message.
+    desc: AnyJson,
+    /// Present if the test failed.
+    cause: String,
+    note: String,
+}
+
+pub(crate) const TESTRESOLVER: Doc =
+    Doc::new("Tests a resolver's connection.", &[value::<ResolverTestReport>()])
+        .notes(
+            "A failed test has a `cause`: a stable code such as `credentials_refused` or `no_response`. The \
          other codes are `anonymous_bind_refused`, `certificate_name_mismatch`, \
          `unknown_certificate_authority`, `certificate_expired`, `certificate_invalid`, `tls_failed`, \
          `unknown_host`, `connection_refused`, `base_dn_not_found`, `database_not_found`, \
          `table_not_found` (also for a missing column), `file_not_found`, `permission_denied`, \
          `no_usable_line` and `other`. If several servers fail, the most specific cause is reported.",
-    )
-    .with_params(&[&[required("name", Text, "the resolver")]])
-    .listing()
-    .differs_from_linotp(
-        "The reply also names SQL columns that do not exist and, in `note`, LDAP attributes that no user \
+        )
+        .with_params(&[&[required("name", Text, "the resolver")]])
+        .listing()
+        .differs_from_linotp(
+            "The reply also names SQL columns that do not exist and, in `note`, LDAP attributes that no user \
          has. The users of a passwd file are counted.",
-    );
+        );
 
 pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
     let outcome = call.run(TestResolver { name: call.params.get_owned("name") }).await?;

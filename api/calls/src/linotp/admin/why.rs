@@ -15,7 +15,7 @@ use tessera_core::decide::protection::status::UnfamiliarAttempts;
 use tessera_node::audit::AuditLogRow;
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Answer")]
+#[schemars(rename = "LoginDiagnosis")]
 struct LoginDiagnosisResponse {
     /// `ready` if the user can log in, otherwise one of:
     ///
@@ -59,6 +59,7 @@ struct UnfamiliarFailures {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TokenDiagnosis")]
 struct Token {
     serial: String,
     #[serde(rename = "type")]

@@ -37,8 +37,16 @@ const SORT_FIELDS: [(&str, &str); 13] = [
 
 /// An empty object.
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Nothing")]
 struct EmptyObject {}
+
+/// A number in the token info. LinOTP stores some as strings, which a migration keeps.
+#[derive(JsonSchema)]
+#[schemars(untagged)]
+#[expect(dead_code, reason = "only used for the schema")]
+enum TokenInfoNumber {
+    Number(serde_json::Number),
+    Text(String),
+}
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -60,9 +68,13 @@ struct Token {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct TokenConfiguration {
+    #[schemars(with = "Option<String>")]
     hash_lib: Value,
+    #[schemars(with = "Option<TokenInfoNumber>")]
     time_window: Value,
+    #[schemars(with = "Option<TokenInfoNumber>")]
     time_shift: Value,
+    #[schemars(with = "Option<TokenInfoNumber>")]
     time_step: Value,
     count_window: u32,
     sync_window: u32,
@@ -72,6 +84,7 @@ struct TokenConfiguration {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "TokenOwner")]
 struct UserInfo {
     user_id: String,
     username: String,
@@ -81,6 +94,7 @@ struct UserInfo {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "TokenOwnerResolver")]
 struct ResolverInfo {
     resolver_name: String,
     resolver_class: String,
@@ -88,10 +102,15 @@ struct ResolverInfo {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "TokenUsage")]
 struct UsageData {
+    #[schemars(with = "Option<TokenInfoNumber>")]
     login_attempts: Value,
+    #[schemars(with = "Option<TokenInfoNumber>")]
     max_login_attempts: Value,
+    #[schemars(with = "Option<TokenInfoNumber>")]
     successful_login_attempts: Value,
+    #[schemars(with = "Option<TokenInfoNumber>")]
     max_successful_login_attempts: Value,
     last_successful_login_attempt: Option<String>,
     failed_login_attempts: u32,

@@ -19,6 +19,7 @@ const DEFAULT_PAGE_SIZE: u64 = 15;
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "AuditRecord")]
 struct Record<'a> {
     id: u64,
     timestamp: String,
@@ -47,6 +48,7 @@ struct Record<'a> {
 #[derive(JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[expect(dead_code, reason = "only used for the schema")]
+#[schemars(rename = "AuditRecordPage")]
 struct Page<'a> {
     page: u64,
     /// Records on this page.

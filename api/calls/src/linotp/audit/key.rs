@@ -9,6 +9,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::audit_access::ViewAudit;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AuditKey")]
 struct Key {
     /// The signature algorithm, always `Ed25519`.
     algorithm: &'static str,

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Content, Doc, Flag, Param, Text, bare_json, optional};
+use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, Flag, Param, Text, bare_json, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{Reply, quoted_cell, to_single_line_json};
@@ -45,12 +45,14 @@ const CELL_NAMES: [&str; 17] = [
 ];
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AuditTableRow")]
 struct Row {
     id: u64,
     /// The values in this order:
     ///
     /// number, date, `sig_check` (`OK` or `FAIL`), `missing_line`, action, success (`0` or `1`), serial, `token_type`,
     /// user, realm, administrator, `action_detail`, info, `linotp_server`, client, `log_level`, `clearance_level`.
+    #[schemars(with = "Vec<AnyJson>")]
     cell: Vec<Value>,
     /// The names of the cells.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,6 +65,7 @@ struct Row {
 /// A page of search results.
 #[derive(JsonSchema)]
 #[expect(dead_code, reason = "only used for the schema")]
+#[schemars(rename = "AuditTable")]
 struct Page {
     page: u64,
     rows: Vec<Row>,

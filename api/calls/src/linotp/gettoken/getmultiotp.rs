@@ -43,7 +43,7 @@ pub(crate) async fn getmultiotp(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Listed")]
+#[schemars(rename = "OtpList")]
 struct OtpListResponse<'a> {
     #[serde(rename = "type")]
     token_type: &'a str,
@@ -58,7 +58,6 @@ struct OtpListResponse<'a> {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
-#[schemars(rename = "MultiOtpResponse")]
 enum OtpEntry<'a> {
     Value(&'a str),
     InStep { otpval: &'a str, time: String },

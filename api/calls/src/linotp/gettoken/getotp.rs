@@ -21,6 +21,7 @@ pub(crate) const GETOTP: Doc =
         );
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "CurrentOtp")]
 struct OtpResponse<'a> {
     result: bool,
     otpval: &'a str,
@@ -30,7 +31,6 @@ struct OtpResponse<'a> {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "NotOne")]
 struct NoUniqueToken<'a> {
     result: bool,
     description: &'a str,

@@ -13,6 +13,7 @@ use tessera_core::decide::admins::own_permissions::AdminContext;
 pub(crate) const COPYRIGHT: &str = "Copyright the authors of Tessera, Apache License 2.0";
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AdminContext")]
 struct Context {
     version: &'static str,
     copyright: &'static str,
@@ -22,6 +23,7 @@ struct Context {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "AdminPermissions")]
 struct Permissions {
     in_realm: BTreeMap<String, BTreeSet<String>>,
     any_realm: BTreeSet<String>,

@@ -24,7 +24,6 @@ const DEFAULT_PAGE_SIZE: usize = 50;
 
 /// A report in the list. Fields for which Tessera has no data are empty.
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Listed")]
 struct ReportEntry {
     timestamp: String,
     event: String,
@@ -59,6 +58,7 @@ const SORTABLE_COLUMNS: [&str; 9] =
     ["timestamp", "event", "realm", "parameter", "value", "count", "detail", "description", "session"];
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ReportPaging")]
 struct Paging {
     pages: usize,
     pagesize: usize,

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, Flag, Number, Text, optional, required, value, value_with_detail,
+    Doc, Flag, JsonObject, Number, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
@@ -101,7 +101,7 @@ pub(crate) async fn set_default(call: Call) -> Result<Reply, Failure> {
     Ok(success_map_reply(names.into_iter().map(|name| format!("set {name}"))))
 }
 
-pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<Members<AnyJson>>()])
+pub(crate) const GET_CONFIG: Doc = Doc::new("Shows the configuration.", &[value::<JsonObject>()])
     .with_params(&[&[optional("key", Text, "return only this entry")]])
     .notes(
         "Policies appear as `Policy.NAME.action` and so on. Providers appear as `SMSProvider.NAME`, with \

@@ -10,8 +10,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, File, Flag, Number, OneOf, Param, Text, optional, path_param, required, value,
-    value_with_detail,
+    AnyJson, Content, Doc, File, Flag, JsonObject, Number, OneOf, Param, Text, optional, path_param,
+    required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
@@ -34,6 +34,7 @@ const FIELDS: [&str; 7] = ["action", "scope", "realm", "user", "time", "client",
 
 /// A policy.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Policy")]
 struct PolicyResponse<'a> {
     action: &'a str,
     scope: &'a str,
@@ -63,15 +64,17 @@ impl<'a> From<&'a Policy> for PolicyResponse<'a> {
 
 /// Whether an action is allowed, and by which policies.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PolicyCheck")]
 struct Permission {
     allowed: bool,
     /// The policies by name, or a message if the scope has none.
+    #[schemars(with = "AnyJson")]
     policy: Value,
 }
 
 /// Whether a policy applies to a request, and why.
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Explained")]
+#[schemars(rename = "PolicyExplanation")]
 struct ExplanationEntry<'a> {
     policy: PolicyResponse<'a>,
     counts: bool,
@@ -401,11 +404,8 @@ fn definition_json(definition: &Definition) -> Value {
     response
 }
 
-pub(crate) const GET_POLICY_DEF: Doc = Doc::new(
-    "Lists the available actions.",
-    &[value::<Members<AnyJson>>()],
-)
-.with_params(&[&[optional("scope", Text, "filter by scope")]]);
+pub(crate) const GET_POLICY_DEF: Doc = Doc::new("Lists the available actions.", &[value::<JsonObject>()])
+    .with_params(&[&[optional("scope", Text, "filter by scope")]]);
 
 pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
     lowercase_params(&mut call);
@@ -428,7 +428,7 @@ pub(crate) async fn get_policy_def(mut call: Call) -> Result<Reply, Failure> {
 
 /// The names of the policies that an import would create, change or leave unchanged.
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "WouldImport")]
+#[schemars(rename = "PolicyImportPreview")]
 struct DryRunSummary {
     created: Vec<String>,
     changed: Vec<String>,

@@ -18,6 +18,7 @@ use tessera_core::decide::system::provider::{
 /// A message provider.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "PascalCase")]
+#[schemars(rename = "Provider")]
 struct ProviderResponse {
     class: String,
     timeout: String,

@@ -12,6 +12,7 @@ use tessera_core::decide::users::realm::{
 use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "RealmDefinition")]
 struct Realm {
     realmname: String,
     entry: String,
@@ -81,14 +82,14 @@ pub(crate) async fn set_realm(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Deleted")]
+#[schemars(rename = "RealmDeletion")]
 struct DelRealmResponse {
     #[serde(rename = "delRealm")]
     del_realm: DelRealmResult,
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "DeletedResult")]
+#[schemars(rename = "RealmDeletionOutcome")]
 struct DelRealmResult {
     result: bool,
 }

@@ -33,6 +33,7 @@ pub(crate) struct ResolverSummary {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ResolverDefinition")]
 struct ResolverResponse {
     #[serde(rename = "type")]
     kind: &'static str,
@@ -48,7 +49,6 @@ struct ResolverResponse {
 
 /// The reply when no resolver has the requested name.
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Unknown")]
 struct MissingResolver {
     #[serde(rename = "type")]
     kind: Option<&'static str>,

@@ -19,6 +19,7 @@ struct SecurityModule {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "SecurityModuleState")]
 struct ModuleState {
     active_security_module: &'static str,
     connected: bool,

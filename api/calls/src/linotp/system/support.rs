@@ -19,6 +19,7 @@ pub(crate) async fn get_support_info(call: Call) -> Result<Reply, Failure> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SupportDetail")]
 struct Reason {
     reason: String,
 }

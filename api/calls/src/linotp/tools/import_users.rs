@@ -23,6 +23,7 @@ use tessera_node::{check_passwords, has_password, run_blocking};
 
 /// The imported users, keyed by ID. Despite its name, `updated` lists the unchanged users.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "UserImport")]
 struct ImportResponse {
     created: BTreeMap<String, String>,
     updated: BTreeMap<String, String>,

@@ -11,6 +11,7 @@ use tessera_core::decide::users::resolver::{MigrateResolver, MigrationSummary};
 use crate::linotp::system::resolver::ResolverSummary;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ResolverMigration")]
 struct MigrationResponse {
     src: ResolverSummary,
     target: ResolverSummary,

@@ -9,7 +9,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::admins::own_password::ChangeOwnPassword;
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Text")]
+#[schemars(rename = "PasswordChangeDetail")]
 struct ReplyDetail {
     detail: &'static str,
 }

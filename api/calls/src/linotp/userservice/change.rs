@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, ONE_SERIAL, Secret, Text, optional, required, value,
+    Content, Doc, JsonObject, ONE_SERIAL, Secret, Text, optional, required, value,
 };
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_api_http::reply::{self, Reply, ReplyOutcome};
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
 use tessera_core::decide::selfservice::claim_token::{ClaimToken, FindUnassignedToken};
 use tessera_core::decision::Refusal;
@@ -14,7 +14,7 @@ use tessera_core::user::Serial;
 
 use super::SESSION;
 
-const REPLIES: &[Content] = &[value::<Members<AnyJson>>()];
+const REPLIES: &[Content] = &[value::<JsonObject>()];
 
 const fn token_doc(summary: &'static str) -> Doc {
     Doc::new(summary, REPLIES)

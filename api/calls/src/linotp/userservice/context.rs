@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, Flag, optional, value, value_with_detail};
+use tessera_api_http::endpoint_doc::{Content, Doc, Flag, JsonObject, optional, value, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, PRODUCT, Reply};
 use tessera_core::decide::directory::user::KnownUser;
@@ -19,7 +19,7 @@ use crate::linotp::manage::context;
 
 pub(crate) const PRE_CONTEXT: Doc = Doc::new(
     "Returns the settings for the self-service login page.",
-    &[value_with_detail::<bool, AnyJson>(), Content::Failure],
+    &[value_with_detail::<bool, JsonObject>(), Content::Failure],
 );
 
 pub(crate) async fn pre_context(call: Call) -> Result<Reply, Failure> {
@@ -59,7 +59,7 @@ fn public_context(options: &LoginPageInfo, extra: Map<String, Value>) -> Map<Str
 }
 
 pub(crate) const CONTEXT: Doc =
-    Doc::new("Returns the user's identity and permissions.", &[value_with_detail::<bool, AnyJson>()])
+    Doc::new("Returns the user's identity and permissions.", &[value_with_detail::<bool, JsonObject>()])
         .with_params(&[SESSION]);
 
 pub(crate) async fn context(call: Call) -> Result<Reply, Failure> {
@@ -116,7 +116,7 @@ pub(crate) async fn userinfo(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(user_attributes(&require_account(&call, "userinfo").await?.user)))
 }
 
-pub(crate) const TOKENS: Doc = Doc::new("Lists the user's own tokens.", &[value::<Vec<AnyJson>>()])
+pub(crate) const TOKENS: Doc = Doc::new("Lists the user's own tokens.", &[value::<Vec<JsonObject>>()])
     .with_params(&[SESSION, &[optional("active", Flag, "filter by enabled state")]])
     .differs_from_linotp(
         "`active=false` lists disabled tokens. Pending tokens are listed only after the second factor, \

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, ONE_SERIAL, QR_PARAMS, Secret, Text, optional, required, value, value_with_detail,
+    Doc, JsonObject, ONE_SERIAL, QR_PARAMS, Secret, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply, image_tag};
@@ -39,13 +39,15 @@ pub(crate) async fn enroll(mut call: Call) -> Result<Reply, Failure> {
     Ok(form.reply(&enrolled))
 }
 
-pub(crate) const BEGIN_PASSKEY: Doc =
-    Doc::new("Returns fresh passkey creation options for a token.", &[value_with_detail::<bool, AnyJson>()])
-        .with_params(&[SESSION, ONE_SERIAL])
-        .differs_from_linotp(
-            "A token that already has its passkey is rejected. The current `fido2_rp_id` is used, so that no \
+pub(crate) const BEGIN_PASSKEY: Doc = Doc::new(
+    "Returns fresh passkey creation options for a token.",
+    &[value_with_detail::<bool, JsonObject>()],
+)
+.with_params(&[SESSION, ONE_SERIAL])
+.differs_from_linotp(
+    "A token that already has its passkey is rejected. The current `fido2_rp_id` is used, so that no \
              passkey is created for a domain that you have given up.",
-        );
+);
 
 pub(crate) async fn begin_passkey(call: Call) -> Result<Reply, Failure> {
     Ok(init::enrollment_json(
@@ -56,7 +58,7 @@ pub(crate) async fn begin_passkey(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const FINISH_PASSKEY: Doc =
-    Doc::new("Registers a passkey created by the browser.", &[value_with_detail::<bool, AnyJson>()])
+    Doc::new("Registers a passkey created by the browser.", &[value_with_detail::<bool, JsonObject>()])
         .with_params(&[
             SESSION,
             ONE_SERIAL,
@@ -72,7 +74,7 @@ pub(crate) async fn finish_passkey(call: Call) -> Result<Reply, Failure> {
     Ok(init::enrollment_json(&call.run_in_session("fido2_activate_finish", action).await?))
 }
 
-pub(crate) const OCRA: Doc = Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<AnyJson>()])
+pub(crate) const OCRA: Doc = Doc::new("Runs the second step of an OCRA2 rollout.", &[value::<JsonObject>()])
     .with_params(&[SESSION, ONE_SERIAL, &[required("activationcode", Secret, "the code shown by the app")]]);
 
 pub(crate) async fn activate_ocra(mut call: Call) -> Result<Reply, Failure> {

@@ -14,6 +14,7 @@ use super::SESSION;
 use crate::linotp::audit::search;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "UserHistory")]
 struct Grid {
     page: u64,
     total: u64,
@@ -21,6 +22,7 @@ struct Grid {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "UserHistoryRow")]
 struct Row {
     id: u64,
     /// Date in UTC, action, success, serial, token type, administrator, action detail, info.

@@ -4,7 +4,7 @@ use data_encoding::BASE32;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Secret, TRANSACTION_PARAMS, Text, optional, value, value_with_detail,
+    Content, Doc, JsonObject, Secret, TRANSACTION_PARAMS, Text, optional, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
@@ -24,7 +24,7 @@ use tessera_core::secret::SecretText;
 
 use super::{SESSION, response};
 
-pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one or more steps.", &[value_with_detail::<bool, AnyJson>()])
+pub(crate) const LOGIN: Doc = Doc::new("Signs a user in to self-service, in one or more steps.", &[value_with_detail::<bool, JsonObject>()])
     .notes("Pass `session` to continue: `serial` issues a challenge, `otp` answers it, and `transactionid` polls for a phone's response. `session` alone polls the pending challenge, or issues one.")
     .with_params(&[
         SESSION,

@@ -3,7 +3,8 @@
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Doc, ONE_SERIAL, Secret, TRANSACTION_PARAMS, Text, optional, required, value, value_with_detail,
+    Doc, JsonObject, ONE_SERIAL, Secret, TRANSACTION_PARAMS, Text, optional, required, value,
+    value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
@@ -18,7 +19,7 @@ use crate::linotp::validate::{self, check_status};
 
 pub(crate) const VERIFY: Doc = Doc::new(
     "Tests one of the user's tokens.",
-    &[value_with_detail::<bool, AnyJson>()],
+    &[value_with_detail::<bool, JsonObject>()],
 )
 .notes(
     "`serial` alone issues a challenge; a transaction ID alone returns its status. A test counts as a login.",
@@ -91,7 +92,7 @@ fn refusal_as_false(result: Result<Reply, Failure>) -> Result<Reply, Failure> {
 }
 
 pub(crate) const ACTIVATE: Doc =
-    Doc::new("Issues the first challenge to a paired phone.", &[value_with_detail::<bool, AnyJson>()])
+    Doc::new("Issues the first challenge to a paired phone.", &[value_with_detail::<bool, JsonObject>()])
         .with_params(&[SESSION, ONE_SERIAL]);
 
 pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
@@ -108,7 +109,7 @@ pub(crate) async fn activate(call: Call) -> Result<Reply, Failure> {
 
 pub(crate) const STATUS: Doc = Doc::new(
     "Checks whether a phone has answered its first challenge.",
-    &[value_with_detail::<bool, AnyJson>()],
+    &[value_with_detail::<bool, JsonObject>()],
 )
 .with_params(&[
     SESSION,
@@ -126,7 +127,7 @@ pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) const FINISH_OCRA: Doc =
-    Doc::new("Runs the last step of an OCRA2 rollout.", &[value::<AnyJson>()]).with_params(&[
+    Doc::new("Runs the last step of an OCRA2 rollout.", &[value::<JsonObject>()]).with_params(&[
         SESSION,
         TRANSACTION_PARAMS,
         &[required("pass", Secret, "the app's response")],

@@ -5,12 +5,13 @@ use std::convert::identity;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Flag, Param, QR_PARAMS, Secret, Text, USER, optional, value_with_detail,
+    Content, Doc, Flag, Param, QR_PARAMS, Secret, Text, USER, optional, value_with_detail,
 };
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Members, Reply};
+use tessera_api_http::reply::Reply;
 use tessera_core::decide::login::validate::Check;
 
+use super::detail_schema::DetailSchema;
 use super::idempotency::{self, CheckOutcome};
 use super::login_source::{CALLING_STATION_ID, source};
 use super::passkey;
@@ -30,11 +31,8 @@ const RESERVED_PARAMS: [&str; 10] = [
     "auth_info",
 ];
 
-const CHECK_REPLIES: &[Content] = &[
-    value_with_detail::<bool, Members<AnyJson>>(),
-    Content::Other("text/html"),
-    Content::Other("image/png"),
-];
+const CHECK_REPLIES: &[Content] =
+    &[value_with_detail::<bool, DetailSchema>(), Content::Other("text/html"), Content::Other("image/png")];
 
 /// Parameters shared by all check endpoints, excluding the parameters that identify the user.
 pub(super) const OPTIONS: &[Param] = &[

@@ -1,12 +1,13 @@
 //! `ANY /validate/check_s`: check by serial.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Content, Doc, QR_PARAMS, USER, value_with_detail};
+use tessera_api_http::endpoint_doc::{Content, Doc, QR_PARAMS, USER, value_with_detail};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Members, Reply, status_false_reply};
+use tessera_api_http::reply::{Reply, status_false_reply};
 use tessera_core::decide::login::validate::{Check, CheckSerial};
 
 use super::check::{OPTIONS, options};
+use super::detail_schema::DetailSchema;
 use super::idempotency::{self, CheckOutcome};
 use super::login_source::source;
 use super::response::{QrOptions, render};
@@ -14,7 +15,7 @@ use super::response::{QrOptions, render};
 pub(crate) const CHECK_S: Doc = Doc::new(
     "Checks an OTP against a token.",
     &[
-        value_with_detail::<bool, Members<AnyJson>>(),
+        value_with_detail::<bool, DetailSchema>(),
         Content::FalseStatus,
         Content::Other("text/html"),
         Content::Other("image/png"),

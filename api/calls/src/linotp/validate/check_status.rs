@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
@@ -13,9 +14,21 @@ use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
 
 use super::detail::{fields, merge_fields};
+use super::detail_schema::DetailSchema;
 use super::response::login_failed;
 
-#[derive(Serialize)]
+#[derive(JsonSchema)]
+#[schemars(extend("required" = []))]
+#[expect(dead_code, reason = "only used for the schema")]
+struct TransactionStatusDetail<'a> {
+    /// The challenges by transaction ID.
+    transactions: Members<Status<'a>>,
+    #[schemars(flatten)]
+    login: DetailSchema,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TransactionStatus")]
 struct Status<'a> {
     received_count: u32,
     received_tan: bool,
@@ -29,33 +42,37 @@ struct Status<'a> {
     token: Token<'a>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TransactionToken")]
 struct Token<'a> {
     serial: &'a str,
     #[serde(rename = "type")]
     token_type: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<AnyJson>")]
     offline_info: Option<&'a serde_json::Value>,
 }
 
-pub(crate) const CHECK_STATUS: Doc =
-    Doc::new("Returns the status of challenges.", &[value_with_detail::<bool, Members<AnyJson>>()])
-        .notes(
-            "`true` means that challenges exist; `detail.transactions` lists them by ID. A login is complete \
+pub(crate) const CHECK_STATUS: Doc = Doc::new(
+    "Returns the status of challenges.",
+    &[value_with_detail::<bool, TransactionStatusDetail<'_>>()],
+)
+.notes(
+    "`true` means that challenges exist; `detail.transactions` lists them by ID. A login is complete \
              when one is `closed` with `valid_tan`. Poll at the entry point that opened the challenge. The \
              calling station does not have to match. For a push token, poll until the phone has answered, \
              then send the transaction with an empty `pass` to complete one login.",
-        )
-        .with_params(&[
-            TRANSACTION_PARAMS,
-            USER,
-            &[
-                optional("pass", Secret, "the PIN"),
-                optional("serial", Text, "restrict to this serial number"),
-                optional("use_offline", Text, "if present, include offline login data"),
-            ],
-        ])
-        .differs_from_linotp("Only challenges that were opened at `/validate` are shown.");
+)
+.with_params(&[
+    TRANSACTION_PARAMS,
+    USER,
+    &[
+        optional("pass", Secret, "the PIN"),
+        optional("serial", Text, "restrict to this serial number"),
+        optional("use_offline", Text, "if present, include offline login data"),
+    ],
+])
+.differs_from_linotp("Only challenges that were opened at `/validate` are shown.");
 
 pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
     let pass = call.params.take_secret("pass");

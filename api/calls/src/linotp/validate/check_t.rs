@@ -5,8 +5,7 @@ use serde::Serialize;
 use serde_json::json;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
-    AnyJson, Content, Doc, Flag, QR_PARAMS, Secret, TRANSACTION_PARAMS, Text, optional, required,
-    value_with_detail,
+    Content, Doc, Flag, QR_PARAMS, Secret, TRANSACTION_PARAMS, Text, optional, required, value_with_detail,
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
@@ -15,11 +14,12 @@ use tessera_core::decide::login::transaction::{CheckTransaction, TransactionVerd
 
 use super::check::options;
 use super::detail::{Member, fields, merge_fields, verdict_fields};
+use super::detail_schema::DetailSchema;
 use super::login_source::{CALLING_STATION_ID, source};
 use super::response::{QrOptions, login_failed, render};
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Value")]
+#[schemars(rename = "TransactionCheck")]
 struct CheckResult {
     value: bool,
     failcount: u32,
@@ -28,8 +28,8 @@ struct CheckResult {
 pub(crate) const CHECK_T: Doc = Doc::new(
     "Checks the response to a challenge.",
     &[
-        value_with_detail::<CheckResult, Members<AnyJson>>(),
-        value_with_detail::<bool, Members<AnyJson>>(),
+        value_with_detail::<CheckResult, DetailSchema>(),
+        value_with_detail::<bool, DetailSchema>(),
         Content::Other("text/html"),
         Content::Other("image/png"),
     ],

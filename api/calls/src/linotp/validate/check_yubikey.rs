@@ -2,17 +2,18 @@
 
 use serde_json::json;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, Secret, required, value_with_detail};
+use tessera_api_http::endpoint_doc::{Doc, Secret, required, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
 use tessera_core::decide::login::transaction::CheckYubikey;
 
 use super::check::options;
 use super::detail::{fields, merge_fields};
+use super::detail_schema::DetailSchema;
 use super::response::login_failed;
 
 pub(crate) const CHECK_YUBIKEY: Doc =
-    Doc::new("Checks a YubiKey OTP.", &[value_with_detail::<bool, Members<AnyJson>>()])
+    Doc::new("Checks a YubiKey OTP.", &[value_with_detail::<bool, DetailSchema>()])
         .with_params(&[&[required(
             "pass",
             Secret,

@@ -15,12 +15,12 @@ const MEDIA_TYPE: &str = "application/fido.trusted-apps+json";
 /// The trusted facet list that U2F clients fetch from the application ID.
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(rename = "Trusted")]
 struct TrustedFacetList {
     trusted_facets: [Facets; 1],
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TrustedFacets")]
 struct Facets {
     version: Version,
     ids: Vec<String>,
@@ -28,6 +28,7 @@ struct Facets {
 
 /// The protocol version.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "FacetVersion")]
 struct Version {
     major: u32,
     minor: u32,

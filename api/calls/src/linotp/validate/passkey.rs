@@ -24,6 +24,7 @@ const MESSAGE: &str = "Please log in with your passkey";
 
 /// Options for `navigator.credentials.get`.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PasskeyRequestOptions")]
 struct RequestOptions<'a> {
     transaction_id: &'a str,
     challenge: &'a str,
@@ -34,6 +35,7 @@ struct RequestOptions<'a> {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PasskeyChallenge")]
 pub(crate) struct Detail<'a> {
     passkey: RequestOptions<'a>,
     transaction_id: &'a str,
@@ -86,7 +88,7 @@ impl<'a> Detail<'a> {
 
 /// The list of related origins, which browsers fetch.
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Related")]
+#[schemars(rename = "RelatedOrigins")]
 struct OriginList {
     origins: Vec<String>,
 }

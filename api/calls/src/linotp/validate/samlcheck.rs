@@ -5,16 +5,18 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, USER, value_with_detail};
+use tessera_api_http::endpoint_doc::{Doc, USER, value_with_detail};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Members, Reply};
+use tessera_api_http::reply::Reply;
 use tessera_core::decide::login::validate::{CheckSaml, SamlVerdict};
 
 use super::check::{self, OPTIONS};
+use super::detail_schema::DetailSchema;
 use super::push_wait::{self, PhoneConfirmation};
 use super::response::{login_failed, render_as};
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SamlCheck")]
 struct SamlCheckValue {
     auth: bool,
     attributes: BTreeMap<&'static str, Option<String>>,
@@ -22,7 +24,7 @@ struct SamlCheckValue {
 
 pub(crate) const SAMLCHECK: Doc = Doc::new(
     "Checks a user's OTP and returns their attributes.",
-    &[value_with_detail::<SamlCheckValue, Members<AnyJson>>(), value_with_detail::<bool, Members<AnyJson>>()],
+    &[value_with_detail::<SamlCheckValue, DetailSchema>(), value_with_detail::<bool, DetailSchema>()],
 )
 .notes(
     "`attributes` is populated when `allowSamlAttributes` is `True` and the login succeeds. They are \

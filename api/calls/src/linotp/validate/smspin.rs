@@ -1,19 +1,20 @@
 //! `ANY /validate/smspin`: sends an SMS if the PIN is correct.
 
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{AnyJson, Doc, USER, value_with_detail};
+use tessera_api_http::endpoint_doc::{Doc, USER, value_with_detail};
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{Members, Reply, ReplyOutcome};
+use tessera_api_http::reply::{Reply, ReplyOutcome};
 use tessera_core::decide::login::validate::{Check, Verdict};
 
 use super::check::{self, OPTIONS};
+use super::detail_schema::DetailSchema;
 use super::response::{login_failed, render_as};
 
 /// Only tokens of this type are considered.
 const TOKEN_TYPE: &str = "sms";
 
 pub(crate) const SMSPIN: Doc =
-    Doc::new("Sends an OTP by SMS if the PIN is correct.", &[value_with_detail::<bool, Members<AnyJson>>()])
+    Doc::new("Sends an OTP by SMS if the PIN is correct.", &[value_with_detail::<bool, DetailSchema>()])
         .notes("`true` means that the SMS is being sent.")
         .with_params(&[USER, OPTIONS])
         .extra_params("an option specific to the token type")

@@ -10,7 +10,7 @@ use tessera_core::decide::admins::api_key::{CreateApiKey, ListApiKeys, RevokeApi
 use tessera_core::time::UnixMillis;
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Listed")]
+#[schemars(rename = "ApiKey")]
 struct KeySummary {
     name: String,
     scopes: Vec<String>,
@@ -24,7 +24,7 @@ struct KeySummary {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Created")]
+#[schemars(rename = "CreatedApiKey")]
 struct CreatedKey<'a> {
     /// The key. It is shown only once.
     key: &'a str,

@@ -19,14 +19,12 @@ use tessera_node::backup::{BackupStream, StartBackupError};
 /// The content type; readers also recognise the archive by its first bytes.
 const ARCHIVE: HeaderValue = HeaderValue::from_static("application/vnd.tessera.archive");
 
-pub(crate) const BACKUP: Doc = Doc::new(
-    "Streams a backup of the entire state.",
-    &[Content::Other("application/vnd.tessera.archive"), value::<bool>()],
-)
-.notes(
-    "`tessera backup create` encrypts this stream into a file. The stream is incomplete without its \
+pub(crate) const BACKUP: Doc =
+    Doc::new("Streams a backup of the entire state.", &[Content::Other("application/vnd.tessera.archive")])
+        .notes(
+            "`tessera backup create` encrypts this stream into a file. The stream is incomplete without its \
      last part. A node serves one backup at a time.",
-);
+        );
 
 pub(crate) async fn backup(call: Call) -> Result<Reply, Failure> {
     match call.shared.node.backup(call.caller.clone()).await {

@@ -9,6 +9,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::cluster::node_registry::InviteNode;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "JoinToken")]
 struct Token {
     /// The new node's ID, which must appear in its certificate.
     node: u64,

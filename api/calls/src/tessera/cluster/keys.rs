@@ -13,6 +13,7 @@ use tessera_core::secret::KeyId;
 use tessera_node::KeyStatus;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ClusterKeyStatus")]
 struct Status {
     /// The key used to encrypt secrets.
     current: Option<u32>,
@@ -23,6 +24,7 @@ struct Status {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ClusterKey")]
 struct Key {
     id: u32,
     /// The key check value. Empty if no reachable node holds the key.
@@ -36,7 +38,6 @@ struct Key {
 }
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Holder")]
 struct NodeKeys {
     id: u64,
     reachable: bool,

@@ -11,7 +11,7 @@ use tessera_api_ops::cluster::{leave_cluster, leave_cluster_on_stop, node_param,
 use super::NODE;
 
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Leaving")]
+#[schemars(rename = "NodeRemoval")]
 struct RemovalStatus {
     node: u64,
     /// False if the node was already removed, or if it leaves only when it is stopped.

@@ -14,6 +14,7 @@ use tessera_node::MembershipState;
 
 /// A member as seen by the responding node.
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ClusterMember")]
 struct Member {
     id: u64,
     /// The last known `node.name`, or else the host in `raft_addr` without its domain.
@@ -50,6 +51,7 @@ struct Member {
 }
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ClusterStatus")]
 struct Status {
     node: u64,
     leader: Option<u64>,

@@ -11,6 +11,7 @@ use tessera_api_ops::cluster::{node_param, transfer_leadership};
 use super::NODE;
 
 #[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LeaderTransfer")]
 struct Leader {
     leader: u64,
     /// Duration of the transfer, excluding the preliminary checks.
