@@ -31,9 +31,6 @@ use crate::node::Node;
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval for polling the members' status.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Defaults for the `autopilot.*` settings.
-const PROMOTE_AFTER_SECONDS: u64 = 2;
-const VOTERS_MIN: u32 = 3;
 
 /// Manages membership whenever this node is the leader.
 pub(crate) async fn run(node: Node) {
@@ -116,22 +113,16 @@ fn cluster_view(
 }
 
 fn leader_zone(node: &Node) -> Option<String> {
-    let configuration = node.configuration();
-    let zone = configuration.settings.text("autopilot.leader_zone")?.trim();
-    (!zone.is_empty()).then(|| zone.to_owned())
+    node.configuration().settings.leader_zone().map(str::to_owned)
 }
 
 fn read_settings(node: &Node) -> AutopilotSettings {
     let configuration = node.configuration();
     let settings = &configuration.settings;
-    let dead_secs = settings.seconds("autopilot.remove_dead_after", 0);
-    let voters_min = settings.number("autopilot.voters_min", VOTERS_MIN);
     AutopilotSettings {
-        promote_after: Duration::from_secs(
-            settings.seconds("autopilot.promote_after", PROMOTE_AFTER_SECONDS),
-        ),
-        remove_dead_after: (dead_secs > 0).then(|| Duration::from_secs(dead_secs)),
-        voters_min: usize::try_from(voters_min).unwrap_or(usize::MAX),
+        promote_after: Duration::from_secs(settings.promote_after_seconds()),
+        remove_dead_after: settings.remove_dead_after_seconds().map(Duration::from_secs),
+        voters_min: settings.voters_min(),
     }
 }
 

@@ -1,13 +1,13 @@
 //! Determines the client's address from the socket or from a trusted proxy's headers.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
 use http::HeaderMap;
 use http::header::{FORWARDED, HeaderName};
 use ipnet::IpNet;
 use tessera_core::facts::ClientKind;
-use tessera_core::settings::Settings;
+use tessera_core::settings::{Settings, parse_address};
 
 static X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
@@ -88,7 +88,7 @@ impl<'a> AddressSources<'a> {
         if is_in(self.trusted_networks, peer) {
             return classify(self.trusted_networks, self.forwarded_for(self.trusted_networks));
         }
-        let Some(networks) = self.settings.text("client.FORWARDED_PROXY") else {
+        let Some(networks) = self.settings.trusted_proxies() else {
             return (peer, ClientKind::Peer);
         };
         let proxies =
@@ -131,7 +131,7 @@ impl<'a> AddressSources<'a> {
     }
 
     fn may_override_address(self, address: IpAddr) -> bool {
-        let Some(list) = self.settings.text("mayOverwriteClient") else { return false };
+        let Some(list) = self.settings.client_overriding_hosts() else { return false };
         let allowed =
             list.split(',').filter_map(parse_address).map(|address| Network(address.into())).collect();
         Network::with_ipv6_loopback(allowed).iter().any(|network| network.contains(address))
@@ -150,14 +150,6 @@ pub(crate) fn format_address(address: IpAddr) -> String {
     }
     text.pop();
     text
-}
-
-/// Parses an address with an optional port, quotes and brackets.
-fn parse_address(text: &str) -> Option<IpAddr> {
-    let text = text.trim().trim_matches('"');
-    let bare = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
-    let address = bare.parse().ok().or_else(|| text.parse::<SocketAddr>().ok().map(|socket| socket.ip()))?;
-    Some(IpAddr::to_canonical(&address))
 }
 
 /// Returns the last hop in a proxy chain that is not a trusted proxy.

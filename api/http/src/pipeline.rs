@@ -156,7 +156,7 @@ async fn handle(
     let auth_result = admin_auth::admit(&mut call, endpoint, &parts).await;
     // Reload the state after the read barrier to pick up changes made on other nodes.
     let configuration = if access.is_administrative() { shared.node.configuration() } else { configuration };
-    let allowed_codes = configuration.settings.text("errors");
+    let allowed_codes = configuration.settings.http_error_codes();
     let errors = HttpErrors { requested: httperror.as_deref(), allowed_codes, doc: Some(endpoint.doc) };
     if let Err(denied) = auth_result {
         if endpoint.is_page && matches!(denied, AccessError::NotAuthenticated) {

@@ -12,6 +12,7 @@ mod provider;
 mod reference;
 mod resolver;
 mod roles;
+pub mod setting;
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -82,6 +83,9 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         Finding::StaticTokens(tokens) => access::describe_static_tokens(language, tokens),
         Finding::LeaversHalted { planned, assigned } => leavers::describe_halt(language, *planned, *assigned),
         Finding::LeaversSkippedResolver(name) => leavers::describe_skipped_resolver(language, name.as_str()),
+        Finding::UnreadableSetting { key, effective } => {
+            setting::describe_unreadable(language, key, effective.as_deref())
+        }
         Finding::InitResetsCounter => access::describe_counter_resets(language),
         Finding::UnknownResolver { policy, resolver } => {
             resolver::describe_unknown(language, policy, resolver)

@@ -1,5 +1,6 @@
 //! Everything that a migration writes, together with its report.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
@@ -7,6 +8,7 @@ use tessera_client::migration::{ForeignHash, MigratedAdmin, MigratedOwner, Migra
 use tessera_client::{NewProvider, ProviderType, Secret};
 use tessera_core::fields::ignored_settings::ignored_settings;
 use tessera_core::fields::{Presence, by_key, resolver};
+use tessera_core::masking::{Syntax, mask};
 use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::{Channel, ResolverKind};
 use tessera_core::resolver_name::{LOCAL_ADMIN_RESOLVER, type_name};
@@ -162,12 +164,20 @@ impl Plan {
 
     pub(crate) fn add_setting(&mut self, key: &str, value: &str, is_secret: bool) {
         let entry = self.report.entry(Kind::Setting, key);
-        if let Err(rule) = settings::check(key, value) {
-            entry.mark_left_out(format!("the value must be {rule}"));
-            return;
+        let mut value = Cow::from(value);
+        if let Err(problem) = settings::check(key, &value) {
+            // Leaving the setting out would keep the cluster's value, which may be the less safe one.
+            let safe = settings::find(key).and_then(|spec| spec.effective(Some(&value)));
+            let Some(safe) = safe.filter(|safe| !safe.is_empty()) else {
+                entry.mark_left_out(format!("invalid value: {problem}"));
+                return;
+            };
+            entry
+                .mark_partial(format!("invalid value: {problem}; replaced by {}", mask(&safe, Syntax::Text)));
+            value = safe.into();
         }
-        let is_secret = is_secret || settings::is_always_secret(key);
-        self.settings.insert(key.to_owned(), Setting { value: value.into(), is_secret });
+        let is_secret = (is_secret && !settings::needs_plaintext(key)) || settings::is_always_secret(key);
+        self.settings.insert(key.to_owned(), Setting { value: value.as_ref().into(), is_secret });
     }
 
     pub(crate) fn add_admin(&mut self, login: &str, hash: &str, pepper: &str) {

@@ -20,9 +20,10 @@ use crate::report::Kind;
 use crate::server_config::ServerConfig;
 
 /// Boolean settings that also exist in Tessera, as `name`, or as `old>new` if Tessera uses a different name.
-const SWITCHES: &str = "splitAtSign PrependPin AutoResync remote.verify_ssl_certificate IncFailCountOnFalsePin>FailCounterIncOnFalsePin";
+const SWITCHES: &str = "splitAtSign PrependPin AutoResync IncFailCountOnFalsePin>FailCounterIncOnFalsePin";
 const SETTINGS: &str = "AutoResyncTimeout DefaultMaxFailCount DefaultCountWindow DefaultSyncWindow DefaultOtpLen \
     DefaultChallengeValidityTime hotp.hashlib totp.hashlib totp.timeStep totp.timeWindow totp.timeShift yubico.id \
+    remote.verify_ssl_certificate \
     yubico.secret yubico.url email.validtime>EmailChallengeValidityTime sms.providerTimeout>SMSProviderTimeout";
 
 /// Tables for features that Tessera lacks, each with a flag that says whether the feature can deny logins.

@@ -2,6 +2,7 @@
 
 mod branding;
 mod changes;
+mod entry;
 mod file;
 mod history;
 
@@ -17,9 +18,13 @@ pub(crate) enum Config {
     #[command(after_help = "Examples:\n  tessera config get\n  tessera config get DefaultMaxFailCount")]
     Get(Get),
     /// Set a configuration entry.
+    ///
+    /// Prints the old and new values on standard error. An invalid value is rejected. An unknown key is stored, with a
+    /// warning.
     #[command(after_help = "Example:\n  tessera config set DefaultMaxFailCount 5")]
-    Set(Set),
+    Set(entry::Set),
     /// Delete a configuration entry, restoring its default.
+    #[command(visible_alias = "unset")]
     Delete(Delete),
     /// List changes to settings, policies, realms and the rest of the configuration.
     ///
@@ -94,17 +99,6 @@ pub(crate) struct Get {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct Set {
-    /// Configuration key
-    key: String,
-    /// New value
-    value: String,
-    /// Store the value encrypted; `config get` then shows only the ciphertext
-    #[arg(long)]
-    secret: bool,
-}
-
-#[derive(Args, Debug)]
 pub(crate) struct Delete {
     /// Configuration key
     key: String,
@@ -114,7 +108,9 @@ impl Config {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         match self {
             Self::Get(Get { key: Some(key) }) => {
-                let Some(value) = client.config_entry(&key).await? else { anyhow::bail!("{key} is not set") };
+                let Some(value) = client.config_entry(&key).await? else {
+                    anyhow::bail!("{key} is not set{}", entry::unset_hint(&key))
+                };
                 // Keys and certificates span multiple lines.
                 output::print_results(format, value.split('\n'), &json!({ key: value }))?;
             }
@@ -131,22 +127,8 @@ impl Config {
                     }
                 }
             }
-            Self::Set(set) if set.key == "policy_time_zone" => {
-                let clock = client.set_policy_time_zone(&set.value).await?;
-                let suffix = clock
-                    .as_ref()
-                    .map_or(String::new(), |clock| format!("; the current time in this zone is {clock}"));
-                let value = json!({ "set": set.key, "policy_clock": clock });
-                output::result(format, &format!("{} set{suffix}", set.key), &value)?;
-            }
-            Self::Set(set) => {
-                client.set_config(&set.key, &set.value, set.secret.then_some("password")).await?;
-                output::result(format, &format!("{} set", set.key), &json!({ "set": set.key }))?;
-            }
-            Self::Delete(Delete { key }) => {
-                client.delete_config(&key).await?;
-                output::result(format, &format!("{key} deleted"), &json!({ "deleted": key }))?;
-            }
+            Self::Set(command) => command.run(client, format).await?,
+            Self::Delete(Delete { key }) => entry::delete(client, format, &key).await?,
             Self::History(command) => command.run(client, format).await?,
             Self::Diff(command) => command.run(client, format).await?,
             Self::Rollback(command) => command.run(client, format).await?,

@@ -46,6 +46,7 @@ mod resolvers;
 mod restarts;
 mod roles;
 mod sessions;
+mod settings;
 mod sinks;
 mod sms_and_email;
 mod soak;

@@ -1,7 +1,7 @@
 //! Tests `tessera migrate` against databases written by LinOTP and privacyIDEA. The test name prefixes are the numbers
 //! of the acceptance cases.
 
-mod fixture;
+pub(crate) mod fixture;
 mod reading;
 mod servers;
 mod switching;

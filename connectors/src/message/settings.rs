@@ -13,6 +13,7 @@ use tessera_core::message::provider_class::ProviderClass;
 use tessera_core::record::Channel;
 use tessera_core::sealed_fields::provider_encryption_context;
 use tessera_core::secret::{Keyring, Purpose, SecretText};
+use tessera_core::settings::is_off;
 use tokio::time::Instant;
 
 use super::{ProviderError, refused_error};
@@ -126,6 +127,11 @@ impl Settings {
             Some(Value::String(text)) => text.trim().eq_ignore_ascii_case("true"),
             _ => false,
         }
+    }
+
+    /// Returns true if a boolean is unset or clearly off. An invalid value is neither on nor off.
+    pub(super) fn is_off(&self, key: &str) -> bool {
+        self.value(key).map(as_text).is_none_or(|text| text.trim().is_empty() || is_off(text.trim()))
     }
 
     /// Reads a port, given as a number or a string.

@@ -300,6 +300,10 @@ async fn emails_use_policy_text_or_template() {
     assert!(message.contains("<b>287082</b> ${nosuch}") && !message.contains("Gr=C3"), "{message}");
     assert!(message.contains("Subject: =?utf-8?b?Q8OzZGlnbw==?="), "{message}");
 
+    for (value, allows_plaintext) in [(json!("no"), true), (json!(0), true), (json!("Ture"), false)] {
+        config["START_TLS"] = value;
+        assert_eq!(send(&config).await.is_ok(), allows_plaintext, "a mistyped switch must not turn TLS off");
+    }
     config["START_TLS"] = json!(true);
     let error = send(&config).await.unwrap_err();
     assert!(!error.contains(OTP), "the error must not contain the OTP: {error}");

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::provider::{MAX_CONNECTIONS, OAUTH_URL, fields, supported_fields};
 use super::{Field, FieldType, Role, by_role};
 use crate::message::provider_class::ProviderClass;
+use crate::settings::is_off;
 
 /// Maximum edit distance between an unknown key and the key suggested for it.
 const TYPO_DISTANCE_MAX: usize = 2;
@@ -161,11 +162,8 @@ fn check_value(class: ProviderClass, field: &Field, value: &Value) -> Option<Rea
             (matches!(text.parse::<u16>(), Ok(1..)), "a number from 1 to 65535")
         }
         (_, FieldType::Number) => (text.parse::<u16>().is_ok(), "a number from 0 to 65535"),
-        // Any value other than "true" is treated as off. Other spellings of "false" therefore work as intended and are
-        // not reported.
-        (_, FieldType::Switch) => {
-            (["true", "false", "0", "no", "off"].contains(&text.as_str()), "true or false")
-        }
+        // Only "true" turns a switch on, but any clear spelling turns it off.
+        (_, FieldType::Switch) => (text == "true" || is_off(&text), "true or false"),
         (_, FieldType::Mapping | FieldType::Json) => (value.is_object(), "a JSON object"),
         (_, FieldType::Secret) if value.is_number() && class != ProviderClass::SmppSms => return None,
         _ if field.role == Some(Role::CaCertificate) && value.is_boolean() => return None,

@@ -24,6 +24,20 @@ pub fn parse_duration(text: &str) -> Option<u64> {
     }
 }
 
+/// Formats a duration such as `1d 3h`.
+#[must_use]
+pub fn format_duration(seconds: u64) -> String {
+    let mut rest = seconds;
+    let mut parts = Vec::new();
+    for (unit, name) in [(DAY, "d"), (3600, "h"), (60, "m"), (1, "s")] {
+        if rest >= unit {
+            parts.push(format!("{}{name}", rest / unit));
+            rest %= unit;
+        }
+    }
+    if parts.is_empty() { "0".to_owned() } else { parts.join(" ") }
+}
+
 fn parse_units_to_seconds(text: &str, seconds_of: impl Fn(&str) -> Option<u64>) -> Option<u64> {
     let compact: String = text.split_whitespace().collect();
     let mut rest = compact.as_str();

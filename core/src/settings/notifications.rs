@@ -3,9 +3,6 @@
 use super::Settings;
 use crate::record::TokenEvent;
 
-pub(super) const EVENTS: &str = "notifications.events";
-pub(super) const RATE: &str = "notifications.per_minute";
-
 const WORDS: [&str; 8] = ["all", "none", "added", "removed", "disabled", "enabled", "locked", "pin"];
 
 impl TokenEvent {
@@ -33,13 +30,6 @@ pub(super) fn is_event_list(list: &str) -> bool {
 impl Settings {
     /// `notifications.events`: whether all users are notified of this event.
     pub(crate) fn notifies_of(&self, event: TokenEvent) -> bool {
-        let list = self.text(EVENTS).filter(|list| !list.trim().is_empty());
-        list.is_none_or(|list| words(list).any(|word| word == "all" || word == event.name()))
-    }
-
-    /// `notifications.per_minute`: the cluster-wide limit on the rate of notices.
-    #[must_use]
-    pub fn notices_per_minute(&self) -> u32 {
-        self.number(RATE, 60).max(1)
+        words(self.notified_events()).any(|word| word == "all" || word == event.name())
     }
 }

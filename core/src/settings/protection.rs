@@ -12,14 +12,7 @@ use super::Settings;
 pub const FAMILIAR_NETWORKS: &str = "protection.familiar_networks";
 pub const BLOCK_SPRAYING: &str = "protection.block_spraying";
 pub const SPRAYING_USERS: &str = "protection.spraying_users";
-pub const SPRAYING_WINDOW: &str = "protection.spraying_window";
-pub const BLOCK_TIME: &str = "protection.block_time";
 pub const GATEWAYS: &str = "protection.gateways";
-
-pub(super) const SPRAYING_USERS_MIN: u32 = 2;
-/// Limits the size of a watched source.
-pub(super) const SPRAYING_USERS_MAX: u32 = 100;
-pub(super) const SECONDS_MAX: u64 = 7 * 86_400;
 
 /// The parsed settings, which every login reads.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,13 +30,13 @@ pub struct ProtectionSettings {
 impl ProtectionSettings {
     pub(crate) fn new(settings: &Settings) -> Self {
         let parse = |text: &str| text.parse().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from));
-        let gateways = settings.text(GATEWAYS).unwrap_or_default().split(',');
+        let gateways = settings.trusted_gateways().split(',');
         Self {
-            separates_failures: settings.flag(FAMILIAR_NETWORKS, false),
-            blocks_spraying: settings.flag(BLOCK_SPRAYING, false),
-            spraying_users: settings.number(SPRAYING_USERS, 20).clamp(SPRAYING_USERS_MIN, SPRAYING_USERS_MAX),
-            window_seconds: settings.seconds(SPRAYING_WINDOW, 600).clamp(1, SECONDS_MAX),
-            block_seconds: settings.seconds(BLOCK_TIME, 900).clamp(1, SECONDS_MAX),
+            separates_failures: settings.separates_failures(),
+            blocks_spraying: settings.blocks_spraying(),
+            spraying_users: settings.spraying_users(),
+            window_seconds: settings.spraying_window_seconds(),
+            block_seconds: settings.block_seconds(),
             gateways: gateways.map(str::trim).filter_map(parse).collect(),
         }
     }

@@ -63,7 +63,7 @@ impl TokenRules for Email {
     }
 
     fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
-        let seconds = settings.number("EmailBlockingTimeout", 120);
+        let seconds = settings.email_cooldown_seconds();
         Some(Cooldown { seconds, message: "e-mail with otp already submitted" })
     }
 

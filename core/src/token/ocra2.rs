@@ -104,7 +104,7 @@ impl TokenRules for Ocra2 {
     }
 
     fn may_answer(&self, settings: &Settings, wrong_answers: u32) -> bool {
-        wrong_answers <= settings.number("Ocra2MaxChallengeRequests", 3)
+        wrong_answers <= settings.ocra_wrong_answers_max()
     }
 
     /// Accepts a client-chosen challenge only if the suite includes a counter or time, which prevents replays.
@@ -228,11 +228,7 @@ impl TokenRules for Ocra2 {
 /// Selects the suite for enrollment. An existing token keeps its suite.
 fn select_suite(request: &Init, token: &TokenV1, settings: &Settings) -> Result<Suite, Refusal> {
     let is_app_rollout = request.ocra.shared_secret || request.ocra.activation_code.is_some();
-    let default = if is_app_rollout {
-        settings.text("QrOcraDefaultSuite").unwrap_or("OCRA-1:HOTP-SHA256-6:C-QA64")
-    } else {
-        settings.text("OcraDefaultSuite").unwrap_or("OCRA-1:HOTP-SHA256-8:C-QN08")
-    };
+    let default = if is_app_rollout { settings.ocra_app_suite() } else { settings.ocra_suite() };
     let requested = request.ocra.suite.as_deref().filter(|suite| !suite.is_empty());
     let text = token_info::text(&token.info, SUITE).or(requested).unwrap_or(default);
     Suite::parse(text).map_err(|problem| Refusal::invalid(SUITE, problem.to_string()))
@@ -317,7 +313,7 @@ impl Device {
     fn from_attempt(attempt: &Attempt<'_>) -> Result<Self, TokenError> {
         let text = seed_text(attempt.keyring, attempt.serial, attempt.token)?;
         let retry = token_info::limit(&attempt.token.info, "max_check_challenge_retry")?
-            .unwrap_or_else(|| attempt.settings.number("ocra2.max_check_challenge_retry", 0).into());
+            .unwrap_or_else(|| attempt.settings.ocra_retries_max().into());
         Ok(Self {
             suite: stored_suite(attempt.token)?,
             key: seed::key_bytes(&text)?,
@@ -344,7 +340,7 @@ impl Device {
         };
         let seconds = match token_info::limit(&attempt.token.info, "timeWindow")? {
             Some(seconds) => seconds,
-            None => attempt.settings.number("ocra.timeWindow", 180).into(),
+            None => attempt.settings.ocra_time_window_seconds().into(),
         };
         let max_distance = (seconds / step).saturating_mul(step);
         let mut range = self.time_window(attempt, max_distance);

@@ -10,7 +10,6 @@ use crate::decide::policy_lookup::{resolve_owner, value_for_token};
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::Action;
 use crate::record::{PAIRING_STATE_KEY, TokenInfo, TokenV1};
-use crate::settings::Settings;
 use crate::token_info;
 use crate::token_info::set_text;
 
@@ -24,10 +23,6 @@ pub(crate) const WAS_PAIRED_KEY: &str = "was_paired";
 /// LinOTP's names for the intermediate pairing states.
 pub(super) const KEY_RECEIVED: &str = "pairing_response_received";
 pub(super) const CHALLENGE_SENT: &str = "pairing_challenge_sent";
-
-pub(super) fn scheme(settings: &Settings) -> &str {
-    settings.text("mobile_app_protocol_id").map(str::trim).filter(|name| !name.is_empty()).unwrap_or("lseqr")
-}
 
 pub(super) fn state(info: &TokenInfo) -> &str {
     token_info::text(info, PAIRING_STATE_KEY).unwrap_or_default()

@@ -153,7 +153,7 @@ impl TokenRules for Push {
     }
 
     fn may_answer(&self, settings: &Settings, wrong_answers: u32) -> bool {
-        wrong_answers <= settings.number("PushMaxChallenges", 3)
+        wrong_answers <= settings.push_wrong_answers_max()
     }
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::phone::endpoint::{self, LINOTP_PAIRING_PATH};
 use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
-    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, scheme, set_state, state,
+    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, set_state, state,
     unpaired_copy,
 };
 use super::{
@@ -73,7 +73,7 @@ impl TokenRules for Qr {
         // Check the challenge callback now. Without one, the token could be paired but never used.
         Callback::from_policies(cx, &draft.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
         let settings = cx.view.configuration();
-        let digits = request.otplen.unwrap_or_else(|| settings.settings.number("QRTokenOtpLen", 8));
+        let digits = request.otplen.unwrap_or_else(|| settings.settings.qr_digits());
         if !DIGITS.contains(&digits) {
             let problem = format!("the code must have {} to {} digits", DIGITS.start(), DIGITS.end());
             return Err(Refusal::invalid("otplen", problem).into());
@@ -88,7 +88,7 @@ impl TokenRules for Qr {
             callback_sms: callback.sms.as_deref(),
             digits: u8::try_from(digits).ok(),
         };
-        let scheme = scheme(&settings.settings);
+        let scheme = settings.settings.app_url_scheme();
         let url = pairing.url(scheme, &key, false).map_err(phone_refusal)?;
         let signed = pairing.url(scheme, &key, true).map_err(phone_refusal)?;
         draft.detail = vec![
@@ -127,7 +127,7 @@ impl TokenRules for Qr {
     }
 
     fn may_answer(&self, settings: &Settings, wrong_answers: u32) -> bool {
-        wrong_answers <= settings.number("QRMaxChallenges", 3)
+        wrong_answers <= settings.qr_wrong_answers_max()
     }
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
@@ -155,7 +155,7 @@ impl TokenRules for Qr {
         let phone = PairedPhone { token_id, public_key: &public_key };
         let settings = cx.view.configuration();
         let encrypted = question
-            .encrypt(scheme(&settings.settings), &key, phone, cx.random.bytes())
+            .encrypt(settings.settings.app_url_scheme(), &key, phone, cx.random.bytes())
             .map_err(phone_refusal)?;
         if state(&trigger.token.info) == KEY_RECEIVED {
             let mut token = trigger.token.clone();

@@ -78,7 +78,7 @@ impl TokenRules for Sms {
     }
 
     fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
-        let seconds = settings.number("SMSBlockingTimeout", 60);
+        let seconds = settings.sms_cooldown_seconds();
         Some(Cooldown { seconds, message: "sms with otp already submitted" })
     }
 
@@ -124,7 +124,7 @@ fn send_sms(
     let otp = code(cx, trigger, counter)?;
     let outgoing = OtpMessage { channel: Channel::Sms, trigger, otp, address_key: PHONE };
     send(cx, outgoing, mode, |cx, recipient| sms_text(cx, recipient, trigger.options).map(MessageBody::Sms))?;
-    let valid = cx.view.configuration().settings.number("SMSProviderTimeout", 300);
+    let valid = cx.view.configuration().settings.sms_validity_seconds();
     let until = cx.facts.now.plus_seconds(valid.into()).seconds();
     let mut usage = (*cx.view.usage(trigger.serial)).clone();
     usage.next_counter = counter;

@@ -241,7 +241,7 @@ fn stored_step(token: &TokenV1) -> Result<Option<u64>, InvalidTokenInfo> {
 }
 
 fn default_step(settings: &Settings) -> u64 {
-    settings.totp_time_step_seconds().max(1).into()
+    settings.totp_time_step_seconds().into()
 }
 
 fn generated_seed_len(hash_name: &str) -> Result<usize, Refusal> {

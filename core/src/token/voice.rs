@@ -63,7 +63,7 @@ impl TokenRules for Voice {
     }
 
     fn cooldown(&self, settings: &Settings) -> Option<Cooldown> {
-        let seconds = settings.number("VoiceBlockingTimeout", 60);
+        let seconds = settings.voice_cooldown_seconds();
         Some(Cooldown { seconds, message: "voice call with otp already submitted" })
     }
 

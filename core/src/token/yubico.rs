@@ -51,7 +51,7 @@ impl TokenRules for Yubico {
     /// Queries the validation server only if the OTP starts with this token's public ID.
     fn question(&self, attempt: &Attempt<'_>) -> Result<Option<Question>, TokenError> {
         let Some(otp) = matching_otp(attempt) else { return Ok(None) };
-        let client_id = attempt.settings.text("yubico.id").map(str::trim).filter(|id| !id.is_empty());
+        let client_id = attempt.settings.yubico_client_id();
         let (Some(client_id), Some(secret)) = (client_id, secret(attempt)?) else {
             return Err(TokenError::Unusable("yubico.id and yubico.secret are not configured"));
         };
@@ -96,8 +96,7 @@ fn matching_otp(attempt: &Attempt<'_>) -> Option<SecretText> {
 
 /// Returns the validation URLs. Rejects Yubico's legacy HTTP URL, which would send the OTP in plaintext.
 fn urls(settings: &Settings) -> Result<Vec<String>, TokenError> {
-    let configured = settings.text("yubico.url").filter(|urls| !urls.trim().is_empty());
-    let Some(configured) = configured else { return Ok(vec![URL.to_owned()]) };
+    let Some(configured) = settings.yubico_urls() else { return Ok(vec![URL.to_owned()]) };
     let urls: Vec<String> =
         configured.split(',').map(|url| url.trim().to_owned()).filter(|url| !url.is_empty()).collect();
     if urls.iter().any(|url| url.starts_with("http://") && url.contains("yubico.com")) {

@@ -192,14 +192,11 @@ fn truncated_transaction_ids_do_not_match() {
 
 #[test]
 fn id_length_is_configurable() {
-    for (length, is_valid) in [("11", false), ("12", true), ("17", true), ("18", false)] {
+    for (length, expected) in [("11", 17), ("12", 12), ("17", 17), ("18", 17)] {
         let mut state = state(false);
         state.set("TransactionIdLength", length);
-        let reply = state.run(&check_request("alice", PASSWORD));
-        assert_eq!(reply.is_ok(), is_valid, "{length}");
-        if let Ok(verdict) = reply {
-            assert_eq!(single_transaction_id(verdict.challenge.unwrap()).len().to_string(), length);
-        }
+        let verdict = state.run(&check_request("alice", PASSWORD)).unwrap();
+        assert_eq!(single_transaction_id(verdict.challenge.unwrap()).len(), expected, "{length}");
     }
 }
 

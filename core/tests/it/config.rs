@@ -4,6 +4,7 @@ mod apply;
 mod guards;
 mod history;
 mod masking;
+mod settings;
 
 use serde_json::{Value, json};
 use tessera_core::configuration::Configuration;

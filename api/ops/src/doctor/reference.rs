@@ -32,6 +32,13 @@ fn settings() -> Vec<Example> {
     vec![
         (Finding::PassOnUserNotFound, ""),
         (Finding::PassOnUserNoToken, ""),
+        (
+            Finding::UnreadableSetting {
+                key: "remote.verify_ssl_certificate".into(),
+                effective: Some("True".into()),
+            },
+            "See [values](settings.md#values).",
+        ),
         (off(SafeDefault::UserserviceFactor), "It is serious if a self-service policy is active."),
         (off(SafeDefault::PasskeyOrigins), "It is serious if a policy sets `fido2_rp_id`."),
         (off(SafeDefault::AdminTokenPin), "It is serious if a policy sets `otppin` for all realms."),

@@ -22,14 +22,14 @@ pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-pub(super) struct Sample {
+pub(crate) struct Sample {
     pub(super) expected: Value,
     pub(super) is_linotp: bool,
     directory: TempDir,
 }
 
 impl Sample {
-    pub(super) fn copy(name: &str) -> Self {
+    pub(crate) fn copy(name: &str) -> Self {
         let original = sample_file(name);
         let expected = serde_json::from_slice(&fs::read(original.join("expected.json")).unwrap()).unwrap();
         let sample =
@@ -54,7 +54,7 @@ impl Sample {
         self.directory.path().join(name).to_str().unwrap().to_owned()
     }
 
-    pub(super) async fn execute(&self, sql: &str) {
+    pub(crate) async fn execute(&self, sql: &str) {
         let mut database = SqliteConnection::connect(&self.path("old.sqlite")).await.unwrap();
         sqlx::raw_sql(AssertSqlSafe(sql)).execute(&mut database).await.unwrap();
         database.close().await.unwrap();
@@ -74,7 +74,7 @@ impl Sample {
         }
     }
 
-    pub(super) async fn read(&self) -> Plan {
+    pub(crate) async fn read(&self) -> Plan {
         self.read_from(&Location::find(&self.path("old.cfg")).unwrap()).await
     }
 

@@ -103,8 +103,11 @@ impl Server {
             (Encryption::Implicit(tls_config(settings).await?), 465)
         } else if settings.is_on(names.start_tls) {
             (Encryption::StartTls(tls_config(settings).await?), 587)
-        } else {
+        } else if settings.is_off(names.use_ssl) && settings.is_off(names.start_tls) {
             (Encryption::None, 25)
+        } else {
+            // A stored typo must not send passwords and OTPs in plaintext. STARTTLS works on the same port.
+            (Encryption::StartTls(tls_config(settings).await?), 25)
         };
         let (user, login) = login(settings, names)?;
         if matches!((&login, &encryption), (Login::Oauth, Encryption::None)) && !is_loopback(host) {

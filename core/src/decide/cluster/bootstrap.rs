@@ -1,7 +1,6 @@
 //! Initializes a new cluster.
 
 use crate::decide::admins::local_accounts::put_admin;
-use crate::settings::protection;
 use std::sync::Arc;
 
 use super::audit_signing::generate_signing_secret;
@@ -14,7 +13,7 @@ use crate::decision::Stop;
 use crate::record::{Key, RealmV1, Record, ResolverKind, ResolverV1};
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::{Keyring, SealError, SecretText};
-use crate::settings::security;
+use crate::settings::TABLE;
 use crate::state::StateRead;
 use crate::user::{RealmName, ResolverName};
 
@@ -23,53 +22,12 @@ pub const KEY_CHECK: &str = "key-check";
 
 const KEY_CHECK_TEXT: &[u8] = b"tessera";
 
-/// Initial settings: LinOTP's defaults, `DefaultLockEnds`, the secure defaults and an audit log limit of about 4 GB.
-const INITIAL_SETTINGS: [(&str, &str); 39] = [
-    ("AutoResyncTimeout", "240"),
-    ("DefaultBlockingTimeout", "0"),
-    ("DefaultChallengeValidityTime", "120"),
-    ("DefaultCountWindow", "10"),
-    ("DefaultLockEnds", "15m"),
-    ("DefaultMaxFailCount", "10"),
-    ("DefaultOtpLen", "6"),
-    ("DefaultResetFailCount", "True"),
-    ("DefaultSyncWindow", "1000"),
-    ("EmailBlockingTimeout", "120"),
-    ("EmailChallengeValidityTime", "600"),
+/// Entries that LinOTP's clients expect besides the settings.
+const LINOTP_ENTRIES: [(&str, &str); 3] = [
     ("EmailProvider", "linotp.provider.emailprovider.SMTPEmailProvider"),
-    ("FIDO2ChallengeValidityTime", "120"),
-    ("FailCounterIncOnFalsePin", "True"),
-    ("PrependPin", "True"),
-    ("PushChallengeValidityTime", "150"),
-    ("PushMaxChallenges", "4"),
-    ("QRChallengeValidityTime", "150"),
-    ("QRMaxChallenges", "4"),
-    ("QRTokenOtpLen", "8"),
-    ("SMSBlockingTimeout", "30"),
     ("SMSProvider", "smsprovider.HttpSMSProvider.HttpSMSProvider"),
-    ("SMSProviderTimeout", "300"),
-    ("audit.retention_rows", "10000000"),
-    ("certificates.use_system_certificates", "False"),
-    ("policy_action_validation", "True"),
-    (protection::BLOCK_SPRAYING, "True"),
-    (protection::FAMILIAR_NETWORKS, "True"),
-    ("resolver_lookup_cache.enabled", "False"),
-    ("resolver_lookup_cache.expiration", "64800"),
-    (security::ADMIN_TOKEN_PIN, "True"),
-    (security::PASSKEY_ORIGINS, "True"),
-    (security::USERSERVICE_FACTOR, "True"),
     ("sql_data_model_version", "4.0.0.0"),
-    ("totp.timeShift", "0"),
-    ("totp.timeStep", "30"),
-    ("totp.timeWindow", "300"),
-    ("user_lookup_cache.enabled", "False"),
-    ("user_lookup_cache.expiration", "64800"),
 ];
-
-#[must_use]
-pub fn initial_setting(key: &str) -> Option<&'static str> {
-    INITIAL_SETTINGS.iter().find(|(known, _)| *known == key).map(|(_, value)| *value)
-}
 
 /// Creates the initial settings, the admin realm and its resolver, the first administrator and the cluster secrets.
 /// Does nothing if the cluster is already initialized.
@@ -101,7 +59,9 @@ impl Request for Bootstrap {
                 data_migration::mark_all_migrations_complete(cx);
             }
         }
-        for (key, value) in INITIAL_SETTINGS {
+        for (key, value) in
+            TABLE.iter().filter_map(|spec| Some((spec.key, spec.initial?))).chain(LINOTP_ENTRIES)
+        {
             set_plaintext_setting(cx, key, value);
         }
         if let Some(name) = &self.site_name {

@@ -9,7 +9,6 @@ use super::masking::masked;
 use super::transaction::{ChangeOptions, ChangeReport, Plan, QUESTIONS_MAX};
 use crate::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 use crate::context::{Context, Request};
-use crate::decide::cluster::bootstrap::initial_setting;
 use crate::decide::system::provider::LegacyProviderKey;
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
@@ -18,6 +17,7 @@ use crate::policy::role::Assignment;
 use crate::record::IndexKey;
 use crate::resolver_name::ADMIN_REALM;
 use crate::secret::SecretText;
+use crate::settings;
 
 /// Returns the whole configuration, with secrets masked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -94,7 +94,7 @@ fn add_removals(cx: &mut Context<'_>, plan: &mut Plan) -> Result<(), Refusal> {
         if plan.targets.contains_key(&id) || is_built_in(&id) || (is_role(&id) && !manages_roles) {
             continue;
         }
-        match initial_setting(&id.name).filter(|_| id.kind == Kind::Setting) {
+        match settings::find(&id.name).and_then(|spec| spec.initial).filter(|_| id.kind == Kind::Setting) {
             Some(initial) if item.text("value") == initial => {}
             initial => plan.targets.extend([(id, initial.map(|value| Item::default().with("value", value)))]),
         }

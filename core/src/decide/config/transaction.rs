@@ -17,6 +17,7 @@ use crate::decide::admins::roles::holder_status::ended_role_warnings;
 use crate::decide::admins::token_lockout;
 use crate::decide::rights::{escalation, has_all_rights};
 use crate::decide::system::policy::{SIGN_IN_WARNING, loses_sign_in};
+use crate::decide::system::settings::{Origin, write_warnings};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question};
 use crate::masking::{Syntax, mask};
@@ -138,6 +139,7 @@ impl Plan {
             if loses_sign_in(cx, &before.policies, &after.policies)? {
                 self.warnings.push(SIGN_IN_WARNING.to_owned());
             }
+            self.warnings.extend(write_warnings(cx));
             self.warnings.extend(ended_role_warnings(&before.policies, &after.policies));
             self.warnings.extend(unknown_realm_warnings(&before, &after));
             let known = before.unknown_resolvers();
@@ -210,7 +212,8 @@ impl Plan {
             let result = match target {
                 Some(target) => {
                     let previous_name = self.renames.get(&id.name).map(String::as_str);
-                    write::set(cx, id, target, previous_name)
+                    let origin = if self.is_rollback { Origin::History } else { Origin::Caller };
+                    write::set(cx, id, target, previous_name, origin)
                 }
                 None => write::remove(cx, id),
             };

@@ -11,7 +11,7 @@ use crate::decide::system::provider::{
     DelProvider, LegacyProviderKey, ProviderChangeOutcome, ProviderParams, SetDefaultProvider, SetProvider,
 };
 use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient};
-use crate::decide::system::settings::{DelConfig, SetConfig};
+use crate::decide::system::settings::{DelConfig, Origin, SetConfig};
 use crate::decide::system::sinks::{DEFAULT_BATCH_SIZE, RemoveSink, SetSink};
 use crate::decide::users::realm::{DelRealm, SetDefaultRealm, SetRealm};
 use crate::decide::users::realm_aliases::ChangeRealmAliases;
@@ -34,6 +34,7 @@ pub(super) fn set(
     id: &ItemId,
     item: &Item,
     previous_name: Option<&str>,
+    origin: Origin,
 ) -> Result<(), Stop> {
     // Anywhere else, a table is a misspelled reference, which would be stored as if it were the secret.
     let is_mapping = |field: &str| {
@@ -48,7 +49,7 @@ pub(super) fn set(
         .into());
     }
     match id.kind {
-        Kind::Setting => set_setting(cx, id, item),
+        Kind::Setting => set_setting(cx, id, item, origin),
         Kind::Resolver if is_imported(id, item) => set_imported_resolver(cx, id, item, previous_name),
         Kind::Resolver => set_resolver(cx, id, item, previous_name),
         Kind::Realm => set_realm(cx, id, item),
@@ -86,7 +87,7 @@ pub(super) fn remove(cx: &mut Context<'_>, id: &ItemId) -> Result<(), Stop> {
     }
 }
 
-fn set_setting(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+fn set_setting(cx: &mut Context<'_>, id: &ItemId, item: &Item, origin: Origin) -> Result<(), Stop> {
     item.allow_only(&["value", "type", "description"])?;
     let (key, mut value) = (id.name.clone(), item.text("value"));
     if ResolverField::parse(&key).is_some()
@@ -114,7 +115,7 @@ fn set_setting(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Sto
             (stored.ok_or_else(|| secret_required("value"))?.text("value"), "password".to_owned());
     }
     let description = Some(item.text("description"));
-    SetConfig::Single { key, value: Some(value), kind: Some(kind), description }.decide(cx).map(drop)
+    SetConfig::Single { key, value: Some(value), kind: Some(kind), description }.store(cx, origin).map(drop)
 }
 
 fn set_resolver(

@@ -309,7 +309,7 @@ impl Request for CheckSaml {
         let (verdict, login_user) = self.0.log_in(cx)?;
         let verdict = self.0.with_push_wait(cx, verdict)?;
         // LinOTP compares this value case-sensitively.
-        let returns_attributes = cx.view.configuration().settings.text("allowSamlAttributes") == Some("True");
+        let returns_attributes = cx.view.configuration().settings.returns_saml_attributes();
         let mut attributes = BTreeMap::new();
         if verdict.accepted()
             && returns_attributes

@@ -66,7 +66,7 @@ impl LoginPageInfo {
                 .filter(|name| !name.is_empty())
                 .map(str::to_owned),
             default_realm: settings.default_realm(),
-            realms: settings.flag("selfservice.realmbox", false).then(|| realms.cloned().collect()),
+            realms: settings.shows_realm_selector().then(|| realms.cloned().collect()),
             requires_mfa: allows(cx, any_user, MFA_LOGIN.name)?,
             has_code_field: allows(cx, any_user, MFA_3_FIELDS.name)?,
             // LinOTP reads these two policy actions from the `selfservice` scope here, although it enforces them in the

@@ -23,11 +23,6 @@ use crate::settings::Settings;
 use crate::user::Serial;
 use crate::user_input::to_nfc;
 
-/// Character classes, in the order they are tested. All other characters are in class `o`. The hyphen does not count as
-/// special, because LinOTP's pattern treats `;-_` as a range.
-const CHAR_CLASSES: [(char, &str); 3] =
-    [('c', "[a-zA-Z]"), ('n', "[0-9]"), ('s', "[.:,;-_<>+*!/()=?$§%&#~^]")];
-
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PinRule {
     pub min_length: usize,
@@ -87,11 +82,14 @@ impl PinRule {
     }
 }
 
+/// A character is in the first class that matches it, or else in class `o`.
 fn char_classes(settings: &Settings, pin: &str) -> Result<BTreeSet<char>, Refusal> {
     let mut patterns = Vec::new();
-    for (group, fallback) in CHAR_CLASSES {
+    for (group, class) in
+        [('c', settings.pin_letters()), ('n', settings.pin_digits()), ('s', settings.pin_symbols())]
+    {
         let key = format!("linotpPolicy.pin_{group}");
-        let pattern = UnanchoredRegex::parse(settings.text(&key).unwrap_or(fallback));
+        let pattern = UnanchoredRegex::parse(class);
         patterns
             .push((group, pattern.map_err(|error| Refusal::Conflict(format!("setting {key}: {error}")))?));
     }

@@ -10,15 +10,8 @@ use crate::user::TransactionId;
 const ATTEMPTS_MAX: u32 = 100;
 
 /// Returns an unused numeric ID with no leading zero. The ID is `suffix_len` digits shorter than the configured length.
-///
-/// # Errors
-/// Fails if the configured length is not between 12 and 17.
 pub(crate) fn fresh_id(cx: &mut Context<'_>, suffix_len: u32) -> Result<TransactionId, Refusal> {
     let configured = cx.view.configuration().settings.transaction_id_length();
-    if !(12..=17).contains(&configured) {
-        let text = format!("TransactionIdLength is {configured}, but must be between 12 and 17");
-        return Err(Refusal::Conflict(text));
-    }
     for _ in 0..ATTEMPTS_MAX {
         let id = random_numeric_id(&mut cx.random, configured - suffix_len);
         let is_unused = cx.view.get(&Key::Challenge(id.clone())).is_none()

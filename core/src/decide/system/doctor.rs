@@ -27,7 +27,9 @@ pub use self::tokens::check_tokens;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
+use crate::masking::{Syntax, mask};
 use crate::policy::catalogue::access::SystemRight;
+use crate::settings::{find, needs_plaintext, stored_key};
 
 /// `system/doctor`: records that the findings were viewed. The checks themselves run on every page load and are not
 /// audited.
@@ -59,6 +61,7 @@ impl Request for CheckConfiguration {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<Finding>, Stop> {
         let configuration = cx.view.configuration();
         let mut findings = permissive_settings(&configuration);
+        findings.extend(unreadable_settings(&configuration));
         findings.extend(policies::risky_actions(&configuration));
         findings.extend(administrators::check_second_factor(cx)?);
         findings.extend(administrators::check_spare_token(cx)?);
@@ -78,6 +81,17 @@ fn permissive_settings(Configuration { settings, .. }: &Configuration) -> Vec<Fi
     let no_token = settings.allows_users_without_token().then_some(Finding::PassOnUserNoToken);
     let resets = settings.init_resets_counter().then_some(Finding::InitResetsCounter);
     unknown_user.into_iter().chain(no_token).chain(resets).collect()
+}
+
+fn unreadable_settings(Configuration { settings, .. }: &Configuration) -> impl Iterator<Item = Finding> {
+    let keys = settings.iter().map(|(key, _)| key.as_str());
+    keys.filter(|key| stored_key(key) == *key && needs_plaintext(key)).filter_map(|key| {
+        let (spec, stored) = (find(key)?, settings.text(key));
+        stored.and_then(|text| spec.parse(text)).is_none().then(|| Finding::UnreadableSetting {
+            key: key.to_owned(),
+            effective: spec.effective(stored).map(|value| mask(&value, Syntax::Text)),
+        })
+    })
 }
 
 /// Reports RADIUS clients that may send unsigned requests. TLS clients are exempt, since TLS authenticates packets.

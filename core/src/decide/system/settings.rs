@@ -2,6 +2,7 @@
 
 mod conditional_update;
 mod flat_table;
+mod warnings;
 
 use crate::branding;
 use crate::decide::stored::settings::{mark_modified, remove_setting};
@@ -12,6 +13,7 @@ use std::sync::Arc;
 pub use self::conditional_update::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 pub(crate) use self::flat_table::{ciphertext, flat_config, setting_syntax};
 use self::flat_table::{display_value, value};
+pub(crate) use self::warnings::write_warnings;
 use super::provider::LegacyProviderKey;
 use crate::context::{Context, Request, format_level};
 use crate::decide::users::resolver::ResolverField;
@@ -19,7 +21,7 @@ use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
-use crate::settings::{check, is_always_secret, stored_key, stored_value};
+use crate::settings::{check, is_always_secret, needs_plaintext, stored_key, stored_value};
 use crate::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;
 
@@ -83,6 +85,8 @@ pub struct SetConfigReply {
     pub names: Vec<String>,
     /// The current local time, if this request set the policy time zone, so that a wrong zone is easy to spot.
     pub policy_clock: Option<WallTime>,
+    /// Names the entries that were stored but will not work as written.
+    pub warnings: Vec<String>,
 }
 
 /// `system/setDefault`: changes the token defaults.
@@ -114,6 +118,14 @@ pub struct DelConfig {
     pub key: Option<String>,
 }
 
+/// Where a value comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    Caller,
+    /// The value was stored before, so it is restored even if it is invalid.
+    History,
+}
+
 struct Entry<'a> {
     key: &'a str,
     value: &'a str,
@@ -123,12 +135,13 @@ struct Entry<'a> {
 }
 
 impl Entry<'_> {
-    /// A value that was stored encrypted stays encrypted, even if the client no longer requests encryption.
+    /// A value that was stored encrypted stays encrypted, even if the client no longer requests encryption, unless
+    /// Tessera could not read it then.
     fn is_secret(&self) -> bool {
         matches!(self.kind, "password" | "encrypted_data")
             || is_always_secret(self.key)
             || ResolverField::parse(self.key).is_some_and(|field| field.is_secret())
-            || matches!(self.stored, Some(SettingValue::Secret(_)))
+            || (matches!(self.stored, Some(SettingValue::Secret(_))) && !needs_plaintext(self.key))
     }
 
     /// Returns the value, masked if it is a secret.
@@ -145,13 +158,19 @@ impl Entry<'_> {
     /// Returns true if the new value of a secret is empty or is the masked value. Forms submit these when the field was
     /// not edited, so the stored secret is kept.
     fn is_unchanged_secret(&self) -> bool {
-        let display = |value: &SettingValue| {
-            matches!(value, SettingValue::Secret(_)) && self.value == display_value(self.key, value)
-        };
-        self.is_secret() && (self.value.is_empty() || self.stored.is_some_and(display))
+        match self.stored {
+            Some(stored @ SettingValue::Secret(_)) => {
+                self.value.is_empty() || self.value == display_value(self.key, stored)
+            }
+            Some(SettingValue::Plain(_)) | None => self.is_secret() && self.value.is_empty(),
+        }
     }
 
     fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        self.store_from(cx, Origin::Caller)
+    }
+
+    fn store_from(&self, cx: &mut Context<'_>, origin: Origin) -> Result<(), Stop> {
         if let Some(field) = ResolverField::parse(self.key) {
             return field.set(cx, self.value);
         }
@@ -159,11 +178,21 @@ impl Entry<'_> {
             return part.set(cx, self.value);
         }
         let key = writable_key(self.key)?;
+        if self.is_unchanged_secret() {
+            return Ok(());
+        }
         let stored = if let Some(SettingValue::Plain(text)) = self.stored { &**text } else { "" };
         let submitted = unmask("value", self.value, stored, setting_syntax(key))?;
         let value = stored_value(key, submitted);
-        check(key, &value).map_err(|rule| Refusal::invalid(self.key, format!("expected {rule}")))?;
-        branding::check(key, &value).map_err(|problem| Refusal::invalid(self.key, problem))?;
+        if origin == Origin::Caller {
+            // Clients send back whole forms, so a stored invalid value must not block their other changes.
+            if value != stored {
+                check(self.key, &value).map_err(|problem| Refusal::invalid(self.key, problem))?;
+            }
+            if self.is_secret() && needs_plaintext(self.key) {
+                return Err(Refusal::invalid(self.key, "this setting cannot be stored encrypted").into());
+            }
+        }
         let is_iana_zone =
             key == TIME_ZONE_KEY && Zone::parse(&value).is_some_and(|zone| zone.iana_name().is_some());
         if is_iana_zone && format_level(cx) < IANA_ZONES_LEVEL {
@@ -172,9 +201,6 @@ impl Entry<'_> {
                 "time zone names can be used once all nodes run this version",
             )
             .into());
-        }
-        if self.is_unchanged_secret() {
-            return Ok(());
         }
         let (value, kind) = if self.is_secret() {
             let sealed = cx.seal(Purpose::Setting, key, submitted.as_bytes())?;
@@ -209,6 +235,18 @@ impl Request for SetConfig {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SetConfigReply, Stop> {
+        let names = self.store(cx, Origin::Caller)?;
+        cx.audit.success = true;
+        let zone =
+            self.value_of(TIME_ZONE_KEY).and_then(|text| Zone::parse(&stored_value(TIME_ZONE_KEY, text)));
+        let policy_clock = zone.map(|zone| zone.wall_time(cx.facts.now));
+        Ok(SetConfigReply { names, policy_clock, warnings: write_warnings(cx) })
+    }
+}
+
+impl SetConfig {
+    /// Stores the entries, and returns the names for the reply.
+    pub(crate) fn store(&self, cx: &mut Context<'_>, origin: Origin) -> Result<Vec<String>, Stop> {
         // Secret values must be masked before they are added to the audit row, which is written even if the request is
         // rejected.
         let names = match self {
@@ -220,7 +258,7 @@ impl Request for SetConfig {
                 let configuration = cx.view.configuration();
                 let stored = configuration.settings.entry(key).map(|entry| &entry.value);
                 let entry = Entry { key, value, kind, description, stored };
-                entry.store(cx)?;
+                entry.store_from(cx, origin)?;
                 cx.note(&format!("{key}={}", entry.display_value()));
                 vec![format!("setConfig {key}")]
             }
@@ -229,14 +267,9 @@ impl Request for SetConfig {
         if !names.is_empty() {
             mark_modified(cx);
         }
-        cx.audit.success = true;
-        let zone =
-            self.value_of(TIME_ZONE_KEY).and_then(|text| Zone::parse(&stored_value(TIME_ZONE_KEY, text)));
-        Ok(SetConfigReply { names, policy_clock: zone.map(|zone| zone.wall_time(cx.facts.now)) })
+        Ok(names)
     }
-}
 
-impl SetConfig {
     fn value_of(&self, requested: &str) -> Option<&str> {
         match self {
             Self::Single { key, value, .. } => value.as_deref().filter(|_| stored_key(key) == requested),
@@ -282,11 +315,13 @@ impl Request for SetDefault {
     const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Vec<&'static str>, Stop> {
+        let configuration = cx.view.configuration();
         let mut set = Vec::new();
         for key in DEFAULTS {
             let given = self.parameters.iter().find(|(name, _)| name.eq_ignore_ascii_case(key));
             let Some((_, value)) = given else { continue };
-            Entry { key, value, kind: "", description: "", stored: None }.store(cx)?;
+            let stored = configuration.settings.entry(key).map(|entry| &entry.value);
+            Entry { key, value, kind: "", description: "", stored }.store(cx)?;
             cx.note(&format!("{key}={value}"));
             set.push(key);
         }

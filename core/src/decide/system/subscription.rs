@@ -19,8 +19,6 @@ use crate::time::{DateTime, UnixMillis};
 const LICENSE_KEY: &str = "license";
 /// For licenses that expire N days after installation, this setting holds the signature prefix and installation date.
 const INSTALL_DATE_KEY: &str = "license_duration";
-/// Setting that holds the trusted public keys in PEM format. If it is empty, signatures are not verified.
-const PUBLIC_KEY_SETTING: &str = "license.public_key";
 
 /// Length of the signature prefix that identifies a file.
 const SIGNATURE_PREFIX_LEN: usize = 500;
@@ -136,9 +134,7 @@ impl Request for SetSupport {
 /// Returns the reason why a license is invalid, or `None` if it is valid.
 pub(crate) fn license_problem(cx: &mut Context<'_>, license: &License) -> Result<Option<String>, Stop> {
     let configuration = cx.view.configuration();
-    if let Some(public_key) =
-        configuration.settings.text(PUBLIC_KEY_SETTING).filter(|key| !key.trim().is_empty())
-    {
+    if let Some(public_key) = configuration.settings.license_public_key() {
         let question = Question::VerifySignature {
             public_key: public_key.to_owned(),
             message: license.signed_text.clone(),
@@ -240,7 +236,7 @@ mod tests {
     #[test]
     fn signature_is_verified_if_a_public_key_is_configured() {
         let mut state = TestState::with_users();
-        state.set(PUBLIC_KEY_SETTING, "key");
+        state.set("license.public_key", "key");
         let license = License::parse(&file("expire=never")).unwrap();
         let question = Question::VerifySignature {
             public_key: "key".to_owned(),

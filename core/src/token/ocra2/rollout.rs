@@ -66,7 +66,7 @@ pub(super) fn finish(token: &TokenV1) -> Option<TokenV1> {
 /// repeated.
 pub(super) fn reset_activation(token: &TokenV1, settings: &Settings, wrong_answers: u32) -> Option<TokenV1> {
     let rolling_out = token_info::text(&token.info, ROLLOUT) == Some("2");
-    if !rolling_out || wrong_answers < settings.number("OcraMaxChallengeRequests", 3) {
+    if !rolling_out || wrong_answers < settings.ocra_activation_attempts() {
         return None;
     }
     let mut token = token.clone();

@@ -19,7 +19,7 @@ use crate::token::init::EnrollmentDetail;
 use crate::token::phone::endpoint::{self, LINOTP_PAIRING_PATH};
 use crate::token::phone::pairing::{self, partition_of, server_key};
 use crate::token::phone::{
-    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, client_text, phone_refusal, scheme, set_state, state,
+    CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, client_text, phone_refusal, set_state, state,
 };
 use crate::token_info::set_text;
 use crate::{base64url, token_info};
@@ -55,7 +55,7 @@ pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), 
     };
     let key = server_key(cx, partition)?;
     let settings = cx.view.configuration();
-    let url = pairing.url(scheme(&settings.settings), &key, false).map_err(phone_refusal)?;
+    let url = pairing.url(settings.settings.app_url_scheme(), &key, false).map_err(phone_refusal)?;
     draft.detail = vec![
         ("pairing_url", EnrollmentDetail::Text(SecretText::new(url.clone()))),
         ("lse_qr_url", EnrollmentDetail::Pairing(0, "Pairing URL", url)),
@@ -142,7 +142,7 @@ pub(super) fn issue_challenge(
     let server = server_key(cx, partition_of(trigger.token))?;
     let settings = cx.view.configuration();
     let (url, signed) = ask
-        .url(scheme(&settings.settings), &server, (number, &key), cx.random.bytes())
+        .url(settings.settings.app_url_scheme(), &server, (number, &key), cx.random.bytes())
         .map_err(phone_refusal)?;
     let outgoing =
         OtpMessage { channel: Channel::Push, trigger, otp: SecretText::new(url), address_key: PUSH_ADDRESS };

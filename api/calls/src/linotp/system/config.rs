@@ -23,22 +23,22 @@ pub(crate) fn param_map(params: &Params) -> BTreeMap<String, String> {
     params.iter().map(|(name, text)| (name.to_owned(), text.to_owned())).collect()
 }
 
-/// Returned when `policy_time_zone` is set.
 #[derive(Serialize, JsonSchema)]
-struct PolicyClock {
-    /// The current time in the time zone that policies use.
-    policy_clock: String,
+struct SetConfigDetail {
+    /// The current time in the time zone that policies use, if the request set `policy_time_zone`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    policy_clock: Option<String>,
+    /// Names the entries that were stored but will not work as written, such as unknown keys.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
-impl From<WallTime> for PolicyClock {
-    fn from(wall_time: WallTime) -> Self {
-        let WallTime { year, month, day, hour, minute, .. } = wall_time;
-        Self { policy_clock: format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}") }
-    }
+fn format_clock(WallTime { year, month, day, hour, minute, .. }: WallTime) -> String {
+    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}")
 }
 
 pub(crate) const SET_CONFIG: Doc =
-    Doc::new("Sets configuration entries.", &[value_with_detail::<Members<bool>, PolicyClock>()])
+    Doc::new("Sets configuration entries.", &[value_with_detail::<Members<bool>, SetConfigDetail>()])
         .notes(
             "Pass a single entry as `key` and `value`, or several entries as one parameter each. For \
              `policy_time_zone`, `detail.policy_clock` is the current time in that zone.\n\n\
@@ -61,8 +61,8 @@ pub(crate) const SET_CONFIG: Doc =
         .differs_from_linotp(
             "All keys share one namespace. Secrets are masked in the reply and the audit log, and a masked \
              or empty secret keeps the stored value. Realms, policies and providers must be changed through \
-             their own endpoints, and `sql_data_model_version` is read-only. Resolver names and token \
-             defaults are validated as in `/system/setResolver` and `/system/setDefault`.",
+             their own endpoints, and `sql_data_model_version` is read-only. Resolver names and the values of \
+             known settings are validated. An unknown key is stored, and named in `detail.warnings`.",
         );
 
 pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
@@ -79,7 +79,10 @@ pub(crate) async fn set_config(call: Call) -> Result<Reply, Failure> {
     };
     let stored = call.run(request).await?;
     let value = Members(stored.names.into_iter().map(|name| (name, true)).collect());
-    Ok(reply::success(value, 1, stored.policy_clock.map(PolicyClock::from)))
+    let detail =
+        SetConfigDetail { policy_clock: stored.policy_clock.map(format_clock), warnings: stored.warnings };
+    let has_detail = detail.policy_clock.is_some() || !detail.warnings.is_empty();
+    Ok(reply::success(value, 1, has_detail.then_some(detail)))
 }
 
 pub(crate) const SET_DEFAULT: Doc =

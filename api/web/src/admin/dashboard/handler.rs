@@ -140,10 +140,7 @@ async fn findings(call: &Call) -> Loaded<Vec<Finding>> {
 fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) -> Option<Checklist<'a>> {
     let node = &call.shared.node;
     let configuration = node.configuration();
-    let is_hidden = configuration
-        .settings
-        .text(HIDE_CHECKLIST_KEY)
-        .is_some_and(|value| value.eq_ignore_ascii_case("true"));
+    let is_hidden = configuration.settings.hides_checklist();
     (ctx.has_right("system/write") && !is_hidden).then(|| Checklist {
         progress: SetupProgress::load(&*node.store().view(), &configuration),
         has_accepted_login: logins

@@ -1,4 +1,4 @@
-//! Known settings, with their labels and types. Keys match LinOTP's because scripts and support tickets refer to them.
+//! The labels of the settings in `core`'s table.
 
 mod authentication;
 mod challenges;
@@ -15,16 +15,14 @@ mod tokens;
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::settings::{Spec, TABLE, ValueType};
 
 use self::table::GROUPS;
 
+/// The form control of a setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SettingType {
+pub(crate) enum Input {
     Switch,
-    /// An integer in this inclusive range.
-    Number(i64, i64),
-    /// A duration such as `15m`.
-    Duration,
     Text,
     /// Comma-separated IP addresses and networks.
     Networks,
@@ -32,23 +30,22 @@ pub(crate) enum SettingType {
     Lines,
     /// A write-only value.
     Secret,
-    /// One of these values, each with an English and a German label.
+    /// The usual values, each with an English and a German label.
     Choice(&'static [(&'static str, [&'static str; 2])]),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct SettingSpec {
     pub(crate) key: &'static str,
-    pub(crate) kind: SettingType,
-    /// The effective value when nothing is stored.
-    pub(crate) fallback: &'static str,
+    pub(crate) row: &'static Spec,
+    pub(crate) input: Input,
     names: [&'static str; 2],
     help: [&'static str; 2],
     /// Further Markdown text for the manual's reference page; may be empty. The form does not show it.
     details: &'static str,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Group {
     /// The section's anchor on the page.
     pub(crate) id: &'static str,
@@ -61,6 +58,10 @@ pub(crate) struct Group {
 const VALIDITY_SUFFIX: &str = "ChallengeValidityTime";
 
 impl SettingSpec {
+    const fn input(self, input: Input) -> Self {
+        Self { input, ..self }
+    }
+
     const fn details(self, details: &'static str) -> Self {
         Self { details, ..self }
     }
@@ -84,65 +85,56 @@ impl SettingSpec {
     }
 
     pub(crate) fn display_value(&self, language: Language, value: &str) -> String {
-        match self.kind {
-            SettingType::Switch if value == "True" => language.say("on", "an").to_owned(),
-            SettingType::Switch => language.say("off", "aus").to_owned(),
-            SettingType::Choice(options) => {
-                let spec = options.iter().find(|(code, _)| *code == value);
-                spec.map_or(value, |(_, [english, german])| language.say(english, german)).to_owned()
-            }
-            SettingType::Number(..)
-            | SettingType::Duration
-            | SettingType::Text
-            | SettingType::Networks
-            | SettingType::Zone
-            | SettingType::Lines
-            | SettingType::Secret => {
-                if value.is_empty() {
-                    language.say("empty", "leer").to_owned()
-                } else {
-                    value.to_owned()
-                }
-            }
+        let label = self.options().iter().find(|(code, _)| *code == value);
+        match label {
+            Some((_, [english, german])) => language.say(english, german),
+            None if value.is_empty() => language.say("empty", "leer"),
+            None => value,
+        }
+        .to_owned()
+    }
+
+    pub(crate) const fn options(&self) -> &'static [(&'static str, [&'static str; 2])] {
+        match self.input {
+            Input::Switch => &[("True", ["on", "an"]), ("False", ["off", "aus"])],
+            Input::Choice(options) => options,
+            Input::Text | Input::Networks | Input::Zone | Input::Lines | Input::Secret => &[],
         }
     }
 
-    /// Returns the error message for an invalid value, or `None` if any value is accepted.
-    pub(crate) fn validation_message(&self, language: Language) -> Option<String> {
-        Some(match self.kind {
-            SettingType::Number(min, i64::MAX) => {
-                say!(
-                    language,
-                    "Enter a whole number of at least {min}.",
-                    "Geben Sie eine ganze Zahl ab {min} ein."
-                )
-            }
-            SettingType::Number(min, max) => say!(
+    /// Returns the error message for an invalid value.
+    pub(crate) fn validation_message(&self, language: Language) -> String {
+        match (self.input, self.row.value_type) {
+            (_, ValueType::Number(min @ 0.., max)) if max >= u32::MAX.into() => say!(
+                language,
+                "Enter a whole number of at least {min}.",
+                "Geben Sie eine ganze Zahl ab {min} ein."
+            ),
+            (_, ValueType::Number(min @ 0.., max)) => say!(
                 language,
                 "Enter a whole number from {min} to {max}.",
                 "Geben Sie eine ganze Zahl von {min} bis {max} ein."
             ),
-            SettingType::Duration => language
-                .say("Enter a duration such as 15m or 1d 3h.", "Geben Sie eine Dauer wie 15m oder 1d 3h ein.")
-                .to_owned(),
-            SettingType::Networks => language
-                .say(
-                    "Enter comma-separated IP addresses or networks, such as 10.0.0.0/8, 192.0.2.7.",
-                    "Geben Sie IP-Adressen oder Netze durch Kommas getrennt ein, etwa 10.0.0.0/8, 192.0.2.7.",
-                )
-                .to_owned(),
-            SettingType::Zone => language
-                .say(
-                    "Unknown time zone. Choose a name such as Europe/Berlin, or enter an offset such as UTC+1.",
-                    "Unbekannte Zeitzone. Wählen Sie einen Namen wie Europe/Berlin oder eine Angabe wie UTC+1.",
-                )
-                .to_owned(),
-            SettingType::Switch
-            | SettingType::Text
-            | SettingType::Lines
-            | SettingType::Secret
-            | SettingType::Choice(_) => return None,
-        })
+            (_, ValueType::Duration(_, u64::MAX)) => say!(
+                language,
+                "Enter a duration such as 15m or 1d 3h.",
+                "Geben Sie eine Dauer wie 15m oder 1d 3h ein."
+            ),
+            (Input::Networks, _) => say!(
+                language,
+                "Enter comma-separated IP addresses or networks, such as 10.0.0.0/8, 192.0.2.7.",
+                "Geben Sie IP-Adressen oder Netze durch Kommas getrennt ein, etwa 10.0.0.0/8, 192.0.2.7."
+            ),
+            (Input::Zone, _) => say!(
+                language,
+                "Unknown time zone. Choose a name such as Europe/Berlin, or enter an offset such as UTC+1.",
+                "Unbekannte Zeitzone. Wählen Sie einen Namen wie Europe/Berlin oder eine Angabe wie UTC+1."
+            ),
+            (_, value_type) => {
+                let expected = value_type.expected();
+                say!(language, "Enter {expected}.", "Dieser Wert ist ungültig.")
+            }
+        }
     }
 }
 
@@ -162,27 +154,31 @@ pub(crate) fn find(key: &str) -> Option<&'static SettingSpec> {
     GROUPS.iter().flat_map(|group| group.settings).find(|spec| spec.matches_key(key))
 }
 
-const fn setting(
-    key: &'static str,
-    kind: SettingType,
-    fallback: &'static str,
-    names: [&'static str; 2],
-    help: [&'static str; 2],
-) -> SettingSpec {
-    SettingSpec { key, kind, fallback, names, help, details: "" }
+/// Labels a row of the table. A constant with an unknown key fails to compile.
+#[expect(clippy::indexing_slicing, reason = "evaluated at compile time")]
+const fn setting(key: &'static str, names: [&'static str; 2], help: [&'static str; 2]) -> SettingSpec {
+    let mut index = 0;
+    while !TABLE[index].key.eq_ignore_ascii_case(key) {
+        index += 1;
+    }
+    let row = &TABLE[index];
+    let input = if matches!(row.value_type, ValueType::Switch(_)) {
+        Input::Switch
+    } else if matches!(row.value_type, ValueType::Secret) {
+        Input::Secret
+    } else {
+        Input::Text
+    };
+    SettingSpec { key: row.key, row, input, names, help, details: "" }
 }
 
-const COUNT: SettingType = SettingType::Number(0, i64::MAX);
-const POSITIVE: SettingType = SettingType::Number(1, i64::MAX);
-const HASHES: SettingType = SettingType::Choice(&[
+const HASHES: Input = Input::Choice(&[
     ("sha1", ["SHA-1 (works with all apps)", "SHA-1 (für alle Apps)"]),
     ("sha256", ["SHA-256", "SHA-256"]),
     ("sha512", ["SHA-512", "SHA-512"]),
 ]);
-const PIN_CHECK: SettingType = SettingType::Choice(&[
-    ("0", ["on the remote server", "auf dem Remote-Server"]),
-    ("1", ["locally", "lokal"]),
-]);
+const PIN_CHECK: Input =
+    Input::Choice(&[("0", ["on the remote server", "auf dem Remote-Server"]), ("1", ["locally", "lokal"])]);
 
 #[cfg(test)]
 mod tests {

@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_core::decide::cluster::bootstrap::initial_setting;
 use tessera_core::decide::system::settings::{ChangeSettings, ListSettings, SettingChange, StoredSetting};
 use tessera_core::decision::Refusal;
 use tessera_core::masking::{Syntax, secrets};
-use tessera_core::settings::stored_value;
+use tessera_core::settings::{check, stored_value};
 
-use super::catalogue::{self, Group, SettingSpec, SettingType, table};
+use super::catalogue::{self, Group, Input, SettingSpec, table};
 use super::undo::{SavedChange, UndoRecord};
 use super::value;
 use super::view::{CustomSetting, Row, SettingsPage, Tab};
@@ -62,6 +61,7 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
             Some((name.strip_prefix("was:")?.to_owned(), normalize_newlines(original)))
         })
         .collect();
+    let configuration = call.shared.node.configuration();
     for (key, original) in fields {
         if call.params.has(&format!("drop:{key}")) {
             changes.push(SettingChange { key, expected: original, value: None });
@@ -69,20 +69,24 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
         }
         let spec = catalogue::find(&key);
         let input = call.params.text(&format!("set:{key}")).map(normalize_newlines);
-        let is_switch = spec.is_some_and(|spec| spec.kind == SettingType::Switch);
+        let is_switch = spec.is_some_and(|spec| spec.input == Input::Switch);
         // Browsers do not submit unchecked boxes.
         let Some(input) = input.or_else(|| is_switch.then(|| "False".to_owned())) else { continue };
         let value = match spec {
+            Some(spec) if original.is_empty() => {
+                let stored = configuration.settings.entry(&key).map(|_| configuration.settings.text(&key));
+                new_value(spec, &blank_value(spec, stored), &input)
+            }
             Some(spec) => new_value(spec, &original, &input),
             None => (input != original).then(|| Some(input.clone())),
         };
         if let Some(spec) =
-            spec.filter(|spec| !input.is_empty() && value.is_some() && !value::is_valid(spec, &input))
+            spec.filter(|spec| value.is_some() && check(spec.key, &stored_value(spec.key, &input)).is_err())
         {
-            let expected = spec.validation_message(call.page_request.language).unwrap_or_default();
+            let expected = spec.validation_message(call.page_request.language);
             submission.problems.insert(key.clone(), expected);
         }
-        if spec.is_none_or(|spec| spec.kind != SettingType::Secret) {
+        if spec.is_none_or(|spec| spec.input != Input::Secret) {
             submission.values.insert(key.clone(), input);
         }
         changes.extend(value.map(|value| SettingChange { key, expected: original, value }));
@@ -94,14 +98,20 @@ async fn save(call: &Call) -> Result<Result<Reply, Submission>, Failure> {
     apply_changes(call, changes, submission).await
 }
 
+/// Returns the effective value of a setting that has no stored text to show, because it is unset, encrypted
+/// (`Some(None)`) or empty.
+fn blank_value(spec: &SettingSpec, stored: Option<Option<&str>>) -> String {
+    let blank = stored.filter(|text| text.is_none_or(|text| text.trim().is_empty()));
+    blank.and_then(|text| spec.row.effective(text)).unwrap_or_else(|| spec.row.default.to_owned())
+}
+
 /// Returns the new value if the field changed. An empty field restores the default, except that an empty secret field
 /// keeps the stored secret.
 fn new_value(spec: &SettingSpec, original: &str, input: &str) -> Option<Option<String>> {
-    let before = if original.is_empty() { spec.fallback } else { original };
-    if input == value::field_value(spec, before) || (spec.kind == SettingType::Secret && input.is_empty()) {
+    if input == value::field_value(spec, original) || (spec.input == Input::Secret && input.is_empty()) {
         return None;
     }
-    Some(if input.is_empty() { initial_setting(spec.key).map(str::to_owned) } else { Some(input.to_owned()) })
+    Some(if input.is_empty() { spec.row.initial.map(str::to_owned) } else { Some(input.to_owned()) })
 }
 
 fn add_custom_setting(call: &Call, submission: &mut Submission, changes: &mut Vec<SettingChange>) {
@@ -161,7 +171,7 @@ fn record_change(call: &Call, change: &SettingChange) -> SavedChange {
     let SettingChange { key, expected: old_value, value } = change;
     let configuration = call.shared.node.configuration();
     let is_sealed = configuration.settings.entry(key).is_some() && configuration.settings.text(key).is_none();
-    let is_secret = is_sealed || catalogue::find(key).is_some_and(|spec| spec.kind == SettingType::Secret);
+    let is_secret = is_sealed || catalogue::find(key).is_some_and(|spec| spec.input == Input::Secret);
     let after = value.as_deref().map(|value| stored_value(key, value).into_owned()).unwrap_or_default();
     let is_secret =
         is_secret || [old_value, &after].iter().any(|text| secrets(text, Syntax::Text).next().is_some());
@@ -236,8 +246,9 @@ fn row(spec: &'static SettingSpec, listed: &[StoredSetting], submission: &Submis
     let key = stored.map_or(spec.key, |entry| &entry.key).to_owned();
     let original = stored.and_then(|entry| entry.value.clone()).unwrap_or_default();
     let has_secret = stored.is_some_and(|entry| entry.value.is_none());
-    let before = value::field_value(spec, if original.is_empty() { spec.fallback } else { &original });
-    let default = value::field_value(spec, initial_setting(spec.key).unwrap_or(spec.fallback));
+    let blank = blank_value(spec, stored.map(|entry| entry.value.as_deref()));
+    let before = value::field_value(spec, if original.is_empty() { &blank } else { &original });
+    let default = value::field_value(spec, spec.row.initial.unwrap_or(spec.row.default));
     // A new cluster derives its issuer name from its host name.
     let has_default = spec.key != "site_name";
     Row {
@@ -296,6 +307,8 @@ mod tests {
             ("DefaultLockEnds", &[("DefaultLockEnds", "900")], "15m", false),
             ("PrependPin", &[("PrependPin", "no")], "False", true),
             ("site_name", &[], "LinOTP", false),
+            ("PrependPin", &[("PrependPin", "")], "False", true),
+            ("PassOnUserNoToken", &[("PassOnUserNoToken", "yes")], "yes", true),
         ] {
             let row = row_for(key, entries);
             assert_eq!((row.value.as_str(), row.is_changed), (value, is_changed), "{key} {entries:?}");
@@ -327,6 +340,7 @@ mod tests {
         assert_eq!(change("DefaultLockEnds", "1h", ""), text("15m"));
         assert_eq!(change("site_name", "Example", ""), Some(None));
         assert_eq!(change("PrependPin", "True", "False"), text("False"));
+        assert_eq!(change("PassOnUserNoToken", "yes", "yes"), None);
         assert_eq!(change("yubico.secret", "", ""), None);
         assert_eq!(change("yubico.secret", "", "new"), text("new"));
     }

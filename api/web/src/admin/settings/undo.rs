@@ -10,6 +10,7 @@ use percent_encoding::percent_decode_str;
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_core::secret::{constant_time_eq, hmac_sha256};
+use tessera_core::settings::check;
 
 use super::view::{render_undo, saved_message};
 use super::{catalogue, value};
@@ -76,7 +77,7 @@ impl UndoRecord {
                 return (step.key.clone(), step.values.clone());
             };
             let description = |text: &str| {
-                let text = if text.is_empty() { spec.fallback } else { text };
+                let text = if text.is_empty() { spec.row.default } else { text };
                 spec.display_value(language, &value::field_value(spec, text))
             };
             let values =
@@ -90,8 +91,12 @@ impl UndoRecord {
 
     /// Renders the undo button while the change can still be undone.
     pub(crate) fn render_undo(&self, ctx: &AdminContext, call: &Call) -> Option<Markup> {
-        let has_all_values = self.changes.iter().all(|change| change.values.is_some());
-        if !has_all_values || ctx.now.seconds().saturating_sub(self.at) > UNDO_WINDOW_SECONDS {
+        let can_restore = |change: &SavedChange| {
+            change.values.as_ref().is_some_and(|(before, _)| check(&change.key, before).is_ok())
+        };
+        if !self.changes.iter().all(can_restore)
+            || ctx.now.seconds().saturating_sub(self.at) > UNDO_WINDOW_SECONDS
+        {
             return None;
         }
         Some(render_undo(ctx.language, &ctx.csrf, call.params.text("saved").unwrap_or_default()))

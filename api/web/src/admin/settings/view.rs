@@ -3,9 +3,11 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_api_ops::doctor::setting::describe_unreadable;
+use tessera_core::settings::{ValueType, find, nearest_key, needs_plaintext};
 use tessera_core::time_zone::Zone;
 
-use super::catalogue::{self, Group, SettingSpec, SettingType};
+use super::catalogue::{self, Group, Input, SettingSpec};
 use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
 use crate::components::{Form, Note, Tone, hidden_input};
@@ -195,7 +197,7 @@ impl SettingsPage<'_> {
                         li {
                             a href={ "#" (url_encode(key)) } { (catalogue::find(key).map_or(key, |spec| spec.name(language))) }
                             " " span.code.soft { (key) }
-                            @if let Some(row) = self.rows().find(|row| row.key == key && row.spec.kind != SettingType::Secret) {
+                            @if let Some(row) = self.rows().find(|row| row.key == key && row.spec.input != Input::Secret) {
                                 span.soft.value { (row.spec.display_value(language, &row.value)) }
                             }
                         }
@@ -274,6 +276,24 @@ fn searchable_text(row: &Row) -> String {
     format!("{} {}", row.key, texts.join(" ")).to_lowercase()
 }
 
+/// Points out an unreadable value or a misspelled key. `stored` is `None` if the value is encrypted.
+fn stored_value_warning(language: Language, key: &str, stored: Option<&str>) -> Markup {
+    let warning = match find(key) {
+        Some(row) if needs_plaintext(key) && stored.and_then(|text| row.parse(text)).is_none() => {
+            Some(describe_unreadable(language, key, row.effective(stored).as_deref()).message)
+        }
+        Some(_) => None,
+        None => nearest_key(key).map(|known| {
+            say!(
+                language,
+                "Tessera does not use this key. Did you mean {known}?",
+                "Tessera verwendet diesen Namen nicht. Meinten Sie {known}?"
+            )
+        }),
+    };
+    html! { @if let Some(warning) = warning { p.problem { (warning) } } }
+}
+
 fn removal_checkbox(language: Language, key: &str) -> Markup {
     html! {
         label.tick { input type="checkbox" name={ "drop:" (key) } value="1"; span { (language.say("Remove", "Entfernen")) } }
@@ -290,13 +310,14 @@ impl Row {
                 div {
                     label for=(name) { (spec.name(language)) } " " span.code.soft { (self.key) }
                     @if !help.is_empty() { p.soft id={ (name) "-help" } { (help) } }
+                    (stored_value_warning(language, &self.key, (!self.has_secret).then_some(&self.original_value)))
                     @if let Some(problem) = &self.problem { p.problem id={ (name) "-problem" } { (problem) } }
                 }
                 div {
                     (self.input(language, &name))
                     @if self.has_secret {
                         (removal_checkbox(language, &self.key))
-                    } @else if spec.kind != SettingType::Secret && self.has_default {
+                    } @else if spec.input != Input::Secret && self.has_default {
                         span.soft.small {
                             @if self.is_changed { b { (language.say("Changed.", "Geändert.")) } " " }
                             (language.say("Default: ", "Standard: ")) (default)
@@ -314,19 +335,21 @@ impl Row {
         let line = |kind: &str, mode: Option<&str>, hint: Option<&str>| {
             html! {
                 input.input type=(kind) id=(name) name=(name) value=(self.value) inputmode=[mode] placeholder=[hint]
-                    list=[(self.spec.kind == SettingType::Zone).then_some("zones")]
+                    list=[(self.spec.input == Input::Zone).then_some("zones")]
                     autocomplete=(if kind == "password" { "new-password" } else { "off" }) spellcheck="false"
                     aria-describedby=[description_ids.as_deref()] aria-invalid=[invalid];
             }
         };
-        match self.spec.kind {
-            SettingType::Switch => html! {
+        let options = self.spec.options();
+        match self.spec.input {
+            // A checkbox could not show an invalid value.
+            Input::Switch if matches!(self.value.as_str(), "True" | "False") => html! {
                 label.tick {
                     input type="checkbox" id=(name) name=(name) value="True" checked[self.value == "True"] aria-describedby=[description_ids.as_deref()];
                     span { (language.say("On", "An")) }
                 }
             },
-            SettingType::Choice(options) => html! {
+            Input::Switch | Input::Choice(_) => html! {
                 select.input id=(name) name=(name) aria-describedby=[description_ids.as_deref()] {
                     @for (value, [english, german]) in options {
                         option value=(value) selected[*value == self.value] { (language.say(english, german)) }
@@ -334,22 +357,22 @@ impl Row {
                     @if options.iter().all(|(value, _)| *value != self.value) { option selected { (self.value) } }
                 }
             },
-            SettingType::Number(0.., _) => line("text", Some("numeric"), None),
-            SettingType::Number(..) | SettingType::Duration | SettingType::Text | SettingType::Networks => {
-                line("text", None, None)
+            Input::Text if matches!(self.spec.row.value_type, ValueType::Number(0.., _)) => {
+                line("text", Some("numeric"), None)
             }
-            SettingType::Zone => html! {
+            Input::Text | Input::Networks => line("text", None, None),
+            Input::Zone => html! {
                 (line("text", None, None))
                 // Omit the `Etc/GMT+1` style of name, whose sign is the opposite of what people expect.
                 datalist #zones { @for name in Zone::iana_names().filter(|name| !name.starts_with("Etc/")) { option value=(name) {} } }
             },
-            SettingType::Secret if self.has_secret => line(
+            Input::Secret if self.has_secret => line(
                 "password",
                 None,
                 Some(language.say("stored; type to replace", "gespeichert; zum Ändern eingeben")),
             ),
-            SettingType::Secret => line("password", None, None),
-            SettingType::Lines => {
+            Input::Secret => line("password", None, None),
+            Input::Lines => {
                 html! { textarea.input.code id=(name) name=(name) rows="3" spellcheck="false" { "\n" (self.value) } }
             }
         }
@@ -373,6 +396,7 @@ impl CustomSetting {
             div.setting id=(self.key) {
                 div {
                     label.code for=(name) { (self.key) }
+                    (stored_value_warning(language, &self.key, (!self.is_secret).then_some(&self.original)))
                     @if let Some(problem) = &self.problem { p.problem { (problem) } }
                 }
                 div {

@@ -25,6 +25,12 @@ pub enum Finding {
     PassOnUserNotFound,
     PassOnUserNoToken,
     InitResetsCounter,
+    /// A stored value is invalid or encrypted. The finding omits it, because it may be a misplaced secret.
+    UnreadableSetting {
+        key: String,
+        /// The value that applies instead, if any.
+        effective: Option<String>,
+    },
     UnknownResolver {
         policy: PolicyName,
         resolver: ResolverName,
@@ -241,6 +247,7 @@ impl Finding {
         match self {
             Self::PassOnUserNotFound => "pass_on_user_not_found",
             Self::PassOnUserNoToken => "pass_on_user_no_token",
+            Self::UnreadableSetting { .. } => "setting_unreadable",
             Self::InitResetsCounter => "init_resets_counter",
             Self::UnknownResolver { .. } => "policy_resolver_unknown",
             Self::Policy { risk, .. } => match risk {
@@ -321,6 +328,7 @@ impl Finding {
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
             Self::KeysWithoutNode { can_still_join, .. } => !*can_still_join,
             Self::AdminListingFailed(_)
+            | Self::UnreadableSetting { .. }
             | Self::InitResetsCounter
             | Self::UnknownResolver { .. }
             | Self::NoSpareOwnerToken(_)

@@ -11,7 +11,7 @@ use crate::record::SettingValue;
 use crate::settings::{MODIFIED_KEY, Settings};
 
 /// Entries managed by other calls, in addition to those that [`writable_key`] rejects.
-const MANAGED_KEYS: [&str; 4] = [MODIFIED_KEY, "DefaultRealm", "license", "license_duration"];
+pub(super) const MANAGED_KEYS: [&str; 4] = [MODIFIED_KEY, "DefaultRealm", "license", "license_duration"];
 const DEFAULT_PROVIDER_PREFIX: &str = "Provider.Default.";
 
 /// Lists the stored settings, excluding resolvers, realms, providers, policies, branding and the subscription.
@@ -98,7 +98,9 @@ impl Request for ChangeSettings {
             let entry = Entry {
                 key,
                 value,
-                kind: stored.map_or("", |entry| &entry.kind),
+                kind: stored
+                    .filter(|entry| matches!(entry.value, SettingValue::Plain(_)))
+                    .map_or("", |entry| &entry.kind),
                 description: stored.map_or("", |entry| &entry.description),
                 stored: stored.map(|entry| &entry.value),
             };

@@ -1,6 +1,6 @@
 //! Settings for logins and the self-service portal.
 
-use super::{Group, POSITIVE, SettingType, setting};
+use super::{Group, Input, setting};
 
 pub(super) const LOGINS: Group = Group {
     id: "logins",
@@ -9,15 +9,11 @@ pub(super) const LOGINS: Group = Group {
     settings: &[
         setting(
             "PrependPin",
-            SettingType::Switch,
-            "True",
             ["PIN before code", "PIN vor dem Code"],
             ["If off, the PIN is entered after the code.", "Sonst wird die PIN nach dem Code eingegeben."],
         ),
         setting(
             "splitAtSign",
-            SettingType::Switch,
-            "True",
             ["Split usernames at @", "Benutzernamen am @ trennen"],
             [
                 "Treats alice@office as user “alice” in realm “office”. Other usernames use the \
@@ -35,8 +31,6 @@ pub(super) const LOGINS: Group = Group {
         ),
         setting(
             "AutoResync",
-            SettingType::Switch,
-            "False",
             ["Resync tokens automatically", "Token automatisch synchronisieren"],
             [
                 "If a token is too far ahead, entering two consecutive codes resyncs it and logs \
@@ -47,29 +41,24 @@ pub(super) const LOGINS: Group = Group {
         ),
         setting(
             "AutoResyncTimeout",
-            POSITIVE,
-            "300",
             ["Automatic resync timeout (seconds)", "Timeout für das Synchronisieren (Sekunden)"],
             ["Maximum time between the two codes.", "Maximale Zeit zwischen den beiden Codes."],
         ),
         setting(
             "token.last_access",
-            SettingType::Choice(&[
-                ("False", ["no", "nein"]),
-                ("True", ["date and time", "Datum und Uhrzeit"]),
-                ("%Y-%m-%d", ["date only", "nur Datum"]),
-            ]),
-            "False",
             ["Record each token’s last login", "Letzte Anmeldung je Token speichern"],
             ["Adds a column to the token list.", "Fügt der Token-Liste eine Spalte hinzu."],
         )
+        .input(Input::Choice(&[
+            ("False", ["no", "nein"]),
+            ("True", ["date and time", "Datum und Uhrzeit"]),
+            ("%Y-%m-%d", ["date only", "nur Datum"]),
+        ]))
         .details(
             "The CLI reports it as `last_success_at`. A format such as `%Y-%m-%d` records only the day.",
         ),
         setting(
             "PassOnUserNoToken",
-            SettingType::Switch,
-            "False",
             ["Accept users without a token", "Benutzer ohne Token zulassen"],
             [
                 "Any input is accepted. To limit this to certain users, use a policy instead.",
@@ -79,8 +68,6 @@ pub(super) const LOGINS: Group = Group {
         ),
         setting(
             "PassOnUserNotFound",
-            SettingType::Switch,
-            "False",
             ["Accept unknown users", "Unbekannte Benutzer zulassen"],
             [
                 "Any input is accepted for a username that is not in any resolver.",
@@ -94,8 +81,6 @@ pub(super) const LOGINS: Group = Group {
         ),
         setting(
             "allowSamlAttributes",
-            SettingType::Switch,
-            "False",
             ["Return SAML attributes", "SAML-Attribute zurückgeben"],
             [
                 "SAML servers receive the user’s name, email address and phone numbers at login.",
@@ -115,35 +100,19 @@ pub(super) const SELF_SERVICE: Group = Group {
     settings: &[
         setting(
             "selfservice.url",
-            SettingType::Text,
-            "",
             ["Public URL", "Öffentliche URL"],
             ["For example https://otp.example.com", "Zum Beispiel https://otp.example.com"],
         )
         .details("Enrollment links need this setting."),
-        setting(
-            "selfservice.language",
-            SettingType::Choice(&[("en", ["English", "Englisch"]), ("de", ["German", "Deutsch"])]),
-            "en",
-            ["Email language", "Sprache der E-Mails"],
-            ["", ""],
-        )
-        .details("Applies to emails with links and to security notices."),
-        setting(
-            "selfservice.auth_expiry",
-            SettingType::Duration,
-            "1h",
-            ["Session lifetime", "Sitzungsdauer"],
-            ["", ""],
-        )
-        .details(
+        setting("selfservice.language", ["Email language", "Sprache der E-Mails"], ["", ""])
+            .input(Input::Choice(&[("en", ["English", "Englisch"]), ("de", ["German", "Deutsch"])]))
+            .details("Applies to emails with links and to security notices."),
+        setting("selfservice.auth_expiry", ["Session lifetime", "Sitzungsdauer"], ["", ""]).details(
             "Activity does not extend a session. A user can have 16 sessions, and a further one ends the \
              oldest.",
         ),
         setting(
             "selfservice.realmbox",
-            SettingType::Switch,
-            "False",
             ["Show a realm selector at sign-in", "Realm-Auswahl bei der Anmeldung anzeigen"],
             ["", ""],
         )

@@ -1,6 +1,6 @@
 //! Settings for messages and challenges.
 
-use super::{COUNT, Group, POSITIVE, SettingType, setting};
+use super::{Group, setting};
 
 pub(super) const CHALLENGES: Group = Group {
     id: "messages",
@@ -9,8 +9,6 @@ pub(super) const CHALLENGES: Group = Group {
     settings: &[
         setting(
             "DefaultChallengeValidityTime",
-            POSITIVE,
-            "120",
             ["Challenge lifetime (seconds)", "Gültigkeit einer Challenge (Sekunden)"],
             [
                 "How long a user has to complete the second step.",
@@ -20,8 +18,6 @@ pub(super) const CHALLENGES: Group = Group {
         .details("`<Type>ChallengeValidityTime` overrides it for one token type."),
         setting(
             "EmailChallengeValidityTime",
-            POSITIVE,
-            "",
             ["Email challenge lifetime (seconds)", "Gültigkeit bei E-Mail (Sekunden)"],
             [
                 "Leave empty to use the general challenge lifetime.",
@@ -30,8 +26,6 @@ pub(super) const CHALLENGES: Group = Group {
         ),
         setting(
             "SmsChallengeValidityTime",
-            POSITIVE,
-            "",
             ["SMS challenge lifetime (seconds)", "Gültigkeit bei SMS (Sekunden)"],
             [
                 "Leave empty to use the general challenge lifetime.",
@@ -40,8 +34,6 @@ pub(super) const CHALLENGES: Group = Group {
         ),
         setting(
             "Ocra2ChallengeValidityTime",
-            POSITIVE,
-            "",
             ["OCRA2 challenge lifetime (seconds)", "Gültigkeit bei OCRA2 (Sekunden)"],
             [
                 "Leave empty to use the general challenge lifetime.",
@@ -50,8 +42,6 @@ pub(super) const CHALLENGES: Group = Group {
         ),
         setting(
             "Ocra2MaxChallengeRequests",
-            COUNT,
-            "3",
             ["Failed attempts per OCRA2 challenge", "Fehlversuche je OCRA2-Challenge"],
             [
                 "Once this limit is exceeded, a new challenge is required.",
@@ -60,51 +50,37 @@ pub(super) const CHALLENGES: Group = Group {
         ),
         setting(
             "QRChallengeValidityTime",
-            POSITIVE,
-            "150",
             ["QR challenge lifetime (seconds)", "QR-Token: Sekunden für die Antwort"],
             ["", ""],
         ),
         setting(
             "QRMaxChallenges",
-            POSITIVE,
-            "4",
             ["Failed attempts per QR challenge", "QR-Token: Fehlversuche je Challenge"],
             ["", ""],
         ),
-        setting("QRTokenOtpLen", POSITIVE, "8", ["QR token code length", "QR-Token: Ziffern"], ["", ""]),
+        setting("QRTokenOtpLen", ["QR token code length", "QR-Token: Ziffern"], ["", ""]),
         setting(
             "PushChallengeValidityTime",
-            POSITIVE,
-            "150",
             ["Push challenge lifetime (seconds)", "Push-Token: Sekunden für die Antwort"],
             ["", ""],
         ),
         setting(
             "PushMaxChallenges",
-            POSITIVE,
-            "4",
             ["Failed attempts per push challenge", "Push-Token: Fehlversuche je Challenge"],
             ["", ""],
         ),
         setting(
             "FIDO2ChallengeValidityTime",
-            POSITIVE,
-            "120",
             ["Passkey challenge lifetime (seconds)", "Passkeys: Sekunden für die Antwort"],
             ["", ""],
         ),
         setting(
             "SMSProviderTimeout",
-            POSITIVE,
-            "300",
             ["SMS code lifetime (seconds)", "Gültigkeit eines SMS-Codes (Sekunden)"],
             ["", ""],
         ),
         setting(
             "SMSBlockingTimeout",
-            COUNT,
-            "60",
             ["SMS resend delay (seconds)", "Sekunden bis zur nächsten SMS"],
             [
                 "Users who retry sooner are told that a code has already been sent.",
@@ -113,22 +89,16 @@ pub(super) const CHALLENGES: Group = Group {
         ),
         setting(
             "EmailBlockingTimeout",
-            COUNT,
-            "120",
             ["Email resend delay (seconds)", "Sekunden bis zur nächsten E-Mail"],
             ["", ""],
         ),
         setting(
             "VoiceBlockingTimeout",
-            COUNT,
-            "60",
             ["Voice call retry delay (seconds)", "Sekunden bis zum nächsten Anruf"],
             ["", ""],
         ),
         setting(
             "TransactionIdLength",
-            SettingType::Number(12, 17),
-            "17",
             ["Transaction ID length", "Länge der Transaktions-ID"],
             [
                 "Reduce only for legacy clients that cannot handle 17 digits.",

@@ -1,6 +1,6 @@
 //! Settings for proxies, resolvers and external validation servers.
 
-use super::{Group, SettingType, setting};
+use super::{Group, Input, setting};
 
 pub(super) const CLIENT_ADDRESSES: Group = Group {
     id: "clients",
@@ -14,29 +14,22 @@ pub(super) const CLIENT_ADDRESSES: Group = Group {
     settings: &[
         setting(
             "client.FORWARDED_PROXY",
-            SettingType::Networks,
-            "",
             ["Trusted proxies", "Zugelassene Proxys"],
             ["Comma-separated IP addresses and networks.", "IP-Adressen und Netze, durch Kommas getrennt."],
-        ),
+        )
+        .input(Input::Networks),
         setting(
             "client.X_FORWARDED_FOR",
-            SettingType::Switch,
-            "False",
             ["Use the X-Forwarded-For header", "Header X-Forwarded-For auswerten"],
             ["", ""],
         ),
         setting(
             "client.FORWARDED",
-            SettingType::Switch,
-            "False",
             ["Use the Forwarded header", "Header Forwarded auswerten"],
             ["The newer header (RFC 7239).", "Der neuere Header (RFC 7239)."],
         ),
         setting(
             "mayOverwriteClient",
-            SettingType::Text,
-            "",
             ["Hosts that may override the client IP", "Hosts, die die Client-IP setzen dürfen"],
             [
                 "Comma-separated IP addresses of hosts, such as RADIUS servers, that may send the “client” \
@@ -55,8 +48,6 @@ pub(super) const RESOLVERS: Group = Group {
     settings: &[
         setting(
             "user_lookup_cache.enabled",
-            SettingType::Switch,
-            "False",
             ["Cache user lookups", "Benutzer-Cache"],
             [
                 "Speeds up token lists. Logins always query the resolver.",
@@ -69,8 +60,6 @@ pub(super) const RESOLVERS: Group = Group {
         ),
         setting(
             "user_lookup_cache.expiration",
-            SettingType::Duration,
-            "36h",
             ["User cache lifetime", "Gültigkeit des Benutzer-Caches"],
             ["", ""],
         ),
@@ -84,8 +73,6 @@ pub(super) const VALIDATION_SERVERS: Group = Group {
     settings: &[
         setting(
             "yubico.id",
-            SettingType::Text,
-            "",
             ["YubiCloud client ID", "Client-ID bei YubiCloud"],
             [
                 "Required to validate YubiKeys with YubiCloud. Get one at upgrade.yubico.com/getapikey.",
@@ -94,15 +81,11 @@ pub(super) const VALIDATION_SERVERS: Group = Group {
         ),
         setting(
             "yubico.secret",
-            SettingType::Secret,
-            "",
             ["YubiCloud secret key", "Geheimer Schlüssel bei YubiCloud"],
             ["Issued with the client ID.", "Wird mit der Client-ID ausgestellt."],
         ),
         setting(
             "yubico.url",
-            SettingType::Text,
-            "",
             ["YubiCloud URLs", "YubiCloud-URLs"],
             [
                 "Comma-separated. Leave empty to use api.yubico.com.",
@@ -117,29 +100,20 @@ pub(super) const VALIDATION_SERVERS: Group = Group {
         ),
         setting(
             "remote.verify_ssl_certificate",
-            SettingType::Switch,
-            "True",
             ["Verify remote server certificates", "Zertifikate von Remote-Servern prüfen"],
             ["These servers receive PINs and codes.", "Diese Server erhalten PINs und Codes."],
         ),
-        setting(
-            "RADIUS_NAS_IDENTIFIER",
-            SettingType::Text,
-            "LinOTP",
-            ["RADIUS NAS identifier", "NAS-Identifier für RADIUS"],
-            ["", ""],
-        )
-        .details("The name that Tessera sends to external RADIUS servers."),
+        setting("RADIUS_NAS_IDENTIFIER", ["RADIUS NAS identifier", "NAS-Identifier für RADIUS"], ["", ""])
+            .details("The name that Tessera sends to external RADIUS servers."),
         setting(
             "RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR",
-            SettingType::Choice(&[
-                ("auto", ["from servers that have signed before", "von Servern, die schon signiert haben"]),
-                ("yes", ["from all servers", "von allen Servern"]),
-            ]),
-            "auto",
             ["Require signed RADIUS responses", "Signierte RADIUS-Antworten verlangen"],
             ["Checks the Message-Authenticator attribute.", "Prüft das Attribut Message-Authenticator."],
         )
+        .input(Input::Choice(&[
+            ("auto", ["from servers that have signed before", "von Servern, die schon signiert haben"]),
+            ("yes", ["from all servers", "von allen Servern"]),
+        ]))
         .details(
             "Applies to forwarded logins and `radius` tokens. Old servers do not sign, so with `auto`, a \
              node requires the attribute from a server's first signed reply until the node restarts. A \

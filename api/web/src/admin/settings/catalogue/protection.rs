@@ -1,10 +1,8 @@
 //! Settings for familiar networks and against password spraying.
 
-use tessera_core::settings::protection::{
-    BLOCK_SPRAYING, BLOCK_TIME, FAMILIAR_NETWORKS, GATEWAYS, SPRAYING_USERS, SPRAYING_WINDOW,
-};
+use tessera_core::settings::protection::{BLOCK_SPRAYING, FAMILIAR_NETWORKS, GATEWAYS, SPRAYING_USERS};
 
-use super::{Group, SettingType, setting};
+use super::{Group, Input, setting};
 
 pub(crate) const PROTECTION: Group = Group {
     id: "protection",
@@ -13,8 +11,6 @@ pub(crate) const PROTECTION: Group = Group {
     settings: &[
         setting(
             FAMILIAR_NETWORKS,
-            SettingType::Switch,
-            "False",
             [
                 "Count failures from unfamiliar networks separately",
                 "Fehlversuche aus fremden Netzen getrennt zählen",
@@ -26,8 +22,6 @@ pub(crate) const PROTECTION: Group = Group {
         ),
         setting(
             BLOCK_SPRAYING,
-            SettingType::Switch,
-            "False",
             ["Block password spraying", "Password Spraying blockieren"],
             [
                 "Blocks an address whose logins fail for many users.",
@@ -36,8 +30,6 @@ pub(crate) const PROTECTION: Group = Group {
         ),
         setting(
             SPRAYING_USERS,
-            SettingType::Number(2, 100),
-            "20",
             ["Spraying threshold", "Schwelle für Spraying"],
             [
                 "The number of different users with a failed login.",
@@ -45,9 +37,7 @@ pub(crate) const PROTECTION: Group = Group {
             ],
         ),
         setting(
-            SPRAYING_WINDOW,
-            SettingType::Duration,
-            "10m",
+            "protection.spraying_window",
             ["Spraying window", "Zeitfenster für Spraying"],
             [
                 "How long a failure counts. At most 7 days.",
@@ -55,22 +45,19 @@ pub(crate) const PROTECTION: Group = Group {
             ],
         ),
         setting(
-            BLOCK_TIME,
-            SettingType::Duration,
-            "15m",
+            "protection.block_time",
             ["Block duration", "Dauer der Blockierung"],
             ["At most 7 days.", "Höchstens 7 Tage."],
         ),
         setting(
             GATEWAYS,
-            SettingType::Networks,
-            "",
             ["Trusted gateways", "Vertrauenswürdige Gateways"],
             [
                 "PAM hosts and applications that may report a user’s address. They are never blocked.",
                 "PAM-Hosts und Anwendungen, die Benutzeradressen melden dürfen. Sie werden nie blockiert.",
             ],
         )
+        .input(Input::Networks)
         .details("They send the address in the `calling_station_id` parameter."),
     ],
 };

@@ -2,22 +2,34 @@
 
 use tessera_api_http::language::Language;
 use tessera_core::branding::{ACCENT_KEY, BANNER_KEY, HIDE_CHECKLIST_KEY, LOGO_KEY};
-use tessera_core::decide::cluster::bootstrap::initial_setting;
+use tessera_core::settings::{OnWords, Spec, TABLE, ValueType, find, stored_value};
 
 use super::table::GROUPS;
-use super::{SettingSpec, SettingType};
-use crate::admin::settings::value::field_value;
+use super::{Input, SettingSpec};
+use crate::admin::settings::value::format_value;
 
 const HEADER: &str = "\
-<!-- Generated from api/web/src/admin/settings/catalogue. Do not edit; see CONTRIBUTING.md. -->
+<!-- Generated from core/src/settings/table.rs and api/web/src/admin/settings/catalogue. Do not edit; see CONTRIBUTING.md. -->
 # Cluster settings
 
 All nodes share these settings, and changes apply immediately. Use the admin UI or `tessera config set KEY VALUE`.
 `tessera config delete KEY` restores the default, which can differ from a new cluster's initial value.
-Write durations in seconds, or as `15m` or `1d 3h`. Each node also has a [configuration file](configuration.md).
+Each node also has a [configuration file](configuration.md).
+
+## Values
+
+* Write durations in seconds, or as `15m` or `1d 3h`. Settings of type number take no unit.
+* A switch also accepts `1`, `yes`, `on`, `0`, `no` and `off`, ignoring case, unless noted below.
+* An empty value means the default, unless noted below.
+* An invalid value is rejected, as is encrypting a setting that Tessera reads in plaintext.
+* An unknown key is stored, with a warning that names the nearest known key.
+
+An earlier version may have stored an invalid value. It counts as the default, unless noted below. However, a list keeps its valid
+items, and some limits use the nearest valid number. `tessera doctor` names the value in use. The invalid value can be saved again
+unchanged and restored by a rollback, but another cluster rejects it.
 ";
 
-/// Settings that are not in the catalogue, because the admin UI edits them on other pages.
+/// Settings that are not in the catalogue, because they are rarely used or edited on other pages.
 const OTHER_SETTINGS: &[(&str, &str)] = &[
     ("DefaultRealm", "The realm for logins that specify none. Set it with `tessera realm default`."),
     (
@@ -41,30 +53,40 @@ const OTHER_SETTINGS: &[(&str, &str)] = &[
         "<TYPE>_CHALLENGE_PROMPT",
         "Replaces the challenge prompt of one token type, as in `PUSH_CHALLENGE_PROMPT`.",
     ),
-    ("OcraDefaultSuite", "The suite of new `ocra2` tokens. Default: `OCRA-1:HOTP-SHA256-8:C-QN08`."),
-    (
-        "QrOcraDefaultSuite",
-        "The suite of `ocra2` tokens that are enrolled by QR code. Default: `OCRA-1:HOTP-SHA256-6:C-QA64`.",
-    ),
+    ("<Type>ChallengeValidityTime", "The challenge lifetime of any other token type, in seconds."),
+    ("OcraDefaultSuite", "The suite of new `ocra2` tokens."),
+    ("QrOcraDefaultSuite", "The suite of `ocra2` tokens that are enrolled by QR code."),
+    ("OcraMaxChallengeRequests", "Wrong answers after which the activation of an `ocra2` token starts over."),
+    ("ocra2.max_check_challenge_retry", "The default of an `ocra2` token's `max_check_challenge_retry`."),
+    ("ocra.timeWindow", "The clock drift that time-based `ocra2` tokens may have, in seconds."),
+    ("mobile_app_protocol_id", "The URL scheme in the QR codes for LinOTP's app."),
+    ("linotpPolicy.pin_c", "The characters that PIN policies count as letters."),
+    ("linotpPolicy.pin_n", "The characters that PIN policies count as digits."),
+    ("linotpPolicy.pin_s", "The characters that PIN policies count as special characters."),
+    ("log_level", "The log level of all nodes. `log_level.TARGET` applies to one log target."),
 ];
 
-fn type_description(kind: SettingType) -> String {
-    match kind {
-        SettingType::Switch => "`True` or `False`".to_owned(),
-        SettingType::Number(min, i64::MAX) => format!("integer, at least {min}"),
-        SettingType::Number(min, max) => format!("integer from {min} to {max}"),
-        SettingType::Duration => "duration".to_owned(),
-        SettingType::Text | SettingType::Lines => "text".to_owned(),
-        SettingType::Networks => "IP addresses and networks".to_owned(),
-        SettingType::Zone => "time zone".to_owned(),
-        SettingType::Secret => "secret".to_owned(),
-        SettingType::Choice(options) => {
-            let choices = options.iter().map(|(value, [label, _])| {
-                if value == label { format!("`{value}`") } else { format!("`{value}` ({label})") }
-            });
-            choices.collect::<Vec<_>>().join(" or ")
-        }
-    }
+fn type_and_values(row: &Spec) -> String {
+    let display = |value: &str| match row.value_type.parse(value).filter(|value| !value.is_empty()) {
+        Some(value) => format!("`{}`", format_value(row, &value)),
+        None => "none".to_owned(),
+    };
+    let default = display(row.default);
+    let other = |value: Option<&str>| value.map(display).filter(|value| *value != default);
+    let is_strict = matches!(row.value_type, ValueType::Switch(words) if words != OnWords::Any)
+        && stored_value(row.key, "yes") == "yes";
+    let sentences = [
+        Some(format!("Type: {}. Default: {default}.", row.value_type.expected())),
+        other(row.initial).map(|value| format!("A new cluster starts with {value}.")),
+        is_strict.then(|| "Only `True` turns it on.".to_owned()),
+        row.alias.map(|(value, meaning)| match value {
+            "" => format!("An empty value means {}.", display(meaning)),
+            _ => format!("`{value}` means {}.", display(meaning)),
+        }),
+        other(row.safe).map(|value| format!("An invalid value counts as {value}.")),
+        row.safe.is_none().then(|| "An invalid value makes requests fail.".to_owned()),
+    ];
+    sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
 /// Converts a form's plain text to a Markdown sentence.
@@ -74,18 +96,26 @@ fn sentence(text: &str) -> String {
 }
 
 fn section(spec: &SettingSpec) -> String {
-    let display = |value: &str| {
-        if value.is_empty() { "none".to_owned() } else { format!("`{}`", field_value(spec, value)) }
-    };
-    let default = display(spec.fallback);
-    let initial = initial_setting(spec.key)
-        .map(display)
-        .filter(|value| *value != default)
-        .map_or_else(String::new, |value| format!(" A new cluster starts with {value}."));
     let description = format!("{} {}", sentence(spec.help(Language::English)), spec.details);
     let text = format!("**{}** {}", sentence(spec.name(Language::English)), description.trim());
-    let kind = type_description(spec.kind);
-    format!("### `{}`\n\n{}\n\nType: {kind}. Default: {default}.{initial}\n", spec.key, text.trim_end())
+    let options =
+        spec.options().iter().filter(|(value, [label, _])| spec.input != Input::Switch && value != label);
+    let options: Vec<String> = options.map(|(value, [label, _])| format!("\n* `{value}`: {label}")).collect();
+    let section = format!(
+        "### `{}`\n\n{}\n\n{}\n{}",
+        spec.key,
+        text.trim_end(),
+        type_and_values(spec.row),
+        options.concat()
+    );
+    format!("{}\n", section.trim_end())
+}
+
+#[test]
+fn every_setting_is_described() {
+    for Spec { key, .. } in TABLE {
+        assert!(super::find(key).is_some() || OTHER_SETTINGS.iter().any(|(other, _)| other == key), "{key}");
+    }
 }
 
 #[test]
@@ -100,7 +130,10 @@ fn settings_reference_is_current() {
         blocks.extend(group.settings.iter().map(section));
     }
     blocks.push("## Branding and other settings\n".to_owned());
-    blocks.extend(OTHER_SETTINGS.iter().map(|(key, text)| format!("### `{key}`\n\n{text}\n")));
+    for (key, text) in OTHER_SETTINGS {
+        blocks.push(format!("### `{key}`\n\n{text}\n"));
+        blocks.extend(find(key).map(|row| type_and_values(row) + "\n"));
+    }
     let page = blocks.join("\n");
     expect_test::expect_file![concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/settings.md")]
         .assert_eq(&page);

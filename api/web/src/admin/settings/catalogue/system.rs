@@ -1,6 +1,6 @@
 //! Settings for the audit log, time, the API and the cluster.
 
-use super::{COUNT, Group, POSITIVE, SettingType, setting};
+use super::{Group, Input, setting};
 
 pub(super) const AUDIT_LOG: Group = Group {
     id: "trail",
@@ -9,16 +9,12 @@ pub(super) const AUDIT_LOG: Group = Group {
     settings: &[
         setting(
             "audit.retention_days",
-            COUNT,
-            "0",
             ["Retention (days)", "Aufbewahrung (Tage)"],
             ["Use 0 to keep events indefinitely.", "0 bedeutet unbegrenzt."],
         )
         .details("Older rows are removed about once an hour."),
         setting(
             "audit.retention_rows",
-            COUNT,
-            "0",
             ["Maximum number of events", "Maximale Anzahl der Ereignisse"],
             [
                 "Use 0 for no limit. Ten million events take 3 to 4.5 GB.",
@@ -36,8 +32,6 @@ pub(super) const UNDO: Group = Group {
     settings: &[
         setting(
             "undo.retention_days",
-            SettingType::Number(0, 365),
-            "7",
             ["Days to keep token changes", "Token-Änderungen aufbewahren (Tage)"],
             [
                 "Applies to new changes. Use 0 to keep nothing.",
@@ -46,8 +40,6 @@ pub(super) const UNDO: Group = Group {
         ),
         setting(
             "undo.max_changes",
-            SettingType::Number(0, 2_000_000),
-            "200000",
             ["Maximum number of kept changes", "Maximale Anzahl aufbewahrter Änderungen"],
             ["Further changes are permanent.", "Weitere Änderungen sind endgültig."],
         )
@@ -64,8 +56,6 @@ pub(super) const TIME: Group = Group {
     ],
     settings: &[setting(
         "policy_time_zone",
-        SettingType::Zone,
-        "UTC",
         ["Time zone", "Zeitzone"],
         [
             "Used for times in policies. Pages use the browser’s zone if it is known.",
@@ -73,6 +63,7 @@ pub(super) const TIME: Group = Group {
              bekannt ist.",
         ],
     )
+    .input(Input::Zone)
     .details(
         "Use an IANA name such as `Europe/Berlin` for daylight saving time. `UTC+1` is one hour ahead \
          of UTC. The zone database is built in, so if a country changes its rules before you upgrade, \
@@ -87,15 +78,11 @@ pub(super) const POLICIES_AND_API: Group = Group {
     settings: &[
         setting(
             "policy_action_validation",
-            SettingType::Switch,
-            "False",
             ["Reject policies with unknown actions", "Richtlinien mit unbekannten Aktionen ablehnen"],
             ["Helps catch typos.", "Hilft, Tippfehler zu erkennen."],
         ),
         setting(
             "linotpGetotp.active",
-            SettingType::Switch,
-            "False",
             ["Allow retrieving future codes", "Abruf künftiger Codes erlauben"],
             [
                 "For printed lists. Administrators also need permission from a policy.",
@@ -104,8 +91,6 @@ pub(super) const POLICIES_AND_API: Group = Group {
         ),
         setting(
             "pagesize",
-            POSITIVE,
-            "50",
             ["API page size", "Seitengröße der API"],
             [
                 "Tokens per page, unless the request specifies a size.",
@@ -114,8 +99,6 @@ pub(super) const POLICIES_AND_API: Group = Group {
         ),
         setting(
             "errors",
-            SettingType::Text,
-            "",
             ["Errors returned as HTTP status codes", "Fehler als HTTP-Status"],
             [
                 "Comma-separated error numbers, for requests that set httperror. Leave empty for all.",
@@ -124,11 +107,10 @@ pub(super) const POLICIES_AND_API: Group = Group {
         ),
         setting(
             "license.public_key",
-            SettingType::Lines,
-            "",
             ["Subscription public key", "Öffentlicher Schlüssel für Subskriptionen"],
             ["PEM format. Used to verify subscription files.", "PEM-Format. Dient zur Prüfung der Signatur."],
-        ),
+        )
+        .input(Input::Lines),
     ],
 };
 
@@ -142,8 +124,6 @@ pub(super) const CLUSTER: Group = Group {
     settings: &[
         setting(
             "autopilot.leader_zone",
-            SettingType::Text,
-            "",
             ["Preferred leader zone", "Bevorzugte Zone des Leaders"],
             [
                 "Leadership moves to a healthy voter with this node.zone. Leave empty for any zone.",
@@ -156,8 +136,6 @@ pub(super) const CLUSTER: Group = Group {
         ),
         setting(
             "autopilot.promote_after",
-            SettingType::Duration,
-            "2",
             ["Promote new nodes to voters after", "Stimmrecht für neue Knoten nach"],
             [
                 "How long a new node must be in sync before promotion.",
@@ -167,8 +145,6 @@ pub(super) const CLUSTER: Group = Group {
         .details("A node is in sync while it is reachable and fewer than 100 log entries behind."),
         setting(
             "autopilot.remove_dead_after",
-            SettingType::Duration,
-            "0",
             ["Remove dead nodes after", "Ausgefallene Knoten entfernen nach"],
             [
                 "Removal is permanent. Use 0 to never remove nodes.",
@@ -178,8 +154,6 @@ pub(super) const CLUSTER: Group = Group {
         .details("A node is removed only if a majority of the remaining voters is reachable."),
         setting(
             "autopilot.voters_min",
-            POSITIVE,
-            "3",
             ["Minimum voters after removal", "Mindestzahl verbleibender Knoten"],
             ["", ""],
         )

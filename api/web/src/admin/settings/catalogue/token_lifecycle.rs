@@ -1,6 +1,6 @@
 //! Settings for security notices and the leavers job.
 
-use super::{Group, SettingType, setting};
+use super::{Group, setting};
 
 pub(super) const NOTICES: Group = Group {
     id: "notices",
@@ -12,8 +12,6 @@ pub(super) const NOTICES: Group = Group {
     settings: &[
         setting(
             "notifications.events",
-            SettingType::Text,
-            "all",
             ["Changes to report", "Gemeldete Änderungen"],
             [
                 "all, none, or some of added, removed, disabled, enabled, locked, pin",
@@ -29,8 +27,6 @@ pub(super) const NOTICES: Group = Group {
         ),
         setting(
             "notifications.per_minute",
-            SettingType::Number(1, 60_000),
-            "60",
             ["Notices per minute", "Hinweise pro Minute"],
             ["Stay below your mail server’s limit.", "Bleiben Sie unter dem Limit Ihres Mailservers."],
         )
@@ -53,8 +49,6 @@ pub(super) const LEAVERS: Group = Group {
     settings: &[
         setting(
             "leavers.enabled",
-            SettingType::Switch,
-            "False",
             ["Run the leavers job daily", "Token täglich bereinigen"],
             [
                 "Disables tokens whose owner no longer exists.",
@@ -63,8 +57,6 @@ pub(super) const LEAVERS: Group = Group {
         ),
         setting(
             "leavers.unused_after",
-            SettingType::Text,
-            "0",
             ["Also disable tokens unused for", "Ungenutzte Token deaktivieren nach"],
             [
                 "For example 180d, or 0 for never. Login times must be recorded.",
@@ -73,8 +65,6 @@ pub(super) const LEAVERS: Group = Group {
         ),
         setting(
             "leavers.remove_after",
-            SettingType::Text,
-            "30d",
             ["Delete these tokens after", "Diese Token löschen nach"],
             ["At least 1d, or 0 for never.", "Mindestens 1d, oder 0 für nie."],
         ),

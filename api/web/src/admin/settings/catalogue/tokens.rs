@@ -1,6 +1,6 @@
 //! Settings for new tokens, lockout and resync.
 
-use super::{COUNT, Group, HASHES, POSITIVE, SettingType, setting};
+use super::{Group, HASHES, Input, setting};
 
 pub(super) const NEW_TOKENS: Group = Group {
     id: "new",
@@ -9,15 +9,12 @@ pub(super) const NEW_TOKENS: Group = Group {
     settings: &[
         setting(
             "DefaultOtpLen",
-            SettingType::Choice(&[("6", ["6", "6"]), ("8", ["8", "8"]), ("10", ["10", "10"])]),
-            "6",
             ["Code length", "Code-Länge"],
             ["Some apps support only 6 digits.", "Manche Apps unterstützen nur 6 Ziffern."],
-        ),
+        )
+        .input(Input::Choice(&[("6", ["6", "6"]), ("8", ["8", "8"]), ("10", ["10", "10"])])),
         setting(
             "site_name",
-            SettingType::Text,
-            "LinOTP",
             ["Organization name", "Name der Organisation"],
             [
                 "Shown in the portal and in emails. Apps show it as the issuer, unless a policy \
@@ -29,32 +26,27 @@ pub(super) const NEW_TOKENS: Group = Group {
         .details("A new cluster starts with the domain of its nodes."),
         setting(
             "totp.timeStep",
-            SettingType::Choice(&[
-                ("30", ["30 seconds", "30 Sekunden"]),
-                ("60", ["60 seconds", "60 Sekunden"]),
-            ]),
-            "30",
             ["TOTP time step", "TOTP-Zeitschritt"],
             ["Most apps support only 30 seconds.", "Die meisten Apps unterstützen nur 30 Sekunden."],
-        ),
+        )
+        .input(Input::Choice(&[
+            ("30", ["30 seconds", "30 Sekunden"]),
+            ("60", ["60 seconds", "60 Sekunden"]),
+        ])),
         setting(
             "totp.hashlib",
-            HASHES,
-            "sha1",
             ["TOTP hash algorithm", "Hash-Algorithmus für TOTP"],
             ["Used unless the token specifies one.", "Sofern beim Token keiner angegeben ist."],
-        ),
+        )
+        .input(HASHES),
         setting(
             "hotp.hashlib",
-            HASHES,
-            "sha1",
             ["HOTP hash algorithm", "Hash-Algorithmus für HOTP"],
             ["Used unless the token specifies one.", "Sofern beim Token keiner angegeben ist."],
-        ),
+        )
+        .input(HASHES),
         setting(
             "totp.timeShift",
-            SettingType::Number(-86_400, 86_400),
-            "0",
             ["TOTP time offset (seconds)", "TOTP-Zeitversatz (Sekunden)"],
             [
                 "Only for devices that ship with their clock set ahead or behind.",
@@ -71,8 +63,6 @@ pub(super) const LOCKOUT: Group = Group {
     settings: &[
         setting(
             "DefaultMaxFailCount",
-            POSITIVE,
-            "10",
             ["Maximum failed attempts", "Maximale Fehlversuche"],
             [
                 "Applies to new tokens. A token is locked when it reaches its limit.",
@@ -81,8 +71,6 @@ pub(super) const LOCKOUT: Group = Group {
         ),
         setting(
             "DefaultLockEnds",
-            SettingType::Duration,
-            "0",
             ["Initial lockout duration", "Dauer der ersten Sperre"],
             [
                 "Repeated lockouts last longer. Use 0 to require a manual unlock.",
@@ -91,15 +79,11 @@ pub(super) const LOCKOUT: Group = Group {
         ),
         setting(
             "DefaultResetFailCount",
-            SettingType::Switch,
-            "False",
             ["Reset failed attempts on resync", "Fehlversuche beim Synchronisieren zurücksetzen"],
             ["Applies to counter-based tokens.", "Gilt für zählerbasierte Token."],
         ),
         setting(
             "DefaultCountWindow",
-            COUNT,
-            "10",
             ["Look-ahead window", "Zählerfenster"],
             [
                 "Number of unused codes that can be skipped. Applies to new tokens.",
@@ -108,8 +92,6 @@ pub(super) const LOCKOUT: Group = Group {
         ),
         setting(
             "DefaultSyncWindow",
-            COUNT,
-            "1000",
             ["Resync window", "Sync-Fenster"],
             [
                 "Number of codes checked during a resync. Applies to new tokens.",

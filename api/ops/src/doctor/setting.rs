@@ -1,0 +1,34 @@
+//! Messages about unreadable settings.
+
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::settings::find;
+
+use super::{AffectedObject, Description, names, shell_quote};
+
+pub fn describe_unreadable(language: Language, key: &str, effective: Option<&str>) -> Description {
+    let consequence = match effective {
+        Some("") => say!(language, "It counts as unset.", "Er gilt als nicht gesetzt."),
+        Some(value) => {
+            say!(language, "Tessera uses {value} instead.", "Tessera verwendet stattdessen {value}.")
+        }
+        None => {
+            say!(language, "The feature that needs it does not work.", "Die zugehörige Funktion fällt aus.")
+        }
+    };
+    let expected = find(key).map(|spec| spec.value_type.expected()).unwrap_or_default();
+    Description {
+        object: AffectedObject::Setting,
+        names: names(&[key]),
+        message: say!(
+            language,
+            "The stored value of {key} is invalid or encrypted. {consequence}",
+            "Der gespeicherte Wert von {key} ist ungültig oder verschlüsselt. {consequence}"
+        ),
+        fix: say!(language, "Set it to {expected}.", "Speichern Sie einen gültigen Wert."),
+        command: effective.map(|value| match value {
+            "" => format!("tessera config delete {}", shell_quote(key)),
+            _ => format!("tessera config set {} {}", shell_quote(key), shell_quote(value)),
+        }),
+    }
+}

@@ -1,0 +1,125 @@
+//! Tests that every way of writing a setting validates it, and what `tessera config set` prints.
+
+use serde_json::{Value, json};
+use tessera_core::settings::{TABLE, ValueType};
+
+use crate::dev::PASSWORD;
+use crate::dev_cluster::DevCluster;
+use crate::migrate::fixture::Sample;
+use crate::support::{TIMEOUT_ARG, stderr, stdout, tessera};
+
+/// Not even a regular expression.
+const NONSENSE: &str = "banana(";
+const TOKEN_DEFAULTS: [&str; 5] = [
+    "DefaultMaxFailCount",
+    "DefaultSyncWindow",
+    "DefaultCountWindow",
+    "DefaultOtpLen",
+    "DefaultResetFailCount",
+];
+
+fn typed_keys() -> Vec<&'static str> {
+    let is_text = |value_type| matches!(value_type, ValueType::Text | ValueType::Secret | ValueType::Unused);
+    let rows = TABLE.iter().filter(|spec| !is_text(spec.value_type) && !spec.key.starts_with('<'));
+    let others =
+        ["HmacChallengeValidityTime", "SMSChallengeValidityTime", "log_level.raft", "branding.accent"];
+    rows.map(|spec| spec.key).chain(others).collect()
+}
+
+/// Signs in, and returns a function that posts a form and returns the reply's body.
+async fn session(url: &str) -> impl AsyncFn(&str, &[(&str, &str)]) -> String {
+    let tls = tessera_client::tls_config(None, false).unwrap();
+    let http = reqwest::Client::builder().use_preconfigured_tls(tls).no_proxy().build().unwrap();
+    let login =
+        http.post(format!("{url}/admin/login")).form(&[("username", "admin"), ("password", PASSWORD)]);
+    let reply = login.send().await.unwrap();
+    let cookies = reply.headers().get_all("set-cookie").iter();
+    let cookies: Vec<&str> =
+        cookies.filter_map(|cookie| cookie.to_str().unwrap().split(';').next()).collect();
+    let csrf =
+        cookies.iter().find_map(|cookie| cookie.strip_prefix("csrf_access_token=")).unwrap().to_owned();
+    let cookies = cookies.join("; ");
+    async move |path: &str, form: &[(&str, &str)]| {
+        let request =
+            http.post(format!("{url}{path}")).header("cookie", &cookies).header("x-csrf-token", &csrf);
+        request.header("sec-fetch-site", "same-origin").form(form).send().await.unwrap().text().await.unwrap()
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nonsense_is_rejected_for_every_setting_by_every_route() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "site", 1);
+    let api_key = env.run_for_json(&["admin", "api-key", "create", "ci", "--scope", "system"]);
+    let (client, post) = (env.client().await, session(&env.urls[0]).await);
+    let before = client.config().await.unwrap();
+    let old_server = Sample::copy("linotp");
+    let keys = typed_keys();
+    assert!(keys.len() > 90, "{keys:?}");
+
+    for &key in &keys {
+        let rejects = async |path: &str, form: &[(&str, &str)]| {
+            let reply: Value = serde_json::from_str(&post(path, form).await).unwrap();
+            let message = reply["result"]["error"]["message"].as_str().unwrap_or_default();
+            assert!(message.contains(key) && message.contains("expected"), "{path} {form:?}: {reply}");
+        };
+        let prefixed = format!("linotp.{key}");
+        for name in [key, &prefixed] {
+            rejects("/system/setConfig", &[("key", name), ("value", NONSENSE)]).await;
+            rejects("/system/setConfig", &[("A.valid", "1"), (name, NONSENSE)]).await;
+            let file = json!({ "settings": { name: NONSENSE } }).to_string();
+            rejects("/system/config/apply", &[("file", &file)]).await;
+        }
+        rejects("/system/setConfig", &[("key", key), ("value", NONSENSE), ("type", "password")]).await;
+        if TOKEN_DEFAULTS.contains(&key) {
+            rejects("/system/setDefault", &[(&key.to_lowercase(), NONSENSE)]).await;
+        }
+
+        let (was, set) = (format!("was:{key}"), format!("set:{key}"));
+        let edit = [(&*was, before.get(key).map_or("", String::as_str)), (&set, NONSENSE)];
+        for [first, second] in [edit, [("new-key", &prefixed), ("new-value", NONSENSE)]] {
+            let page = post("/manage/settings", &[("action", "save"), first, second]).await;
+            // The page can only mark the fields that it has.
+            let has_field = page.contains(&format!("name=\"{}\"", second.0));
+            assert_eq!(page.contains("Your changes were not saved"), has_field, "{key}");
+            assert!(page.contains("new-value"), "{key}: {page}");
+        }
+
+        let mut command = tessera(&["config", "set", key, NONSENSE, TIMEOUT_ARG, "--url", &env.urls[0]]);
+        let output = command.args(["--api-key", api_key["key"].as_str().unwrap()]).output().unwrap();
+        assert!(!output.status.success() && stderr(&output).contains("expected"), "{key}: {output:?}");
+
+        let row =
+            format!("REPLACE INTO Config (Key, Value, Type) VALUES ('{prefixed}', '{NONSENSE}', 'text')");
+        old_server.execute(&row).await;
+    }
+    assert_eq!(client.config().await.unwrap(), before);
+
+    let mut plan = old_server.read().await;
+    for key in keys {
+        assert!(plan.report.entry(tessera_migrate::report::Kind::Setting, key).is_loss(), "{key}");
+        assert!(plan.settings.get(key).is_none_or(|setting| setting.value.expose() != NONSENSE), "{key}");
+    }
+    assert_eq!(plan.settings["splitAtSign"].value.expose(), "False", "LinOTP read it as off");
+}
+
+#[test]
+fn config_set_prints_what_changed_without_secrets() {
+    let temp = tempfile::tempdir().unwrap();
+    let env = DevCluster::start(temp.path(), "site", 1);
+    for (command, result, note) in [
+        ("set DefaultMaxFailCount 5", "DefaultMaxFailCount set", "10 -> 5"),
+        ("unset DefaultMaxFailCount", "DefaultMaxFailCount deleted", "5 -> (not set); the default is 10"),
+        ("set totp.timeShift -30", "totp.timeShift set", "0 -> -30"),
+        ("set yubico.secret hush", "yubico.secret set", "(not set) -> ********"),
+        ("set remote.server https://otp:hush@a.example", "remote.server set", "otp:********@a.example"),
+        ("set remote.server hush --secret", "remote.server set", "******** -> ********"),
+        ("set audit.retention_day 9", "audit.retention_day set", "audit.retention_days?"),
+    ] {
+        let output = env.output(&format!("config {command}").split(' ').collect::<Vec<_>>());
+        assert_eq!(stdout(&output).trim_end(), result);
+        assert!(stderr(&output).contains(note) && !stderr(&output).contains("hush"), "{output:?}");
+    }
+    let changed = env.run_for_json(&["config", "set", "DefaultOtpLen", "8"]);
+    assert_eq!(changed, json!({ "set": "DefaultOtpLen", "old": "6", "new": "8" }));
+}

@@ -1,0 +1,52 @@
+//! Warns about entries that a request stores although they will not work as written.
+
+use super::conditional_update::MANAGED_KEYS;
+use super::{LegacyProviderKey, writable_key};
+use crate::branding::is_branding_key;
+use crate::context::Context;
+use crate::record::{Channel, Key, Record, SettingValue};
+use crate::settings::{DEFAULT_REALM, check, find, nearest_key, needs_plaintext};
+use crate::user::RealmName;
+
+const WARNINGS_MAX: usize = 20;
+
+/// Prefixes of the pairing keys, and of the entries in which `tessera migrate` keeps its state.
+const INTERNAL_PREFIXES: [&str; 3] = ["SecretKey.Partition.", "PublicKey.Partition.", "Migrated"];
+
+pub(crate) fn write_warnings(cx: &mut Context<'_>) -> Vec<String> {
+    let keys: Vec<Key> = cx.view.written_keys().cloned().collect();
+    let mut all = keys.iter().filter_map(|key| {
+        let (Key::Setting(name), Record::Setting(entry)) = (key, cx.view.get(key)?) else { return None };
+        Some(format!("{name} {}", problem(cx, name.as_str(), &entry.value)?))
+    });
+    let mut warnings: Vec<String> = all.by_ref().take(WARNINGS_MAX).collect();
+    warnings.extend(all.next().map(|_| "further warnings about settings are omitted".to_owned()));
+    warnings
+}
+
+fn problem(cx: &mut Context<'_>, name: &str, value: &SettingValue) -> Option<String> {
+    // Lookups strip one prefix, and a stored name may have a second one.
+    let key = &format!("linotp.{name}");
+    let channel = Channel::ALL.into_iter().find(|channel| channel.default_provider_key() == name);
+    let is_known = find(key).is_some()
+        || channel.is_some()
+        || is_branding_key(name)
+        || MANAGED_KEYS.contains(&name)
+        || INTERNAL_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+        || LegacyProviderKey::parse(key).is_some()
+        || writable_key(key).is_err();
+    if !is_known {
+        let hint = nearest_key(key).map(|known| format!(" (did you mean {known}?)")).unwrap_or_default();
+        return Some(format!("is not a Tessera setting, so it has no effect{hint}"));
+    }
+    let SettingValue::Plain(text) = value else {
+        return needs_plaintext(key).then(|| "is encrypted, so it cannot be read".to_owned());
+    };
+    let (noun, target) = match channel {
+        Some(channel) => ("provider", Key::Provider(channel, (&**text).into())),
+        None if name == DEFAULT_REALM => ("realm", Key::Realm(RealmName::normalized(text))),
+        None => return check(key, text).err().map(|problem| format!("has an invalid value: {problem}")),
+    };
+    (!text.is_empty() && cx.view.get(&target).is_none())
+        .then(|| format!("names a {noun} that does not exist"))
+}

@@ -1,0 +1,77 @@
+//! One row of the settings table, and what it makes of a stored value.
+
+use super::value_type::ValueType;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Spec {
+    pub key: &'static str,
+    pub value_type: ValueType,
+    /// The value while the setting is unset or empty, in the form that [`ValueType::parse`] returns.
+    pub default: &'static str,
+    /// The value that a new cluster stores.
+    pub initial: Option<&'static str>,
+    /// A special value, and the value that it means.
+    pub alias: Option<(&'static str, &'static str)>,
+    /// The safe choice if the stored value is invalid. Without one, the requests that need the setting fail.
+    pub safe: Option<&'static str>,
+    is_clamped: bool,
+}
+
+pub(super) const fn row(key: &'static str, value_type: ValueType, default: &'static str) -> Spec {
+    Spec { key, value_type, default, initial: None, alias: None, safe: Some(default), is_clamped: false }
+}
+
+impl Spec {
+    pub(super) const fn initially(self, value: &'static str) -> Self {
+        Self { initial: Some(value), ..self }
+    }
+
+    pub(super) const fn alias(self, value: &'static str, meaning: &'static str) -> Self {
+        Self { alias: Some((value, meaning)), ..self }
+    }
+
+    pub(super) const fn if_invalid(self, value: &'static str) -> Self {
+        Self { safe: Some(value), ..self }
+    }
+
+    pub(super) const fn no_fallback(self) -> Self {
+        Self { safe: None, ..self }
+    }
+
+    /// Reads a stored number that is out of range as the nearest limit.
+    pub(super) const fn clamped(self) -> Self {
+        Self { is_clamped: true, ..self }
+    }
+
+    /// Returns what `text` means, or `None` if it is invalid. An empty value is valid, because LinOTP's forms send one
+    /// for each unset key.
+    #[must_use]
+    pub fn parse(&self, text: &str) -> Option<String> {
+        let value = if text.trim().is_empty() { String::new() } else { self.value_type.parse(text)? };
+        Some(match self.alias {
+            Some((alias, meaning)) if value == alias => meaning.to_owned(),
+            _ if value.is_empty() => self.default.to_owned(),
+            _ => value,
+        })
+    }
+
+    /// Returns the value to use for a stored one, which is `None` if it is encrypted. Returns `None` if the value is
+    /// invalid and nothing can replace it.
+    #[must_use]
+    pub fn effective(&self, stored: Option<&str>) -> Option<String> {
+        let Some(text) = stored else {
+            // Encrypting a switch has never turned it off.
+            return Some(self.safe.filter(|_| self.default != "True").unwrap_or(self.default).to_owned());
+        };
+        self.parse(text).or_else(|| match (self.value_type, text.trim().parse::<u32>()) {
+            (ValueType::Number(min, max), Ok(number)) if self.is_clamped => {
+                Some(i64::from(number).clamp(min, max).to_string())
+            }
+            (ValueType::List(_, is_valid), _) => {
+                let valid: Vec<&str> = text.split(',').map(str::trim).filter(|item| is_valid(item)).collect();
+                (!valid.is_empty()).then(|| valid.join(","))
+            }
+            _ => self.safe.map(str::to_owned),
+        })
+    }
+}

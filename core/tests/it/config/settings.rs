@@ -1,0 +1,138 @@
+//! Invalid values and unknown keys, whether new or stored by an earlier version.
+
+use std::sync::Arc;
+
+use serde_json::json;
+use tessera_core::configuration::Configuration;
+use tessera_core::decide::config::RollbackTarget;
+use tessera_core::decide::system::doctor::{CheckConfiguration, Finding};
+use tessera_core::decide::system::settings::SetConfig;
+use tessera_core::record::{Key, Record, SettingV1, SettingValue};
+use tessera_core::secret::Purpose;
+use tessera_core::settings::{Settings, TABLE};
+
+use super::{apply, cluster, export, roll_back, set, setting};
+use crate::state::TestState;
+
+const VERIFY: &str = "remote.verify_ssl_certificate";
+
+/// A key, a value and what must be true while it is stored.
+type Case = (&'static str, &'static str, fn(&Settings) -> bool);
+
+fn form(entries: &[(&str, &str)]) -> SetConfig {
+    SetConfig::Bulk(entries.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect())
+}
+
+fn unreadable(state: &mut TestState) -> Vec<String> {
+    let key = |finding| if let Finding::UnreadableSetting { key, .. } = finding { Some(key) } else { None };
+    state.run(&CheckConfiguration).unwrap().into_iter().filter_map(key).collect()
+}
+
+#[test]
+fn misread_value_is_rejected_and_if_stored_is_safe_and_reported() {
+    let cases: &[Case] = &[
+        (VERIFY, "enabled", Settings::verifies_remote_certificates),
+        ("security.userservice_factor", "Ture", Settings::userservice_needs_factor),
+        ("RADIUS_REQUIRE_MESSAGE_AUTHENTICATOR", "no", Settings::requires_message_authenticator),
+        ("PassOnUserNoToken", "yes", |read| !read.allows_users_without_token()),
+        ("PassOnUserNotFound", "1", |read| !read.accepts_unknown_users()),
+        ("allowSamlAttributes", "true", |read| !read.returns_saml_attributes()),
+        ("splitAtSign", "yes", |read| !read.split_at_sign()),
+        ("PrependPin", "after", |read| !read.prepends_pin()),
+        ("totp.hashlib", "SHA-256", |read| read.totp_hash() == "sha1"),
+        ("DefaultChallengeValidityTime", "5m", |read| read.challenge_validity_seconds("Hmac") == 120),
+        ("smsChallengeValidityTime", "5m", |read| read.challenge_validity_seconds("Sms") == 120),
+        ("audit.retention_rows", "1m", |read| read.audit_retention().rows.is_none()),
+        ("leavers.remove_after", "6m", |read| read.remove_leavers_after().is_none()),
+        ("security.max_messages", "5000", |read| read.messages_max() == 1000),
+        ("mayOverwriteClient", "::1, vpn", |read| read.client_overriding_hosts() == Some("::1")),
+        ("yubico.url", "otp.example", |read| read.yubico_urls() == Some("otp.example")),
+    ];
+    let mut state = cluster();
+    for (key, value, is_safe) in cases {
+        assert!(state.run(&form(&[(key, value)])).is_err(), "{key}");
+        state.set(key, value);
+        assert!(is_safe(&Configuration::load(&state).settings), "{key}");
+        assert_eq!(unreadable(&mut state), [*key]);
+        state.delete(Key::Setting((*key).into()));
+    }
+}
+
+#[test]
+fn released_spellings_keep_their_meaning() {
+    let cases: &[Case] = &[
+        ("AutoResync", " ON ", Settings::auto_resync_enabled),
+        ("DefaultResetFailCount", "yes", Settings::resets_fail_count),
+        (VERIFY, "disabled", |read| !read.verifies_remote_certificates()),
+        ("PrependPin", "", |read| !read.prepends_pin()),
+        ("splitAtSign", "0", |read| !read.split_at_sign()),
+        ("DefaultOtpLen", "7", |read| read.default_digits() == 7),
+        ("totp.timeStep", "+45", |read| read.totp_time_step_seconds() == 45),
+        ("totp.hashlib", "SHA256", |read| read.totp_hash() == "SHA256"),
+        ("selfservice.auth_expiry", "0s", |read| read.selfservice_session_seconds() == 3600),
+        ("mayOverwriteClient", "[::1]:1812,", |read| read.client_overriding_hosts().is_some()),
+    ];
+    let mut state = cluster();
+    for (key, value, is_kept) in cases {
+        set(&mut state, key, value);
+        assert!(is_kept(&Configuration::load(&state).settings), "{key}");
+    }
+    assert_eq!(unreadable(&mut state), [""; 0]);
+}
+
+#[test]
+fn a_form_of_empty_values_is_accepted_and_keeps_certificate_checks() {
+    let mut state = cluster();
+    let entries: Vec<_> = TABLE.iter().map(|spec| (spec.key, "")).collect();
+    assert_eq!(state.run(&form(&entries)).unwrap().warnings, [""; 0]);
+    let settings = Configuration::load(&state).settings;
+    assert!(settings.verifies_remote_certificates());
+    assert_eq!((settings.totp_hash(), settings.remove_leavers_after()), ("sha1", None));
+}
+
+#[test]
+fn stored_invalid_value_blocks_neither_forms_nor_exports_nor_rollbacks() {
+    let mut state = cluster();
+    state.set(VERIFY, "enabled");
+    let warning = [format!("{VERIFY} has an invalid value: expected True or False")];
+    assert_eq!(state.run(&form(&[(VERIFY, "enabled"), ("pagesize", "9")])).unwrap().warnings, warning);
+    let exported = export(&mut state);
+    assert_eq!(apply(&mut state, &exported).unwrap().items, []);
+    let repaired = apply(&mut state, &json!({ "settings": { VERIFY: true } })).unwrap().version.unwrap();
+    assert_eq!(roll_back(&mut state, RollbackTarget::Undo(repaired)).unwrap().warnings, warning);
+    assert_eq!(setting(&state, VERIFY).as_deref(), Some("enabled"));
+}
+
+#[test]
+fn encrypting_a_typed_setting_is_rejected_and_can_be_repaired() {
+    let mut state = cluster();
+    let refusal = state.run(&form(&[("PrependPin", "True"), ("PrependPin.type", "password")])).unwrap_err();
+    assert!(refusal.to_string().contains("cannot be stored encrypted"), "{refusal}");
+    let sealed = state.keyring.seal(Purpose::Setting, "PrependPin", b"False", [1; 12]).unwrap();
+    let entry = SettingV1 { value: SettingValue::Secret(sealed), kind: "".into(), description: "".into() };
+    state.put(Key::Setting("PrependPin".into()), Record::Setting(Arc::new(entry)));
+    assert!(Configuration::load(&state).settings.prepends_pin());
+    assert_eq!(unreadable(&mut state), ["PrependPin"]);
+    set(&mut state, "PrependPin", "False");
+    assert!(!Configuration::load(&state).settings.prepends_pin());
+}
+
+#[test]
+fn unknown_key_is_stored_with_a_warning() {
+    let mut state = cluster();
+    for (key, end) in [
+        ("audit.retention_day", "(did you mean audit.retention_days?)"),
+        ("retention_rows", "(did you mean audit.retention_rows?)"),
+        ("defaultotplen", "(did you mean DefaultOtpLen?)"),
+        ("linotp.linotp.pagesize", "(did you mean pagesize?)"),
+        ("DefualtChallengeValidityTime", "(did you mean DefaultChallengeValidityTime?)"),
+        ("welcome_screen.version", "has no effect"),
+        ("DefaultRealm", "names a realm that does not exist"),
+    ] {
+        let warnings = state.run(&form(&[(key, "x")])).unwrap().warnings;
+        assert!(matches!(&warnings[..], [only] if only.ends_with(end)), "{warnings:?}");
+        assert_eq!(setting(&state, key).as_deref(), Some("x"));
+    }
+    let report = apply(&mut state, &json!({ "settings": { "pagsize": 5, "SMS_CHALLENGE_PROMPT": "Code?" } }));
+    assert!(matches!(&report.unwrap().warnings[..], [only] if only.contains("pagesize?")));
+}
