@@ -164,12 +164,14 @@ impl Node {
     async fn import_batches(
         &self,
         request: ImportBatch,
-        batches: impl Iterator<Item = Rows> + Send,
+        mut batches: impl Iterator<Item = Rows> + Send,
         caller: &Caller,
         report: BatchCallback<'_>,
     ) -> Result<(), ImportJobError> {
         let mut added_earlier = Arc::new(AddedTokens::default());
-        for rows in batches {
+        // A file without tokens still gets one batch, which checks the permission and the realm.
+        let first = batches.next().unwrap_or_default();
+        for rows in std::iter::once(first).chain(batches) {
             if self.readiness() == Err(NotReady::Stopping) {
                 return Err(RunError::Unavailable.into());
             }

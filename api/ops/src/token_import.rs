@@ -98,7 +98,10 @@ pub fn stream_progress(
     tokio::spawn(async move {
         let end = import.run(&mut |reports| sender.send(&json!({ "rows": rows_json(&reports) }))).await;
         sender.send(&match end {
-            Ok(()) => json!({ "done": true }),
+            Ok(()) => match notes.why_empty {
+                Some(problem) => json!({ "done": false, "error": problem.to_string() }),
+                None => json!({ "done": true }),
+            },
             Err(stopped) => interruption_line(&stopped),
         });
     });
@@ -192,7 +195,8 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
         allows_nonstandard: params
             .flag("nonstandard")
             .map_err(ReadError::Json)?
-            .unwrap_or(format.allows_nonstandard_by_default()),
+            .unwrap_or(format.is_from_linotp()),
+        allows_empty: false,
     };
     let realm =
         params.non_empty("realm").or_else(|| params.non_empty("targetrealm")).map(RealmName::normalized);
@@ -284,6 +288,7 @@ impl Summary {
             message.push_str(&format!("; ignored: {}", names.join(", ")));
         }
         message.extend(self.notes.warnings.iter().map(|warning| format!("; {warning}")));
+        message.extend(self.notes.why_empty.iter().map(|problem| format!("; {problem}")));
         let mut options = vec![("imported", self.imported.to_string())];
         if !self.failed_rows.is_empty() {
             options.push(("failed", self.failed_rows.len().to_string()));

@@ -30,8 +30,8 @@ pub fn unsupported_export(text: &str) -> Option<&'static str> {
     UNSUPPORTED_EXPORTS.into_iter().find(|(marker, _)| start.contains(marker)).map(|(_, advice)| advice)
 }
 
-/// Like [`read`], but fails if the file has no tokens. If the file appears to be in another format, the error names
-/// that format.
+/// Like [`read`], but fails if the file has no tokens, unless the options allow that. If the file appears to be in
+/// another format, the error names that format.
 pub fn read_or_suggest_format(
     format: Format,
     text: &str,
@@ -39,25 +39,33 @@ pub fn read_or_suggest_format(
     random: &mut Random,
 ) -> Result<ParsedTokens, ImportError> {
     let result = read(format, text, options, random);
+    let Some(problem) = find_problem(format, text, result.as_ref().ok()) else { return result };
+    match result {
+        Ok(mut parsed) if options.allows_empty && parsed.rows.is_empty() => {
+            parsed.notes.why_empty = Some(problem);
+            Ok(parsed)
+        }
+        Ok(_) | Err(_) => Err(problem),
+    }
+}
+
+fn find_problem(format: Format, text: &str, parsed: Option<&ParsedTokens>) -> Option<ImportError> {
     // Almost any text parses as a list of daily passwords, so for that format, finding rows does not confirm the
     // format.
-    if format != Format::Dpw && result.as_ref().is_ok_and(|parsed| parsed.rows.iter().any(has_valid_seed)) {
-        return result;
+    if format != Format::Dpw && parsed.is_some_and(|parsed| parsed.rows.iter().any(has_valid_seed)) {
+        return None;
     }
     match (format, detect_format(text)) {
         (_, None | Some(Format::Dpw)) | (Format::Dpw, Some(Format::OathCsv)) => {}
         (_, Some(likely)) if likely == format => {}
-        (_, Some(likely)) => return Err(ImportError::new(1, ImportProblem::WrongFormat(likely.name()))),
+        (_, Some(likely)) => return Some(ImportError::new(1, ImportProblem::WrongFormat(likely.name()))),
     }
     if let Some(advice) = unsupported_export(text) {
-        return Err(ImportError::new(1, advice));
+        return Some(ImportError::new(1, advice));
     }
-    let parsed = result?;
-    if !parsed.rows.is_empty() {
-        return Ok(parsed);
-    }
-    Err(match (parsed.failures.into_iter().next(), parsed.skipped.first()) {
-        (Some(failure), _) => failure,
+    let parsed = parsed.filter(|parsed| parsed.rows.is_empty())?;
+    Some(match (parsed.failures.first(), parsed.skipped.first()) {
+        (Some(failure), _) => failure.clone(),
         (None, Some(row)) => {
             ImportError::new(row.line_number, format!("{}; {}", row.reason, ImportProblem::NoTokens))
         }

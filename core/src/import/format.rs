@@ -75,10 +75,10 @@ impl Format {
         }
     }
 
-    /// Returns true if the format may contain OTP lengths and time steps that `admin/init` rejects, without the option
-    /// `nonstandard`. These are LinOTP's formats: it imports such hardware tokens, and existing clients rely on that.
+    /// Returns true for LinOTP's formats. Its clients rely on importing nonstandard OTP lengths and time steps, and
+    /// files without tokens.
     #[must_use]
-    pub const fn allows_nonstandard_by_default(self) -> bool {
+    pub const fn is_from_linotp(self) -> bool {
         use Format::{Dpw, EToken, Feitian, OathCsv, Pskc, SafeNet, YubikeyCsv};
         matches!(self, SafeNet | OathCsv | YubikeyCsv | Feitian | Pskc | Dpw | EToken)
     }
@@ -106,6 +106,8 @@ pub struct Options {
     pub model: TokenModel,
     /// `nonstandard`: allows OTP lengths and time steps that `admin/init` rejects.
     pub allows_nonstandard: bool,
+    /// Reports a file without tokens in the notes instead of failing.
+    pub allows_empty: bool,
 }
 
 /// Parses a token file.

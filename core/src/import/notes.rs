@@ -11,6 +11,8 @@ pub struct ImportNotes {
     /// The names of ignored columns, elements and options. Their values are never listed.
     pub ignored: BTreeSet<String>,
     pub warnings: BTreeSet<ImportWarning>,
+    /// Why the file yields no tokens.
+    pub why_empty: Option<super::ImportError>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]

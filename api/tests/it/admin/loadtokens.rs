@@ -219,3 +219,20 @@ fn import_without_a_permit_gets_retry_after() {
         assert_eq!(serials(&admin).await, ["A1", "A2"]);
     });
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_file_without_tokens_imports_zero_in_linotps_formats() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    for (parameters, file, is_success) in [
+        (&[("type", "oathcsv")][..], "# none", true),
+        (&[("type", "aladdin-xml")], "<Tokens></Tokens>", true),
+        (&[("type", "dat")], "<Tokens></Tokens>", true),
+        (&[("type", "oathcsv"), ("realm", "nowhere")], "# none", false),
+        (&[("type", "pam-oath")], "# none", false),
+    ] {
+        let text = upload(&server, Some(&admin), parameters, Some(file.as_bytes())).await.text();
+        let expected = if is_success { "<imported>0</imported>" } else { "<status>False</status>" };
+        assert!(text.contains(expected), "{parameters:?}: {text}");
+    }
+}

@@ -18,8 +18,8 @@ use tessera_api_ops::token_import::{
 };
 use tessera_core::decide::rejected_request::RejectedRequest;
 use tessera_core::decision::Refusal;
-use tessera_core::import::ImportError;
 use tessera_core::import::format::Format;
+use tessera_core::import::{ImportError, ImportProblem};
 use tessera_core::secret::SecretText;
 use tessera_node::{ImportJob, ImportJobError};
 
@@ -45,7 +45,8 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     "File uploads get an XML reply. With `report=lines`, the reply is one JSON line per batch. If a retry \
      may succeed, the last line has a `stop_code`: `unavailable`, `outcome_unknown` or `busy`. \
      `ignored` names the columns and elements that were not read, and `warnings` lists assumptions. A file \
-     without tokens is an error.",
+     without tokens gets `imported: 0` in LinOTP's formats. It is an error in other formats and with \
+     `report=lines`.",
 )
 .with_params(&[&[
     required("file", File, "the token file to import"),
@@ -119,6 +120,13 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
         Ok(parsed_file) => parsed_file,
         Err(problem) => return reject_import(&call, &form, invalid_file(&problem)).await,
     };
+    if let Some(problem) = &parsed_file.notes.why_empty {
+        // No token gets an audit row, so the attempt is audited as rejected whatever the reply.
+        let rejection = reject_import(&call, &form, Refusal::Invalid(problem.to_string())).await?;
+        if !reports_empty_file(&parsed_file, problem, &form, strict) {
+            return Ok(rejection);
+        }
+    }
     if strict && let Some(problem) = first_row_error(&call, &parsed_file.job, &parsed_file.failed).await? {
         return reject_import(&call, &form, problem).await;
     }
@@ -139,6 +147,17 @@ pub(crate) async fn loadtokens(mut call: Call) -> Result<Reply, Failure> {
         Ok(()) => Ok(summary.reply(&form, dry_run)),
         Err(ImportJobError::Refused(refusal)) => reject_import(&call, &form, without_code(refusal)?).await,
         Err(ImportJobError::Run(problem)) => Ok(error::reply_for_run_error(&problem)),
+    }
+}
+
+/// Returns true if a file without tokens gets the usual report instead of an error.
+fn reports_empty_file(file: &ParsedFile, why: &ImportError, form: &ImportReplyFormat, strict: bool) -> bool {
+    let has_rows = !(file.failed.is_empty() && file.skipped.is_empty());
+    match form {
+        ImportReplyFormat::Lines => {
+            !strict && has_rows && !matches!(why.problem, ImportProblem::WrongFormat(_))
+        }
+        ImportReplyFormat::Xml(_) | ImportReplyFormat::Json => !strict || file.failed.is_empty(),
     }
 }
 
@@ -207,7 +226,8 @@ fn read(
         let formats = Format::ALL.map(Format::name).join(", ");
         ReadError::Formatted(format!("Unknown file type: {kind}. Supported types: {formats}"))
     })?;
-    let options = options(params, format)?;
+    let mut options = options(params, format)?;
+    options.options.allows_empty = format.is_from_linotp() || matches!(form, ImportReplyFormat::Lines);
     if content.is_empty() {
         return Err(match form {
             ImportReplyFormat::Xml(_) | ImportReplyFormat::Lines => {
