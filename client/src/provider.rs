@@ -81,6 +81,20 @@ pub struct NewProvider {
     pub is_default: bool,
 }
 
+impl NewProvider {
+    fn parameters(&self) -> Vec<(&str, &str)> {
+        let mut parameters = vec![
+            ("type", self.sends.name()),
+            ("name", self.name.as_str()),
+            ("class", &self.class),
+            ("timeout", &self.timeout),
+            ("config", self.config.expose()),
+        ];
+        parameters.extend(self.is_default.then_some(("default", "true")));
+        parameters
+    }
+}
+
 impl fmt::Debug for NewProvider {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("NewProvider")
@@ -104,16 +118,17 @@ impl Client {
     /// # Errors
     /// Transport and API errors; -311 if the definition is invalid.
     pub async fn set_provider(&self, provider: &NewProvider) -> Result<(), ClientError> {
-        let mut parameters = vec![
-            ("type", provider.sends.name()),
-            ("name", provider.name.as_str()),
-            ("class", &provider.class),
-            ("timeout", &provider.timeout),
-            ("config", provider.config.expose()),
-        ];
-        parameters.extend(provider.is_default.then_some(("default", "true")));
-        let reply = self.post("/system/setProvider", &parameters).await?;
+        let reply = self.post("/system/setProvider", &provider.parameters()).await?;
         reply.expect_true()
+    }
+
+    /// Tests a definition without saving it (`/system/testProviderDraft`). The inner error describes a failed test.
+    pub async fn test_provider_draft(
+        &self,
+        provider: &NewProvider,
+    ) -> Result<Result<(), String>, ClientError> {
+        let path = "/system/testProviderDraft";
+        into_outcome(&self.slow_call(reqwest::Method::POST, path, &provider.parameters()).await?)
     }
 
     /// Sets the provider to use when no policy selects one (`/system/setDefaultProvider`). If the server refuses, the

@@ -129,8 +129,28 @@ impl Client {
         &self,
         name: &str,
     ) -> Result<(ResolverCheck, Option<String>), ClientError> {
-        let path = "/admin/testresolver";
-        let reply = self.slow_call(reqwest::Method::POST, path, &[("name", name)]).await?;
+        self.run_resolver_test("/admin/testresolver", &[("name", name)]).await
+    }
+
+    /// Like [`Self::test_resolver_with_cause`], for the arguments of [`Self::set_resolver`]. Saves nothing
+    /// (`/system/testResolverDraft`).
+    pub async fn test_resolver_draft(
+        &self,
+        name: &str,
+        kind: &str,
+        previous_name: Option<&str>,
+        parameters: &[(&str, &str)],
+    ) -> Result<(ResolverCheck, Option<String>), ClientError> {
+        let common = [("name", name), ("type", kind), ("previous_name", previous_name.unwrap_or_default())];
+        self.run_resolver_test("/system/testResolverDraft", &[&common, parameters].concat()).await
+    }
+
+    async fn run_resolver_test(
+        &self,
+        path: &str,
+        parameters: &[(&str, &str)],
+    ) -> Result<(ResolverCheck, Option<String>), ClientError> {
+        let reply = self.slow_call(reqwest::Method::POST, path, parameters).await?;
         let (result, details) = (reply.value.get("result"), reply.value.get("desc"));
         let text = result.map(lenient::to_string).unwrap_or_default().to_ascii_lowercase();
         if let Some(users) = details.and_then(Value::as_array).filter(|_| text.starts_with("success")) {

@@ -56,6 +56,8 @@ const EXTENSIONS: &[&str] = &[
     "/system/explainPolicy",
     "/system/getPolicy/{file}",
     "/system/previewLostRights",
+    "/system/testProviderDraft",
+    "/system/testResolverDraft",
     "/system/delRadiusClient",
     "/system/getRadiusClients",
     "/system/getSelfEnrollment",

@@ -29,6 +29,8 @@ const UNAUDITED_PATHS: [&str; 3] =
 fn action_of(url: &str) -> &str {
     match url {
         "/admin/undo/restore" => "undo/restore",
+        "/system/testProviderDraft" => "system/testProvider",
+        "/system/testResolverDraft" => "admin/testresolver",
         "/system/unblockSource" => "protection/unblock",
         _ => &url[1..],
     }

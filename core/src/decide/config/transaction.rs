@@ -17,6 +17,7 @@ use crate::decide::admins::roles::holder_status::ended_role_warnings;
 use crate::decide::admins::token_lockout;
 use crate::decide::rights::{escalation, has_all_rights};
 use crate::decide::system::policy::{SIGN_IN_WARNING, loses_sign_in};
+use crate::decide::system::provider::unknown_key_warnings;
 use crate::decide::system::settings::{Origin, write_warnings};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question};
@@ -199,6 +200,10 @@ impl Plan {
             }
             if id.kind == Kind::Resolver && phase != Phase::RenameResolvers {
                 self.warnings.extend(imported_users_warning(id, target, stored.as_ref()));
+            }
+            if let (Kind::Provider(_), Some(item)) = (id.kind, target) {
+                let warnings = unknown_key_warnings(&item.text("class"), &item.text("config"));
+                self.warnings.extend(warnings.iter().map(|warning| format!("{id}: {warning}")));
             }
             if last_phase != Some(phase) || phase.depends_on_itself(cx) {
                 let policies = (phase < Phase::Policies).then(|| before.policies.clone());

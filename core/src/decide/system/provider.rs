@@ -13,11 +13,13 @@ use serde_json::Value;
 pub use self::connection_test::{TestProvider, TestProviderDraft};
 pub(crate) use self::legacy::{LegacyProviderKey, is_legacy_provider};
 pub use self::list::{ListProviders, ListedProvider, ProviderUsage};
+pub use self::validation::unknown_key_warnings;
 use self::validation::{check_format_level, check_settings};
 use crate::context::{Context, Request};
 use crate::decide::messages::compose::policies_using_provider;
 use crate::decide::stored::settings::{mark_modified, set_plaintext_setting};
 use crate::decision::{Refusal, Stop};
+use crate::fields::ignored_settings::ignored_settings;
 use crate::fields::secret_masking::{mask, unmask};
 use crate::message::provider_class::ProviderClass;
 use crate::policy::catalogue::access::SystemRight;
@@ -159,8 +161,9 @@ impl SetProvider {
         // Legacy scripts set the provider class in a separate request, possibly after the settings, so accept settings
         // that are valid for any class.
         let fits_any_class = || {
-            ProviderClass::for_channel(channel)
-                .any(|class| check_settings(class, &config, &Value::Null).is_ok())
+            ProviderClass::for_channel(channel).any(|class| {
+                ignored_settings(class, &config).iter().all(|setting| setting.reason.is_tolerated())
+            })
         };
         if !(is_legacy_provider(channel, &name) && fits_any_class()) {
             let stored_class = stored.and_then(|stored| ProviderClass::find(channel, &stored.class));

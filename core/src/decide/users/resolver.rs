@@ -22,7 +22,7 @@ use crate::user::{ResolverName, ResolverSpec};
 
 pub(crate) use self::config_keys::ResolverField;
 pub use self::connection_test::{TestResolver, TestResolverReply};
-pub use self::draft_test::{TestResolverDraft, UserSample};
+pub use self::draft_test::{TestDraftConnection, TestResolverDraft, UserSample};
 pub use self::import_users::{ImportUsers, stored_users};
 pub use self::migrate_tokens::{MigrateResolver, MigrationSummary};
 pub use self::save::SetResolver;

@@ -48,7 +48,7 @@ pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
 }
 
 /// LDAP, SCIM and Entra ID resolvers return the users found; other resolvers return a count.
-fn render(outcome: TestResolverReply) -> Value {
+pub(crate) fn render(outcome: TestResolverReply) -> Value {
     match (outcome.kind, outcome.outcome) {
         (_, Ok(ResolverTest::Users { uids, size_limit_exceeded, problem })) => {
             let users: Vec<Value> = uids.into_iter().map(|uid| json!({ "userid": uid })).collect();

@@ -9,11 +9,12 @@ use tessera_api_http::endpoint_doc::{
     Doc, Flag, OneOf, Param, Secret, Text, optional, required, value, value_with_detail,
 };
 use tessera_api_http::error::Failure;
-use tessera_api_http::reply::{self, Members, Message, Reply, ReplyOutcome};
+use tessera_api_http::reply::{self, Members, Message, Reply, ReplyOutcome, Warnings};
 use tessera_core::decide::system::provider::{
     DelProvider, GetProvider, ProviderChangeOutcome, ProviderParams, ProviderView, SetDefaultProvider,
-    SetProvider, TestProvider,
+    SetProvider, TestProvider, TestProviderDraft, unknown_key_warnings,
 };
+use tessera_core::secret::SecretText;
 
 /// A message provider.
 #[derive(Serialize, JsonSchema)]
@@ -63,10 +64,11 @@ fn false_reply(message: String) -> Reply {
     reply::success(false, 1, Some(Message::new(message))).outcome(ReplyOutcome::Rejected)
 }
 
-pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message provider.", &[value::<bool>()])
+pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message provider.", &[value_with_detail::<bool, Warnings>()])
     .notes(
         "The first provider of a type becomes the default. Masked passwords in `config` are left unchanged. \
-         Settings that would have no effect are rejected.",
+         Unknown keys are stored and named in `detail.warnings`. Other settings that would have no effect are \
+         rejected.",
     )
     .with_params(&[&[
         TYPE,
@@ -87,19 +89,37 @@ pub(crate) const SET_PROVIDER: Doc = Doc::new("Creates or updates a message prov
          servers. A proxy given as one URL is used for both HTTP and HTTPS.",
     );
 
-pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
-    let target = provider_params(&mut call);
+fn definition(call: &mut Call) -> SetProvider {
+    let target = provider_params(call);
     let config = call.params.take_secret("config");
     let params = &call.params;
-    let request = SetProvider {
+    SetProvider {
         params: target,
         class: params.get_owned("class"),
         timeout: params.get_owned("timeout"),
         config,
         default: params.text("default").is_some_and(|text| text.eq_ignore_ascii_case("true")),
-    };
-    call.run(request).await?;
-    Ok(reply::value(true))
+    }
+}
+
+pub(crate) async fn set_provider(mut call: Call) -> Result<Reply, Failure> {
+    let request = definition(&mut call);
+    call.run(request.clone()).await?;
+    let config = request.config.as_ref().map_or("", SecretText::expose);
+    let warnings = unknown_key_warnings(request.class.as_deref().unwrap_or_default(), config);
+    Ok(reply::success(true, 1, Warnings::new(warnings)))
+}
+
+pub(crate) const TEST_DRAFT: Doc =
+    Doc::new("Tests a provider's definition without saving it.", TEST_PROVIDER.replies)
+        .with_params(SET_PROVIDER.params)
+        .notes("Takes the parameters of `/system/setProvider`, and sends no message.");
+
+pub(crate) async fn test_draft(call: Call) -> Result<Reply, Failure> {
+    let mut call = call.audited_as("system/testProvider");
+    let provider = definition(&mut call);
+    let outcome = call.run(TestProviderDraft { provider, to: None }).await?;
+    Ok(outcome.problem.map_or_else(|| reply::value(true), false_reply))
 }
 
 pub(crate) const GET_PROVIDER: Doc = Doc::new(

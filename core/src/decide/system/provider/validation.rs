@@ -5,8 +5,9 @@ use serde_json::Value;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decision::Refusal;
 use crate::fields::ignored_settings::{IgnoredSetting, Reason, ignored_settings, is_set};
-use crate::fields::provider::{OAUTH_URL, fields};
+use crate::fields::provider::OAUTH_URL;
 use crate::message::provider_class::ProviderClass;
+use crate::record::Channel;
 
 /// Maximum number of settings named in one error.
 const REPORTED_MAX: usize = 5;
@@ -26,7 +27,7 @@ pub(super) fn check_format_level(
     Ok(())
 }
 
-/// Rejects settings that would be ignored. Settings that are unchanged from `stored` are still accepted, so that an
+/// Rejects settings that the class knows but would ignore. Those unchanged from `stored` are still accepted, so that an
 /// existing provider can still be edited.
 pub(super) fn check_settings(class: ProviderClass, config: &Value, stored: &Value) -> Result<(), Refusal> {
     let already_ignored = ignored_settings(class, stored);
@@ -35,18 +36,32 @@ pub(super) fn check_settings(class: ProviderClass, config: &Value, stored: &Valu
     };
     let rejected: Vec<IgnoredSetting> = ignored_settings(class, config)
         .into_iter()
+        .filter(|setting| !is_unknown(setting))
         .filter(|setting| !setting.reason.is_tolerated() && !is_unchanged(setting))
         .take(REPORTED_MAX)
         .collect();
     if rejected.is_empty() {
         return Ok(());
     }
-    let mut problems: Vec<String> = rejected.iter().map(ToString::to_string).collect();
-    if rejected.iter().any(|setting| setting.reason == Reason::Unknown { suggestion: None }) {
-        let keys: Vec<&str> = fields(class).iter().map(|field| field.key).collect();
-        problems.push(format!("valid settings are {}", keys.join(", ")));
-    }
+    let problems: Vec<String> = rejected.iter().map(ToString::to_string).collect();
     Err(Refusal::invalid("config", problems.join("; ")))
+}
+
+const fn is_unknown(setting: &IgnoredSetting) -> bool {
+    matches!(setting.reason, Reason::Unknown { .. })
+}
+
+/// Describes the keys in `config` that the class does not know. They are stored, because scripts add keys such as
+/// `COMMENT`. Saving reports an invalid class or invalid JSON.
+#[must_use]
+pub fn unknown_key_warnings(class: &str, config: &str) -> Vec<String> {
+    let class = Channel::ALL.into_iter().find_map(|channel| ProviderClass::find(channel, class));
+    let (Some(class), Ok(config)) = (class, serde_json::from_str(config)) else { return Vec::new() };
+    ignored_settings(class, &config)
+        .into_iter()
+        .filter(is_unknown)
+        .map(|setting| setting.to_string())
+        .collect()
 }
 
 #[cfg(test)]
@@ -58,7 +73,7 @@ mod tests {
     use super::*;
     use crate::decide::system::doctor::{CheckConfiguration, Finding};
     use crate::decide::system::provider::{ProviderParams, SetProvider};
-    use crate::record::{Channel, Key, ProviderV1, Record};
+    use crate::record::{Key, ProviderV1, Record};
     use crate::sealed_fields::provider_encryption_context;
     use crate::secret::{Purpose, SecretText};
     use crate::test_state::TestState;
@@ -82,8 +97,6 @@ mod tests {
     #[test]
     fn settings_without_effect_are_rejected() {
         for (class, config, expected) in [
-            (MAIL, json!({"STARTTLS": true}), "did you mean START_TLS?"),
-            (MAIL, json!({"PASSWORD": "hunter2"}), "did you mean SMTP_PASSWORD?"),
             (MAIL, json!({"START_TLS": "yes"}), "must be true or false"),
             (MAIL, json!({"SMTP_PORT": 70000}), "must be a number"),
             (MAIL, json!({"MAX_CONNECTIONS": 0}), "must be a number from 1"),
@@ -92,7 +105,6 @@ mod tests {
             (MAIL, json!({"USE_SSL": true, "KEYFILE": "/a.pem"}), "without a client certificate"),
             (MAIL, json!({"OAUTH_CLIENT_SECRET": "hunter2"}), "without OAUTH_URL"),
             (MAIL, json!({"OAUTH_URL": "https://a.example", "SMTP_PASSWORD": "hunter2"}), "with OAuth"),
-            (HTTP_PROVIDER_CLASS, json!({"HTTP_METHOD": "GET"}), "did you mean HTTP_Method?"),
             (HTTP_PROVIDER_CLASS, json!({"HEADERS": "X-Key: hunter2"}), "must be a JSON object"),
             (HTTP_PROVIDER_CLASS, json!({"RETURN_SUCCESS": 100}), "must be a string"),
             (
@@ -100,7 +112,21 @@ mod tests {
                 json!({"URL": "http://a.example", "SERVER_CERTIFICATE": "/a.pem"}),
                 "without TLS",
             ),
-            ("RestSMSProvider", json!({"RETURN_SUCCESS": "OK"}), "valid settings are URL, "),
+        ] {
+            let mut state = TestState::new();
+            state.set_format_level(GUARDS_LEVEL);
+            let error = save(&mut state, class, &config).unwrap_err();
+            assert!(error.contains(expected) && !error.contains("hunter2"), "{config}: {error}");
+        }
+    }
+
+    #[test]
+    fn unknown_keys_are_saved_with_a_warning() {
+        for (class, config, expected) in [
+            (MAIL, json!({"STARTTLS": true}), "did you mean START_TLS?"),
+            (MAIL, json!({"PASSWORD": "hunter2"}), "did you mean SMTP_PASSWORD?"),
+            (HTTP_PROVIDER_CLASS, json!({"HTTP_METHOD": "GET"}), "did you mean HTTP_Method?"),
+            ("RestSMSProvider", json!({"RETURN_SUCCESS": "OK"}), "'RETURN_SUCCESS' is not a setting"),
             ("SMPPSMSProvider", json!({"use_ssl": true}), "'use_ssl' is not a setting"),
             ("TwilioSMSProvider", json!({"URL": "https://a.example"}), "did you mean API_URL?"),
             ("CustomVoiceProvider", json!({"twilioConfig": {"voise": "a"}}), "twilioConfig.voice?"),
@@ -108,8 +134,9 @@ mod tests {
         ] {
             let mut state = TestState::new();
             state.set_format_level(GUARDS_LEVEL);
-            let error = save(&mut state, class, &config).unwrap_err();
-            assert!(error.contains(expected) && !error.contains("hunter2"), "{config}: {error}");
+            assert_eq!(save(&mut state, class, &config), Ok(()), "{config}");
+            let warning = unknown_key_warnings(class, &config.to_string()).concat();
+            assert!(warning.contains(expected) && !warning.contains("hunter2"), "{config}: {warning}");
         }
     }
 
@@ -151,7 +178,6 @@ mod tests {
         };
         assert_eq!(save(&mut state, MAIL, &json!({"TLS": 1, "SMTP_PORT": 25})), Ok(()));
         assert!(state.run(&CheckConfiguration).unwrap().contains(&finding));
-        assert!(save(&mut state, MAIL, &json!({"TLS": 2})).is_err());
         assert_eq!(save(&mut state, MAIL, &json!({})), Ok(()));
         assert!(!state.run(&CheckConfiguration).unwrap().contains(&finding));
     }

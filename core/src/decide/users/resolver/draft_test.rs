@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::SetResolver;
 use super::parameters::plain_text;
 use crate::availability::Availability;
+use super::{SetResolver, TestResolverReply};
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::facts::{LongList, Question, ResolverRef, ResolverTest};
@@ -42,26 +42,49 @@ impl Request for TestResolverDraft {
     const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
-        cx.audit.info = "not stored".into();
-        let kind = self.0.parse_kind()?;
-        let name = ResolverName::from(DRAFT_RESOLVER_NAME);
-        let previous = self.0.previous_definition(cx, &name, kind)?;
-        let definition = self.0.definition(cx, &name, kind, None, previous.as_ref())?;
-        let resolver = ResolverRef::new(spec(kind, DRAFT_RESOLVER_NAME), definition);
-        let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
-        let result = match result {
-            Ok(result) => result,
-            Err(problem) => {
-                probe_shared_servers(cx, &resolver)?;
-                cx.note(&problem.message);
-                return Ok(Err(problem));
-            }
+        let (resolver, result) = match connect(cx, &self.0)? {
+            (resolver, Ok(result)) => (resolver, result),
+            (_, Err(problem)) => return Ok(Err(problem)),
         };
         let sample = sample_users(cx, resolver, result)?;
         cx.note(&format!("{} users", sample.users));
         cx.audit.success = true;
         Ok(Ok(sample))
     }
+}
+
+/// Like [`TestResolverDraft`], but runs only the test of `admin/testresolver`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TestDraftConnection(pub SetResolver);
+
+impl Request for TestDraftConnection {
+    type Reply = TestResolverReply;
+    const REQUIRED_RIGHT: Option<SystemRight> = TestResolverDraft::REQUIRED_RIGHT;
+    const NEEDS_LONG_TIMEOUT: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<TestResolverReply, Stop> {
+        let (resolver, outcome) = connect(cx, &self.0)?;
+        cx.audit.success = outcome.is_ok();
+        Ok(TestResolverReply { kind: resolver.definition.kind, outcome })
+    }
+}
+
+fn connect(
+    cx: &mut Context<'_>,
+    draft: &SetResolver,
+) -> Result<(ResolverRef, Result<ResolverTest, ResolverFailure>), Stop> {
+    cx.audit.info = "not stored".into();
+    let kind = draft.parse_kind()?;
+    let name = ResolverName::from(DRAFT_RESOLVER_NAME);
+    let previous = draft.previous_definition(cx, &name, kind)?;
+    let definition = draft.definition(cx, &name, kind, None, previous.as_ref())?;
+    let resolver = ResolverRef::new(spec(kind, DRAFT_RESOLVER_NAME), definition);
+    let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
+    if let Err(problem) = &result {
+        probe_shared_servers(cx, &resolver)?;
+        cx.note(&problem.message);
+    }
+    Ok((resolver, result))
 }
 
 fn sample_users(
