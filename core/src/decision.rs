@@ -150,7 +150,7 @@ pub enum Refusal {
     #[error("resolver {0} already exists")]
     ResolverExists(String),
     /// LinOTP's frontend matches this text exactly, including the double space.
-    #[error("The token you want to assign is  not contained in your realm!")]
+    #[error("The token you want to assign is not contained in your realm!")]
     TokenInOtherRealm,
     /// LinOTP's frontend matches on this exact message.
     #[error("The token is already assigned to another user.")]

@@ -20,6 +20,7 @@ use tessera_api_http::endpoint_doc::{AnyJson, Content, JsonObject, bare_json};
 use tessera_api_http::params::BodyKind;
 use tessera_api_http::reply::{ApiError, Reply, ReplyOutcome};
 use tessera_core::decision::ErrorKind;
+use tessera_core::secret::SecretText;
 
 use self::plugin::Plugin;
 
@@ -91,12 +92,18 @@ fn merge(object: &mut Value, extra: Value) {
 
 /// Sets the audit action and undoes the double encoding that some plugins apply to parameters.
 fn normalize(mut call: Call, action: &str) -> Call {
-    let content_type = call.headers.get(CONTENT_TYPE).and_then(|header| header.to_str().ok());
-    if BodyKind::from_content_type(content_type) != BodyKind::Json {
-        let plugin = Plugin::detect(&call);
-        encoding::decode(&mut call.params, plugin);
-    }
+    decode_params(&mut call);
     call.audited_as(action)
+}
+
+/// Undoes double encoding, and returns the password's other reading if it has one.
+fn decode_params(call: &mut Call) -> Option<SecretText> {
+    let content_type = call.headers.get(CONTENT_TYPE).and_then(|header| header.to_str().ok());
+    if BodyKind::from_content_type(content_type) == BodyKind::Json {
+        return None;
+    }
+    let plugin = Plugin::detect(call);
+    encoding::decode(&mut call.params, plugin)
 }
 
 /// Token types whose names differ, as (Tessera, privacyIDEA).

@@ -71,6 +71,13 @@ impl fmt::Debug for Params {
     }
 }
 
+/// Removes one layer of percent-encoding. Returns `None` if the result is not UTF-8.
+#[must_use]
+pub fn decode_again(text: &str, plus_is_space: bool) -> Option<SecretText> {
+    let encoded = SecretText::new(if plus_is_space { text.replace('+', " ") } else { text.to_owned() });
+    percent_decode_str(encoded.expose()).decode_utf8().ok().map(Cow::into_owned).map(SecretText::new)
+}
+
 impl Params {
     #[must_use]
     pub const fn control(&self) -> &ControlParams {
@@ -101,17 +108,16 @@ impl Params {
         self
     }
 
-    /// Undoes a second layer of percent-encoding in the values for which `is_encoded` returns true. Leaves values that
+    /// Undoes a second layer of percent-encoding where `is_encoded(name, value)` returns true. Leaves values that
     /// would not decode to UTF-8 unchanged.
-    pub fn undo_double_encoding(&mut self, is_encoded: impl Fn(&str) -> bool, plus_is_space: bool) {
-        for (_, value) in &mut self.entries {
+    pub fn undo_double_encoding(&mut self, is_encoded: impl Fn(&str, &str) -> bool, plus_is_space: bool) {
+        for (name, value) in &mut self.entries {
             let Value::Text(text) = value else { continue };
-            if !text.contains(['%', '+']) || !is_encoded(text) {
-                continue;
-            }
-            let encoded = SecretText::new(if plus_is_space { text.replace('+', " ") } else { text.clone() });
-            if let Ok(decoded) = percent_decode_str(encoded.expose()).decode_utf8().map(Cow::into_owned) {
-                drop(SecretText::new(std::mem::replace(text, decoded)));
+            if text.contains(['%', '+'])
+                && is_encoded(name, text)
+                && let Some(decoded) = decode_again(text, plus_is_space)
+            {
+                drop(SecretText::new(std::mem::replace(text, decoded.expose().to_owned())));
             }
         }
     }

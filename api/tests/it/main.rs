@@ -37,6 +37,7 @@ mod protection;
 mod radius;
 mod radius_chap;
 mod reference;
+mod released_replies;
 mod reporting;
 mod rights;
 mod server;

@@ -1,6 +1,7 @@
 //! Login handling, from the client's request to the result. Start at [`validate`].
 
 pub mod admin_mfa;
+pub mod ambiguous_encoding;
 pub(crate) mod attempt;
 mod auth_cache;
 pub mod authorize;

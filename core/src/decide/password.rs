@@ -213,6 +213,44 @@ fn verify_longer_password(
     Ok(if result == PasswordResult::Unavailable { result } else { PasswordResult::NotAccepted })
 }
 
+/// What a directory last said about a password, in ascending order of promise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum EarlierResult {
+    Rejected,
+    Untried,
+    Accepted,
+}
+
+/// Looks up the hints for the password in `input`, which may include an OTP.
+pub(crate) fn recall(cx: &mut Context<'_>, user: &KnownUser, input: &str) -> Result<EarlierResult, Stop> {
+    let mut result = EarlierResult::Untried;
+    let Some(hints) = load_hints(cx, user) else { return Ok(result) };
+    let splits = candidate_splits(input, cx.view.configuration().settings.prepends_pin());
+    for part in splits.into_iter().map(|(_, part)| part).chain([input]) {
+        if hints.is_rejected(part)? {
+            return Ok(EarlierResult::Rejected);
+        }
+        if hints.is_accepted(part)? {
+            result = EarlierResult::Accepted;
+        }
+    }
+    Ok(result)
+}
+
+/// Records the passwords that the user's directory rejected during this request, for [`recall`].
+pub(crate) fn remember_rejections(cx: &mut Context<'_>, user: &KnownUser) -> Result<(), Stop> {
+    let Some(mut hints) = load_hints(cx, user) else { return Ok(()) };
+    for exchange in cx.facts.answers {
+        if let (Question::CheckPassword { password, .. }, Answer::Verdict(false)) = exchange
+            && !hints.is_rejected(password.expose())?
+        {
+            hints.record_result(password.expose(), false)?;
+        }
+    }
+    hints.store(cx);
+    Ok(())
+}
+
 /// Returns true if the user's resolver may lock accounts after wrong passwords.
 pub(crate) fn resolver_may_lock_accounts(cx: &mut Context<'_>, owner: &Owner) -> bool {
     resolver_ref(cx, &owner.resolver).is_some_and(|resolver| resolver.definition.kind.may_lock_accounts())

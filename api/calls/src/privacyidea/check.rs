@@ -11,6 +11,7 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
+use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decide::login::passkey::CheckPasskey;
 use tessera_core::decide::login::privacyidea::{
     Credential, PollTransaction, PrivacyideaCheck, PrivacyideaVerdict,
@@ -19,7 +20,7 @@ use tessera_core::decide::login::validate::Check;
 use tessera_core::secret::SecretText;
 
 use super::plugin::Plugin;
-use super::{ENVELOPE, answer, check_reply, normalize, requested_type};
+use super::{ENVELOPE, answer, check_reply, decode_params, normalize, requested_type};
 use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::push_wait::{self, PhoneConfirmation};
@@ -43,13 +44,13 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDE
          the user was found, `serial`, `type` and `otplen` describe the token, and the \
          `detail_on_success` policy adds the user's attributes as `user`.\n\n\
          A name is split at `@` only if the suffix is a realm. Some plugins URL-encode names and \
-         passwords twice, so the `User-Agent` decides about a second decoding. It is always done for \
-         FreeRADIUS. It is never done for JSON bodies, `radiuscheck`, Windows, ADFS, PAM, SimpleSAMLphp, \
-         the LDAP proxy, common HTTP tools or a missing `User-Agent`. For other callers it is done if \
-         the value looks encoded, and `+` is a space only beside an escape, or from the plugins for \
-         Keycloak up to 1.8 and Shibboleth up to 1.3. As with privacyIDEA, an unknown caller therefore \
-         fails with a twice-encoded password whose only special character is a space, or a once-encoded \
-         one that contains an escape such as `%21`.\n\n\
+         passwords twice. FreeRADIUS's are always decoded again; those from JSON bodies, `radiuscheck`, \
+         Windows and PAM never are. For other callers, a password such as `x%21y` is accepted as sent or \
+         decoded again, and a wrong one counts once. A directory or upstream server receives only one \
+         reading per login: first the decoded one, unless the `User-Agent` is a common HTTP tool or a \
+         plugin that encodes once. If a directory rejects it, the user's next login sends the other, which \
+         is then remembered. Forwarded logins and service accounts in a directory have no such fallback, \
+         so send JSON for them.\n\n\
          `otponly` consumes the OTP of an HOTP, TOTP, mOTP, YubiKey or `tan` token. It requires the \
          `triggerchallenge` permission for the owner, and is ignored without a service account's token. \
          A passkey's owner must be in the realm that the request names, or else in the default realm.",
@@ -58,13 +59,14 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a login and replies in privacyIDE
     .extra_params("a field of the passkey assertion");
 
 pub(crate) async fn check(call: Call) -> Result<Reply, Failure> {
-    let mut call = normalize(call, "validate/check");
+    let mut call = call.audited_as("validate/check");
+    let alternative = decode_params(&mut call);
     let plugin = Plugin::detect(&call);
     let is_probe = call.params.non_empty("pass").is_none() && call.params.transaction().is_none();
     let supports_offline = plugin.supports_offline(read_assertion(&call.params).is_some());
     let credential = read_credential(&mut call).await?;
     let is_passkey = matches!(credential, Credential::Passkey(_));
-    let login = run(&call, PrivacyideaCheck { credential, supports_offline }).await?;
+    let login = run(&call, PrivacyideaCheck { credential, supports_offline }, alternative).await?;
     if login.verdict.accepted() {
         check_reply::accepted_reply(&call, plugin, login, is_passkey).await
     } else {
@@ -85,23 +87,33 @@ pub(crate) async fn radiuscheck(call: Call) -> Result<Reply, Failure> {
     // the same user agent.
     let mut call = call.audited_as("validate/check");
     let request = PrivacyideaCheck { credential: read_credential(&mut call).await?, supports_offline: false };
-    Ok(match run(&call, request).await?.verdict.accepted() {
+    Ok(match run(&call, request, None).await?.verdict.accepted() {
         true => Reply::empty(StatusCode::NO_CONTENT, ReplyOutcome::Ok),
         false => Reply::empty(StatusCode::BAD_REQUEST, ReplyOutcome::Rejected),
     })
 }
 
-async fn run(call: &Call, request: PrivacyideaCheck) -> Result<PrivacyideaVerdict, Failure> {
-    let decide = async |request: PrivacyideaCheck| match call.run(request).await {
+async fn run(
+    call: &Call,
+    request: PrivacyideaCheck,
+    alternative: Option<SecretText>,
+) -> Result<PrivacyideaVerdict, Failure> {
+    let decide = async |request: PrivacyideaCheck, alternative| match call
+        .run(EitherReading { request, alternative })
+        .await
+    {
         Err(Failure::Refused { .. }) => Ok(PrivacyideaVerdict::default()),
         decided => decided,
     };
-    let first = decide(request).await?;
+    let first = decide(request, alternative).await?;
     match push_wait::await_phone(call, &first.verdict).await? {
         PhoneConfirmation::NotRequired => Ok(first),
         PhoneConfirmation::Confirmed(check) => {
-            decide(PrivacyideaCheck { credential: Credential::UserOrSerial(*check), supports_offline: false })
-                .await
+            decide(
+                PrivacyideaCheck { credential: Credential::UserOrSerial(*check), supports_offline: false },
+                None,
+            )
+            .await
         }
         PhoneConfirmation::Unconfirmed => Ok(PrivacyideaVerdict::default()),
     }

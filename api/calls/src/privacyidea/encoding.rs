@@ -1,11 +1,11 @@
 //! Undoes the double encoding that some plugins apply to parameters.
 //!
 //! The Java client double-encodes and can send any user agent, so values from an unknown caller are decoded a second
-//! time if they still look encoded. Only one interpretation of a value is checked, because trying both would give a
-//! caller two guesses.
+//! time if they still look encoded. A correctly encoded password can look the same, so its other reading is kept too.
 
 use data_encoding::HEXUPPER;
-use tessera_api_http::params::Params;
+use tessera_api_http::params::{Params, decode_again};
+use tessera_core::secret::SecretText;
 
 use super::plugin::Plugin;
 
@@ -13,18 +13,38 @@ use super::plugin::Plugin;
 /// extra encoding to them, so they do not help to detect that encoding.
 const FREE_TEXT_PARAMS: [&str; 6] = ["user", "pass", "username", "password", "pin", "realm"];
 
-pub(super) fn decode(params: &mut Params, plugin: Plugin) {
+/// Decodes the parameters as the plugin probably encoded them. Returns the password's other reading, if it has one.
+pub(super) fn decode(params: &mut Params, plugin: Plugin) -> Option<SecretText> {
+    let values = || params.iter().filter(|(name, _)| FREE_TEXT_PARAMS.contains(name)).map(|(_, value)| value);
+    let (has_escapes, may_be_java) =
+        (values().any(|value| value.contains('%')), values().all(is_form_encoded));
+    let as_sent = password(params).filter(|text| text.contains(['%', '+'])).map(SecretText::from);
     match plugin {
-        Plugin::Windows | Plugin::Pam | Plugin::PamPasskey | Plugin::SingleEncoding => {}
-        Plugin::FreeRadius => params.undo_double_encoding(|_| true, false),
-        Plugin::LegacyJava | Plugin::Unknown => {
-            let values =
-                || params.iter().filter(|(name, _)| FREE_TEXT_PARAMS.contains(name)).map(|(_, value)| value);
-            let is_encoded_twice = plugin == Plugin::LegacyJava || values().any(|value| value.contains('%'));
-            let plus_is_space = is_encoded_twice && values().all(is_form_encoded);
-            params.undo_double_encoding(is_percent_encoded, plus_is_space);
+        Plugin::Windows | Plugin::Pam | Plugin::PamPasskey => return None,
+        Plugin::FreeRadius => {
+            params.undo_double_encoding(|_, _| true, false);
+            return None;
+        }
+        Plugin::SingleEncoding => {}
+        Plugin::LegacyJava => params.undo_double_encoding(|_, value| is_percent_encoded(value), may_be_java),
+        Plugin::Unknown => {
+            // Nothing can confirm the reading of a new PIN, so it needs a user name that is encoded twice as well.
+            let decodes_pin = params.iter().any(|(name, value)| name == "user" && value.contains('%'));
+            params.undo_double_encoding(
+                |name, value| is_percent_encoded(value) && (name != "pin" || decodes_pin),
+                has_escapes && may_be_java,
+            );
         }
     }
+    let as_sent = as_sent?;
+    if password(params) != Some(as_sent.expose()) {
+        return Some(as_sent);
+    }
+    decode_again(as_sent.expose(), true).filter(|_| may_be_java)
+}
+
+fn password(params: &Params) -> Option<&str> {
+    params.iter().find(|(name, _)| ["pass", "password"].contains(name)).map(|(_, value)| value)
 }
 
 /// Returns true for the characters that no encoder escapes.

@@ -15,7 +15,8 @@ use tessera_core::token::init::{Init, SeedSource};
 
 use super::check::{TOKEN_FILTER_PARAMS, base_check_request};
 use super::{
-    ENVELOPE, answer, challenge, envelope, error, merge, normalize, privacyidea_type, requested_type,
+    ENVELOPE, answer, challenge, decode_params, envelope, error, merge, normalize, privacyidea_type,
+    requested_type,
 };
 use crate::linotp::admin::init::qr_url;
 use crate::linotp::admin::login::sign_in;
@@ -41,10 +42,11 @@ pub(crate) const AUTH: Doc = Doc::new("Issues a one-hour token for a plugin's se
     .statuses(&[(401, "The username or password is wrong, or the account requires a second factor.")]);
 
 pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
-    let mut call = normalize(call, "admin/login");
+    let mut call = call.audited_as("admin/login");
+    let alternative = decode_params(&mut call);
     let password = call.params.take_secret("password").unwrap_or_default();
     let admin =
-        match sign_in(&call, call.params.text("username").unwrap_or_default(), password, None).await? {
+        match sign_in(&call, call.params.text("username").unwrap_or_default(), (password, alternative), None).await? {
             Ok(admin) => admin,
             Err(why) => {
                 return Ok(error(&call, ErrorKind::Unauthenticated, 4031, why.message)

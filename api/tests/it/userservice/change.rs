@@ -98,7 +98,7 @@ pub(super) async fn users_can_claim_unassigned_tokens(browser: &Browser<'_>) {
     assert_eq!(assign("BOBS").await.error().1, "The token is already assigned to another user.");
     assert_eq!(
         assign("LABS").await.error().1,
-        "The token you want to assign is  not contained in your realm!"
+        "The token you want to assign is not contained in your realm!"
     );
     assert_eq!(assign("STOCK").await.value(), json!({ "assign token": true }));
     assert_eq!(browser.token("STOCK").await["LinOtp.TokenDesc"], "Mine");

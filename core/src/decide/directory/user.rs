@@ -46,6 +46,8 @@ pub struct KnownUser {
     pub realm: RealmName,
     /// The realm name for display: as spelled in the realm parameter, or else as stored.
     pub display_realm: String,
+    /// The realm as spelled in `login@realm`, if that differs in case from the stored name.
+    pub realm_in_login: Option<String>,
     /// The resolver and user id. The last resolver wins if several have the same user id.
     pub owner: Owner,
     /// This user's accounts in the other matching resolvers. Tokens of those accounts also belong to this user.
@@ -86,6 +88,7 @@ impl KnownUser {
             lowercase_login,
             realm,
             display_realm,
+            realm_in_login: None,
             owner,
             aliases: Vec::new(),
             entry,
@@ -180,6 +183,12 @@ pub fn identify_user(cx: &mut Context<'_>, params: &UserParams) -> Result<UserRe
         && submitted.eq_ignore_ascii_case(user.realm.as_str())
     {
         submitted.clone_into(&mut user.display_realm);
+    } else if let (UserResolution::Known(user), (_, Some(domain))) =
+        (&mut resolution, split_login(parsed.full_name))
+        && domain != user.realm.as_str()
+        && domain.eq_ignore_ascii_case(user.realm.as_str())
+    {
+        user.realm_in_login = Some(domain.to_owned());
     }
     audit_user(cx, &resolution);
     Ok(resolution)

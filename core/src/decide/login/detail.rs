@@ -41,8 +41,11 @@ pub(crate) fn add_detail(
 
 fn success_detail(user: Option<&KnownUser>, used: Option<UsedToken>) -> SuccessDetail {
     let non_empty = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
+    let realm = |user: &KnownUser| {
+        user.realm_in_login.as_ref().filter(|_| used.is_none()).unwrap_or(&user.display_realm).clone()
+    };
     SuccessDetail {
-        realm: user.map(|user| user.display_realm.clone()),
+        realm: user.map(realm),
         user: user.map(|user| {
             let attributes = user.entry.attributes.iter();
             attributes.map(|(name, value)| (name.clone(), non_empty(value))).collect()

@@ -191,7 +191,8 @@ impl LoginDetail {
 /// The fields of `detail` after a successful login.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SuccessDetail {
-    /// The user's realm, as spelled in the request.
+    /// The user's realm, as spelled in the parameter `realm`. As in LinOTP, the spelling in `login@realm` is kept
+    /// only if no token was checked.
     pub realm: Option<String>,
     /// The user's attributes from the resolver. Empty values are `None`.
     pub user: Option<BTreeMap<String, Option<String>>>,

@@ -114,6 +114,7 @@ impl Request for LostToken {
             token.pin = pin.unwrap_or_default();
             token.info.insert("validity_period_end".into(), InfoValue::Text(end_date.as_str().into()));
         })?;
+        cx.note(&format!("replaced by {serial}"));
         lost_device::revoke(cx, &lost_serial)?;
         cx.audit.success = true;
         let token_type = token_type.stored_name();

@@ -32,7 +32,7 @@ pub(crate) async fn getsession(call: Call) -> Result<Reply, Failure> {
     let call = call.audited_as("admin/login");
     let credentials = basic_credentials(&call.headers).unwrap_or_default();
     let admin = match str::from_utf8(&credentials).ok().and_then(|text| text.split_once(':')) {
-        Some((login, password)) => sign_in(&call, login, password.into(), None).await?,
+        Some((login, password)) => sign_in(&call, login, (password.into(), None), None).await?,
         None => Err(Rejection {
             message: "HTTP Basic authentication is required: linotpadm.py --authtype=Basic",
             reason: "basic_auth_required",

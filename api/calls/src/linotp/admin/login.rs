@@ -12,6 +12,7 @@ use tessera_core::decide::admins::session::{
     AdminLogin, AdminLoginResult, AuthenticatedAdmin, ExplainedAdminLogin,
 };
 use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
+use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::secret::SecretText;
 
@@ -49,21 +50,25 @@ pub(crate) const LOGIN: Doc = Doc::new(
 pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
     let password = call.params.take_secret("password").unwrap_or_default();
     let second = call.params.take_secret("otp").map(|otp| (otp, call.params.get_owned("transactionid")));
-    Ok(match sign_in(&call, call.params.text("username").unwrap_or_default(), password, second).await? {
-        Ok(admitted) => start_session(&call, &admitted, false),
-        Err(why) => login_rejected(why),
-    })
+    Ok(
+        match sign_in(&call, call.params.text("username").unwrap_or_default(), (password, None), second)
+            .await?
+        {
+            Ok(admitted) => start_session(&call, &admitted, false),
+            Err(why) => login_rejected(why),
+        },
+    )
 }
 
-/// Checks the password and, if a policy requires it, the OTP.
+/// Checks the password and, if a policy requires it, the OTP. `alternative` is a second reading of the password.
 pub(crate) async fn sign_in(
     call: &Call,
     login: &str,
-    password: SecretText,
+    (password, alternative): (SecretText, Option<SecretText>),
     second: Option<(SecretText, Option<String>)>,
 ) -> Result<Result<AuthenticatedAdmin, Rejection>, Failure> {
     let request = ExplainedAdminLogin(AdminLogin { login: login.to_owned(), password });
-    let admin = match call.run(request).await {
+    let admin = match call.run(EitherReading { request, alternative }).await {
         Ok(AdminLoginResult::Accepted(admin)) => admin,
         Ok(AdminLoginResult::Unavailable)
         | Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => return Err(outage()),

@@ -36,7 +36,8 @@ pub(crate) const LOSTTOKEN: Doc =
         .differs_from_linotp(
             "The end date is in UTC. An earlier replacement that has moved to a realm outside your \
              permissions is left unchanged. `type=email` or `sms` without a provider is error -311, because \
-             the replacement would be unusable.",
+             the replacement would be unusable. The audit row has the lost token in `serial`, and the \
+             replacement in `info`.",
         );
 
 pub(crate) async fn losttoken(call: Call) -> Result<Reply, Failure> {

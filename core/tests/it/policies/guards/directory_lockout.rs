@@ -3,6 +3,7 @@
 use tessera_core::configuration::Configuration;
 use tessera_core::context::GUARDS_LEVEL;
 use tessera_core::decide::decide;
+use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decision::Step;
 use tessera_core::facts::{Answer, Facts, Question};
 use tessera_core::record::{RealmV1, ResolverKind, ResolverV1};
@@ -344,4 +345,17 @@ fn separately_entered_passwords_are_never_ambiguous() {
     site.check("hans", "Summer202617,000000", false).check("hans", "Summer202617,55224", false);
     assert_eq!(site.attempts_until_challenged("Summer202617,email"), Some(1));
     assert_eq!(site.check("hans", "Summer202617,755224", true).failed_binds(), 0);
+}
+
+#[test]
+fn an_ambiguously_encoded_password_costs_one_bind_and_its_reading_is_remembered() {
+    let mut site = directory("x%21y", &["hotp"]);
+    for (otp, expected) in [(0, (false, 1)), (0, (true, 0)), (1, (true, 0))] {
+        let credential = Credential::UserOrSerial(request("hans", &format!("x!y{}", HOTP_CODES[otp])));
+        let login = EitherReading {
+            request: PrivacyideaCheck { credential, supports_offline: false },
+            alternative: Some(format!("x%21y{}", HOTP_CODES[otp]).as_str().into()),
+        };
+        assert_eq!((site.state.run(&login).unwrap().verdict.accepted(), site.failed_binds()), expected);
+    }
 }
