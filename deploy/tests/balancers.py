@@ -29,6 +29,7 @@ import urllib.parse
 from pathlib import Path
 
 import pods
+from haproxy_retry import check_only_logins_are_resent
 from pods import RELEASE, SERVICE, TIMEOUT, Load, Pod, run, wait_for
 from tools import require
 
@@ -327,6 +328,7 @@ def scenario(world):
 
     load = Load(world, 4, PROXY)
     check_retry(world)
+    check_only_logins_are_resent((FILES / "haproxy.cfg").read_text())
     check_unknown_name(world, "haproxy.cfg")
     check_none_ready(world, "haproxy.cfg")
     for file in ("haproxy.cfg", "nginx.conf"):
