@@ -1,6 +1,7 @@
 //! The command-line definition and dispatch. Each command has its own module.
 
 mod admin;
+mod aliases;
 mod audit;
 #[cfg(feature = "server")]
 mod backup;
@@ -16,6 +17,7 @@ mod dev;
 mod doctor;
 #[cfg(feature = "server")]
 mod doctor_file;
+mod groups;
 mod help;
 mod key;
 #[cfg(feature = "server")]
@@ -46,14 +48,17 @@ mod server_only;
 mod session_file;
 #[cfg(feature = "server")]
 mod setup;
+mod side_request;
 mod sink;
 mod subscription;
 mod suggested_values;
+mod test_first;
 mod timestamp;
 mod token;
 mod token_search;
 mod undo;
 mod user;
+mod what_changed;
 mod why;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
@@ -62,7 +67,7 @@ use crate::exit;
 
 /// Tessera, a one-time-password authentication cluster.
 #[derive(Debug, Parser)]
-#[command(name = "tessera", version = crate::version::VERSION.as_str(), after_help = exit::HELP, max_term_width = 110)]
+#[command(name = "tessera", version = crate::version::VERSION.as_str(), after_help = exit::HELP, max_term_width = groups::HELP_WIDTH_MAX)]
 pub(crate) struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -185,9 +190,9 @@ enum Command {
 
 /// Parses the command line. Exits the process on `--help` and on usage errors.
 pub(crate) fn parse_args() -> Cli {
-    let command = help::hide_global_options(Cli::command());
+    let command = groups::apply(help::hide_global_options(Cli::command()));
     #[cfg(feature = "server")]
-    let matches = command.get_matches();
+    let matches = aliases::apply(command).get_matches();
     #[cfg(not(feature = "server"))]
     let matches = server_only::get_matches(command);
     Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())

@@ -11,6 +11,7 @@ use serde_json::Value;
 use tessera_core::ascii_json::escape_non_ascii;
 
 use self::table::Table;
+pub(crate) use self::table::wrap;
 use crate::terminal::{self, width};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -125,8 +126,7 @@ fn wrap_for_stderr(text: &str) -> String {
     let Some(width) = width(&std::io::stderr()) else { return text.to_owned() };
     let keep_intact =
         |line: &str| line.starts_with(' ') || line.split(' ').any(|word| word.chars().count() > width);
-    let wrapped =
-        |line: &str| if keep_intact(line) { vec![line.to_owned()] } else { table::wrap(line, width) };
+    let wrapped = |line: &str| if keep_intact(line) { vec![line.to_owned()] } else { wrap(line, width) };
     text.split('\n').flat_map(wrapped).collect::<Vec<_>>().join("\n")
 }
 

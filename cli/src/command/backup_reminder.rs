@@ -3,12 +3,16 @@
 use tessera_client::Client;
 use tessera_core::decide::cluster::backup_jobs::BackupJob;
 
+use super::side_request;
 use super::timestamp::now;
 use crate::output;
 
 /// Prints nothing if the caller may not list API keys; `tessera doctor` reports a lost job too.
 pub(super) async fn remind(client: &Client, node: u64) {
-    let statuses = client.list_api_key_statuses().await.unwrap_or_default();
+    let purpose = format!("check whether node {node} takes the scheduled backups");
+    let Some(statuses) = side_request::or_warn(&purpose, client.list_api_key_statuses().await) else {
+        return;
+    };
     let keys = statuses.iter().filter(|status| !status.invalidated).map(|status| &status.key);
     for key in keys.filter(|key| key.expires.is_none_or(|end| now().seconds() < end)) {
         let subject = match BackupJob::from_key_name(&key.name) {

@@ -260,8 +260,11 @@ impl Connection {
     fn resume_saved_session(&self, user: Option<&str>) -> anyhow::Result<AdminClient> {
         let saved = self.saved_session()?;
         let builder = self.builder(&self.urls()?, self.explicit_ca_or(|| saved.as_ref()?.ca.clone())?)?;
-        let saved = saved.filter(|saved| user.is_none_or(|user| user == saved.session.user));
         let session = saved.ok_or_else(|| self.not_logged_in())?.session;
+        if let Some(user) = user.filter(|user| *user != session.user) {
+            let hint = format!("--user names the administrator; for a user's tokens, pass --owner {user}");
+            return Err(NotLoggedIn(format!(" as {user}, but as {} ({hint})", session.user)).into());
+        }
         Ok(AdminClient { client: builder.session(session.clone()).build()?, saved_session: Some(session) })
     }
 }

@@ -16,7 +16,9 @@ use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
 use tessera_core::text_encoding::decode_text;
 
 use super::realm;
+use super::side_request;
 use super::suggested_values::SuggestedValues;
+use super::what_changed;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -24,6 +26,8 @@ pub(crate) enum Policy {
     /// List policies.
     List(List),
     /// Create or replace a policy.
+    ///
+    /// Conditions that you omit return to their defaults, with a warning if the policy had others.
     ///
     /// Each field may be up to 64 KiB. With the setting `policy_action_validation`, which is on in new clusters, unknown
     /// actions and invalid values are rejected. A realm that does not exist causes only a warning.
@@ -95,18 +99,18 @@ pub(crate) struct Set {
     /// Actions, separated by commas
     #[arg(long)]
     action: String,
-    /// Realms the policy applies to, separated by commas
-    #[arg(long, default_value = "*")]
-    realm: String,
-    /// Users or administrators the policy applies to, separated by commas
-    #[arg(long, visible_alias = "admin", value_name = "LOGIN", default_value = "*")]
-    owner: String,
-    /// Client addresses, networks or `nas:IDENTIFIER` entries, separated by commas
-    #[arg(long, default_value = "*")]
-    client: String,
+    /// Realms the policy applies to, separated by commas [default: *]
+    #[arg(long)]
+    realm: Option<String>,
+    /// Users or administrators the policy applies to, separated by commas [default: *]
+    #[arg(long, visible_alias = "admin", value_name = "LOGIN")]
+    owner: Option<String>,
+    /// Client addresses, networks or `nas:IDENTIFIER` entries, separated by commas [default: *]
+    #[arg(long)]
+    client: Option<String>,
     /// When the policy applies, as minute, hour, day, month, weekday and year; empty means always
-    #[arg(long, default_value = "")]
-    time: String,
+    #[arg(long)]
+    time: Option<String>,
     /// Save the policy without activating it
     #[arg(long)]
     inactive: bool,
@@ -237,21 +241,56 @@ impl List {
 }
 
 impl Set {
+    /// Warns if omitted options widen the stored policy. On a terminal, also asks whether to continue.
+    fn confirm_widening(&self, stored: &PolicyEntry) -> anyhow::Result<()> {
+        let conditions = [
+            ("--realm", &self.realm, &stored.realm),
+            ("--owner", &self.owner, &stored.user),
+            ("--client", &self.client, &stored.client),
+            ("--time", &self.time, &stored.time),
+        ];
+        let dropped: Vec<String> = conditions
+            .into_iter()
+            .filter(|(_, given, old)| given.is_none() && !old.trim_matches(['*', ' ', ';']).is_empty())
+            .map(|(flag, _, old)| format!("{flag} '{old}'"))
+            .collect();
+        if dropped.is_empty() {
+            return Ok(());
+        }
+        output::note(&format!(
+            "warning: this widens policy {}; to keep its conditions, add {}",
+            self.name,
+            dropped.join(" ")
+        ));
+        lost_rights::ask_to_continue(self.enforce)
+    }
+
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let all = client.list_policies(&PolicyFilter { inactive: true, ..PolicyFilter::default() }).await;
+        let existing = side_request::or_warn("compare with the existing policies", all);
+        if let Some(stored) = existing.iter().flatten().find(|stored| stored.name == self.name) {
+            self.confirm_widening(stored)?;
+        }
+        let or_any = |condition: Option<String>| condition.unwrap_or_else(|| "*".to_owned());
         let policy = PolicyEntry {
             name: self.name,
             scope: self.scope,
             action: self.action,
-            realm: self.realm,
-            user: self.owner,
-            client: self.client,
-            time: self.time,
+            realm: or_any(self.realm),
+            user: or_any(self.owner),
+            client: or_any(self.client),
+            time: self.time.unwrap_or_default(),
             active: !self.inactive,
         };
-        let warning = lockout_warning::warning(client, &policy).await;
+        let warning = existing.and_then(|existing| lockout_warning::warning(client, &policy, existing));
         let realms = known_realms(client).await;
         lost_rights::confirm(client, PolicyChange::Set(&policy), self.enforce).await?;
-        client.set_policy(&policy, self.enforce).await?;
+        what_changed::in_config(
+            client,
+            &[&format!("policies.{}", policy.name)],
+            client.set_policy(&policy, self.enforce),
+        )
+        .await?;
         // Print only the name, since the action may contain a secret.
         let name = &policy.name;
         output::result(format, &format!("policy {name} set"), &json!({ "name": name }))?;
@@ -264,7 +303,7 @@ impl Set {
 
 /// Returns `None` if the realms cannot be listed, which must not keep a policy from being saved.
 async fn known_realms(client: &Client) -> Option<KnownRealms> {
-    let realms = client.realm_aliases().await.ok()?;
+    let realms = side_request::or_warn("check that the realms exist", client.realm_aliases().await)?;
     Some(KnownRealms::new(realms.keys()))
 }
 
@@ -362,7 +401,12 @@ impl Import {
             let value = json!({ "created": created, "changed": changed, "unchanged": unchanged });
             return output::print_results(format, lines, &value);
         }
-        let count = client.import_policies("policy.cfg", text.as_bytes()).await?;
+        let count = what_changed::in_config(
+            client,
+            &["policies.*"],
+            client.import_policies("policy.cfg", text.as_bytes()),
+        )
+        .await?;
         output::result(format, &format!("{count} policies imported"), &json!({ "imported": count }))
     }
 }

@@ -7,8 +7,12 @@ use serde_json::{Value, json};
 use tessera_client::{Client, Provider as ProviderEntry, ProviderType};
 
 use super::prompt::Confirmation;
+use super::what_changed;
 use crate::exit::UsageError;
 use crate::output::{self, Format};
+
+/// The configuration items that name the default providers.
+const DEFAULTS: &str = "settings.Provider.Default.*";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Provider {
@@ -20,6 +24,8 @@ pub(crate) enum Provider {
     ///
     /// Settings that you omit keep their values. Enter the password again when you change the server, port, proxy,
     /// TLS settings, CA certificate, or OAuth endpoint or scope.
+    ///
+    /// If the test fails, the exit code is 1. The settings are still saved, unless they would replace working ones.
     #[command(after_help = add::EXAMPLES)]
     Add(Box<add::Add>),
     /// Set the provider to use when no policy selects one.
@@ -100,7 +106,10 @@ impl Provider {
             Self::Add(add) => add.run(client, format).await,
             Self::SetDefault(name) => {
                 let (kind, ProviderEntry { name, .. }) = name.find(client).await?;
-                into_result(client.set_default_provider(kind, &name).await?)?;
+                into_result(
+                    what_changed::in_config(client, &[DEFAULTS], client.set_default_provider(kind, &name))
+                        .await?,
+                )?;
                 let text = format!("{name} is the default {} provider", kind.name());
                 output::result(format, &text, &json!({ "name": name, "type": kind.name(), "default": true }))
             }

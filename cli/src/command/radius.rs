@@ -6,6 +6,7 @@ use tessera_client::{Client, RadiusClientChange, RadiusClientOptions, RadiusClie
 use tessera_core::user_input::trim_secret_line;
 
 use super::prompt::{self, Confirmation};
+use super::what_changed;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -160,7 +161,12 @@ impl ClientOptions {
             realm,
             allow_unsigned,
         };
-        let generated = client.set_radius_client_with(&name, &change, &options).await?;
+        let generated = what_changed::in_config(
+            client,
+            &[&format!("radius_clients.{name}")],
+            client.set_radius_client_with(&name, &change, &options),
+        )
+        .await?;
         let generated = generated.as_ref().map(Secret::expose);
         let message = format!("RADIUS client {name} {}", if is_new { "added" } else { "changed" });
         if generated.is_some() && format == Format::Text {

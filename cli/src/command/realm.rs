@@ -7,6 +7,8 @@ use tessera_client::{Client, ClientError, ErrorKind, ShowRequest, TokenRow, pass
 
 use super::prompt::Confirmation;
 use super::resolver::format_resolvers;
+use super::side_request;
+use super::what_changed;
 use super::{not_found, token_search};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
@@ -112,7 +114,10 @@ pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -
     if name.trim().is_empty() || name.contains(['*', '?', ',', ':', '\'', '"']) {
         return Ok(());
     }
-    let Ok(realms) = client.realm_aliases().await else { return Ok(()) };
+    let Some(realms) = side_request::or_warn("check that the realm exists", client.realm_aliases().await)
+    else {
+        return Ok(());
+    };
     let is_known = realms.keys().chain(realms.values().flatten()).any(|realm| has_name(realm, name));
     if is_known { Ok(()) } else { not_found::report(format, &format!("realm {name} not found")) }
 }
@@ -201,7 +206,7 @@ impl Set {
     async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let specs = resolver_specs(client, &self.resolver).await?;
         let specs: Vec<&str> = specs.iter().map(String::as_str).collect();
-        client.set_realm(&self.name, &specs).await?;
+        what_changed::in_config(client, &["realms.*"], client.set_realm(&self.name, &specs)).await?;
         let value = json!({ "name": self.name, "resolvers": specs });
         output::result(format, &format!("realm {} set", self.name), &value)
     }
@@ -215,7 +220,12 @@ impl Alias {
         let aliases = if add.is_empty() && remove.is_empty() {
             client.realm_aliases().await?.remove(&name).with_context(|| format!("realm {name} not found"))?
         } else {
-            client.change_realm_aliases(&name, &add, &remove).await?
+            what_changed::in_config(
+                client,
+                &["realm_aliases.*"],
+                client.change_realm_aliases(&name, &add, &remove),
+            )
+            .await?
         };
         let text = match aliases.is_empty() {
             true => format!("realm {name} has no aliases"),
@@ -246,12 +256,16 @@ async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec
 
 impl DefaultRealm {
     async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
+        const ITEM: &str = "settings.DefaultRealm";
         if self.clear {
-            client.clear_default_realm().await?;
+            what_changed::in_config(client, &[ITEM], client.clear_default_realm()).await?;
             return output::result(format, "no default realm", &json!({ "default": null }));
         }
         if let Some(name) = &self.name {
-            anyhow::ensure!(client.set_default_realm(name).await?, "realm {name} not found");
+            anyhow::ensure!(
+                what_changed::in_config(client, &[ITEM], client.set_default_realm(name)).await?,
+                "realm {name} not found"
+            );
             return output::result(format, &format!("default realm {name}"), &json!({ "default": name }));
         }
         let name = client.default_realm().await?.map(|realm| realm.name);

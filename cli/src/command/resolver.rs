@@ -9,6 +9,9 @@ use tessera_core::resolver_failure::FailureCause;
 
 use super::not_found;
 use super::prompt::Confirmation;
+use super::side_request;
+use super::test_first::TestFirst;
+use super::what_changed;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -19,7 +22,10 @@ pub(crate) enum Resolver {
     Show(NameArgs),
     /// Create or update a resolver and test it; prompts for missing settings.
     ///
-    /// If the test fails, the resolver is still saved, and the exit code is 1.
+    /// An existing resolver keeps the settings that you omit. Enter its password again when you change the server,
+    /// account or TLS settings.
+    ///
+    /// If the test fails, the exit code is 1. The settings are still saved, unless they would replace working ones.
     #[command(after_help = add::EXAMPLES)]
     Add(Box<add::Add>),
     /// Test a resolver's connection to its directory, database or file.
@@ -63,7 +69,11 @@ pub(super) fn format_resolvers(specs: &[String]) -> String {
 pub(super) async fn ensure_exists(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
     // Strip the specification that the server accepts in parentheses after the name.
     let bare_name = name.split('(').next().unwrap_or_default().trim();
-    let Ok(resolvers) = client.list_resolvers().await else { return Ok(()) };
+    let Some(resolvers) =
+        side_request::or_warn("check that the resolver exists", client.list_resolvers().await)
+    else {
+        return Ok(());
+    };
     let is_known = resolvers.iter().any(|resolver| resolver.name.eq_ignore_ascii_case(bare_name));
     if is_known { Ok(()) } else { not_found::report(format, &format!("resolver {bare_name} not found")) }
 }
@@ -88,6 +98,8 @@ pub(crate) struct AddPasswd {
     name: String,
     /// Path of the file on every node
     file: String,
+    #[command(flatten)]
+    test_first: TestFirst,
 }
 
 impl Resolver {
@@ -97,8 +109,11 @@ impl Resolver {
             Self::Show(NameArgs { name }) => show(client, format, &name).await,
             Self::Add(add) => add.run(client, format).await,
             Self::Test(NameArgs { name }) => test(client, format, &name).await,
-            Self::AddPasswd(AddPasswd { name, file }) => {
-                client.set_passwd_resolver(&name, &file).await?;
+            Self::AddPasswd(AddPasswd { name, file, test_first }) => {
+                let exists = client.resolver(&name).await?.is_some();
+                let draft =
+                    Draft { name: &name, kind: "passwdresolver", exists, parameters: &[("fileName", &file)] };
+                draft.save(client, format, Some(test_first)).await?;
                 output::result(format, &format!("resolver {name} set"), &json!({ "name": name }))
             }
             Self::Delete(Delete { name, confirmation }) => {
@@ -125,13 +140,68 @@ async fn test(client: &Client, format: Format, name: &str) -> anyhow::Result<()>
             output::result(format, &text, &all)
         }
         ResolverCheck::Fails(problem) => {
-            if format == Format::Json {
-                output::json(&json!({ "name": name, "cause": cause, "error": problem }))?;
-            }
-            let hint = FAILURE_HINTS.iter().find(|(known, _)| cause.as_deref() == Some(known.code()));
-            let hint = hint.map(|(_, flags)| format!("; check {flags} in `tessera resolver add`"));
-            anyhow::bail!("test failed for resolver {name}: {problem}{}", hint.unwrap_or_default())
+            print_failure(format, name, cause.as_deref(), &problem)?;
+            anyhow::bail!("test failed for resolver {name}: {}", with_hint(&problem, cause.as_deref()))
         }
+    }
+}
+
+fn print_failure(format: Format, name: &str, cause: Option<&str>, problem: &str) -> anyhow::Result<()> {
+    match format {
+        Format::Json => output::json(&json!({ "name": name, "cause": cause, "error": problem })),
+        Format::Text => Ok(()),
+    }
+}
+
+fn with_hint(problem: &str, cause: Option<&str>) -> String {
+    match FAILURE_HINTS.iter().find(|(known, _)| cause == Some(known.code())) {
+        Some((_, flags)) => format!("{problem}; check {flags} in `tessera resolver add`"),
+        None => problem.to_owned(),
+    }
+}
+
+/// A definition that is about to be saved.
+struct Draft<'a> {
+    name: &'a str,
+    kind: &'a str,
+    exists: bool,
+    parameters: &'a [(&'a str, &'a str)],
+}
+
+impl Draft<'_> {
+    async fn save(
+        &self,
+        client: &Client,
+        format: Format,
+        test_first: Option<TestFirst>,
+    ) -> anyhow::Result<()> {
+        let Self { name, kind, exists, parameters } = *self;
+        let previous = exists.then_some(name);
+        if let Some(test_first) = test_first.filter(|_| exists) {
+            let mut failure = None;
+            let draft = async {
+                let (check, cause) = client.test_resolver_draft(name, kind, previous, parameters).await?;
+                failure = into_result(check).err().map(|problem| (cause, problem));
+                Ok(failure
+                    .as_ref()
+                    .map_or(Ok(()), |(cause, problem)| Err(with_hint(problem, cause.as_deref()))))
+            };
+            let stored = async { client.test_resolver(name).await.map(into_result) };
+            let result = Box::pin(test_first.check(&format!("resolver {name}"), draft, stored)).await;
+            if let Some((cause, problem)) = failure.filter(|_| result.is_err()) {
+                print_failure(format, name, cause.as_deref(), &problem)?;
+            }
+            result?;
+        }
+        let change = client.set_resolver(name, kind, previous, parameters);
+        Ok(what_changed::in_config(client, &[&format!("resolvers.{name}")], change).await?)
+    }
+}
+
+fn into_result(check: ResolverCheck) -> Result<(), String> {
+    match check {
+        ResolverCheck::Works { .. } => Ok(()),
+        ResolverCheck::Fails(problem) => Err(problem),
     }
 }
 

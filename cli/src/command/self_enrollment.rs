@@ -3,6 +3,7 @@
 use clap::Subcommand;
 use tessera_client::Client;
 
+use super::what_changed;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -31,10 +32,14 @@ pub(crate) enum SelfEnrollment {
 
 impl SelfEnrollment {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        match self {
-            Self::Status => {}
-            Self::Enable { public_url } => client.set_self_enrollment(true, public_url.as_deref()).await?,
-            Self::Disable => client.set_self_enrollment(false, None).await?,
+        let change = match &self {
+            Self::Status => None,
+            Self::Enable { public_url } => Some(client.set_self_enrollment(true, public_url.as_deref())),
+            Self::Disable => Some(client.set_self_enrollment(false, None)),
+        };
+        if let Some(change) = change {
+            what_changed::in_config(client, &["settings.selfservice.*", "policies.self_enrollment*"], change)
+                .await?;
         }
         let status = client.self_enrollment().await?;
         if matches!(format, Format::Json) {

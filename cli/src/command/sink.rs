@@ -5,6 +5,7 @@ use serde_json::json;
 use tessera_client::{Client, Secret, SinkChange};
 
 use super::prompt::{self, Confirmation};
+use super::what_changed;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -142,7 +143,9 @@ impl SinkOptions {
         change.types = self.types;
         change.realms = self.realms;
         let name = self.name;
-        let generated = client.set_sink(&name, &change).await?;
+        let generated =
+            what_changed::in_config(client, &[&format!("sinks.{name}")], client.set_sink(&name, &change))
+                .await?;
         let generated = generated.as_ref().map(Secret::expose);
         let message = format!("event sink {name} {}", if is_new { "added" } else { "changed" });
         if generated.is_some() && format == Format::Text {

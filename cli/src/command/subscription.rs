@@ -6,6 +6,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use tessera_client::Client;
 
+use super::what_changed;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -40,7 +41,15 @@ impl Support {
                 }
             }
             Self::Install(Install { file }) => {
-                client.set_support(&super::prompt::read_text(file)?).await?;
+                let text = super::prompt::read_text(file)?;
+                let read = async || {
+                    let entries = client.support_info().await?;
+                    Ok((!entries.is_empty())
+                        .then(|| ("subscription".to_owned(), entries))
+                        .into_iter()
+                        .collect())
+                };
+                what_changed::between_reads(read, &[], client.set_support(&text)).await?;
                 output::result(format, "subscription file installed", &json!({ "installed": true }))?;
             }
         }

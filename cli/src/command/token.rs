@@ -2,6 +2,7 @@
 
 mod assign;
 pub(super) mod batch_runner;
+mod changes;
 mod export;
 mod import;
 mod init;

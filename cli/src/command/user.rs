@@ -2,6 +2,7 @@
 
 mod end_sessions;
 mod invitations;
+mod show;
 mod status;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +17,9 @@ use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, User
 use self::end_sessions::EndSessions;
 use super::prompt::Confirmation;
 use super::resolver::{format_resolvers, resolver_name};
+use super::side_request;
 use super::token_search;
+use super::what_changed;
 use super::{realm, resolver};
 use crate::output::{self, Format};
 
@@ -38,6 +41,8 @@ pub(crate) enum User {
         tessera user list --realm demo --without-token"
     )]
     List(List),
+    /// Show a user's details and tokens.
+    Show(show::Show),
     /// List users with their enrollment status.
     ///
     /// A user with a usable token in this realm is enrolled. Otherwise the user is locked (a token is locked),
@@ -167,6 +172,8 @@ impl Import {
             with_elapsed_time("importing", client.import_users_with_report(&parameters, &name, &content))
                 .await?;
         note_ignored_columns(&imported);
+        what_changed::summarize("changed", imported.changes.modified.values());
+        what_changed::summarize("removed", imported.changes.deleted.values());
         output::result(format, &summary(&imported.changes), &changes_json(&imported.changes))
     }
 }
@@ -303,10 +310,11 @@ async fn owners(client: &Client) -> anyhow::Result<BTreeSet<(String, String)>> {
 }
 
 /// Returns true if the server reports that the administrator may view tokens in every realm.
-async fn can_view_all_tokens(client: &Client) -> bool {
-    let context = client.call(Method::Get, "/manage/context", &[]).await.unwrap_or_default();
+async fn can_view_all_tokens(client: &Client) -> anyhow::Result<bool> {
+    let context = client.call(Method::Get, "/manage/context", &[]).await;
+    let Some(context) = side_request::if_offered(context)? else { return Ok(false) };
     let rights = context.pointer("/detail/permissions/anyRealm").and_then(Value::as_array);
-    rights.is_some_and(|rights| rights.iter().any(|right| right == "admin/show"))
+    Ok(rights.is_some_and(|rights| rights.iter().any(|right| right == "admin/show")))
 }
 
 /// Prints a hint to the terminal if no user has this username. Skips the check for patterns and for usernames that
@@ -318,8 +326,10 @@ pub(super) async fn warn_if_unknown(client: &Client, login: &str, realm: Option<
     }
     let fields = vec![("username".to_owned(), login.to_owned())];
     let query = UserQuery { realm, fields, ..UserQuery::default() };
-    let result = tokio::time::timeout(LOOKUP_TIMEOUT, client.list_users(&query)).await;
-    if let Ok(Ok(page)) = result
+    let Ok(result) = tokio::time::timeout(LOOKUP_TIMEOUT, client.list_users(&query)).await else {
+        return output::note("warning: failed to check that the user exists: timed out");
+    };
+    if let Some(page) = side_request::or_warn("check that the user exists", result)
         && page.users.is_empty()
     {
         output::note(&format!("user {login} was not found in any resolver"));
@@ -330,6 +340,7 @@ impl User {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let list = match self {
             Self::List(list) => list,
+            Self::Show(show) => return show.run(client, format).await,
             Self::Status(status) => return status.run(client, format).await,
             Self::Invitations(invitations) => return invitations.run(client, format).await,
             Self::EndSessions(end) => return end.run(client, format).await,
@@ -351,8 +362,14 @@ impl User {
             users.retain(|user| {
                 !owners.contains(&(resolver_name(&user.resolver).to_owned(), user.userid.clone()))
             });
-            if !can_view_all_tokens(client).await {
-                output::note("This list includes users whose tokens you are not allowed to see.");
+            match can_view_all_tokens(client).await {
+                Ok(true) => {}
+                Ok(false) => {
+                    output::note("This list includes users whose tokens you are not allowed to see.")
+                }
+                Err(error) => {
+                    output::note(&format!("warning: failed to check whether you may see all tokens: {error}"))
+                }
             }
         }
         print_users(&users, format)
@@ -362,22 +379,7 @@ impl User {
 fn print_users(users: &[UserRow], format: Format) -> anyhow::Result<()> {
     match format {
         Format::Json => {
-            let users: Vec<Value> = users
-                .iter()
-                .map(|user| {
-                    json!({
-                        "username": user.username,
-                        "userid": user.userid,
-                        "givenname": user.givenname,
-                        "surname": user.surname,
-                        "email": user.email,
-                        "phone": user.phone,
-                        "mobile": user.mobile,
-                        "description": user.description,
-                        "resolver": user.resolver,
-                    })
-                })
-                .collect();
+            let users: Vec<Value> = users.iter().map(listed_user_json).collect();
             output::json(&users)?;
         }
         Format::Text => {
@@ -395,4 +397,18 @@ fn print_users(users: &[UserRow], format: Format) -> anyhow::Result<()> {
         }
     }
     Ok(())
+}
+
+fn listed_user_json(user: &UserRow) -> Value {
+    json!({
+        "username": user.username,
+        "userid": user.userid,
+        "givenname": user.givenname,
+        "surname": user.surname,
+        "email": user.email,
+        "phone": user.phone,
+        "mobile": user.mobile,
+        "description": user.description,
+        "resolver": user.resolver,
+    })
 }

@@ -156,7 +156,7 @@ fn row_lines(row: &[String], widths: &[usize], gap: usize) -> Vec<String> {
 }
 
 /// Wraps `text` at spaces. Only words longer than `width` are split.
-pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
+pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     if text.width() <= width {
         return vec![text.to_owned()];
     }

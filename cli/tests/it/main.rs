@@ -42,6 +42,7 @@ mod providers;
 mod provision;
 mod realm_aliases;
 mod recover;
+mod replacement;
 mod resolvers;
 mod restarts;
 mod roles;

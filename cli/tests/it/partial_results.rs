@@ -13,7 +13,7 @@ use crate::support::{stderr, stdout};
 fn partial_results_are_reported() {
     let temp = tempfile::tempdir().unwrap();
     let env = start_with_realms(temp.path());
-    reports_failed_owner_search(&env, temp.path());
+    reports_failed_lookups(&env, temp.path());
     reports_hidden_tokens(&env, temp.path());
 }
 
@@ -49,7 +49,8 @@ fn start_with_realms(temp: &Path) -> DevCluster {
     env
 }
 
-/// Starts a proxy in front of a node. The proxy fails every token search that filters by part of the owner's login.
+/// Starts a proxy in front of a node. The proxy fails every token search that filters by part of the owner's login,
+/// the list of realms and the preview of lost permissions.
 fn start_failing_proxy(node: &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -71,7 +72,9 @@ fn forward(mut client: TcpStream, mut server: TcpStream) {
     let mut request = vec![0; 65_536];
     while let Ok(length @ 1..) = client.read(&mut request) {
         let text = String::from_utf8_lossy(&request[..length]);
-        if text.starts_with("GET /admin/show?") && text.contains("user=*") {
+        let is_check =
+            ["/system/getRealms", "/system/previewLostRights"].iter().any(|path| text.contains(path));
+        if is_check || (text.starts_with("GET /admin/show?") && text.contains("user=*")) {
             client.write_all(UNAVAILABLE_RESPONSE).unwrap();
             break;
         }
@@ -80,7 +83,7 @@ fn forward(mut client: TcpStream, mut server: TcpStream) {
     let _ = server.shutdown(Shutdown::Both);
 }
 
-fn reports_failed_owner_search(env: &DevCluster, home: &Path) {
+fn reports_failed_lookups(env: &DevCluster, home: &Path) {
     let url = start_failing_proxy(&env.urls[0]);
     let run_cli = |arguments: &[&str]| {
         let connection = ["--url", &url, "--user", "admin", "--password", PASSWORD];
@@ -95,6 +98,10 @@ fn reports_failed_owner_search(env: &DevCluster, home: &Path) {
     let expected = "tessera: nothing was changed: failed to search token owners for 'spare': ";
     assert!(messages.starts_with(expected), "{messages}");
     assert!(!env.run_ok(&["token", "list"]).contains(" no "), "a token was disabled");
+
+    assert_eq!(run_cli(&["token", "set-realms", "O1", "ofice"]).0, Some(3));
+    let (code, _, messages) = run_cli(&["policy", "set", "p", "--scope=authentication", "--action=otppin=0"]);
+    assert!(code == Some(0) && messages.contains("failed to check whether you would lose"), "{messages}");
 }
 
 fn reports_hidden_tokens(env: &DevCluster, temp: &Path) {

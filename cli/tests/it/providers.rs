@@ -7,7 +7,7 @@ use tokio::task::JoinSet;
 use crate::dev_cluster::DevCluster;
 use crate::mail_server::MailServer;
 use crate::policies::{Fixture, OTPS, SEED};
-use crate::support::ClosedPort;
+use crate::support::{ClosedPort, stderr};
 
 /// The mail server accepts only three messages at a time. It keeps the first three in progress until it has temporarily
 /// rejected five other delivery attempts.
@@ -85,9 +85,8 @@ fn presets_oauth_and_certificates_are_configured_with_flags() {
             .run_expecting_failure(&add("mail", &format!("--oauth-url {url}/other")))
             .contains("entered again")
     );
-    assert!(
-        cluster.run_expecting_failure(&add("mail", "--set SMTP_PROT=25")).contains("did you mean SMTP_PORT?")
-    );
+    let typo = cluster.output(&add("mail", "--set SMTP_PROT=25"));
+    assert!(typo.status.success() && stderr(&typo).contains("did you mean SMTP_PORT?"), "{typo:?}");
     assert_eq!(save("mail", "--set timeout=3")["timeout"], 3);
-    assert_eq!(save("mail", "--unset=timeout"), expected);
+    assert_eq!(save("mail", "--unset=timeout --unset=SMTP_PROT"), expected);
 }

@@ -46,7 +46,9 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
     let alternative = decode_params(&mut call);
     let password = call.params.take_secret("password").unwrap_or_default();
     let admin =
-        match sign_in(&call, call.params.text("username").unwrap_or_default(), (password, alternative), None).await? {
+        match sign_in(&call, call.params.text("username").unwrap_or_default(), (password, alternative), None)
+            .await?
+        {
             Ok(admin) => admin,
             Err(why) => {
                 return Ok(error(&call, ErrorKind::Unauthenticated, 4031, why.message)

@@ -1,8 +1,10 @@
 //! `tessera admin role`: the roles of administrators, directory groups and API keys.
 
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
-use tessera_client::{Client, Role, RoleAssignment, RoleHolder};
+use tessera_client::{Client, ClientError, Role, RoleAssignment, RoleHolder};
 
+use crate::command::side_request;
+use crate::command::what_changed::{self, Snapshot};
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -85,7 +87,10 @@ impl RoleCommand {
             Self::List => list(client, format).await,
             Self::Set(SetArgs { holder, role, realm }) => {
                 let realms: Vec<&str> = realm.iter().map(String::as_str).collect();
-                let assigned = client.set_role(&holder.into(), role.into(), &realms).await?;
+                let holder = holder.into();
+                let change = client.set_role(&holder, role.into(), &realms);
+                let assigned =
+                    what_changed::between_reads(async || snapshot(client).await, &[], change).await?;
                 warn_about_other_policies(&assigned);
                 let text = format!("role {} assigned to {}", assigned.role, describe(&assigned.holder));
                 output::result(format, &text, &assigned)
@@ -103,14 +108,27 @@ impl RoleCommand {
     }
 }
 
+fn role_and_realms(assigned: &RoleAssignment) -> (String, String) {
+    let role = format!("{}{}", assigned.role, if assigned.modified { " (modified)" } else { "" });
+    (role, if assigned.realms.is_empty() { "*".to_owned() } else { assigned.realms.join(",") })
+}
+
+async fn snapshot(client: &Client) -> Result<Snapshot, ClientError> {
+    let entry = |assigned: &RoleAssignment| {
+        let (role, realms) = role_and_realms(assigned);
+        let fields = [("role".to_owned(), role), ("realms".to_owned(), realms)];
+        (format!("role of {}", describe(&assigned.holder)), fields.into())
+    };
+    Ok(client.list_roles().await?.iter().map(entry).collect())
+}
+
 async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
     let roles = client.list_roles().await?;
     if format == Format::Json {
         return output::json(&roles);
     }
     let rows = roles.iter().map(|assigned| {
-        let role = format!("{}{}", assigned.role, if assigned.modified { " (modified)" } else { "" });
-        let realms = if assigned.realms.is_empty() { "*".to_owned() } else { assigned.realms.join(",") };
+        let (role, realms) = role_and_realms(assigned);
         let status = match (&assigned.renamed_to, assigned.holder_status.as_deref()) {
             (Some(login), _) => format!(" (now {login})"),
             (None, None | Some("present")) => String::new(),
@@ -145,7 +163,9 @@ fn warn_about_other_policies(assigned: &RoleAssignment) {
 /// Warns if a new administrator has no role, or gets permissions from policies other than the role.
 pub(super) async fn review_new_admin(client: &Client, login: &str) {
     // The account exists by now, so a failed listing must not fail the command.
-    let roles = client.list_roles().await.unwrap_or_default();
+    let Some(roles) = side_request::or_warn("check the new account's role", client.list_roles().await) else {
+        return;
+    };
     let holder = RoleHolder { username: Some(login.to_owned()), ..RoleHolder::default() };
     match roles.iter().find(|assigned| assigned.holder == holder) {
         Some(assigned) => warn_about_other_policies(assigned),

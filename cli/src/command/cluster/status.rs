@@ -19,6 +19,8 @@ pub(crate) struct Status {
 }
 
 /// Each column's header, and whether it appears only in wide output.
+///
+/// Scripts select columns by position, so a new one goes last, after the optional `ZONE`.
 const COLUMNS: [(&str, bool); 13] = [
     ("ID", false),
     ("NAME", false),
@@ -213,6 +215,12 @@ mod tests {
         assert_eq!(compact_row(row(&node)), ["2", "otp-1", "leader", "yes", "-", "0.1.0", "-", "yes"]);
         let offline_node = NodeStatus { reachable: false, ..node };
         assert_eq!(row(&offline_node)[4..6], ["-", "-"]);
+    }
+
+    #[test]
+    fn released_columns_keep_their_positions() {
+        let released = "ID NAME ROLE VOTE TERM LAST APPLIED SNAPSHOT LAG VERSION LEVEL STATE REACHABLE";
+        assert_eq!(COLUMNS.map(|(name, _)| name).join(" "), released);
     }
 
     #[test]

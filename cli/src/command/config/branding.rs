@@ -13,6 +13,7 @@ use tessera_core::branding::logo::Logo;
 use tessera_core::branding::mail::{MailKind, MailPart, MailTemplate};
 use tessera_core::text_encoding::decode_text;
 
+use crate::command::what_changed;
 use crate::output::{self, Format};
 
 /// Maximum number of bytes to read from a file. This exceeds the size limits for logos and templates, so a truncated
@@ -28,7 +29,12 @@ pub(crate) struct SetLogo {
 impl SetLogo {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let logo = Logo::from_file(read(&self.file)?)?;
-        client.set_config(LOGO_KEY, &logo.to_data_url(), None).await?;
+        what_changed::in_config(
+            client,
+            &[&format!("settings.{LOGO_KEY}")],
+            client.set_config(LOGO_KEY, &logo.to_data_url(), None),
+        )
+        .await?;
         output::result(format, &format!("{LOGO_KEY} set"), &json!({ "set": LOGO_KEY }))
     }
 }
@@ -72,7 +78,12 @@ impl EditMail {
         if !self.dry_run && !changes.is_empty() {
             let parameters: Vec<_> =
                 changes.iter().map(|(key, text)| (key.as_str(), text.as_str())).collect();
-            client.call(Method::Post, "/system/setConfig", &parameters).await?;
+            what_changed::in_config(
+                client,
+                &["settings.*"],
+                client.call(Method::Post, "/system/setConfig", &parameters),
+            )
+            .await?;
             output::note("template saved");
         }
         settings.extend(changes);

@@ -1,8 +1,9 @@
 //! The options and output that `config apply`, `diff` and `rollback` share.
 
 use clap::Args;
-use tessera_client::{ConfigChangeOptions, ConfigItemDiff, ConfigReport};
+use tessera_client::{ConfigChangeOptions, ConfigReport};
 
+use crate::command::what_changed::diff_lines;
 use crate::output::{self, Format};
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -33,22 +34,6 @@ impl ChangeFlags {
         options.expected_version = self.expected_version;
         options
     }
-}
-
-pub(super) fn diff_lines(items: &[ConfigItemDiff]) -> Vec<String> {
-    let mut lines = Vec::new();
-    for item in items {
-        lines.push(format!("{} {}", item.item, item.operation));
-        for field in &item.fields {
-            for (sign, value) in [('-', &field.before), ('+', &field.after)] {
-                let Some(value) = value else { continue };
-                let mut parts = value.lines();
-                lines.push(format!("  {sign} {} = {}", field.name, parts.next().unwrap_or_default()));
-                lines.extend(parts.map(|part| format!("  {sign}     {part}")));
-            }
-        }
-    }
-    lines
 }
 
 pub(super) fn print_warnings(report: &ConfigReport) {

@@ -3,9 +3,10 @@
 use clap::Args;
 use tessera_client::{Client, ConfigChange, RollbackTarget};
 
-use super::changes::{ChangeFlags, diff_lines, print_report, print_warnings, summary};
+use super::changes::{ChangeFlags, print_report, print_warnings, summary};
 use crate::command::prompt::Confirmation;
 use crate::command::timestamp::{format_for_output, format_seconds};
+use crate::command::what_changed::diff_lines;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]

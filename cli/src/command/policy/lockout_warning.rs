@@ -1,6 +1,6 @@
 //! Warns when creating the first policy in a scope would lock out every administrator that the policy does not list.
 
-use tessera_client::{Client, Policy, PolicyFilter};
+use tessera_client::{Client, Policy};
 use tessera_core::policy::Scope;
 
 /// Scopes in which administrators are unrestricted until a policy exists. `system` is omitted because the server itself
@@ -9,9 +9,8 @@ const UNRESTRICTED_BY_DEFAULT: [Scope; 6] =
     [Scope::Admin, Scope::Audit, Scope::Cluster, Scope::Monitoring, Scope::ReportingAccess, Scope::Tools];
 
 /// Returns a warning if setting this policy would restrict administrators who are currently unrestricted.
-pub(super) async fn warning(client: &Client, policy: &Policy) -> Option<String> {
-    // Write access to policies implies read access. If listing fails anyway, skip the warning.
-    let existing = client.list_policies(&PolicyFilter::default()).await.ok()?;
+pub(super) fn warning(client: &Client, policy: &Policy, mut existing: Vec<Policy>) -> Option<String> {
+    existing.retain(|policy| policy.active);
     let login = client.session().map(|session| session.user);
     warning_text(policy, &existing, login.as_deref().unwrap_or("LOGIN"))
 }

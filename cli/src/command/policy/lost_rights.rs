@@ -1,10 +1,10 @@
 //! Warns before a policy change removes permissions from the administrator who is making the change.
 
-use tessera_client::{Client, PolicyChange};
+use tessera_client::{Client, ErrorKind, PolicyChange};
 use tessera_core::decide::system::policy::SIGN_IN_WARNING;
 use tessera_core::policy::Scope;
 
-use crate::command::prompt;
+use crate::command::{prompt, side_request};
 use crate::output;
 
 const LISTED_ACTIONS_MAX: usize = 5;
@@ -15,11 +15,16 @@ pub(super) async fn confirm(
     change: PolicyChange<'_>,
     is_confirmed: bool,
 ) -> anyhow::Result<()> {
-    // Ignore errors: LinOTP does not support previews, and any other error is reported when the change is applied.
-    let mut lost = client.preview_lost_rights(change).await.unwrap_or_default();
-    if lost.is_empty() {
-        return Ok(());
-    }
+    let mut lost = match side_request::if_offered(client.preview_lost_rights(change).await) {
+        Ok(Some(lost)) if !lost.is_empty() => lost,
+        Ok(_) => return Ok(()),
+        // The change itself fails with the same error.
+        Err(error) if error.kind() == Some(ErrorKind::Invalid) => return Ok(()),
+        Err(error) => {
+            output::note(&format!("warning: failed to check whether you would lose permissions: {error}"));
+            return ask_to_continue(is_confirmed);
+        }
+    };
     if lost.remove(Scope::Authorization.name()).is_some() {
         output::note(&format!("warning: {SIGN_IN_WARNING}"));
     }
@@ -31,6 +36,10 @@ pub(super) async fn confirm(
     if !scopes.is_empty() {
         output::note(&format!("warning: you would lose these permissions: {}", scopes.join(", ")));
     }
+    ask_to_continue(is_confirmed)
+}
+
+pub(super) fn ask_to_continue(is_confirmed: bool) -> anyhow::Result<()> {
     let proceeds = is_confirmed || !prompt::is_interactive() || prompt::ask_yes_no("Continue?")?;
     anyhow::ensure!(proceeds, "cancelled; nothing was changed");
     Ok(())

@@ -16,6 +16,8 @@ use tessera_core::record::Channel;
 
 use super::ProviderKind;
 use crate::command::prompt::{self, value_or_prompt};
+use crate::command::test_first::TestFirst;
+use crate::command::what_changed;
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
@@ -108,8 +110,8 @@ pub(crate) struct Add {
     seconds: Option<String>,
     /// Additional setting by its API name, such as `MSISDN=true`; may be repeated
     ///
-    /// An empty value counts as unset. A setting is rejected if it is unknown, has the wrong type or lacks a
-    /// prerequisite. In scripts, `--set NAME=` skips the prompt for a required setting.
+    /// An empty value counts as unset. A setting is rejected if it has the wrong type or lacks a prerequisite, and an
+    /// unknown one causes a warning. In scripts, `--set NAME=` skips the prompt for a required setting.
     ///
     /// Some ineffective settings are accepted, and `tessera doctor` lists them: those already stored, those that
     /// another overrides, a password without a username, and LinOTP's `timeout`, `TIMEOUT`, `PREFERRED_HTTPLIB` and
@@ -122,9 +124,11 @@ pub(crate) struct Add {
     /// Make this the default provider for its type
     #[arg(long)]
     default: bool,
-    /// Skip the connection test
+    /// Save without a connection test
     #[arg(long)]
     no_test: bool,
+    #[command(flatten)]
+    test_first: TestFirst,
 }
 
 /// Parses `NAME=VALUE`. A value that is not valid JSON is taken as a string.
@@ -140,11 +144,12 @@ impl Add {
         let kind = self.sends.or(self.preset.map(|_| ProviderKind::Sms));
         let mut existing = super::fetch_all(client, kind.map(Into::into)).await?;
         existing.retain(|(_, provider)| provider.name == name);
-        let (sends, existing) = match (kind, existing.pop()) {
-            (Some(sends), existing) => (sends.into(), existing.map(|(_, provider)| provider)),
-            (None, Some((sends, provider))) if existing.is_empty() => (sends, Some(provider)),
-            (None, _) => (prompt_type()?, None),
+        let sends = match (kind, existing.as_slice()) {
+            (Some(sends), _) => sends.into(),
+            (None, [(sends, _)]) => *sends,
+            (None, _) => prompt_type()?,
         };
+        let existing = existing.into_iter().find(|(kind, _)| *kind == sends).map(|(_, provider)| provider);
         let class = self.class.clone().or_else(|| self.preset.map(|preset| preset.class().to_owned()));
         let class = class.or_else(|| existing.as_ref().map(|existing| existing.class.clone()));
         let class = match class {
@@ -168,7 +173,8 @@ impl Add {
             self.populate_settings(&mut settings, class, existing.is_some())?;
         }
         self.apply_named_settings(&mut settings, known_class);
-        let timeout = self.seconds.clone().or_else(|| existing.map(|existing| existing.timeout));
+        let timeout =
+            self.seconds.clone().or_else(|| existing.as_ref().map(|existing| existing.timeout.clone()));
         let provider = NewProvider {
             sends,
             name,
@@ -177,9 +183,15 @@ impl Add {
             config: Secret::new(Value::Object(settings.0).to_string()),
             is_default: self.default,
         };
-        client.set_provider(&provider).await?;
-        let name = &provider.name;
-        if self.no_test || known_class.is_some_and(is_local) {
+        let (name, is_tested) = (&provider.name, !self.no_test && !known_class.is_some_and(is_local));
+        if is_tested && existing.is_some() {
+            let (draft, stored) =
+                (client.test_provider_draft(&provider), client.test_provider(sends, name, None));
+            Box::pin(self.test_first.check(&format!("provider {name}"), draft, stored)).await?;
+        }
+        let item = format!("{}_providers.{name}", sends.name());
+        what_changed::in_config(client, &[&item, super::DEFAULTS], client.set_provider(&provider)).await?;
+        if !is_tested {
             return output::result(format, &format!("provider {name} set"), &json!({ "name": name }));
         }
         if format == Format::Text {
@@ -288,7 +300,8 @@ impl Add {
         field: &Field,
         exists: bool,
     ) -> anyhow::Result<()> {
-        let is_set = !settings.text(field.key).is_empty() || self.set.iter().any(|(key, _)| key == field.key);
+        let is_set = settings.get(field.key).is_some_and(|value| !value.is_null() && value != "")
+            || self.set.iter().any(|(key, _)| key == field.key);
         // Ask for the sender address even though it has a default, because the default is only a placeholder.
         let is_required = (field.presence == Presence::Required && !is_local(class))
             || (class == ProviderClass::SmtpEmail && field.role == Some(Role::Sender));

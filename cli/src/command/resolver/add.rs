@@ -6,11 +6,14 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::{Args, ValueEnum};
 use serde_json::json;
-use tessera_client::{Client, Secret};
-use tessera_core::fields::{Field, Role, by_role, resolver};
+use tessera_client::{Client, ClientError, ResolverDetail, Secret};
+use tessera_core::fields::{Field, Role, by_key, by_role, resolver};
 use tessera_core::record::ResolverKind;
+use tessera_core::resolver_name::type_name;
 
+use super::Draft;
 use crate::command::prompt::{self, value_or_prompt};
+use crate::command::test_first::TestFirst;
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
@@ -30,10 +33,9 @@ pub(super) const EXAMPLES: &str = "Examples:
       --account CLIENT_ID --secret-file client.secret --group vpn=GROUP_ID
   tessera resolver add files --type passwd --file /etc/tessera/users
   tessera resolver add files --type passwd --file users --in-cluster
+  tessera resolver add corp --secret-file new.password
 
-Use --set to pass any other parameter by its API name.
-
-Existing SCIM and Entra ID resolvers keep the settings that you omit.";
+The last example changes only the password. Use --set to pass any other parameter by its API name.";
 
 /// The values of `--type`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -52,11 +54,58 @@ enum ResolverType {
     Entra,
 }
 
+impl ResolverType {
+    const fn kind(self) -> ResolverKind {
+        match self {
+            Self::Passwd => ResolverKind::Passwd,
+            Self::Ldap | Self::Ad => ResolverKind::Ldap,
+            Self::Sql => ResolverKind::Sql,
+            Self::Scim => ResolverKind::Scim,
+            Self::Entra => ResolverKind::Entra,
+        }
+    }
+
+    fn of(stored: &ResolverDetail) -> Option<Self> {
+        if stored.parameters.get("UIDTYPE").is_some_and(|id| id == "objectGUID") {
+            return Some(Self::Ad);
+        }
+        Self::value_variants().iter().copied().find(|known| type_name(known.kind()) == stored.kind)
+    }
+
+    /// Returns the parameters that a new resolver starts with.
+    fn preset(self) -> Parameters {
+        match self {
+            Self::Passwd => Parameters::new(),
+            Self::Ldap => ldap_preset("uid", "inetOrgPerson", "entryUUID"),
+            Self::Ad => ldap_preset("sAMAccountName", "user", "objectGUID"),
+            // Set no limit, to match the LDAP presets, which do not truncate user lists.
+            Self::Sql => to_params(&[("Map", &json!(to_params(&COLUMNS)).to_string()), ("Limit", "0")]),
+            Self::Scim => to_params(&[("USERNAME", ""), ("GROUP_NAMES", "{}"), ("ATTRIBUTES", "{}")]),
+            Self::Entra => to_params(
+                &[resolver::ENTRA_GLOBAL_CLOUD, [("GROUP_NAMES", "{}"), ("ATTRIBUTES", "{}")]].concat(),
+            ),
+        }
+    }
+}
+
+/// Returns settings that suit most directories, as suggested by LinOTP's admin UI.
+fn ldap_preset(login: &str, object_class: &str, id: &str) -> Parameters {
+    let attributes = to_params(&[USER_ATTRIBUTES.as_slice(), &[("username", login)]].concat());
+    to_params(&[
+        ("LOGINNAMEATTRIBUTE", login),
+        ("LDAPSEARCHFILTER", &format!("({login}=*)(objectClass={object_class})")),
+        ("LDAPFILTER", &format!("(&({login}=%s)(objectClass={object_class}))")),
+        ("USERINFO", &json!(attributes).to_string()),
+        ("UIDTYPE", id),
+        ("TIMEOUT", "5"),
+    ])
+}
+
 #[derive(Args, Debug)]
 pub(crate) struct Add {
     /// Resolver name: at least four letters, digits, '_' or '-'
     name: Option<String>,
-    /// Resolver type
+    /// Resolver type [default: that of the existing resolver]
     #[arg(long = "type", value_name = "TYPE")]
     kind: Option<ResolverType>,
     /// passwd: path of the file on every node
@@ -111,9 +160,14 @@ pub(crate) struct Add {
     /// In scripts, `--set NAME=` skips the prompt for a required parameter.
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_key_value)]
     set: Vec<(String, String)>,
-    /// Skip the connection test
+    /// Reset a parameter to its default, or clear it; may be repeated
+    #[arg(long, value_name = "NAME")]
+    unset: Vec<String>,
+    /// Save without a connection test
     #[arg(long)]
     no_test: bool,
+    #[command(flatten)]
+    test_first: TestFirst,
 }
 
 fn parse_key_value(text: &str) -> Result<(String, String), String> {
@@ -146,51 +200,22 @@ const COLUMNS: [(&str, &str); 8] = [
 
 impl Add {
     pub(super) async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let kind = self.kind()?;
+        let chosen = if self.name.is_none() { Some(self.kind()?) } else { self.kind };
         let name = value_or_prompt(self.name.clone(), "NAME", "Resolver name", "")?;
         let stored = client.resolver(&name).await?;
-        let exists = stored.is_some();
-        let stored = stored.iter().flat_map(|resolver| &resolver.parameters);
-        let stored: Parameters =
-            stored.map(|(key, value)| (key.clone(), value.as_str().unwrap_or_default().to_owned())).collect();
-        let (type_name, kind, preset) = match kind {
-            ResolverType::Passwd => ("passwdresolver", ResolverKind::Passwd, Parameters::new()),
-            ResolverType::Ldap => {
-                ("ldapresolver", ResolverKind::Ldap, self.ldap_preset("uid", "inetOrgPerson", "entryUUID"))
-            }
-            ResolverType::Ad => {
-                ("ldapresolver", ResolverKind::Ldap, self.ldap_preset("sAMAccountName", "user", "objectGUID"))
-            }
-            // Set no limit, to match the LDAP presets, which do not truncate user lists.
-            ResolverType::Sql => (
-                "sqlresolver",
-                ResolverKind::Sql,
-                to_params(&[("Map", &self.mapping(&COLUMNS)), ("Limit", "0")]),
-            ),
-            ResolverType::Scim => (
-                "scimresolver",
-                ResolverKind::Scim,
-                self.http_preset(ResolverKind::Scim, &[("USERNAME", "")], &stored),
-            ),
-            ResolverType::Entra if self.server.is_some() => {
-                let problem =
-                    "--server does not apply to Entra ID; use --set GRAPH_URL=URL and --set LOGIN_URL=URL";
-                return Err(UsageError(problem.to_owned()).into());
-            }
-            ResolverType::Entra => (
-                "entraresolver",
-                ResolverKind::Entra,
-                self.http_preset(ResolverKind::Entra, &resolver::ENTRA_GLOBAL_CLOUD, &stored),
-            ),
-        };
-        let parameters = self.parameters(kind, preset)?;
+        let chosen = chosen.or_else(|| ResolverType::of(stored.as_ref()?)).map_or_else(|| self.kind(), Ok)?;
+        let (kind, exists) = (chosen.kind(), stored.is_some());
+        self.check_flags(kind)?;
+        let parameters = self.parameters(kind, self.starting_point(chosen, stored.as_ref())?)?;
         let secret = self.password(kind, &parameters, exists)?;
         let mut params: Vec<(&str, &str)> =
             parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         if let Some((parameter, secret)) = &secret {
             params.push((*parameter, secret.expose()));
         }
-        client.set_resolver(&name, type_name, exists.then_some(name.as_str()), &params).await?;
+        let draft = Draft { name: &name, kind: type_name(kind), exists, parameters: &params };
+        let saved = draft.save(client, format, (!self.no_test).then_some(self.test_first)).await;
+        saved.map_err(|error| if exists { explain_missing_secret(kind, error) } else { error })?;
         if self.no_test {
             return output::result(format, &format!("resolver {name} set"), &json!({ "name": name }));
         }
@@ -213,51 +238,67 @@ impl Add {
         })
     }
 
-    /// Returns settings that suit most directories, as suggested by LinOTP's admin UI.
-    fn ldap_preset(&self, login: &str, object_class: &str, id: &str) -> Parameters {
-        to_params(&[
-            ("LOGINNAMEATTRIBUTE", login),
-            ("LDAPSEARCHFILTER", &format!("({login}=*)(objectClass={object_class})")),
-            ("LDAPFILTER", &format!("(&({login}=%s)(objectClass={object_class}))")),
-            ("USERINFO", &self.mapping(&[USER_ATTRIBUTES.as_slice(), &[("username", login)]].concat())),
-            ("UIDTYPE", id),
-            ("TIMEOUT", "5"),
-        ])
+    fn check_flags(&self, kind: ResolverKind) -> Result<(), UsageError> {
+        if kind == ResolverKind::Entra && self.server.is_some() {
+            let problem =
+                "--server does not apply to Entra ID; use --set GRAPH_URL=URL and --set LOGIN_URL=URL";
+            return Err(UsageError(problem.to_owned()));
+        }
+        let field = |key: &str| by_key(resolver::fields(kind), key);
+        for (key, _) in self.set.iter().filter(|(key, _)| field(key).is_none()) {
+            output::note(&format!("warning: {key} is not a parameter of this resolver type"));
+        }
+        self.unset.iter().try_for_each(|key| match field(key) {
+            None => Err(UsageError(format!("{key} is not a parameter of this resolver type"))),
+            Some(field) if field.role == Some(Role::Password) => {
+                Err(UsageError(format!("{key} cannot be unset; for anonymous access, pass --account ''")))
+            }
+            Some(_) => Ok(()),
+        })
     }
 
-    /// Keeps the stored settings that no flag replaces. Otherwise, renewing a secret would drop the group names that
-    /// policies depend on.
-    fn http_preset(&self, kind: ResolverKind, defaults: &[(&str, &str)], stored: &Parameters) -> Parameters {
-        let mut preset = to_params(defaults);
-        preset.extend(stored.clone());
+    /// Returns the stored parameters that no flag replaces, or else the preset's. Secrets are left to the server, which
+    /// keeps them only for the same destination.
+    fn starting_point(
+        &self,
+        chosen: ResolverType,
+        stored: Option<&ResolverDetail>,
+    ) -> anyhow::Result<Parameters> {
+        let (kind, preset) = (chosen.kind(), chosen.preset());
+        let mut all = stored.map_or_else(|| Ok(preset.clone()), |stored| kept_parameters(chosen, stored))?;
         for field in resolver::fields(kind) {
             let has_flag = matches!(self.flag(field, false), Some((_, Some(_), _)))
-                || (field.role == Some(Role::CaCertificate) && self.ca_certificate.is_some());
+                || (field.role == Some(Role::CaCertificate) && self.ca_certificate.is_some())
+                // A stored connection URL would override the flags.
+                || (field.key == "Connect" && self.driver.is_some() && self.database.is_some());
             if has_flag || field.is_secret() {
-                preset.remove(field.key);
+                all.remove(field.key);
             }
         }
-        let merge = |key: &str, changes: &[(String, String)]| {
-            let mut mapping: Parameters =
-                stored.get(key).and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+        all.extend(self.unset.iter().map(|key| (key.clone(), preset.get(key).cloned().unwrap_or_default())));
+        let mappings = [
+            ("USERINFO", &self.map),
+            ("Map", &self.map),
+            ("ATTRIBUTES", &self.map),
+            ("GROUP_NAMES", &self.group),
+        ];
+        for (key, changes) in
+            mappings.into_iter().filter(|(key, changes)| preset.contains_key(*key) && !changes.is_empty())
+        {
+            let text = all.entry(key.to_owned()).or_default();
+            let mut mapping: Parameters = match text.trim().trim_matches(['\'', '"']) {
+                "" => Parameters::new(),
+                json => serde_json::from_str(json)
+                    .with_context(|| format!("failed to read the stored {key}; pass --unset {key}"))?,
+            };
             mapping.extend(changes.iter().cloned());
-            mapping
-        };
-        let mut groups = merge("GROUP_NAMES", &self.group);
-        groups.retain(|_, id| !id.is_empty());
-        preset.insert("GROUP_NAMES".to_owned(), json!(groups).to_string());
-        preset.insert("ATTRIBUTES".to_owned(), json!(merge("ATTRIBUTES", &self.map)).to_string());
-        if self.check_passwords {
-            preset.insert(resolver::CHECK_PASSWORDS.key.to_owned(), "True".to_owned());
+            mapping.retain(|_, value| key != "GROUP_NAMES" || !value.is_empty());
+            *text = json!(mapping).to_string();
         }
-        preset
-    }
-
-    /// Returns a JSON object of `defaults`, overridden by `--map`.
-    fn mapping(&self, defaults: &[(&str, &str)]) -> String {
-        let mut mapping = to_params(defaults);
-        mapping.extend(self.map.iter().cloned());
-        json!(mapping).to_string()
+        if self.check_passwords {
+            all.insert(resolver::CHECK_PASSWORDS.key.to_owned(), "True".to_owned());
+        }
+        Ok(all)
     }
 
     /// Returns a field's flag name, the flag's value and the default answer for its prompt.
@@ -326,6 +367,35 @@ impl Add {
             file => prompt::secret_field(field, file, suffix)?,
         };
         Ok(Some((field.key, secret)))
+    }
+}
+
+/// Returns the stored parameters. A switch between `ldap` and `ad` replaces those that still have the old preset's value.
+fn kept_parameters(chosen: ResolverType, stored: &ResolverDetail) -> anyhow::Result<Parameters> {
+    anyhow::ensure!(
+        stored.kind == type_name(chosen.kind()),
+        "cannot change the type of resolver {}",
+        stored.name
+    );
+    let mut kept: Parameters =
+        stored.parameters.iter().map(|(key, value)| (key.clone(), output::to_plain_text(value))).collect();
+    let old = ResolverType::of(stored).unwrap_or(chosen).preset();
+    let is_untouched = |key: &str| kept.get(key) == old.get(key);
+    // If the user filter was edited, the type that it started from is unknown.
+    if is_untouched("LDAPFILTER") && is_untouched("UIDTYPE") {
+        let replaced: Parameters = chosen.preset().into_iter().filter(|(key, _)| is_untouched(key)).collect();
+        kept.extend(replaced);
+    }
+    Ok(kept)
+}
+
+fn explain_missing_secret(kind: ResolverKind, error: anyhow::Error) -> anyhow::Error {
+    let password = by_role(resolver::fields(kind), Role::Password).map(|field| field.key);
+    match error.downcast_ref() {
+        Some(ClientError::Detailed { parameter: Some(name), .. }) if password == Some(name.as_str()) => {
+            error.context("the connection settings changed, so pass the secret again with --secret-file")
+        }
+        _ => error,
     }
 }
 

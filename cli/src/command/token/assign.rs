@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
-use tessera_client::{Client, UserRef};
+use tessera_client::{Client, TokenSelector, UserRef};
 use tessera_core::import::assignments::{Assignment, parse};
 use tessera_core::secret::SecretText;
 use tessera_core::text_encoding::decode_text;
 use zeroize::Zeroizing;
 
-use super::batch_runner;
+use super::{batch_runner, changes};
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -60,7 +60,13 @@ impl Assign {
         }
         let (serial, to) =
             (self.serial.as_deref().unwrap_or_default(), self.to.as_deref().unwrap_or_default());
-        client.assign_token(serial, &user(to), self.pin.as_deref()).await?;
+        changes::track(
+            client,
+            &[TokenSelector::serial(serial)],
+            self.pin.as_ref().map(|_| "pin").as_slice(),
+            client.assign_token(serial, &user(to), self.pin.as_deref()),
+        )
+        .await?;
         output::result(
             format,
             &format!("{serial} assigned to {to}"),

@@ -13,7 +13,7 @@ use tessera_core::import::FILE_BYTES_MAX;
 
 use self::file_format::FileFormat;
 use super::export::line;
-use crate::command::prompt;
+use crate::command::{prompt, what_changed};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
@@ -182,6 +182,7 @@ impl Progress {
             anyhow::bail!("the import was rejected: {reason}");
         }
         let (failed, skipped) = (self.count("failed"), self.count("skipped"));
+        anyhow::ensure!(failed != 1, "1 row was not imported");
         anyhow::ensure!(failed == 0, "{failed} rows were not imported");
         anyhow::ensure!(skipped < self.rows.len(), "the file contains no importable tokens");
         Ok(())
@@ -210,7 +211,14 @@ impl Import {
         let secret = self.secret()?;
         let parameters = self.parameters(file_format, secret.as_deref());
         let name = self.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let mut progress = send(client, &parameters, &name, &content).await?;
+        let sent = send(client, &parameters, &name, &content).await;
+        if let (Err(error), Some(path)) = (&sent, &self.report) {
+            // The report of an earlier run must not pass for this one's.
+            let row =
+                ImportRow { outcome: "failed".to_owned(), reason: error.to_string(), ..ImportRow::default() };
+            write_report(path, &[row])?;
+        }
+        let mut progress = sent?;
         progress.rows.sort_by_key(|row| row.line);
         if let Some(path) = &self.report {
             write_report(path, &progress.rows)?;
@@ -315,6 +323,8 @@ impl Import {
         if hidden > 0 {
             output::line(&format!("and {hidden} more; use --report FILE for the full list"));
         }
+        let replaced = progress.rows.iter().filter(|row| row.outcome == "replaced").map(|row| &row.serial);
+        what_changed::summarize(if self.dry_run { "would replace" } else { "replaced" }, replaced);
         let totals: Vec<String> =
             counts.iter().map(|(outcome, count)| format!("{count} {outcome}")).collect();
         let prefix = if self.dry_run { "would be: " } else { "" };
@@ -447,7 +457,7 @@ mod tests {
             ensure_complete(&["skipped", "skipped"], None).unwrap_err(),
             "the file contains no importable tokens"
         );
-        assert_eq!(ensure_complete(&["created", "failed"], None).unwrap_err(), "1 rows were not imported");
+        assert_eq!(ensure_complete(&["created", "failed"], None).unwrap_err(), "1 row was not imported");
         let refused = ensure_complete(&[], Some("unknown realm nosuch")).unwrap_err();
         assert_eq!(refused, "the import was rejected: unknown realm nosuch");
         let mut progress = Progress { stop_reason: Some("busy".to_owned()), ..Progress::default() };

@@ -2,13 +2,13 @@
 
 use clap::Args;
 use serde_json::{Map, Value, json};
-use tessera_client::{Client, InitRequest, Secret};
+use tessera_client::{Client, InitRequest, Secret, TokenSelector};
 use tessera_core::algo::otpauth::OtpParameters;
 use tessera_core::import::{Row, normalize_seed, otpauth};
 use tessera_core::policy::nondefault_otp_parameters::APP_WARNING;
 
 use super::list::show_request_for_serial;
-use super::{OwnerOptions, TYPES, terminal_qr};
+use super::{OwnerOptions, TYPES, changes, terminal_qr};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 use crate::terminal;
@@ -226,8 +226,7 @@ impl Init {
         !has_seed && RANDOM_SEED_TYPES.iter().any(|name| self.token_type().eq_ignore_ascii_case(name))
     }
 
-    pub(super) async fn run(mut self, client: &Client, format: Format) -> anyhow::Result<()> {
-        self.convert_otpkey().map_err(|problem| UsageError(format!("--otpkey: {problem}")))?;
+    async fn default_to_random_seed(&mut self, client: &Client) -> anyhow::Result<()> {
         if self.lacks_seed() {
             // A new seed invalidates the existing device, so it must be requested explicitly.
             if let Some(serial) = &self.serial
@@ -238,6 +237,13 @@ impl Init {
             }
             self.genkey = true;
         }
+        Ok(())
+    }
+
+    pub(super) async fn run(mut self, client: &Client, format: Format) -> anyhow::Result<()> {
+        self.convert_otpkey().map_err(|problem| UsageError(format!("--otpkey: {problem}")))?;
+        self.default_to_random_seed(client).await?;
+        let existing = self.serial.as_deref().map(TokenSelector::serial);
         let verify = self.verify.then(|| ("verify".to_owned(), "1".to_owned()));
         // U2F enrollment has two phases; the second one carries the key's response.
         let is_first_phase = self.token_type().eq_ignore_ascii_case("u2f")
@@ -259,7 +265,9 @@ impl Init {
             description: self.description,
             extra,
         };
-        let token = client.init_token(&request).await?;
+        let token =
+            changes::track(client, existing.as_slice(), &secrets(&request), client.init_token(&request))
+                .await?;
         let display = |secret: &Option<Secret>| secret.as_ref().map(|secret| secret.expose().to_owned());
         let (seed, url) = (display(&token.otpkey), display(&token.enrollment_url));
         let extra_fields = extra_fields(&token.detail);
@@ -297,6 +305,12 @@ impl Init {
             }
         }
     }
+}
+
+/// Names the secrets that the request sets.
+fn secrets(request: &InitRequest) -> Vec<&'static str> {
+    let seed = (request.genkey || request.otpkey.is_some()).then_some("seed");
+    seed.into_iter().chain(request.pin.as_ref().map(|_| "pin")).collect()
 }
 
 fn parse_parameter(text: &str) -> Result<(String, String), &'static str> {

@@ -11,8 +11,8 @@ use tessera_client::{Client, ClientError, Method, ShowRequest, TokenSelector, Us
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
 use super::{OwnerOptions, TYPES};
-use crate::command::prompt;
 use crate::command::token_search::{self, FoundTokens};
+use crate::command::{prompt, side_request};
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
@@ -266,7 +266,8 @@ impl TokenlessState {
     async fn fetch(client: &Client, user: Option<&UserRef>) -> Option<Self> {
         let mut parameters = vec![("user", user?.login.as_str())];
         parameters.extend(user?.realm.as_deref().map(|realm| ("realm", realm)));
-        let reply = client.call(Method::Get, "/admin/why", &parameters).await.ok()?;
+        let reply = client.call(Method::Get, "/admin/why", &parameters).await;
+        let reply = side_request::or_warn("check the user's login status", reply)?;
         let result = reply.pointer("/result/value")?;
         Some(Self {
             is_blocked: result.get("reason")? == "disabled",

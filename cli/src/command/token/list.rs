@@ -197,12 +197,27 @@ pub(super) async fn show(client: &Client, format: Format, serial: &str) -> anyho
     match (format, value.as_object()) {
         (Format::Text, Some(fields)) => {
             let format_value = if output::terminal_width().is_some() { humanize } else { to_plain_text };
-            let rows = fields.iter().map(|(name, value)| vec![name.clone(), format_value(value)]);
+            let mut fields = fields.clone();
+            // Scripts may read the row `info`, so it stays, as JSON on one line.
+            if let Ok(info) = serde_json::from_str::<Value>(&to_plain_text(&token.info)) {
+                fields.insert("info".to_owned(), info);
+            }
+            let rows = fields
+                .into_iter()
+                .chain(info_fields(token))
+                .map(|(name, value)| vec![name, format_value(&value)]);
             output::table(&["FIELD", "VALUE"], rows);
             Ok(())
         }
         _ => output::json(&value),
     }
+}
+
+/// Returns the members of the token's `info`, with names such as `info.timeStep`.
+pub(super) fn info_fields(token: &TokenRow) -> Vec<(String, Value)> {
+    let members =
+        serde_json::from_str::<Map<String, Value>>(&to_plain_text(&token.info)).into_iter().flatten();
+    members.map(|(name, value)| (format!("info.{name}"), value)).collect()
 }
 
 /// Formats a value for a terminal, normalising timestamps, including those inside the JSON-encoded `info`

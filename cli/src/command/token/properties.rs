@@ -4,8 +4,9 @@ use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, TokenSelector};
 
-use super::OwnerOptions;
 use super::batch_runner::print_changed;
+use super::{OwnerOptions, changes};
+use crate::command::side_request;
 use crate::command::timestamp::Timestamp;
 use crate::exit::UsageError;
 use crate::output::{self, Format};
@@ -77,9 +78,16 @@ impl Set {
         if settings.is_empty() {
             return Err(UsageError("nothing to set: specify at least one property".to_owned()).into());
         }
-        let changed = client.set_tokens(&selector, &settings).await?;
+        let changed = changes::track(
+            client,
+            std::slice::from_ref(&selector),
+            &[],
+            client.set_tokens(&selector, &settings),
+        )
+        .await?;
         let tokens = changed.values().copied().max().unwrap_or(0);
         anyhow::ensure!(tokens > 0, "no tokens changed");
+        changes::note_if_truncated(usize::try_from(tokens)?);
         print_changed(format, "changed", u64::try_from(tokens)?)
     }
 }
@@ -126,7 +134,10 @@ impl Limit {
             let page = client.show_tokens(&super::list::show_request_for_serial(serial)).await?;
             anyhow::ensure!(!page.rows.is_empty(), "token {serial} not found");
         }
-        client.limit_tokens(&serials, &limits).await?;
+        let selectors: Vec<_> =
+            self.serials.iter().map(|serial| TokenSelector::serial(serial.as_str())).collect();
+        changes::track(client, &selectors, &[], client.limit_tokens(&serials, &limits)).await?;
+        changes::note_if_truncated(serials.len());
         output::result(
             format,
             &format!("limits set for {}", serials.join(", ")),
@@ -159,13 +170,19 @@ impl SetRealms {
         let realms: Vec<&str> = self.realms.iter().map(String::as_str).collect();
         // The server ignores unknown realms, so a typo would remove the token from all its realms. The check
         // is skipped for administrators who may not list realms.
-        if let Ok(known) = client.list_realms().await {
+        if let Some(known) = side_request::if_offered(client.list_realms().await)? {
             for realm in &realms {
                 let name = realm.trim().to_lowercase();
                 anyhow::ensure!(known.iter().any(|known| known.name == name), "realm {realm} not found");
             }
         }
-        client.set_token_realms(&self.serial, &realms).await?;
+        changes::track(
+            client,
+            &[TokenSelector::serial(&self.serial)],
+            &[],
+            client.set_token_realms(&self.serial, &realms),
+        )
+        .await?;
         let realm_list = if realms.is_empty() {
             "no realm, so it is valid in all of its owner's realms".to_owned()
         } else {
@@ -191,7 +208,13 @@ impl CopyArgs {
     }
 
     pub(super) async fn copy_owner(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        client.copy_token_owner(&self.from, &self.to).await?;
+        changes::track(
+            client,
+            &[TokenSelector::serial(&self.to)],
+            &[],
+            client.copy_token_owner(&self.from, &self.to),
+        )
+        .await?;
         self.print_copied(format, "owner")
     }
 

@@ -3,6 +3,7 @@
 use tessera_client::{Client, ClientError, UndoFilter};
 
 use super::batch_runner::format_count;
+use crate::command::side_request;
 use crate::command::timestamp::format_to_the_minute;
 use crate::output;
 
@@ -15,7 +16,11 @@ pub(super) fn new_operation_id() -> Result<String, ClientError> {
 /// Asks the server what it has kept, so that nothing is promised if undo is turned off or the server is LinOTP.
 pub(super) async fn print(client: &Client, id: &str) {
     let filter = UndoFilter { operation: Some(id.to_owned()), ..UndoFilter::default() };
-    let Ok(list) = client.undo_operations(&filter, 1).await else { return };
+    let Some(list) =
+        side_request::or_warn("check whether this can be undone", client.undo_operations(&filter, 1).await)
+    else {
+        return;
+    };
     if list.full && list.retention_days > 0 {
         let kept = format_count(usize::try_from(list.changes).unwrap_or(usize::MAX));
         output::note(&format!("undo.max_changes has been reached: {kept} can be restored"));

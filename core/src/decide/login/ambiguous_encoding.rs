@@ -78,8 +78,12 @@ impl Request for EitherReading<ExplainedAdminLogin> {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let Some(other) = &self.alternative else { return self.request.decide(cx) };
         let is_match = |reply: &Self::Reply| matches!(reply, AdminLoginResult::Accepted(_));
-decide_either(cx, [&self.request.0.password, other], is_match, |cx, password| {
-            ExplainedAdminLogin(AdminLogin { login: self.request.0.login.clone(), password: password.clone() }).decide(cx)
+        decide_either(cx, [&self.request.0.password, other], is_match, |cx, password| {
+            ExplainedAdminLogin(AdminLogin {
+                login: self.request.0.login.clone(),
+                password: password.clone(),
+            })
+            .decide(cx)
         })
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::parameters::plain_text;
-use crate::availability::Availability;
 use super::{SetResolver, TestResolverReply};
+use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::facts::{LongList, Question, ResolverRef, ResolverTest};
