@@ -112,7 +112,7 @@ pub struct AuditStatus {
     pub retention_days: Option<u64>,
     /// The row limit, if any.
     pub retention_rows: Option<u64>,
-    /// The recorded gaps, including those that retention has passed.
+    /// The recorded gaps that retention has not passed.
     pub gaps: Vec<AuditGap>,
 }
 

@@ -59,6 +59,14 @@ pub(crate) struct RawReply {
     pub(crate) reporting: Reporting,
 }
 
+impl RawReply {
+    /// Returns the error of a 503 reply. With detailed errors, it has the cause if the node named one.
+    pub(crate) fn unavailable(&self) -> ClientError {
+        let named = check_status(self).err().filter(|_| self.reporting.detailed_errors);
+        named.unwrap_or(ClientError::Status { code: 503 })
+    }
+}
+
 /// A parsed reply that contains no error object.
 #[derive(Debug)]
 pub(crate) struct Reply {

@@ -206,14 +206,14 @@ impl Transport {
             // The reply has finished or failed.
             reply_started.store(false, Ordering::Relaxed);
             match result {
-                Ok(reply) if reply.status == 503 && retryable => failure = ClientError::Status { code: 503 },
+                Ok(reply) if reply.status == 503 && retryable => failure = reply.unavailable(),
                 Ok(reply) => {
                     self.pin_to(index);
                     return Ok(reply);
                 }
                 Err(error @ ClientError::Connect { .. }) => {
                     self.mark_unreachable(node);
-                    if !failure.outcome_is_unknown() {
+                    if !failure.outcome_is_unknown() && !matches!(failure, ClientError::Detailed { .. }) {
                         failure = error;
                     }
                 }

@@ -1,12 +1,23 @@
 //! The audit log. Each request writes one row as part of its own transaction.
 
+pub mod action;
+pub mod detail;
+pub mod event_type;
 pub mod login_outcome;
 pub mod reason;
 pub mod search;
 pub mod signature;
+pub mod source;
 
+use std::ops::Deref;
+
+use crate::audit::action::ActionClass;
+use crate::audit::detail::Detail;
+pub use crate::audit::detail::{CHALLENGE_CREATED, SECOND_FACTOR_NEEDED};
+use crate::audit::login_outcome::LoginResult;
 use crate::audit::reason::FailureReason;
 use crate::audit::signature::SealV1;
+use crate::audit::source::SourceNote;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
@@ -48,18 +59,40 @@ const TOKENS_MAX: usize = 4000;
 /// Maximum characters in a free-text column.
 const TEXT_MAX: usize = 1000;
 
-/// The `action_detail` of a login that was answered with a challenge.
-pub const CHALLENGE_CREATED: &str = "challenge created";
-/// The `action_detail` of a sign-in that passed the password check and needs a second factor.
-pub const SECOND_FACTOR_NEEDED: &str = "second factor needed";
+impl<Text: Deref<Target = str>> GenericAuditRow<Text> {
+    #[must_use]
+    pub fn class(&self) -> Option<ActionClass> {
+        ActionClass::of(&self.action)
+    }
 
-impl AuditRowV1 {
+    /// Returns `None` if the row is not a login.
+    #[must_use]
+    pub fn login_result(&self) -> Option<LoginResult> {
+        let class = self.class().filter(|class| ActionClass::LOGINS.contains(class))?;
+        LoginResult::new(class, self.success, Detail::parse(&self.action_detail))
+    }
+
     /// Returns why the login failed, or `None` for a success, a challenge or a row without a reason.
     #[must_use]
     pub fn failure_reason(&self) -> Option<FailureReason> {
-        if self.success { None } else { FailureReason::from_detail(&self.action_detail) }
+        // The details of the cluster's own work can quote other servers.
+        let has_reason = !self.success && self.class() != Some(ActionClass::Automatic);
+        has_reason.then(|| FailureReason::from_detail(&self.action_detail))?
     }
 
+    /// Returns where a login or a RADIUS session came from. In other rows, `info` can begin with any text.
+    #[must_use]
+    pub fn source(&self) -> SourceNote<'_> {
+        match self.class() {
+            Some(ActionClass::Login | ActionClass::LoginSupport | ActionClass::Accounting) => {
+                SourceNote::parse(&self.info)
+            }
+            _ => SourceNote::default(),
+        }
+    }
+}
+
+impl AuditRowV1 {
     /// Truncates overlong fields and appends `…`, because clients control the field lengths.
     #[must_use]
     pub(crate) fn truncated(mut self) -> Self {
@@ -110,14 +143,11 @@ pub struct LoginLabels {
 }
 
 impl LoginLabels {
-    const ACCEPTED: &'static str = "accepted";
-    const REJECTED: &'static str = "rejected";
-
     /// Returns the metric label combinations that are expected in every cluster.
     pub fn common_combinations() -> impl Iterator<Item = Self> {
         let types = TokenType::ALL.iter().map(|known| known.name()).chain([Self::no_token_type_label()]);
-        types
-            .flat_map(|token_type| [Self::ACCEPTED, Self::REJECTED].map(|result| Self { token_type, result }))
+        let results = [LoginResult::Accepted, LoginResult::Rejected(None)].map(LoginResult::name);
+        types.flat_map(move |token_type| results.map(|result| Self { token_type, result }))
     }
 
     const fn no_token_type_label() -> &'static str {
@@ -128,27 +158,24 @@ impl LoginLabels {
     #[must_use]
     pub fn from_history(history: &[HistoryRow]) -> Option<Self> {
         let HistoryRow::Audit(row) = history.first()? else { return None };
-        // Pairing, challenge initialization and refills of offline credentials do not count as logins.
-        let is_excluded =
-            matches!(&*row.action, "validate/pair" | "validate/initialize" | "validate/offlinerefill");
-        if !row.action.starts_with("validate/") || is_excluded {
-            return None;
-        }
+        let result = row.login_result().filter(|result| *result != LoginResult::Repeated)?.name();
         let mut types = row.token_type.split_whitespace().map(TokenType::find);
         let token_type = match types.next() {
             None => Self::no_token_type_label(),
             Some(Some(first)) if types.all(|other| other == Some(first)) => first.name(),
             Some(_) => "several",
         };
-        let result = if row.success {
-            Self::ACCEPTED
-        } else if &*row.action_detail == CHALLENGE_CREATED {
-            "challenged"
-        } else {
-            Self::REJECTED
-        };
         Some(Self { token_type, result })
     }
+}
+
+/// Returns the first action in `history` that the table lacks.
+#[must_use]
+pub fn unknown_action(history: &[HistoryRow]) -> Option<&str> {
+    history.iter().find_map(|row| {
+        let HistoryRow::Audit(row) = row else { return None };
+        row.class().is_none().then_some(&*row.action)
+    })
 }
 
 pub type HistoryRow = GenericHistoryRow<SmolStr>;
@@ -241,6 +268,8 @@ mod tests {
         assert_eq!(login_labels("validate/check", "", false, "no token found!"), Some(("none", "rejected")));
         assert_eq!(login_labels("validate/check", "HMAC TOTP", true, ""), Some(("several", "accepted")));
         assert_eq!(login_labels("validate/check", "alice", true, ""), Some(("several", "accepted")));
+        let after_outage = "Failed to connect to:ldap, challenge created";
+        assert_eq!(login_labels("validate/check", "sms", false, after_outage), Some(("sms", "challenged")));
         assert_eq!(login_labels("admin/init", "hmac", true, ""), None);
         assert_eq!(LoginLabels::from_history(&[]), None);
     }

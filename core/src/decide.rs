@@ -214,7 +214,10 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
         let txn = Txn { now: cx.facts.now, ..Txn::default() };
         return Decision { reply, txn, commits: false, effects: cx.effects, subjects: cx.subjects };
     }
-    let Context { mut view, facts, audit, rows, history, effects, subjects, login, .. } = cx;
+    let Context { mut view, facts, mut audit, rows, history, effects, subjects, login, .. } = cx;
+    if let (Some(step), Ok(())) = (login.step, &reply) {
+        audit.action_detail = step.mark(&audit.action_detail).into();
+    }
     if view.has_sealed_writes() {
         // This read makes the transaction conflict with a key rotation, so no secret is encrypted with a retired key.
         view.read(&key_rotation::key_check_record_key());

@@ -1,6 +1,5 @@
 //! Events: audit rows in the versioned schema that sinks receive. `docs/reference/events.md` documents it.
 
-pub mod catalogue;
 mod cef;
 pub mod destination;
 pub mod filter;
@@ -10,8 +9,11 @@ pub mod webhook;
 
 use std::fmt;
 
-use self::catalogue::EventType;
 use crate::audit::GenericAuditRow;
+use crate::audit::action::AuditAction;
+use crate::audit::detail::Detail;
+use crate::audit::event_type::{self, EventType};
+use crate::audit::login_outcome::LoginResult;
 use crate::audit::reason::FailureReason;
 use crate::record::SinkFormat;
 use crate::time::{DateTime, UnixMillis};
@@ -44,8 +46,10 @@ pub struct Event<'a> {
 impl<'a> Event<'a> {
     #[must_use]
     pub fn from_row(cluster: &'a str, sequence: u64, row: EventRow<'a>) -> Self {
-        let reason = if row.success { None } else { FailureReason::from_detail(row.action_detail) };
-        let kind = catalogue::classify(&row);
+        let reason = row.failure_reason();
+        let kind = AuditAction::find(row.action).map_or(&event_type::OTHER, |action| {
+            action.event_type(LoginResult::new(action.class, row.success, Detail::parse(row.action_detail)))
+        });
         Self { cluster, sequence, kind, row, reason, first_missing: None, is_truncated: false }
     }
 
@@ -53,13 +57,13 @@ impl<'a> Event<'a> {
     #[must_use]
     pub fn gap(cluster: &'a str, server: &'a str, at: UnixMillis, (first, last): (u64, u64)) -> Self {
         let event = Self::from_row(cluster, last, EventRow { at, server, ..EventRow::default() });
-        Self { kind: &catalogue::GAP, first_missing: Some(first), ..event }
+        Self { kind: &event_type::SINK_GAP, first_missing: Some(first), ..event }
     }
 
     #[must_use]
     pub fn test(cluster: &'a str, server: &'a str, at: UnixMillis) -> Self {
         let row = EventRow { at, server, success: true, ..EventRow::default() };
-        Self { kind: &catalogue::TEST, ..Self::from_row(cluster, 0, row) }
+        Self { kind: &event_type::SINK_TEST, ..Self::from_row(cluster, 0, row) }
     }
 
     /// Appends the event as one line of at most [`EVENT_BYTES_MAX`] bytes.
@@ -76,17 +80,6 @@ impl<'a> Event<'a> {
                 return;
             }
         }
-    }
-
-    /// Returns the end user's address as the client reported it. The released row format has no column for it, so a login
-    /// records it in the row's first note.
-    fn station(&self) -> Option<&'a str> {
-        let note = self.row.info.split(';').next()?;
-        let note = match note.strip_prefix("gateway ") {
-            Some(rest) => rest.split_once(", ")?.1,
-            None => note,
-        };
-        note.strip_prefix("called from ")
     }
 
     fn shortened(&self, limit: usize) -> Self {

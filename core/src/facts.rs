@@ -263,7 +263,7 @@ pub struct SerialPage {
     /// Total number of tokens across all pages.
     pub tokens: u64,
     /// Token counts by state, if requested.
-    pub counts_by_state: [u64; 6],
+    pub counts_by_state: [u64; 7],
     /// The outages that affected the search.
     pub outages: Vec<Outage>,
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
+use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::facts::{Caller, ClientKind};
@@ -170,6 +171,8 @@ pub struct LoginObservations {
     pub(crate) failure: Option<FailureReason>,
     /// Whether the input was compared with a secret and did not match. Such a request is a guess even during an outage.
     pub(crate) has_wrong_guess: bool,
+    /// Set if the audit row does not decide the login.
+    pub(crate) step: Option<Step>,
     pub(crate) verified_token: Option<Serial>,
     /// Whether the request is a phone's signed answer. The phone is not where the user logs in.
     pub(crate) is_from_phone: bool,

@@ -38,9 +38,16 @@ const BACKUP_ACTIONS: [&str; 2] = ["cluster/backup", "manage/cluster/backup"];
 
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
-    /// The cluster is unavailable, or this node is still missing rows.
+    /// The cluster is unavailable.
     #[error(transparent)]
     Run(#[from] RunError),
+    #[error(
+        "the audit log on this node lacks rows that have been neither fetched nor recorded as lost; \
+         see `tessera cluster status`"
+    )]
+    Incomplete,
+    #[error("the audit log on this node cannot be written; see `tessera cluster status`")]
+    Unwritable,
     /// The rows could not be read, or could not be sorted in the requested order.
     #[error("failed to search the audit log")]
     History(#[from] HistoryError),
@@ -66,15 +73,12 @@ pub struct AuditLogReader {
 
 impl Node {
     /// Returns a reader that sees every row committed on any node before this call.
-    ///
-    /// # Errors
-    /// [`RunError::Unavailable`] if the cluster is unavailable or this node lacks rows that are not lost.
-    pub async fn audit_log(&self) -> Result<AuditLogReader, RunError> {
-        let head = self.store().barrier().await?.history();
-        self.store().wait_for_history().await.map_err(|_| RunError::Unavailable)?;
+    pub async fn audit_log(&self) -> Result<AuditLogReader, SearchError> {
+        let head = self.store().barrier().await.map_err(RunError::from)?.history();
+        self.store().wait_for_history().await.map_err(|_| SearchError::Unwritable)?;
         let history = self.store().history();
         if history.status().contiguous_up_to < head.number {
-            return Err(RunError::Unavailable);
+            return Err(SearchError::Incomplete);
         }
         Ok(AuditLogReader { node: self.clone(), history, head, key: self.audit_key() })
     }

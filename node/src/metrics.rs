@@ -92,7 +92,7 @@ impl NodeMetrics {
             )?,
             otp_results: counters(
                 "tessera_otp_results_total",
-                "Committed /validate results, by token type and result.",
+                "Logins and their challenges, by token type and result. Excludes polls and retries.",
                 &["type", "result"],
             )?,
             questions,

@@ -19,7 +19,7 @@ use arc_swap::ArcSwap;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use tessera_core::audit::LoginLabels;
+use tessera_core::audit::{LoginLabels, unknown_action};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{Context, Request};
 use tessera_core::decide::messages::outbox::FinishDelivery;
@@ -375,6 +375,7 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 // The barrier has brought the state up to date; there is nothing to commit.
                 return Ok(CommittedDecision { reply, effects, subjects, state, permits: progress.permits });
             }
+            debug_assert_eq!(unknown_action(&txn.history), None, "add it to the table of audit actions");
             let login = LoginLabels::from_history(&txn.history);
             queues.release_unneeded(&txn);
             let outcome = self.store.commit(txn, deadline + COMMIT_GRACE).await;

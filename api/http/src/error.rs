@@ -112,6 +112,11 @@ impl Failure {
         }
     }
 
+    /// A failure of this node alone. Its status makes clients try another node.
+    pub const fn unavailable_here(cause: String) -> Self {
+        Self::Status { refusal: Refusal::Unavailable(cause), status: StatusCode::SERVICE_UNAVAILABLE }
+    }
+
     /// Sets the reply `id` to 0, as a few LinOTP endpoints do.
     pub fn with_zero_id(self) -> Self {
         match self {

@@ -12,6 +12,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http::header::{HeaderValue, LOCATION};
 use http::{Request, StatusCode, Uri};
+use tessera_core::audit::action::AuditAction;
 use tower::service_fn;
 
 use crate::call::Call;
@@ -102,6 +103,10 @@ impl RouteTable {
 
     fn add_route(mut self, spec: RouteSpec, handler: Handler, is_page: bool) -> Self {
         let RouteSpec { path, methods, access, doc } = spec;
+        debug_assert!(
+            AuditAction::find(path.trim_start_matches('/')).is_some(),
+            "add {path} to the table of audit actions"
+        );
         if self.shared.settings.is_disabled(path) {
             return self;
         }

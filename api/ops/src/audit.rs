@@ -1,11 +1,10 @@
 //! Audit log search.
 
-pub mod failure_labels;
 pub mod filter;
 pub mod gap;
 pub mod labels;
-pub mod last_login;
 pub mod login_filter;
+pub mod recent;
 pub mod search_form;
 pub mod user_history;
 
@@ -32,14 +31,14 @@ pub fn patterns(column: Column, text: &str, pattern: fn(&str) -> Pattern) -> Vec
 /// Searches the audit log. Permissions are checked after the search, so that a single audit row can record both the
 /// request and its outcome.
 pub async fn find(call: &Call, query: Query) -> Result<(AuditLogReader, SearchResult, ListPermits), Failure> {
-    let audit_log = call.shared.node.audit_log().await?;
+    let audit_log = call.shared.node.audit_log().await.map_err(search_failure)?;
     let ((found, permits), problem) = match audit_log.list(query).await {
         Ok(found) => (found, None),
-        Err(SearchError::Run(error)) => return Err(Failure::Run(error)),
         Err(SearchError::History(error)) => {
             tracing::warn!(error = %error, "failed to search the audit log");
             (Default::default(), Some(error.to_string()))
         }
+        Err(other) => return Err(search_failure(other)),
     };
     match call.run(ViewAudit { problem }).await {
         Ok(()) => Ok((audit_log, found, permits)),
@@ -53,6 +52,7 @@ pub async fn find(call: &Call, query: Query) -> Result<(AuditLogReader, SearchRe
 pub fn search_failure(error: SearchError) -> Failure {
     match error {
         SearchError::Run(error) => Failure::Run(error),
+        SearchError::Incomplete | SearchError::Unwritable => Failure::unavailable_here(error.to_string()),
         SearchError::History(error) => {
             Failure::Refused { refusal: Refusal::AuditSearchFailed(error.to_string()), id: 0 }
         }

@@ -41,7 +41,14 @@ impl LoginStats {
     pub async fn load(node: &Node, realms: Option<Vec<RealmName>>, now: UnixMillis) -> Result<Self, Failure> {
         let since = recent_hours(now).last().map_or(now, |hour| hour.start);
         let mut stats = Self { realms, by_hour: BTreeMap::new() };
-        for entry in node.audit_log().await?.hourly_logins(since).await.map_err(search_failure)? {
+        for entry in node
+            .audit_log()
+            .await
+            .map_err(search_failure)?
+            .hourly_logins(since)
+            .await
+            .map_err(search_failure)?
+        {
             let is_listed = |realm: &RealmName| {
                 entry.realms.split(' ').any(|name| name.eq_ignore_ascii_case(realm.as_str()))
             };

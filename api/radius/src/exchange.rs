@@ -89,6 +89,7 @@ impl AdmittedRequest {
             user: non_empty(USER_NAME).unwrap_or_default(),
             password: packet.password(&self.secret).map(|password| SecretText::new(decode_text(&password))),
             chap,
+            follows_wait: false,
             is_password_too_long: packet.is_password_too_long(),
             state: non_empty(STATE),
             calling_station: non_empty(CALLING_STATION_ID),
@@ -153,7 +154,7 @@ impl AdmittedRequest {
         // be waiting on another node and must get the same result.
         self.server.shared.node.wait_for_confirmation(challenge, Duration::from_secs(seconds)).await?;
         let last = self.decide(login.into_push_follow_up(challenge), caller, limit_state).await?;
-        Ok(Verdict { challenge: None, ..last }.into())
+        Ok(last.into())
     }
 
     async fn decide(

@@ -6,7 +6,7 @@ use crate::server::{Admin, OTPS, Server};
 use crate::test_cluster::TestCluster;
 
 /// Returns the HTML of a card, or an empty string if the dashboard does not show the card.
-async fn card(admin: &Admin<'_>, id: &str) -> String {
+pub(crate) async fn card(admin: &Admin<'_>, id: &str) -> String {
     let page = admin.get("/manage/?wait=true").await;
     assert_eq!(page.status, 200);
     let text = page.text();
@@ -15,7 +15,7 @@ async fn card(admin: &Admin<'_>, id: &str) -> String {
 }
 
 /// Follows the first link in a card and returns the number of audit rows listed there.
-async fn linked_rows(admin: &Admin<'_>, id: &str) -> u64 {
+pub(crate) async fn linked_rows(admin: &Admin<'_>, id: &str) -> u64 {
     let card = card(admin, id).await;
     let query = card.split_once("/manage/audit?").unwrap().1.split('"').next().unwrap().replace("&amp;", "&");
     admin.get(&format!("/audit/search?{query}")).await.json()["total"].as_u64().unwrap()
@@ -112,5 +112,31 @@ async fn provider_health_reflects_the_last_delivery() {
         assert!(card(&admin, "health").await.contains("Not used here yet"));
         server.post("/validate/check", &format!("user={user}&pass=1234")).await;
         assert!(card(&admin, "health").await.contains(state), "{state}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invitation_is_neither_an_enrolled_user_nor_a_disabled_token() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.post("/system/setSelfEnrollment", "enabled=true&url=https://otp.example.com").await.value();
+    admin.post("/system/setPolicy", "name=r&scope=reporting&realm=*&action=token_user_total").await.value();
+    admin.enroll("A1", "user=alice").await;
+    admin.post("/admin/invite", "user=bob").await.value();
+    let report = async || {
+        let page = admin.get("/manage/reports").await.text();
+        let row = page.split_once(">myrealm</th>").unwrap().1.split("</tr>").next().unwrap();
+        row.replace("<td class=\"end\">", "").replace("</td>", "|")
+    };
+    assert!(card(&admin, "enrolled").await.contains("1 of 2 users"));
+    // Tokens, enabled, disabled, incomplete, assigned, unassigned, owners, users with a token.
+    assert_eq!(report().await, "2|1|0|1|2|0|1|1|");
+    assert_eq!(admin.get("/monitoring/tokens").await.value()["Summary"]["total users"], 1);
+    assert_eq!(admin.get("/reporting/maximum?status=total+users").await.value()["myrealm"]["total users"], 1);
+    for (filter, is_listed) in [("disabled", false), ("pending", true)] {
+        assert_eq!(
+            admin.get(&format!("/manage/tokens?show={filter}")).await.text().contains("Bob Brown"),
+            is_listed
+        );
     }
 }

@@ -9,13 +9,13 @@ use tokio::time::timeout;
 
 use crate::server::{Admin, Server, TEST_TIMEOUT, form_request, wait_until};
 
-const OK: &str = "204 No Content";
+pub(crate) const OK: &str = "204 No Content";
 
-struct Receiver(TcpListener);
+pub(crate) struct Receiver(TcpListener);
 
 impl Receiver {
     /// Adds a sink named `siem` that points to a new receiver.
-    async fn add(admin: &Admin<'_>, scheme: &str, options: &str) -> Self {
+    pub(crate) async fn add(admin: &Admin<'_>, scheme: &str, options: &str) -> Self {
         let receiver = Self(TcpListener::bind("127.0.0.1:0").await.unwrap());
         let address = receiver.0.local_addr().unwrap();
         admin.post("/system/setSink", &format!("name=siem&url={scheme}://{address}&{options}")).await.value();
@@ -27,7 +27,7 @@ impl Receiver {
     }
 
     /// Answers the next webhook request and returns its payload.
-    async fn answer(&self, status: &str) -> Value {
+    pub(crate) async fn answer(&self, status: &str) -> Value {
         let (mut stream, mut head) = (BufReader::new(self.accept().await), String::new());
         while stream.read_line(&mut head).await.unwrap() > 2 {}
         assert!(head.starts_with("POST / "), "{head}");
@@ -117,11 +117,12 @@ async fn sinks_and_retention_continue_after_lost_rows() {
     assert_eq!(admin.get("/cluster/history").await.value()["fault"]["row"], 1, "earlier clients must notice");
     let page = admin.get("/manage/audit").await.text();
     assert!(page.contains("The log reaches back to") && page.contains("Lost entries"));
+    assert_eq!(admin.get("/audit/status").await.value()["gaps"][0]["last"], gap["sequence"]);
 
     admin.post("/system/setConfig", "audit.retention_rows=2&audit.retention_days=1").await.value();
     assert!(server.node.trim_audit().await.unwrap() > gap["sequence"].as_u64().unwrap());
     assert_eq!(admin.get("/cluster/history").await.value()["fault"], Value::Null);
-    assert_eq!(admin.get("/audit/status").await.value()["gaps"][0]["last"], gap["sequence"]);
+    assert_eq!(admin.get("/audit/status").await.value()["gaps"], json!([]));
 }
 
 #[tokio::test(flavor = "multi_thread")]

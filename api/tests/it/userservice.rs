@@ -2,10 +2,10 @@
 
 #[expect(dead_code, reason = "the core tests use the rest")]
 #[path = "../../../core/tests/it/phone.rs"]
-mod app;
+pub(crate) mod app;
 #[path = "../../../core/tests/it/authenticator.rs"]
 mod authenticator;
-mod browser;
+pub(crate) mod browser;
 mod change;
 mod devices;
 mod enroll;

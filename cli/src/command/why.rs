@@ -71,16 +71,21 @@ impl WhyArgs {
         let password_problem = result.get("password_problem").and_then(Value::as_str);
         let networks = Networks::deserialize(result).context("invalid reply to /admin/why")?;
         let has_former_factor = result.get("former_factor").is_some();
+        let unknown = result.get("last_login_unknown");
         match format {
             Format::Json => {
                 let mut value = value(&diagnosis, code, password_problem, &networks);
                 if let Some(fields) = value.as_object_mut() {
                     fields.insert("former_factor".to_owned(), has_former_factor.into());
+                    fields.extend(unknown.map(|unknown| ("last_login_unknown".to_owned(), unknown.clone())));
                 }
                 output::json(&value)?;
             }
             Format::Text => {
                 print(&diagnosis, code, password_problem, &networks);
+                if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
+                    output::line(&format!("the last login is unknown: {cause}"));
+                }
                 if has_former_factor {
                     output::line(
                         "the user has had a second factor and still needs one; to lift that, remove any token of \

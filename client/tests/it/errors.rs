@@ -4,7 +4,7 @@ use std::sync::Mutex;
 
 use tessera_client::{ClientError, ErrorKind, Method};
 
-use crate::server::{builder, mock_server, ok, status};
+use crate::server::{Server, builder, error, mock_server, ok, status};
 
 #[tokio::test]
 async fn detailed_errors_are_opt_in_and_tolerate_new_kinds() {
@@ -38,4 +38,14 @@ async fn typed_and_untyped_calls_report_warnings() {
     client.unassign_token("X").await.unwrap();
     client.call(Method::Get, "/x", &[]).await.unwrap();
     assert_eq!(*SEEN.lock().unwrap(), "abab");
+}
+
+#[tokio::test]
+async fn the_cause_of_a_503_survives_the_failover() {
+    let server = Server::start(|_| status(503, &error(-311, "rows are missing"))).await;
+    for (is_detailed, expected) in [(true, "rows are missing"), (false, "503")] {
+        let urls = builder().url(&server.url).url(Server::closed_port_url());
+        let failure = urls.detailed_errors(is_detailed).build().unwrap().audit_status().await.unwrap_err();
+        assert!(failure.to_string().contains(expected), "{failure}");
+    }
 }

@@ -7,7 +7,7 @@
 use crate::account::AccountRestriction;
 
 /// The placeholder in a message template.
-const PLACEHOLDER: &str = "{}";
+pub(super) const PLACEHOLDER: &str = "{}";
 
 macro_rules! reasons {
     ($($(#[$doc:meta])* $variant:ident = $code:literal, $sentence:literal;)*) => {
@@ -120,31 +120,6 @@ impl FailureReason {
     #[must_use]
     pub fn from_code(code: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|reason| reason.code() == code)
-    }
-
-    /// Decodes the `action_detail` of a failed login. Notes about resolvers may precede the message, and the number of
-    /// tokens may follow it.
-    #[must_use]
-    pub fn from_detail(detail: &str) -> Option<Self> {
-        let detail = match detail.rsplit_once(", tokennum = ") {
-            Some((before, count)) if count.parse::<u64>().is_ok() => before,
-            Some(_) | None => detail,
-        };
-        let matches = |reason: &Self| match reason.sentence().split_once(PLACEHOLDER) {
-            None => detail.ends_with(reason.sentence()),
-            Some((start, "")) => detail.starts_with(start),
-            // The client controls the placeholder's value, so the message may have been truncated.
-            Some((start, end)) => {
-                detail.contains(start) && (detail.ends_with(end) || detail.ends_with('\u{2026}'))
-            }
-        };
-        Self::ALL.iter().copied().find(matches)
-    }
-
-    /// Returns a glob pattern that matches this reason in `action_detail`.
-    #[must_use]
-    pub fn search_pattern(self) -> String {
-        format!("*{}", self.message_with_value("*"))
     }
 
     pub(crate) fn message_with_value(self, value: &str) -> String {

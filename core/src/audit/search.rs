@@ -134,6 +134,11 @@ impl Filter {
     }
 
     #[must_use]
+    pub fn success(success: bool) -> Self {
+        Self::matching(Column::Success, vec![Pattern::exactly(if success { "1" } else { "0" })])
+    }
+
+    #[must_use]
     pub fn negate(filter: Self) -> Self {
         Self::Not(Box::new(filter))
     }

@@ -20,6 +20,7 @@ pub mod idempotency;
 pub mod offline;
 pub mod passkey;
 pub mod phone_app;
+mod polled_push;
 pub mod privacyidea;
 pub mod radius;
 pub mod radius_accounting;

@@ -2,8 +2,8 @@
 
 use std::net::IpAddr;
 
-use super::catalogue::{EventType, Severity};
 use super::{Event, SCHEMA_VERSION, append};
+use crate::audit::event_type::{EventType, Severity};
 use crate::audit::reason::FailureReason;
 
 pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
@@ -29,7 +29,7 @@ pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
         (" duser=", row.user),
         (" suser=", row.administrator),
         (client_key, row.client),
-        (" flexString1Label=station flexString1=", event.station().unwrap_or_default()),
+        (" flexString1Label=station flexString1=", event.row.source().station.unwrap_or_default()),
         (" dvchost=", row.server),
         (" cs1Label=realm cs1=", row.realm),
         (" cs2Label=serial cs2=", row.serial),

@@ -1,7 +1,8 @@
 //! Decides which events a sink receives.
 
 use super::Event;
-use super::catalogue::{self, matches_pattern};
+use crate::audit::action::matches_pattern;
+use crate::audit::event_type;
 use crate::record::SinkFilterV1;
 
 impl SinkFilterV1 {
@@ -25,5 +26,5 @@ impl SinkFilterV1 {
 /// Returns true if a filter entry names at least one event type. A typo would otherwise drop events unnoticed.
 pub(crate) fn is_known_pattern(pattern: &str) -> bool {
     let pattern = pattern.strip_prefix('!').unwrap_or(pattern);
-    catalogue::all().any(|kind| matches_pattern(pattern, kind.code))
+    event_type::ALL.iter().any(|kind| matches_pattern(pattern, kind.code))
 }

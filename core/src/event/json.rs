@@ -88,7 +88,7 @@ pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
             token_type: row.token_type,
             administrator: row.administrator,
             client: row.client,
-            station: event.station(),
+            station: event.row.source().station,
             node: row.server,
             request_id: row.request_id,
             detail: row.action_detail,

@@ -1,7 +1,7 @@
 //! Syslog messages (RFC 5424), framed for a stream (RFC 5425 and RFC 6587).
 
-use super::catalogue::Severity;
 use super::{Event, Timestamp, append};
+use crate::audit::event_type::Severity;
 use crate::record::{SinkFormat, SinkFraming};
 
 /// `authpriv`, which syslog servers keep out of world-readable files.

@@ -3,8 +3,11 @@
 use std::fmt::Write as _;
 
 use serde_json::Value;
+use tessera_core::audit::action::AuditAction;
+use tessera_core::audit::detail::Detail;
+use tessera_core::audit::event_type;
+use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
-use tessera_core::event::catalogue;
 use tessera_core::event::webhook::Payload;
 use tessera_core::record::SinkFormat;
 
@@ -13,7 +16,7 @@ use crate::events::{event, row, syslog_line};
 const PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/events.md");
 
 const INTRODUCTION: &str = "\
-<!-- Generated from core/src/event. Do not edit; see CONTRIBUTING.md. -->
+<!-- Generated from core/src/event and core/src/audit. Do not edit; see CONTRIBUTING.md. -->
 # Events
 
 [Event sinks](../guides/siem.md) receive this schema. Within a version, fields, types and reasons may be added, but are never
@@ -55,9 +58,16 @@ fn fields() -> String {
 fn types() -> String {
     let mut table =
         "\n## Types\n\n| Type | Severity | Description | Audit actions |\n|---|---|---|---|\n".to_owned();
-    for kind in catalogue::all() {
+    for &kind in event_type::ALL {
         assert!(kind.code.len() <= 32 && !kind.title.contains(['|', '\\']), "{kind:?}");
-        let actions: Vec<_> = kind.actions.iter().map(|action| format!("`{action}`")).collect();
+        let has_type = |action: &&AuditAction| {
+            let results =
+                |detail| [true, false].map(|success| LoginResult::new(action.class, success, detail));
+            kind.code != "other"
+                && Detail::all().flat_map(results).any(|result| action.event_type(result) == kind)
+        };
+        let actions: Vec<_> =
+            AuditAction::all().filter(has_type).map(|action| format!("`{}`", action.name)).collect();
         let severity = kind.severity.name();
         writeln!(table, "| `{}` | {severity} | {} | {} |", kind.code, kind.title, actions.join(", "))
             .unwrap();

@@ -14,7 +14,7 @@ pub struct AuditExtent {
     pub removed_up_to: u64,
     /// The size of this node's database, without the search index.
     pub bytes: u64,
-    /// All recorded gaps, including those that retention has passed.
+    /// The recorded gaps that retention has not passed.
     pub gaps: Vec<AuditGapV1>,
 }
 
@@ -22,7 +22,7 @@ impl AuditExtent {
     /// Returns the number of lost rows that retention would still keep.
     #[must_use]
     pub fn lost_rows(&self) -> u64 {
-        self.gaps.iter().filter(|gap| gap.last > self.removed_up_to).map(AuditGapV1::rows).sum()
+        self.gaps.iter().map(AuditGapV1::rows).sum()
     }
 }
 
@@ -37,7 +37,7 @@ impl AuditLogReader {
                 last_row: head.number,
                 removed_up_to: history.anchor().number,
                 bytes: history.size_on_disk()?,
-                gaps: history.gaps().after(0).to_vec(),
+                gaps: history.gaps().after(history.anchor().number).to_vec(),
             })
         })
         .await

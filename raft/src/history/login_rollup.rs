@@ -9,7 +9,9 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex};
 
-use tessera_core::audit::login_outcome::{COUNTED_ACTIONS, LoginOutcome};
+use tessera_core::audit::action::ActionClass;
+use tessera_core::audit::detail::Detail;
+use tessera_core::audit::login_outcome::{LoginOutcome, LoginResult};
 use tessera_core::audit::search::{Column, RowKind};
 use tessera_core::time::UnixMillis;
 
@@ -121,18 +123,21 @@ fn decode_column<T: Copy>(
 
 /// Returns `None` if the segment's columns are incomplete.
 fn count_logins(segment: &Segment, rows: &RangeInclusive<u64>) -> Option<Vec<HourlyLogins>> {
-    let is_login = decode_column(segment, Column::Action, |action| COUNTED_ACTIONS.contains(&action))?;
+    let class = decode_column(segment, Column::Action, ActionClass::of)?;
     let is_success = decode_column(segment, Column::Success, |success| success == "1")?;
-    let failure = decode_column(segment, Column::ActionDetail, LoginOutcome::from_failure)?;
+    let detail = decode_column(segment, Column::ActionDetail, Detail::parse)?;
     let realms = segment.text_column(Column::Realm)?;
     let mut by_realm: Vec<_> = realms.values().map(|name| (name, BTreeMap::<_, u64>::new())).collect();
     let numbered_rows = (segment.first..).zip(segment.times.iter().zip(&segment.kinds));
     for (offset, (number, (at, kind))) in numbered_rows.enumerate() {
-        if *kind != kind_code(RowKind::Audit) || !rows.contains(&number) || !is_login(offset)? {
+        if *kind != kind_code(RowKind::Audit) || !rows.contains(&number) {
             continue;
         }
-        let outcome = if is_success(offset)? { Some(LoginOutcome::Accepted) } else { failure(offset)? };
-        let Some(outcome) = outcome else { continue };
+        let Some(class) = class(offset)?.filter(|class| ActionClass::LOGINS.contains(class)) else {
+            continue;
+        };
+        let result = LoginResult::new(class, is_success(offset)?, detail(offset)?);
+        let Some(outcome) = result.and_then(LoginResult::outcome) else { continue };
         let (_, counts) = by_realm.get_mut(usize::from(*realms.rows().get(offset)?))?;
         *counts.entry((UnixMillis(at - at % HOUR_MS), outcome)).or_default() += 1;
     }

@@ -23,7 +23,7 @@ use super::plugin::Plugin;
 use super::{ENVELOPE, answer, check_reply, decode_params, normalize, requested_type};
 use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
-use crate::linotp::validate::push_wait::{self, PhoneConfirmation};
+use crate::linotp::validate::push_wait;
 
 pub(super) const TOKEN_FILTER_PARAMS: &[Param] = &[
     optional("serial", Text, "restrict to this serial number"),
@@ -107,15 +107,14 @@ async fn run(
     };
     let first = decide(request, alternative).await?;
     match push_wait::await_phone(call, &first.verdict).await? {
-        PhoneConfirmation::NotRequired => Ok(first),
-        PhoneConfirmation::Confirmed(check) => {
+        None => Ok(first),
+        Some(check) => {
             decide(
                 PrivacyideaCheck { credential: Credential::UserOrSerial(*check), supports_offline: false },
                 None,
             )
             .await
         }
-        PhoneConfirmation::Unconfirmed => Ok(PrivacyideaVerdict::default()),
     }
 }
 

@@ -12,6 +12,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::gap::AuditGap;
+use tessera_api_ops::audit::search_failure;
 use tessera_core::decision::Refusal;
 use tessera_node::RunError;
 use tessera_node::audit::signing::SignAuditError;
@@ -214,7 +215,7 @@ pub(crate) async fn sign_audit_log(call: Call) -> Result<Reply, Failure> {
             return Err(Refusal::Unavailable(format!("failed to sign the audit log: {error}")).into());
         }
     }
-    node.audit_log().await?;
+    node.audit_log().await.map_err(search_failure)?;
     Ok(reply::value(true))
 }
 

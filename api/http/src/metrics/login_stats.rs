@@ -4,20 +4,10 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use prometheus::core::Metric as _;
+use tessera_core::audit::action::ActionClass;
+use tessera_core::decide::login::radius;
 
 use super::{BUCKETS, Metrics};
-
-const LOGIN_ENDPOINTS: [&str; 9] = [
-    "/privacyidea/validate/check",
-    "/privacyidea/validate/radiuscheck",
-    "radius",
-    "/validate/check",
-    "/validate/check_s",
-    "/validate/check_t",
-    "/validate/check_yubikey",
-    "/validate/simplecheck",
-    "/validate/samlcheck",
-];
 
 /// The minimum time between the two readings from which the load is computed.
 const MIN_INTERVAL: Duration = Duration::from_secs(15);
@@ -58,8 +48,10 @@ impl Metrics {
     /// Returns the recent login load, by comparing the counters with a reading that is at least `MIN_INTERVAL` old.
     pub fn load(&self) -> Load {
         let mut counts = LoginCountsSnapshot::default();
-        for path in LOGIN_ENDPOINTS {
-            let metric = self.duration.with_label_values(&[path]).metric();
+        for action in ActionClass::Login.actions() {
+            let path =
+                if action.name == radius::ACTION { "radius".to_owned() } else { format!("/{}", action.name) };
+            let metric = self.duration.with_label_values(&[path.as_str()]).metric();
             let histogram = metric.get_histogram();
             counts.total += histogram.get_sample_count();
             for (sum, bucket) in counts.buckets.iter_mut().zip(histogram.get_bucket()) {

@@ -3,7 +3,9 @@
 
 use tessera_api_http::endpoint_doc::{Flag, Number, OneOf, Param, Text, optional};
 use tessera_api_http::params::{Params, invalid_param};
-use tessera_core::audit::CHALLENGE_CREATED;
+use tessera_core::audit::action::ActionClass as Class;
+use tessera_core::audit::detail::Detail;
+use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::decision::Refusal;
 use tessera_core::time::{DateTime, UnixMillis};
@@ -50,56 +52,6 @@ pub const PARAMS: &[Param] = &[
     optional("logins_since", Number, "Tessera extension: start time for `logins`, in Unix seconds"),
     optional("logins_before", Number, "Tessera extension: exclusive end time for `logins`, in Unix seconds"),
 ];
-
-/// Actions that change nothing and reveal no secrets.
-const READ_ONLY_ACTIONS: [&str; 43] = [
-    "admin/userstatus",
-    "admin/invitations/list",
-    "admin/invitations/show",
-    "admin/show",
-    "admin/userlist",
-    "admin/check_serial",
-    "admin/checkstatus",
-    "admin/why",
-    "admin/getTokenOwner",
-    "admin/getSerialByOtp",
-    "admin/totp_lookup",
-    "manage/*",
-    "api/v2/*",
-    "validate/check_status",
-    "system/doctor",
-    "system/getConfig",
-    "system/getDefaultRealm",
-    "system/getPolicy*",
-    "system/getProvider",
-    "system/getRadiusClients",
-    "system/getRealms",
-    "system/getResolver*",
-    "system/getReportedStatuses",
-    "system/getSelfEnrollment",
-    "system/getSinks",
-    "system/getBlockedSources",
-    "system/getSupportInfo",
-    "system/isSupportValid",
-    "system/policies_flexi",
-    "system/checkPolicy",
-    "system/explainPolicy",
-    "admins/list",
-    "admins/roles",
-    "admins/keys",
-    "audit/search",
-    "audit/key",
-    "audit/status",
-    "monitoring/*",
-    "reporting/maximum",
-    "reporting/period",
-    "reporting/show",
-    "cluster/status",
-    "cluster/keys",
-];
-
-/// Audit actions for administrator login and logout.
-const SESSION_ACTIONS: [&str; 2] = ["admin/login", "admin/logout"];
 
 /// Parses the search. `include_reads` is the default for the `looked` parameter.
 pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
@@ -156,29 +108,34 @@ fn filter(search: &Search) -> Filter {
     match search.events {
         EventFilter::All => {}
         EventFilter::Refused => {
-            all.push(success_filter(false));
-            // Issuing a challenge is not a rejection.
-            all.push(Filter::negate(globs(Column::ActionDetail, &[&format!("*{CHALLENGE_CREATED}")])));
-            all.push(Filter::negate(globs(Column::Action, &["validate/check_status"])));
+            all.push(Filter::success(false));
+            all.push(Filter::negate(meaning(vec![Detail::Challenge, Detail::Repeat])));
+            all.push(Filter::negate(Class::filter(&[Class::Poll])));
         }
         EventFilter::Changes => {
-            all.push(success_filter(true));
+            all.push(Filter::success(true));
             all.push(Filter::negate(Filter::matching(Column::Administrator, vec![Pattern::exactly("")])));
-            all.push(Filter::negate(Filter::Any(vec![
-                globs(Column::Action, &READ_ONLY_ACTIONS),
-                globs(Column::Action, &SESSION_ACTIONS),
+            // Negated, so that actions of a later version are listed.
+            all.push(Filter::negate(Class::filter(&[
+                Class::Read,
+                Class::Poll,
+                Class::AdminSignIn,
+                Class::SignOut,
             ])));
         }
         EventFilter::Logins => {
-            all.push(globs(Column::Action, &["validate/*", "admin/login"]));
-            all.push(Filter::negate(globs(Column::Action, &["validate/check_status"])));
+            let related =
+                Class::filter(&[Class::Login, Class::LoginSupport, Class::AdminSignIn, Class::PortalSignIn]);
+            all.push(Filter::Any(vec![related, accepted_logins()]));
         }
     }
     if !search.include_reads {
-        // Hide read-only actions, unless they were denied.
+        // Hide read-only actions, unless they were denied or completed a login.
+        let reads = Class::filter(&[Class::Read, Class::Poll]);
         all.push(Filter::negate(Filter::All(vec![
-            success_filter(true),
-            globs(Column::Action, &READ_ONLY_ACTIONS),
+            Filter::success(true),
+            reads,
+            Filter::negate(accepted_logins()),
         ])));
     }
     Filter::All(all)
@@ -203,12 +160,16 @@ fn free_text_filter(text: &str) -> Filter {
         any.push(Filter::All(vec![contains(Column::User, login), contains(Column::Realm, realm)]));
     }
     any.push(globs(Column::Action, &actions_matching(text)));
-    any.push(globs(Column::ActionDetail, &reasons_matching(text)));
+    any.push(meaning(reasons_matching(text).into_iter().map(Detail::Failure).collect()));
     Filter::Any(any)
 }
 
-fn success_filter(success: bool) -> Filter {
-    Filter::matching(Column::Success, vec![Pattern::exactly(if success { "1" } else { "0" })])
+fn accepted_logins() -> Filter {
+    LoginResult::filter(|result| result == LoginResult::Accepted)
+}
+
+fn meaning(details: Vec<Detail>) -> Filter {
+    Filter::matching(Column::ActionDetail, vec![Pattern::meaning(details)])
 }
 
 fn globs(column: Column, texts: &[impl AsRef<str>]) -> Filter {

@@ -1,8 +1,7 @@
 //! The audit log filter that lists the logins behind a number on the dashboard.
 
 use tessera_api_http::params::{Params, invalid_param};
-use tessera_core::audit::CHALLENGE_CREATED;
-use tessera_core::audit::login_outcome::{COUNTED_ACTIONS, LoginOutcome};
+use tessera_core::audit::login_outcome::{LoginOutcome, LoginResult};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 use tessera_core::decision::Refusal;
@@ -61,22 +60,11 @@ impl LoginFilter {
         let globs = |column, texts: &[String]| {
             Filter::matching(column, texts.iter().map(|text| Pattern::glob(text)).collect())
         };
-        let success = if self.outcome == LoginOutcome::Accepted { "1" } else { "0" };
-        let mut all = vec![
-            Filter::matching(Column::Action, COUNTED_ACTIONS.map(Pattern::exactly).to_vec()),
-            Filter::matching(Column::Success, vec![Pattern::exactly(success)]),
-            query.filter,
-        ];
-        match self.outcome {
-            LoginOutcome::Accepted => {}
-            LoginOutcome::Rejected(None) => {
-                all.push(Filter::negate(globs(Column::ActionDetail, &[format!("*{CHALLENGE_CREATED}")])));
-            }
-            LoginOutcome::Rejected(Some(reason)) => {
-                let pattern = reason.search_pattern();
-                all.push(globs(Column::ActionDetail, &[format!("{pattern}, tokennum = *"), pattern]));
-            }
-        }
+        let logins = LoginResult::filter(|result| match (self.outcome, result) {
+            (LoginOutcome::Rejected(None), LoginResult::Rejected(_)) => true,
+            (outcome, _) => result.outcome() == Some(outcome),
+        });
+        let mut all = vec![logins, query.filter];
         if !self.realms.is_empty() {
             // A login by serial lists all of the token's realms, separated by spaces.
             let as_word = |realm: &String| {

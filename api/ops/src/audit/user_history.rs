@@ -21,7 +21,7 @@ pub async fn rows_of_session_user(call: &Call, query: Query) -> Result<(Vec<Audi
         exactly(Column::Realm, user.realm.as_str()),
         query.filter,
     ]);
-    let audit_log = call.shared.node.audit_log().await?;
+    let audit_log = call.shared.node.audit_log().await.map_err(search_failure)?;
     let found = audit_log
         .search(Query { filter, take: query.take.min(ROWS_MAX), ..query })
         .await

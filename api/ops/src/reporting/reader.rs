@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
+use crate::audit::search_failure;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::batches;
@@ -28,7 +29,7 @@ pub struct Reports {
 
 fn read_failure(error: SearchError) -> Failure {
     match error {
-        SearchError::Run(error) => Failure::Run(error),
+        SearchError::Run(_) | SearchError::Incomplete | SearchError::Unwritable => search_failure(error),
         SearchError::History(error) => {
             Refusal::Unavailable(format!("failed to read the reports: {error}")).into()
         }
@@ -40,7 +41,7 @@ impl Reports {
     pub async fn find(call: &Call, statuses: &BTreeSet<TokenStatus>) -> Result<Self, Failure> {
         let any_of = statuses.iter().map(|status| Pattern::exactly(status.name())).collect();
         let conditions = vec![Condition { column: Column::TokenType, any_of }];
-        let audit_log = call.shared.node.audit_log().await?;
+        let audit_log = call.shared.node.audit_log().await.map_err(search_failure)?;
         let query = Query { kind: RowKind::Report, conditions, ..Query::default() };
         let (found, permits) = audit_log.list(query).await.map_err(read_failure)?;
         Ok(Self { audit_log, row_numbers: found.row_numbers, filter: Box::new(|_, _| true), permits })

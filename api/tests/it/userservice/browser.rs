@@ -13,17 +13,17 @@ use crate::server::{Admin, Server, TestResponse};
 const HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
 pub(super) const PASSWORD: &str = "demo";
 
-pub(super) struct Browser<'a> {
+pub(crate) struct Browser<'a> {
     nodes: Vec<&'a Server>,
     next_node: Cell<usize>,
     /// The cookie's name and value.
     pub(super) cookie: RefCell<(&'static str, String)>,
-    pub(super) admin: Admin<'a>,
+    pub(crate) admin: Admin<'a>,
 }
 
 impl<'a> Browser<'a> {
     /// Creates the users alice and bob. Requests rotate through `nodes`.
-    pub(super) async fn open(nodes: Vec<&'a Server>) -> Self {
+    pub(crate) async fn open(nodes: Vec<&'a Server>) -> Self {
         let first = nodes[0];
         let file = first.dir.path().join("passwd");
         let users = std::fs::read_to_string(&file).unwrap().replace(":x:", &format!(":{HASH}:"));
@@ -40,12 +40,12 @@ impl<'a> Browser<'a> {
     }
 
     /// Sets the policy for a scope, replacing the previous one.
-    pub(super) async fn policy(&self, scope: &str, action: &str) {
+    pub(crate) async fn policy(&self, scope: &str, action: &str) {
         let form = format!("name={scope}&scope={scope}&realm=*&user=*&client=*&action={action}");
         self.admin.post("/system/setPolicy", &form).await.value();
     }
 
-    pub(super) async fn allow(&self, action: &str) {
+    pub(crate) async fn allow(&self, action: &str) {
         self.policy("selfservice", action).await;
     }
 
@@ -79,7 +79,7 @@ impl<'a> Browser<'a> {
         .await
     }
 
-    pub(super) async fn post(&self, call: &str, mut body: Value) -> TestResponse {
+    pub(crate) async fn post(&self, call: &str, mut body: Value) -> TestResponse {
         body["session"] = self.session().into();
         self.post_raw(call, body).await
     }
@@ -90,7 +90,7 @@ impl<'a> Browser<'a> {
     }
 
     /// Signs alice in with her password.
-    pub(super) async fn sign_in(&self) -> TestResponse {
+    pub(crate) async fn sign_in(&self) -> TestResponse {
         self.post_raw("login", json!({ "username": "alice", "password": PASSWORD })).await
     }
 

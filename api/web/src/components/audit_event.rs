@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
-use tessera_api_ops::audit::failure_labels::failure_label;
 use tessera_api_ops::audit::labels;
+use tessera_api_ops::audit::recent::Unread;
 use tessera_core::audit::reason::FailureReason;
 
 use super::Timestamp;
@@ -22,6 +22,7 @@ pub(crate) struct Event {
 pub(crate) enum EventKind {
     LoggedIn,
     Challenged,
+    Repeated,
     Failed(FailureReason),
     /// A rejection that has no reason code, with the detail from the audit log.
     Refused(String),
@@ -37,7 +38,7 @@ impl EventKind {
     pub(crate) const fn style(&self) -> StatusStyle {
         match self {
             Self::LoggedIn => StatusStyle::Healthy,
-            Self::Challenged | Self::Call { success: true, .. } => StatusStyle::Off,
+            Self::Challenged | Self::Repeated | Self::Call { success: true, .. } => StatusStyle::Off,
             Self::Failed(_) | Self::Refused(_) | Self::Call { success: false, .. } => StatusStyle::Error,
         }
     }
@@ -58,14 +59,37 @@ impl EventKind {
         let (english, german) = match self {
             Self::LoggedIn => ("Logged in", "Angemeldet"),
             Self::Challenged => ("Code requested", "Code angefordert"),
+            Self::Repeated => ("Repeated request", "Wiederholte Anfrage"),
+            Self::Refused(detail) if detail.is_empty() => ("Rejected", "Abgelehnt"),
             Self::Failed(reason) => return labels::reason_label(language, *reason).to_owned(),
             Self::Refused(detail) => return rejection(detail),
-            Self::Call { path, success: false, .. } => return failure_label(language, path),
+            Self::Call { path, success: false, .. } => return labels::failure_label(language, path),
             Self::Call { path, success: true, .. } => {
                 return labels::action_label(language, path).unwrap_or(path).to_owned();
             }
         };
         language.say(english, german).to_owned()
+    }
+}
+
+/// The newest entries about a user or a token.
+#[derive(Clone, Debug)]
+pub(crate) struct RecentEvents {
+    pub(crate) events: Result<Vec<Event>, Unread>,
+    /// If false, the entries are only logins.
+    pub(crate) may_view_log: bool,
+}
+
+impl RecentEvents {
+    pub(crate) fn render(&self, language: Language, layout: fn(Language, &[Event]) -> Markup) -> Markup {
+        html! {
+            @match &self.events {
+                Ok(events) if events.is_empty() => { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } }
+                Ok(events) => { (layout(language, events)) }
+                Err(Unread::Denied) => { p.soft { (language.say("You may not see these logins.", "Sie dürfen diese Anmeldungen nicht sehen.")) } }
+                Err(Unread::Unavailable(cause)) => { p.problem { (language.say("Currently unavailable", "Derzeit nicht verfügbar")) ": " (cause) } }
+            }
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use clap::Args;
 use serde_json::{Value, json};
 use tessera_client::{AuditQuery, AuditRecord, Client, ClientError, Download};
-use tessera_core::audit::reason::FailureReason;
+use tessera_core::audit::GenericAuditRow;
 
 use crate::command::timestamp::{Timestamp, format_to_the_minute};
 use crate::output::{self, Format};
@@ -185,7 +185,10 @@ pub(crate) fn note_if_unavailable(error: &ClientError) {
 /// Converts a row to JSON and, for a failed login, adds the same reason code that the server would report.
 fn to_json_with_reason(record: &AuditRecord) -> Value {
     let mut value = json!(record);
-    let reason = FailureReason::from_detail(&record.action_detail).filter(|_| !record.success);
+    let (action, action_detail) = (record.action.as_str(), record.action_detail.as_str());
+    let reason =
+        GenericAuditRow { action, action_detail, success: record.success, ..GenericAuditRow::default() }
+            .failure_reason();
     if let (Some(object), Some(reason)) = (value.as_object_mut(), reason) {
         object.insert("reason".to_owned(), reason.code().into());
     }

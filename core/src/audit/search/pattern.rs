@@ -3,6 +3,7 @@
 use memchr::memmem::Finder;
 
 use super::Column;
+use crate::audit::detail::Detail;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Token {
@@ -12,12 +13,21 @@ enum Token {
     AnyString,
 }
 
+/// A further condition that wildcards cannot express.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Refinement {
+    SameCase,
+    Word(Box<str>),
+    Meaning(Vec<Detail>),
+}
+
 /// A wildcard pattern that ignores ASCII case.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pattern {
     tokens: Vec<Token>,
     /// The literal string, if the pattern has no wildcards.
     exact: Option<Box<str>>,
+    refinement: Option<Refinement>,
 }
 
 impl Pattern {
@@ -45,10 +55,28 @@ impl Pattern {
         Self::new(text, |byte| Token::Byte(byte.to_ascii_lowercase()))
     }
 
+    /// Like [`Self::exactly`], but case matters.
+    #[must_use]
+    pub fn verbatim(text: &str) -> Self {
+        Self { refinement: Some(Refinement::SameCase), ..Self::exactly(text) }
+    }
+
+    /// Matches a space-separated list that includes `word`. Case matters.
+    #[must_use]
+    pub fn word(word: &str) -> Self {
+        Self { refinement: Some(Refinement::Word(word.into())), ..Self::glob(&format!("*{word}*")) }
+    }
+
+    /// Matches an `action_detail` that has one of these meanings.
+    #[must_use]
+    pub fn meaning(details: Vec<Detail>) -> Self {
+        Self { refinement: Some(Refinement::Meaning(details)), ..Self::glob("*") }
+    }
+
     fn new(text: &str, token: impl Fn(u8) -> Token) -> Self {
         let tokens: Vec<Token> = text.bytes().map(token).collect();
         let plain = tokens.iter().all(|token| matches!(token, Token::Byte(_)));
-        Self { tokens, exact: plain.then(|| text.into()) }
+        Self { tokens, exact: plain.then(|| text.into()), refinement: None }
     }
 
     /// Returns the literal string if the pattern has no wildcards.
@@ -71,13 +99,14 @@ impl Pattern {
         longest.iter().filter_map(byte).collect()
     }
 
-    /// Marks the strings that match; see [`Condition::select`]. `texts` must be ASCII-lowercased.
-    fn select_matching(&self, texts: &str, ends: &[u32], selected: &mut [bool]) {
+    /// Marks the strings that match; see [`Condition::select`]. `lowercase` is `texts` in ASCII lower case.
+    fn select_matching(&self, texts: &str, lowercase: &str, ends: &[u32], selected: &mut [bool]) {
         let part = self.longest_literal();
         let finder = Finder::new(&part);
-        let find = |from| Some(from + finder.find(texts.as_bytes().get(from..)?)?);
+        let find = |from| Some(from + finder.find(lowercase.as_bytes().get(from..)?)?);
         // For a `%literal%` pattern, finding the literal is sufficient.
-        let has_surrounding_wildcards = self.tokens.len() == part.len() + 2
+        let has_surrounding_wildcards = self.refinement.is_none()
+            && self.tokens.len() == part.len() + 2
             && matches!(self.tokens.as_slice(), [Token::AnyString, .., Token::AnyString]);
         let mut begin = 0;
         let mut next = find(0);
@@ -96,6 +125,17 @@ impl Pattern {
 
     #[must_use]
     pub fn matches(&self, text: &str) -> bool {
+        match &self.refinement {
+            None => self.matches_wildcards(text),
+            Some(Refinement::SameCase) => self.exact() == Some(text),
+            Some(Refinement::Word(word)) => {
+                text == &**word || text.split(' ').any(|listed| listed == &**word)
+            }
+            Some(Refinement::Meaning(details)) => details.contains(&Detail::parse(text)),
+        }
+    }
+
+    fn matches_wildcards(&self, text: &str) -> bool {
         if let Some(exact) = &self.exact {
             return exact.eq_ignore_ascii_case(text);
         }
@@ -161,10 +201,10 @@ impl Condition {
     /// Scans the whole buffer for each pattern's longest literal, then checks only the strings that contain it.
     #[must_use]
     pub fn select(&self, texts: &str, ends: &[u32]) -> Vec<bool> {
-        let texts = texts.to_ascii_lowercase();
+        let lowercase = texts.to_ascii_lowercase();
         let mut selected = vec![false; ends.len()];
         for pattern in &self.any_of {
-            pattern.select_matching(&texts, ends, &mut selected);
+            pattern.select_matching(texts, &lowercase, ends, &mut selected);
         }
         selected
     }

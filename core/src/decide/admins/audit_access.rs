@@ -1,9 +1,22 @@
 //! Access control for the audit log.
+//!
+//! `audit/view` opens the whole log. `admin/checkstatus`, which every stored Help desk role has, opens only the logins
+//! of the users and tokens that it covers.
 
+use crate::audit::login_outcome::LoginResult;
+use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::{Context, Request};
-use crate::decide::rights::require;
+use crate::decide::directory::user::{UserParams, UserResolution};
+use crate::decide::rights::{
+    GrantedRealms, granted_realms, require, require_permission_for_tokens, require_user,
+};
 use crate::decision::{Refusal, Stop};
+use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
+use crate::policy::catalogue::admin::CHECK_STATUS;
+use crate::resolver_name::ADMIN_REALM;
+use crate::user::Serial;
+use crate::user_input::unicode_forms;
 
 /// Authorizes and audits a read of the audit log. The node reads the rows itself, since they are not part of the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,5 +36,82 @@ impl Request for ViewAudit {
         }
         cx.audit.success = true;
         Ok(())
+    }
+}
+
+/// Selects the rows about a token that the caller may see. Replies with `None` if that is not permitted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VisibleTokenRows(pub Serial);
+
+impl Request for VisibleTokenRows {
+    type Reply = Option<Filter>;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<Filter>, Stop> {
+        let token = lists_any(Column::Serial, [self.0.as_str()]);
+        if is_permitted(require(cx, &VIEW))? {
+            return Ok(Some(token));
+        }
+        if !is_permitted(require_permission_for_tokens(cx, &CHECK_STATUS, std::slice::from_ref(&self.0)))? {
+            return Ok(None);
+        }
+        // The token may also serve, or have served, users whom the caller does not manage.
+        let mut all = vec![token, logins()];
+        if let GrantedRealms::Limited { realms, .. } = granted_realms(cx, &[CHECK_STATUS.name])? {
+            all.push(lists_any(Column::Realm, realms));
+        }
+        if !cx.existing_token(&self.0)?.realms.iter().any(|realm| realm.as_str() == ADMIN_REALM) {
+            all.push(Filter::negate(lists_any(Column::Realm, [ADMIN_REALM])));
+        }
+        Ok(Some(Filter::All(all)))
+    }
+}
+
+/// Selects a user's logins, including those that name only one of `serials`. Returns `None` if the caller may not see
+/// them. API keys never may, because their scopes can exclude the audit log.
+pub(crate) fn visible_logins(
+    cx: &mut Context<'_>,
+    (params, user): (&UserParams, &UserResolution),
+    serials: impl IntoIterator<Item = impl AsRef<str>>,
+) -> Result<Option<Filter>, Stop> {
+    let (login, realm, known) = match user {
+        UserResolution::Known(user) => (&user.login, Some(&user.realm), Some(user)),
+        UserResolution::Unknown(user)
+        | UserResolution::Ambiguous(user)
+        | UserResolution::Unavailable(user, _) => (&user.login, user.realm.as_ref(), None),
+        UserResolution::NoUser => return Ok(None),
+    };
+    let realm = realm.map_or("", |realm| realm.as_str());
+    // Without the account, there is no telling whether an administrator outranks the caller.
+    let may_be_managed = known.is_some() || realm != ADMIN_REALM;
+    let is_allowed = !cx.facts.caller.administrator.as_ref().is_some_and(is_api_key)
+        && (is_permitted(require(cx, &VIEW))?
+            || (may_be_managed && is_permitted(require_user(cx, &CHECK_STATUS, params, user))?));
+    let pattern = if known.is_some_and(|user| user.lowercase_login.is_some()) {
+        Pattern::exactly
+    } else {
+        Pattern::verbatim
+    };
+    let by_name =
+        Filter::matching(Column::User, unicode_forms(login).iter().map(|form| pattern(form)).collect());
+    let unnamed = Filter::matching(Column::User, vec![Pattern::exactly("")]);
+    let user = Filter::Any(vec![by_name, Filter::All(vec![unnamed, lists_any(Column::Serial, serials)])]);
+    Ok(is_allowed.then(|| Filter::All(vec![user, lists_any(Column::Realm, [realm]), logins()])))
+}
+
+fn logins() -> Filter {
+    LoginResult::filter(|result| result != LoginResult::Repeated)
+}
+
+fn lists_any(column: Column, words: impl IntoIterator<Item = impl AsRef<str>>) -> Filter {
+    Filter::matching(column, words.into_iter().map(|word| Pattern::word(word.as_ref())).collect())
+}
+
+fn is_permitted(check: Result<(), Stop>) -> Result<bool, Stop> {
+    match check {
+        Ok(()) => Ok(true),
+        Err(Stop::Refuse(_)) => Ok(false),
+        Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
     }
 }

@@ -7,7 +7,7 @@ use crate::decision::{Refusal, Stop};
 use crate::record::{AuditGapV1, Key, Record};
 
 pub const AUDIT_GAPS_LEVEL: u32 = 6;
-/// Number of gaps that are still listed after retention has passed them.
+/// Number of gaps that stay on record after retention has passed them.
 const EXPIRED_GAPS_MAX: usize = 100;
 
 /// Stores a gap that the leader has confirmed with every member and signed. It replaces the gaps that it includes.

@@ -1,5 +1,6 @@
 //! Records and reports resolver outages.
 
+use crate::audit::detail::resolver_note;
 use crate::audit::reason::FailureReason;
 use crate::availability::Outage;
 use crate::context::Context;
@@ -19,7 +20,7 @@ fn describe(spec: &ResolverSpec, failure: &ResolverFailure) -> Outage {
 /// Records a failed query in the audit row. `failure` is `None` if the resolver is not defined.
 pub(super) fn record(cx: &mut Context<'_>, spec: &ResolverSpec, failure: Option<ResolverFailure>) -> Outage {
     cx.resolver_unavailable = true;
-    let sentence = format!("Failed to connect to:{spec}, ");
+    let sentence = resolver_note(spec.as_str());
     if !cx.audit.action_detail.contains(&sentence) {
         cx.audit.action_detail = format!("{}{sentence}", cx.audit.action_detail).into();
     }

@@ -7,10 +7,12 @@ use super::authorize::LoginUser;
 use super::grant::{Admission, Evidence, Grant, admit};
 use super::token_ownership::{Enrollment, TokenOwnership};
 use crate::audit::SECOND_FACTOR_NEEDED;
+use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::admins::recovery::is_in_grace_period;
+use crate::decide::admins::session::AdminLoginResult;
 use crate::decide::admins::token_requirement::{is_self_enrolled, needs_token};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::{
@@ -24,6 +26,34 @@ use crate::policy::catalogue::authentication::MFA_LOGIN;
 use crate::record::{EntryPoint, Key};
 use crate::secret::SecretText;
 use crate::user::Owner;
+
+/// The password step of a sign-in. Its audit row counts as the sign-in only if [`SecondFactor`] will add none.
+#[derive(Clone, Debug)]
+pub struct FirstFactor<R>(pub R);
+
+impl<R: Request<Reply = AdminLoginResult>> Request for FirstFactor<R> {
+    type Reply = AdminLoginResult;
+
+    fn queue_key(&self) -> Option<String> {
+        self.0.queue_key()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let result = self.0.decide(cx)?;
+        let AdminLoginResult::Accepted(admin) = &result else { return Ok(result) };
+        // Without an OTP, the second step writes nothing. Its observations belong to its own request.
+        let saved = (cx.audit.clone(), std::mem::take(&mut cx.login), cx.commits);
+        let next = SecondFactor { administrator: admin.administrator.clone(), otp: None, transaction: None }
+            .decide(cx);
+        (cx.audit, cx.login, cx.commits) = saved;
+        match next {
+            Ok(SecondFactorResult::NotNeeded(_)) => {}
+            Ok(_) | Err(Stop::Refuse(_)) => cx.login.step = Some(Step::Intermediate),
+            Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => return Err(stop),
+        }
+        Ok(result)
+    }
+}
 
 /// Checks an administrator's second factor. The password must already have been verified.
 #[derive(Clone, Debug)]

@@ -33,6 +33,8 @@ pub struct Check {
     pub options: BTreeMap<String, String>,
     /// `Idempotency-Key`: a retry with the same key gets the same reply.
     pub idempotency_key: Option<String>,
+    /// Whether the node has waited for the phone, so that an unanswered push is a rejection.
+    pub follows_wait: bool,
     pub source: LoginSource,
 }
 

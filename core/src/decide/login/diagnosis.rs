@@ -11,21 +11,21 @@ use super::tokenless_user::tokenless_rules;
 use super::unknown_user;
 use super::verdict::UsedToken;
 use crate::account::AccountRestriction;
+use crate::audit::search::Filter;
 use crate::context::{Context, Request};
+use crate::decide::admins::audit_access::visible_logins;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::protection::{self, status::ProtectionStatus};
-use crate::decide::rights::{granted_realms, require, user_access_denied};
+use crate::decide::rights::{granted_realms, user_access_denied};
 use crate::decide::tokens::trust::required::is_blocked;
 use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
 use crate::decision::{Refusal, Stop};
-use crate::facts::is_api_key;
-use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::authentication::PASSTHRU;
 use crate::policy::value::OtpPinMode;
@@ -175,8 +175,8 @@ pub struct Diagnosis {
     pub has_former_factor: bool,
     /// The user's tokens for this realm, ordered by serial.
     pub tokens: Vec<DiagnosedToken>,
-    /// Whether the caller may view the audit log, and therefore the last login.
-    pub can_view_audit_log: bool,
+    /// Selects the user's logins in the audit log; `None` if the caller may not see them.
+    pub logins: Option<Filter>,
     /// False if a policy replaces or ignores the token PIN.
     pub uses_token_pin: bool,
     pub protection: ProtectionStatus,
@@ -190,7 +190,6 @@ impl Request for Diagnose {
         let client = parse_simulated_client(address)?;
         // Any permission on a realm's tokens implies permission to list them.
         let granted = granted_realms(cx, &[])?;
-        let can_view_audit = can_view_audit_log(cx)?;
         cx.simulated_client = Some(client.address.map(|address| address.to_string()).unwrap_or_default());
         cx.nas = client.nas;
         let login_user = LoginUser::find(cx, &self.user)?;
@@ -200,28 +199,17 @@ impl Request for Diagnose {
         if !granted.covers_user(cx, &self.user, &login_user.resolution) {
             return Err(user_access_denied(&admin::SHOW, &self.user));
         }
-        let mut diagnosis = Diagnosis {
-            can_view_audit_log: can_view_audit,
-            ..diagnose(cx, &self.user, &login_user, client.address)?
-        };
+        let mut diagnosis = diagnose(cx, &self.user, &login_user, client.address)?;
         if let Some(user) = login_user.as_known_user() {
             diagnosis.has_former_factor = Enrollment::load(cx, user)?.has_former_factor;
         }
+        // The caller's permissions depend on the caller's own address.
+        (cx.simulated_client, cx.nas) = (None, None);
+        let serials = diagnosis.tokens.iter().map(|token| token.serial.as_str());
+        diagnosis.logins = visible_logins(cx, (&self.user, &login_user.resolution), serials)?;
         cx.audit.action_detail = diagnosis.reason.name().into();
         cx.audit.success = true;
         Ok(diagnosis)
-    }
-}
-
-/// Returns true if the caller may view the audit log. Always false for API keys, whose scopes may exclude it.
-fn can_view_audit_log(cx: &mut Context<'_>) -> Result<bool, Stop> {
-    if cx.facts.caller.administrator.as_ref().is_some_and(is_api_key) {
-        return Ok(false);
-    }
-    match require(cx, &VIEW) {
-        Ok(()) => Ok(true),
-        Err(Stop::Refuse(_)) => Ok(false),
-        Err(stop @ (Stop::Ask(_) | Stop::Defect(_))) => Err(stop),
     }
 }
 
@@ -325,7 +313,7 @@ fn diagnose(
         rules,
         tokens,
         has_former_factor: false,
-        can_view_audit_log: false,
+        logins: None,
         uses_token_pin: pin_mode == OtpPinMode::TokenPin,
         protection,
     })
@@ -532,15 +520,15 @@ mod tests {
         let mut state = state();
         add_admins(&mut state);
         state.caller.administrator = Some(root_admin());
-        assert!(run_diagnosis(&mut state, "alice", "").can_view_audit_log);
+        assert!(run_diagnosis(&mut state, "alice", "").logins.is_some());
         add_policy_for(&mut state, "a", "audit", "view", "eve");
-        assert!(!run_diagnosis(&mut state, "alice", "").can_view_audit_log);
         add_policy(&mut state, "p", "admin", "enable", "lab");
         let request = |login| Diagnose { user: UserParams::login(login), client: None };
         assert!(matches!(state.run(&request("alice")), Err(Refusal::NotAllowed(_))));
         assert!(matches!(state.run(&request("nobody")), Err(Refusal::NotAllowed(_))));
         add_policy(&mut state, "p", "admin", "enable", "corp");
         assert_eq!(run_diagnosis(&mut state, "alice", "").reason, DiagnosisReason::Ready);
+        assert_eq!(run_diagnosis(&mut state, "alice", "").logins, None);
         // Now alice logs in to a realm where the caller has no rights.
         add_policy(&mut state, "s", "authorization", "setrealm=lab", "*");
         assert!(matches!(state.run(&request("alice")), Err(Refusal::NotAllowed(_))));

@@ -9,6 +9,7 @@ use super::attempt::append_audit_detail;
 use super::check_request::Check;
 use super::grant::Evidence;
 use super::verdict::{LoginDetail, LoginStatus, Verdict};
+use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::availability::Availability;
 use crate::context::Context;
@@ -103,7 +104,7 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
             return Ok(Some(Verdict::default()));
         }
     };
-    let mut verdict = verdict_from_reply(cx, reply);
+    let mut verdict = verdict_from_reply(cx, reply, check.transaction_id.as_deref());
     if verdict.is_verified() {
         if verdict.remote_serial().is_some()
             || non_empty(check.transaction_id.as_deref()).is_some()
@@ -195,7 +196,7 @@ fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
 }
 
 /// Converts the server's reply to a verdict. The reply's details are passed to the client unchanged.
-fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
+fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, answered: Option<&str>) -> Verdict {
     let (accepted, remote_detail) = match reply {
         RemoteReply::Accepted => (true, None),
         RemoteReply::Rejected => (false, None),
@@ -224,5 +225,11 @@ fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply) -> Verdict {
     }
     let status =
         if accepted { LoginStatus::Verified(Evidence::Upstream(None)) } else { LoginStatus::Rejected };
-    Verdict { status, detail: remote_detail.map(LoginDetail::Remote), ..Verdict::default() }
+    let detail = remote_detail.map(LoginDetail::Remote);
+    // A server may repeat the transaction when it rejects the answer.
+    let challenge = detail.as_ref().and_then(LoginDetail::remote_challenge);
+    if !accepted && challenge.is_some_and(|(id, _)| Some(id.as_str()) != answered) {
+        cx.login.step = Some(Step::Intermediate);
+    }
+    Verdict { status, detail, ..Verdict::default() }
 }

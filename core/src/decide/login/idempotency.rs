@@ -14,6 +14,7 @@ use super::check_request::Check;
 use super::grant::Grant;
 use super::offline::OfflineData;
 use super::verdict::{LoginDetail, LoginStatus, Verdict};
+use crate::audit::detail::Step;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::auth_context::CallingStation;
 use crate::decide::challenge::{ChallengeReply, ChallengedToken};
@@ -87,6 +88,7 @@ pub(super) fn with_idempotency(
             return Err(Refusal::IdempotencyKeyReused(REPLY_TTL_SECONDS).into());
         }
         cx.audit.success = stored.accepted;
+        cx.login.step = Some(Step::Retry);
         cx.note("repeated request; returned the original reply");
         return Ok(drop_undelivered(cx, from_record(&stored)));
     }

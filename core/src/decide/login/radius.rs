@@ -9,7 +9,6 @@ use super::idempotency::with_idempotency;
 use super::radius_attributes::attributes;
 use super::verdict::{LoginDetail, Verdict};
 use crate::algo::chap::{ChapResponse, MsChapSession};
-use crate::audit::AuditRowV1;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -48,6 +47,8 @@ pub struct RadiusLogin {
     pub nas_addresses: [Option<IpAddr>; 2],
     /// Deduplication key, which is the same for all retransmissions of a request.
     pub idempotency_key: Option<String>,
+    /// See [`Check::follows_wait`].
+    pub follows_wait: bool,
 }
 
 pub(crate) fn find_radius_client<'c>(
@@ -56,13 +57,6 @@ pub(crate) fn find_radius_client<'c>(
 ) -> Result<&'c RadiusClientEntry, Refusal> {
     let found = configuration.radius_clients.iter().find(|client| client.name.as_str() == name);
     found.ok_or_else(|| Refusal::NotFound(format!("RADIUS client {name} not found")))
-}
-
-/// Returns the name of the RADIUS client that sent an audited login. The row format has no column for the name, so it
-/// is recorded as the row's first note.
-#[must_use]
-pub fn audited_client_name(row: &AuditRowV1) -> Option<&str> {
-    row.info.strip_prefix("gateway ").filter(|_| row.action == ACTION)?.split([',', ';', '/']).next()
 }
 
 impl Request for RadiusLogin {
@@ -90,6 +84,7 @@ impl Request for RadiusLogin {
             form: self.chap.clone().map_or(CredentialForm::Plain, CredentialForm::Chap),
             transaction_id: self.state.clone(),
             idempotency_key: self.idempotency_key.clone(),
+            follows_wait: self.follows_wait,
             source: LoginSource {
                 entry: EntryPoint::Radius,
                 radius_client: Some(self.effective_client_name(cx)),
@@ -128,6 +123,7 @@ impl RadiusLogin {
             password: Some(SecretText::default()),
             state: Some(challenge.to_string()),
             idempotency_key,
+            follows_wait: true,
             ..self
         }
     }

@@ -2,6 +2,7 @@
 
 use super::radius::find_radius_client;
 use crate::algo::radius::accounting::{AccountingEvent, AccountingStatus};
+use crate::audit::source::SourceNote;
 use crate::context::{Context, Request};
 use crate::decision::Stop;
 use crate::user::RadiusClientName;
@@ -33,8 +34,9 @@ impl Request for RecordAccounting {
         cx.audit.success = true;
         cx.audit.action_detail = status.into();
         cx.audit.user = event.user.as_deref().unwrap_or_default().into();
-        let mut details = vec![format!("gateway {}", client.name)];
-        details.extend(event.station.as_ref().map(|station| format!("called from {station}")));
+        let source =
+            SourceNote { radius_client: Some(client.name.as_str()), station: event.station.as_deref() };
+        let mut details = Vec::from_iter(source.text());
         details.extend(event.session.as_ref().map(|session| format!("session {session}")));
         details.extend(event.addresses.iter().map(|address| format!("address {address}")));
         details.extend(event.seconds.map(|seconds| format!("{seconds} s")));

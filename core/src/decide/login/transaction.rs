@@ -3,19 +3,22 @@
 //! `validate/check_t` answers a challenge, `validate/check_status` polls one, and `validate/check_yubikey` finds the
 //! token by its OTP.
 
+use crate::audit::detail::PUSH_CONFIRMED;
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::account_status;
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::login::verdict::UsedToken;
 use crate::decide::protection;
+use crate::decide::rights::token_selection::audit_realms;
 use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
 
-use super::attempt::{LoginInput, check_login_if_decodable};
+use super::attempt::{LoginInput, append_audit_detail, check_login_if_decodable};
 use super::authorize::LoginUser;
 use super::detail::add_detail;
 use super::grant::Claim;
 use super::offline;
+use super::polled_push;
 use super::validate::filter_by_type;
 use super::verdict::{LoginDetail, Verdict, log_in};
 use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
@@ -30,7 +33,7 @@ use crate::decide::usage::lockout;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
-use crate::user::{Serial, TransactionId};
+use crate::user::{RealmName, Serial, TransactionId};
 use crate::user_input::strip_whitespace;
 
 /// `validate/check_t`: verifies the answer to a challenge.
@@ -98,6 +101,7 @@ impl Request for CheckTransaction {
             ..LoginInput::new(auth, submitted)
         };
         let realm = origin::realm(cx, &requested.into());
+        audit_realm(cx, realm.as_ref(), &last);
         let is_out_of_band = serials.iter().any(|serial| {
             cx.view.token(serial).is_some_and(|token| origin::is_answered_by_app(cx, &token, auth.entry))
         });
@@ -124,6 +128,15 @@ impl Request for CheckTransaction {
             token: (serial, token_type),
             fail_count,
         })
+    }
+}
+
+/// Records the realm of a login that names no user, so that the realm's statistics and help desk include it.
+fn audit_realm(cx: &mut Context<'_>, realm: Option<&RealmName>, serial: &Serial) {
+    if let Some(realm) = realm.filter(|_| cx.audit.realm.is_empty()) {
+        cx.audit.realm = realm.as_str().into();
+    } else if let Some(token) = cx.view.token(serial) {
+        audit_realms(&mut cx.audit, &token);
     }
 }
 
@@ -217,6 +230,7 @@ impl Request for CheckStatus {
         if let Some(token) = token {
             let auth = AuthContext::direct(cx, EntryPoint::Validate, login_user.as_known_user());
             let realm = origin::realm(cx, &requested.into());
+            audit_realm(cx, realm.as_ref(), &token.serial);
             let claim = Claim {
                 user: &login_user,
                 token: Some(&token.serial),
@@ -228,6 +242,10 @@ impl Request for CheckStatus {
         if !verdict.accepted() {
             cx.audit.success = false;
             challenges.clear();
+        } else if let Some(answered) = answered
+            && polled_push::report(cx, &answered.transaction_id)?
+        {
+            append_audit_detail(cx, PUSH_CONFIRMED);
         }
         let detail = add_detail(cx, &login_user, verdict)?.detail;
         Ok(TransactionStatus { challenges, detail })
@@ -344,6 +362,9 @@ impl Request for CheckYubikey {
             }
         };
         let used = verdict.token.clone();
+        if let Some(used) = &used {
+            audit_realm(cx, None, &used.serial);
+        }
         let (accepted, detail) = (verdict.accepted(), add_detail(cx, &anonymous, verdict)?.detail);
         if !accepted {
             return Ok(YubikeyVerdict { accepted, owner: None, detail });

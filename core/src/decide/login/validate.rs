@@ -4,7 +4,9 @@
 
 mod by_serial;
 
+use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
+use crate::audit::source::SourceNote;
 use crate::decide::challenge::find_by_transaction;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserParams, UserResolution, non_empty, queue_key, tokens_of,
@@ -154,11 +156,10 @@ impl Check {
 
     /// Adds the RADIUS client and the Calling-Station-Id to the audit row.
     pub(super) fn add_source_to_audit_row(&self, cx: &mut Context<'_>) {
-        match (&self.source.radius_client, self.source.calling_station.as_ref().map(CallingStation::as_str)) {
-            (Some(gateway), Some(station)) => cx.note(&format!("gateway {gateway}, called from {station}")),
-            (Some(gateway), None) => cx.note(&format!("gateway {gateway}")),
-            (None, Some(station)) => cx.note(&format!("called from {station}")),
-            (None, None) => {}
+        let station = self.source.calling_station.as_ref().map(CallingStation::as_str);
+        let source = SourceNote { radius_client: self.source.radius_client.as_deref(), station };
+        if let Some(note) = source.text() {
+            cx.note(&note);
         }
     }
 
@@ -195,6 +196,10 @@ impl Check {
     /// Sets how long to wait for push confirmation. A request does not wait if it has a transaction ID or only triggers
     /// a challenge, because its client can poll instead.
     pub(super) fn with_push_wait(&self, cx: &mut Context<'_>, verdict: Verdict) -> Result<Verdict, Stop> {
+        if self.follows_wait {
+            cx.login.step.take_if(|step| *step == Step::Waiting);
+            return Ok(Verdict { challenge: None, ..verdict });
+        }
         let is_login = self.pass.is_some() && non_empty(self.transaction_id.as_deref()).is_none();
         let wait = if is_login { self.push_wait_seconds(cx, &verdict)? } else { None };
         Ok(Verdict { wait, ..verdict })

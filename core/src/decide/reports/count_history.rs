@@ -5,7 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::enrollment::{awaits_setup, stored_awaits_setup};
 use super::token_counts::{Counts, TokenCounter, TokenStatus, for_each_token_in_realm, is_in_realm};
+use crate::audit::detail::format_token_count;
 use crate::audit::{HistoryRow, ReportRowV1};
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::local_time;
@@ -64,7 +66,10 @@ pub(crate) fn record_count_changes(cx: &mut Context<'_>) -> Result<(), Stop> {
 fn affects_counts(change: &TokenChange) -> bool {
     match (&change.before, &change.after) {
         (Some(before), Some(after)) => {
-            before.active != after.active || before.owner != after.owner || before.realms != after.realms
+            before.active != after.active
+                || before.owner != after.owner
+                || before.realms != after.realms
+                || awaits_setup(before) != awaits_setup(after)
         }
         (None, None) => false,
         (Some(_), None) | (None, Some(_)) => true,
@@ -79,10 +84,6 @@ fn counted_realms(token: &TokenV1) -> Vec<RealmName> {
 pub(crate) fn token_count(cx: &Context<'_>) -> usize {
     let state = cx.view.untracked_state();
     TokenType::ALL.iter().map(|known| state.index_len(&IndexKey::TokensOfType(*known))).sum()
-}
-
-pub(crate) fn format_token_count(tokens: usize) -> String {
-    format!("tokennum = {tokens}")
 }
 
 /// Adds the total token count to the audit row.
@@ -119,12 +120,13 @@ fn count(
     let mut tally = TokenCounter::default();
     for_each_token_in_realm(state, realm, &mut |serial, token| {
         if !changed.contains(serial) {
-            tally.add(statuses, token);
+            tally.add(statuses, token, stored_awaits_setup(state, serial, token));
         }
     });
-    for token in changes.iter().filter_map(|change| change.after.as_deref()).map(TokenHead::from) {
-        if is_in_realm(&token, realm) {
-            tally.add(statuses, &token);
+    for token in changes.iter().filter_map(|change| change.after.as_deref()) {
+        let head = TokenHead::from(token);
+        if is_in_realm(&head, realm) {
+            tally.add(statuses, &head, awaits_setup(token));
         }
     }
     tally.counts(statuses)

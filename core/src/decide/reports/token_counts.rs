@@ -10,7 +10,7 @@ use crate::user::{Owner, RealmName};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TokenStatus {
-    /// Count owners instead of tokens.
+    /// Count enrolled owners instead of tokens.
     users: bool,
     active: Option<bool>,
     assigned: Option<bool>,
@@ -104,10 +104,15 @@ pub(crate) struct TokenCounter {
 }
 
 impl TokenCounter {
-    pub(crate) fn add(&mut self, statuses: &BTreeSet<TokenStatus>, token: &TokenHead<'_>) {
+    pub(crate) fn add(
+        &mut self,
+        statuses: &BTreeSet<TokenStatus>,
+        token: &TokenHead<'_>,
+        awaits_setup: bool,
+    ) {
         for status in statuses {
             if status.users {
-                self.owners.extend(token.owner.map(OwnerHead::to_owner));
+                self.owners.extend(token.owner.filter(|_| !awaits_setup).map(OwnerHead::to_owner));
             } else if status.matches(token) {
                 *self.tokens.entry(*status).or_default() += 1;
             }

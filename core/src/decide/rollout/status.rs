@@ -1,8 +1,8 @@
 //! A user's enrollment status.
 
-use crate::decide::tokens::trust::has_completed_enrollment;
+use crate::decide::reports::enrollment::stored_awaits_setup;
 use crate::decide::usage::lockout::effective_fail_count;
-use crate::record::{Key, Record, TokenHead, TokenType};
+use crate::record::TokenHead;
 use crate::state::{ReadUsage, StateRead};
 use crate::time::UnixMillis;
 use crate::validity_date::parse_validity;
@@ -44,7 +44,7 @@ impl UserStatus {
         usage: ReadUsage<'_>,
         now: UnixMillis,
     ) -> Self {
-        if token.info.is_unverified || awaits_device(state, serial, token) {
+        if stored_awaits_setup(state, serial, token) {
             return Self::NotEnrolled;
         }
         let end = token.info.validity_end.and_then(|end| parse_validity(end.as_str()));
@@ -54,16 +54,6 @@ impl UserStatus {
         let is_locked = effective_fail_count(token.fail_count_max, &usage(), now) >= token.fail_count_max;
         if is_locked { Self::Locked } else { Self::Enrolled }
     }
-}
-
-/// Returns true for a phone or security key that was never paired. Decoding a whole token is slow, so the common cases
-/// are ruled out first.
-fn awaits_device(state: &dyn StateRead, serial: &str, token: &TokenHead<'_>) -> bool {
-    if token.active || matches!(token.token_type, TokenType::Hmac | TokenType::Totp) {
-        return false;
-    }
-    let record = state.record(&Key::Token(serial.into())).map(|slot| slot.record);
-    matches!(record, Some(Record::Token(token)) if !has_completed_enrollment(&token))
 }
 
 /// The number of users with each status.

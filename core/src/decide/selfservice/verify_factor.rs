@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::rights;
 use crate::audit::CHALLENGE_CREATED;
+use crate::audit::detail::{PUSH_CONFIRMED, Step};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::challenge;
@@ -145,6 +146,7 @@ impl SelfServiceAction for VerifyFactor {
             || types.iter().any(|known| known.rules().profile().modes == LoginModes::Challenge);
         let verdict = match &self.step {
             VerifyStep::Challenge if !needs_challenge => {
+                cx.login.step = Some(Step::Intermediate);
                 let factor_prompt = Some(FactorPrompt { challenge: None, prompt: PROMPT, types });
                 return Ok(VerifyOutcome { prompt: factor_prompt, ..VerifyOutcome::default() });
             }
@@ -380,7 +382,7 @@ fn collect_phone_response(
         if is_unverified(&token.info) {
             pending::finish(cx, &session.user, serial)?;
         }
-        append_audit_detail(cx, "confirmed on the phone");
+        append_audit_detail(cx, PUSH_CONFIRMED);
         return Ok(Verdict::verified_by(used));
     }
     cx.record_failure_reason(FailureReason::PushNotConfirmed);

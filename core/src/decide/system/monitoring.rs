@@ -6,6 +6,7 @@ use super::settings::flat_config;
 use super::subscription::{installed_license, license_problem};
 use crate::context::{Context, Request};
 use crate::decide::directory::user_listing::list_users;
+use crate::decide::reports::enrollment::stored_awaits_setup;
 use crate::decide::reports::token_counts::{
     Counts, TokenCounter, TokenStatus, for_each_token, for_each_token_in_realm, is_in_realm,
 };
@@ -33,6 +34,9 @@ pub struct TokenStats {
     /// Totals across all realms. A token in several realms is counted once.
     pub summary: Counts,
     pub realms: Vec<(RealmName, Counts)>,
+    /// How many of the inactive tokens await their setup, by realm and in total.
+    pub pending: BTreeMap<RealmName, u64>,
+    pub pending_total: u64,
 }
 
 /// Parses a comma-separated list of statuses, skipping contradictory ones.
@@ -63,21 +67,28 @@ impl Request for CountTokens {
         let mut summary = TokenCounter::default();
         let mut tallies: Vec<(RealmName, TokenCounter)> =
             realms.into_iter().map(|realm| (realm, TokenCounter::default())).collect();
-        for_each_token(cx.view.untracked_state(), &mut |_, token| {
+        let (state, mut pending, mut pending_total) = (cx.view.untracked_state(), BTreeMap::new(), 0);
+        for_each_token(state, &mut |serial, token| {
+            let awaits_setup = stored_awaits_setup(state, serial, token);
+            let is_pending = awaits_setup && !token.active;
             let mut counted = false;
             for (realm, tally) in &mut tallies {
                 if is_in_realm(token, realm) {
-                    tally.add(&requested, token);
+                    tally.add(&requested, token, awaits_setup);
+                    if is_pending {
+                        *pending.entry(realm.clone()).or_default() += 1;
+                    }
                     counted = true;
                 }
             }
             if counted {
-                summary.add(&requested, token);
+                summary.add(&requested, token, awaits_setup);
+                pending_total += u64::from(is_pending);
             }
         });
         cx.audit.success = true;
         let realms = tallies.into_iter().map(|(realm, tally)| (realm, tally.counts(&requested))).collect();
-        Ok(TokenStats { summary: summary.counts(&requested), realms })
+        Ok(TokenStats { summary: summary.counts(&requested), realms, pending, pending_total })
     }
 }
 

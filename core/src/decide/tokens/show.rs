@@ -21,13 +21,13 @@ use std::sync::Arc;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::UserParams;
+use crate::decide::reports::enrollment::stored_awaits_setup;
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question, SerialPage};
 use crate::record::{Key, OwnerHead, RawStr, TokenHead, TokenType, UsageV1};
 use crate::resolver_name::name_from_spec;
 use crate::state::ReadUsage;
-use crate::time::UnixMillis;
 use crate::user::{Owner, RealmName, Serial};
 use crate::wildcard::matches_pattern;
 
@@ -269,13 +269,14 @@ impl ShowTokens {
     /// Adds the token to the per-state counts and returns true if it passes the state filter.
     fn count_and_filter_state(
         &self,
-        token: &TokenHead<'_>,
+        cx: &Context<'_>,
+        (serial, token): (&str, &TokenHead<'_>),
         usage: LazyUsage<'_>,
-        now: UnixMillis,
         groups: &mut GroupCounts,
     ) -> bool {
         let Some(requested) = &self.groups else { return true };
-        let group = TokenGroup::from_token(token, usage, now);
+        let group = TokenGroup::from_token(token, usage, cx.facts.now)
+            .or_pending(|| stored_awaits_setup(cx.view.untracked_state(), serial, token));
         groups.add(group);
         requested.is_empty() || requested.contains(&group)
     }
@@ -298,7 +299,7 @@ impl ShowTokens {
             let usage: LazyUsage<'_> = &usage;
             if requested.is_none_or(|pattern| matches_pattern(pattern, serial))
                 && passes(serial, token)
-                && self.count_and_filter_state(token, usage, now, groups)
+                && self.count_and_filter_state(cx, (serial, token), usage, groups)
             {
                 let (rank, text) = sort_by.sort_key(token, usage, now);
                 found.push(Candidate { serial, created, owner: token.owner, rank, text });

@@ -15,15 +15,11 @@ use std::sync::Arc;
 use super::verify_enrollment::is_unverified;
 use crate::context::{Context, TRUST_LEVEL};
 use crate::decide::directory::user::{KnownUser, realms_of};
+pub(crate) use crate::decide::reports::enrollment::has_completed_enrollment;
 use crate::policy::NO_REALM;
 use crate::record::{IndexKey, Key, Record, TokenIssuer, TokenTrustV1, TokenV1, TrustLevel};
 use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver};
-use crate::token::phone::WAS_PAIRED_KEY;
 use crate::user::{Owner, RealmName, Serial, UNIQUE_ID_LENGTH};
-
-pub(crate) fn has_completed_enrollment(token: &TokenV1) -> bool {
-    token.token_type.rules().pending_state(&token.info).is_none() || token.info.contains_key(WAS_PAIRED_KEY)
-}
 
 pub(crate) fn is_factor(token: &TokenV1) -> bool {
     token.owner.is_some() && !is_unverified(&token.info) && has_completed_enrollment(token)

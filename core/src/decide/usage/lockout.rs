@@ -17,7 +17,6 @@ use crate::decide::directory::user::KnownUser;
 use crate::decide::pin::policy_realms;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
 use crate::decision::Stop;
-use crate::event::catalogue::{TOKEN_LOCK_ACTION, UNFAMILIAR_LOCK_ACTION};
 use crate::policy::NO_REALM;
 use crate::policy::catalogue::authentication::LOCK_ENDS;
 use crate::record::{InfoValue, TokenInfo, TokenV1, UnfamiliarFailuresV1, UsageV1};
@@ -144,7 +143,7 @@ pub(crate) fn record_failure(
     }
     failed.fail_count = failed.fail_count.saturating_add(1);
     if failed.fail_count == limit {
-        audit_lock(cx, TOKEN_LOCK_ACTION, (serial, token));
+        audit_lock(cx, "token/lock", (serial, token));
     }
     if failed.fail_count < limit || limit == 0 {
         return Ok(());
@@ -192,7 +191,7 @@ pub(crate) fn record_unfamiliar_failure(
     failures.fail_count = failures.fail_count.saturating_add(1);
     if failures.fail_count >= limit {
         cx.note(&format!("token {serial} is locked for unfamiliar networks"));
-        audit_lock(cx, UNFAMILIAR_LOCK_ACTION, (serial, token));
+        audit_lock(cx, "token/lock_unfamiliar", (serial, token));
         set_lock_end(cx, user, (serial, token), &mut failures)?;
     }
     unfamiliar::store_failure(cx, serial, limit, failures);

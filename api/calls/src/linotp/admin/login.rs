@@ -11,7 +11,7 @@ use tessera_api_http::reply::{self, Message, Reply, ReplyOutcome};
 use tessera_core::decide::admins::session::{
     AdminLogin, AdminLoginResult, AuthenticatedAdmin, ExplainedAdminLogin,
 };
-use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
+use tessera_core::decide::login::admin_mfa::{FirstFactor, SecondFactor, SecondFactorResult};
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::secret::SecretText;
@@ -68,7 +68,7 @@ pub(crate) async fn sign_in(
     second: Option<(SecretText, Option<String>)>,
 ) -> Result<Result<AuthenticatedAdmin, Rejection>, Failure> {
     let request = ExplainedAdminLogin(AdminLogin { login: login.to_owned(), password });
-    let admin = match call.run(EitherReading { request, alternative }).await {
+    let admin = match call.run(FirstFactor(EitherReading { request, alternative })).await {
         Ok(AdminLoginResult::Accepted(admin)) => admin,
         Ok(AdminLoginResult::Unavailable)
         | Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => return Err(outage()),

@@ -6,10 +6,10 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_api_ops::audit::last_login;
+use tessera_api_ops::audit::recent::{Unread, newest_rows};
+use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::timestamp;
-use tessera_core::audit::{HistoryRow, LoginLabels};
 use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, Diagnosis, DiagnosisReason};
 use tessera_core::decide::protection::status::UnfamiliarAttempts;
 use tessera_node::audit::AuditLogRow;
@@ -36,8 +36,11 @@ struct LoginDiagnosisResponse {
     /// Settings and policy actions that let unknown users, or users without a token, log in.
     rules: Vec<&'static str>,
     tokens: Vec<Token>,
-    /// The last login in the audit log; `null` if there is none or the caller may not view the log.
+    /// The last login in the audit log; `null` if there is none or it is unknown.
     last_login: Option<LastLogin>,
+    /// Present if the audit log was not read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_login_unknown: Option<UnknownLastLogin>,
     /// The networks from which the user has logged in with a second factor.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     familiar_networks: Vec<String>,
@@ -84,9 +87,16 @@ struct LastLogin {
     client: String,
 }
 
+#[derive(Serialize, JsonSchema)]
+struct UnknownLastLogin {
+    /// `denied` or `unavailable`.
+    kind: &'static str,
+    message: String,
+}
+
 pub(crate) const WHY: Doc =
     Doc::new("Explains why a user cannot log in.", &[value::<LoginDiagnosisResponse>()])
-        .notes("Tessera extension. `last_login` is included only if you may read the audit log.")
+        .notes("Tessera extension. `last_login` needs `admin/checkstatus` for the user, or `audit/view`.")
         .with_params(&[
             USER,
             &[optional(
@@ -106,13 +116,13 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         has_former_factor,
         rules,
         tokens,
-        can_view_audit_log,
+        logins,
         protection,
         ..
     } = call.run(request).await?;
-    let last_login = match &realm {
-        Some(realm) if can_view_audit_log => last_login::find(&call, &login, realm).await?,
-        Some(_) | None => None,
+    let (last_login, unread) = match newest_rows(&call.shared.node, logins, 1).await {
+        Ok(mut rows) => (rows.pop(), None),
+        Err(unread) => (None, Some(unread)),
     };
     Ok(reply::value(LoginDiagnosisResponse {
         reason: reason.name(),
@@ -123,6 +133,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         rules,
         tokens: tokens.into_iter().map(Token::from).collect(),
         last_login: last_login.map(LastLogin::from),
+        last_login_unknown: unread.map(UnknownLastLogin::from),
         familiar_networks: protection.familiar_networks.iter().map(ToString::to_string).collect(),
         unfamiliar_failures: protection.tokens.into_iter().map(UnfamiliarFailures::from).collect(),
     }))
@@ -152,12 +163,22 @@ impl From<UnfamiliarAttempts> for UnfamiliarFailures {
     }
 }
 
+impl From<Unread> for UnknownLastLogin {
+    fn from(unread: Unread) -> Self {
+        match unread {
+            Unread::Denied => {
+                Self { kind: "denied", message: "you may not see this user's logins".to_owned() }
+            }
+            Unread::Unavailable(message) => Self { kind: "unavailable", message },
+        }
+    }
+}
+
 impl From<AuditLogRow> for LastLogin {
     fn from(AuditLogRow { row, .. }: AuditLogRow) -> Self {
-        let login = LoginLabels::from_history(&[HistoryRow::Audit(row.clone())]);
         Self {
             time: timestamp(row.at),
-            result: login.map_or("rejected", |login| login.result),
+            result: row.login_result().map_or("rejected", LoginResult::name),
             reason: row.failure_reason().map(FailureReason::code),
             detail: row.action_detail.into(),
             serial: row.serial.into(),

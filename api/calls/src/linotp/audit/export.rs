@@ -11,6 +11,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Content, Doc, Number, optional};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{ChunkSender, ChunkedBody, Reply, to_single_line_json};
+use tessera_api_ops::audit::search_failure;
 use tessera_core::audit::signature::SealV1;
 use tessera_core::decide::admins::audit_access::ViewAudit;
 use tessera_node::audit::AuditLogReader;
@@ -32,7 +33,7 @@ pub(crate) async fn export(call: Call) -> Result<Reply, Failure> {
     if let Err(error) = call.shared.node.sign_audit_head().await {
         tracing::warn!(error = %error, "failed to sign the audit log before an export");
     }
-    let audit_log = call.shared.node.audit_log().await?;
+    let audit_log = call.shared.node.audit_log().await.map_err(search_failure)?;
     call.run(ViewAudit::default()).await?;
     // On a busy cluster, more rows have arrived since that signature.
     let end = call.shared.node.sign_audit_position(audit_log.head()).ok();

@@ -26,7 +26,7 @@ struct AuditStatus {
     retention_days: Option<u64>,
     /// `null` means no limit.
     retention_rows: Option<u64>,
-    /// Includes gaps that retention has passed.
+    /// The gaps that retention has not passed.
     gaps: Vec<AuditGap>,
 }
 
@@ -35,7 +35,8 @@ pub(crate) const STATUS: Doc =
 
 pub(crate) async fn status(call: Call) -> Result<Reply, Failure> {
     call.run(ViewAudit::default()).await?;
-    let extent = call.shared.node.audit_log().await?.extent().await.map_err(search_failure)?;
+    let extent =
+        call.shared.node.audit_log().await.map_err(search_failure)?.extent().await.map_err(search_failure)?;
     let retention = call.shared.node.configuration().settings.audit_retention();
     Ok(reply::value(AuditStatus {
         first: extent.oldest.map(|(number, _)| number),

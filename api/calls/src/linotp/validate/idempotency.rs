@@ -8,7 +8,7 @@ use tessera_core::context::Request;
 use tessera_core::decide::login::validate::{Check, Verdict};
 use tessera_core::decision::Refusal;
 
-use super::push_wait::{self, PhoneConfirmation};
+use super::push_wait;
 
 pub(super) enum CheckOutcome {
     Verdict(Box<Verdict>),
@@ -26,9 +26,8 @@ where
     let outcome = decide(call, request).await?;
     let CheckOutcome::Verdict(verdict) = &outcome else { return Ok(outcome) };
     match push_wait::await_phone(call, verdict).await? {
-        PhoneConfirmation::NotRequired => Ok(outcome),
-        PhoneConfirmation::Confirmed(check) => decide(call, wrap(*check)).await,
-        PhoneConfirmation::Unconfirmed => Ok(CheckOutcome::Verdict(Box::default())),
+        None => Ok(outcome),
+        Some(check) => decide(call, wrap(*check)).await,
     }
 }
 

@@ -9,26 +9,15 @@ use tessera_core::secret::SecretText;
 
 use super::login_source::source;
 
-/// The result of waiting for confirmation on a phone.
-pub(crate) enum PhoneConfirmation {
-    /// No policy requires waiting.
-    NotRequired,
-    /// The user confirmed. Run the contained check to complete the login.
-    Confirmed(Box<Check>),
-    /// Declined or timed out.
-    Unconfirmed,
-}
-
-/// Waits for the user to confirm the login on their phone, if a policy requires waiting.
-pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneConfirmation, Failure> {
-    let Some((token, seconds)) = verdict.pending_push() else { return Ok(PhoneConfirmation::NotRequired) };
+/// Waits for the user to confirm the login on their phone, if a policy requires waiting. Returns the check that
+/// then accepts or rejects the login.
+pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<Option<Box<Check>>, Failure> {
+    let Some((token, seconds)) = verdict.pending_push() else { return Ok(None) };
     let limit = Duration::from_secs(seconds);
     call.extend_timeout(limit);
     // Boxed to keep the future small for logins that do not wait.
-    if !Box::pin(call.shared.node.wait_for_confirmation(&token.transaction_id, limit)).await? {
-        return Ok(PhoneConfirmation::Unconfirmed);
-    }
-    Ok(PhoneConfirmation::Confirmed(Box::new(Check {
+    Box::pin(call.shared.node.wait_for_confirmation(&token.transaction_id, limit)).await?;
+    Ok(Some(Box::new(Check {
         user: call.user(),
         pass: Some(SecretText::default()),
         serial: Some(token.serial.to_string()),
@@ -36,6 +25,7 @@ pub(crate) async fn await_phone(call: &Call, verdict: &Verdict) -> Result<PhoneC
         // Derive a new idempotency key, because the client's key was already used to issue the challenge. The
         // derivation is deterministic, so that a retry on another node gets the same result.
         idempotency_key: call.idempotency_key.as_ref().map(|key| format!("{key} {}", token.transaction_id)),
+        follows_wait: true,
         source: source(call),
         ..Check::default()
     })))

@@ -12,7 +12,7 @@ use tessera_core::decide::login::validate::{CheckSaml, SamlVerdict};
 
 use super::check::{self, OPTIONS};
 use super::detail_schema::DetailSchema;
-use super::push_wait::{self, PhoneConfirmation};
+use super::push_wait;
 use super::response::{login_failed, render_as};
 
 #[derive(Serialize, JsonSchema)]
@@ -52,8 +52,7 @@ pub(crate) async fn samlcheck(mut call: Call) -> Result<Reply, Failure> {
 async fn run(call: &Call, request: CheckSaml) -> Result<SamlVerdict, Failure> {
     let result = call.run(request).await?;
     match push_wait::await_phone(call, &result.verdict).await? {
-        PhoneConfirmation::NotRequired => Ok(result),
-        PhoneConfirmation::Confirmed(check) => call.run(CheckSaml(*check)).await,
-        PhoneConfirmation::Unconfirmed => Ok(SamlVerdict::default()),
+        None => Ok(result),
+        Some(check) => call.run(CheckSaml(*check)).await,
     }
 }

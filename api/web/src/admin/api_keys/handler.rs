@@ -137,7 +137,7 @@ async fn last_use(call: &Call, now: UnixMillis, name: &str) -> Result<Option<Uni
         take: 1,
         ..Query::default()
     };
-    let audit_log = call.shared.node.audit_log().await?;
+    let audit_log = call.shared.node.audit_log().await.map_err(search_failure)?;
     let found = audit_log.search(query).await.map_err(search_failure)?;
     let rows = audit_log.rows(found.row_numbers).await.map_err(search_failure)?;
     Ok(rows.first().map(|row| row.row.at))

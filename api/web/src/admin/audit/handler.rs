@@ -5,6 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::audit::{filter, find, search_failure};
 use tessera_core::audit::AuditRowV1;
+use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::search::Query;
 use tessera_core::time::UnixMillis;
 use tessera_node::audit::AuditLogRow;
@@ -45,7 +46,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
             .as_ref()
             .and_then(|extent| extent.oldest)
             .map(|(_, at)| format_absolute(ctx.language, &ctx.zone, at)),
-        lost_rows: extent.map_or(0, |extent| extent.lost_rows()),
+        lost_rows: extent.map(|extent| extent.lost_rows()),
         search: &search,
         login_filter: search
             .logins
@@ -79,7 +80,7 @@ fn to_row(call: &Call, AuditLogRow { number, row, integrity_verified: proven }: 
 
 /// Returns the actor and the target of an entry.
 fn actor_and_target(row: &AuditRowV1, kind: &EventKind) -> (String, String) {
-    if &*row.action == "admin/login" {
+    if row.class() == Some(ActionClass::AdminSignIn) {
         return (row.user.to_string(), row.serial.to_string());
     }
     let user = match &*row.realm {

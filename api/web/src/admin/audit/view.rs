@@ -73,7 +73,8 @@ pub(crate) struct AuditPage<'a> {
     pub(crate) until: u64,
     /// The time of the oldest entry in the whole log.
     pub(crate) oldest: Option<String>,
-    pub(crate) lost_rows: u64,
+    /// `None` if the extent of the log could not be read.
+    pub(crate) lost_rows: Option<u64>,
 }
 
 impl AuditPage<'_> {
@@ -99,12 +100,15 @@ impl AuditPage<'_> {
                         (self.pager.links(language, &format!("{}until={}&page=", self.url(self.search.events), self.until)))
                     }
                 }
+                @if self.lost_rows.is_none() {
+                    p.problem { (language.say("Failed to check whether the log is complete.", "Ob das Log vollständig ist, ließ sich nicht prüfen.")) }
+                }
                 @if let Some(oldest) = &self.oldest {
                     p.soft.small {
                         (say!(language, "The log reaches back to {oldest}.", "Das Log reicht zurück bis {oldest}."))
-                        @if self.lost_rows > 0 {
+                        @if let Some(lost_rows @ 1..) = self.lost_rows {
                             " " a href="/manage/audit?q=audit/gap" {
-                                (say!(language, "Lost entries: {0}", "Verlorene Einträge: {0}", language.number(self.lost_rows)))
+                                (say!(language, "Lost entries: {0}", "Verlorene Einträge: {0}", language.number(lost_rows)))
                             }
                         }
                     }
@@ -357,7 +361,7 @@ mod tests {
             pager,
             until: 7,
             oldest: None,
-            lost_rows: 0,
+            lost_rows: Some(0),
         }
         .render(language)
         .0

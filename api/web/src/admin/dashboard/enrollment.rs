@@ -21,6 +21,7 @@ pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverag
     let figure = |url, figure: &str, caption: &str| {
         let is_complete = realms.iter().all(|realm| realm.is_complete);
         let caption = if is_complete { caption } else { incomplete_label(language) };
+        let figure = if is_complete || sum(|counts| counts.total()) > 0 { figure } else { "?" };
         coverage.render(language, |_| key_figure(Some(url), figure, caption))
     };
     let (enrolled, total) = (sum(|counts| counts.token_holders()), sum(|counts| counts.total()));

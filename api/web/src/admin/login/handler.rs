@@ -12,7 +12,7 @@ use tessera_api_http::reply::{Reply, ReplyOutcome, see_other, web_page};
 use tessera_core::decide::admins::session::{
     AdminLogin, AdminLoginResult, AuthenticatedAdmin, ExplainedAdminLogin, RevokeSession,
 };
-use tessera_core::decide::login::admin_mfa::{SecondFactor, SecondFactorResult};
+use tessera_core::decide::login::admin_mfa::{FirstFactor, SecondFactor, SecondFactorResult};
 use tessera_core::decision::Refusal;
 
 use super::view::{LoginPage, Problem, SecondFactorPage};
@@ -38,7 +38,7 @@ pub(crate) async fn login(mut call: Call) -> Result<Reply, Failure> {
         return Ok(page(&call, &LoginPage { login: &login, next: &next, problem }));
     };
     let request = ExplainedAdminLogin(AdminLogin { login: login.clone(), password });
-    let admin = match call.run_as_action(LOGIN_AUDIT_ACTION, request).await {
+    let admin = match call.run_as_action(LOGIN_AUDIT_ACTION, FirstFactor(request)).await {
         Ok(AdminLoginResult::Accepted(admin)) => admin,
         Ok(AdminLoginResult::Unavailable)
         | Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => {

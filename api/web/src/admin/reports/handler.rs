@@ -1,20 +1,23 @@
 //! `/manage/reports`: current and historical token and user counts.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::reporting::trend::{TrendPeriod, delete_old_reports, trends};
+use tessera_api_ops::user_status;
 use tessera_core::decide::reports::count_history::ReportedStatuses;
 use tessera_core::decide::reports::token_counts::{Counts, TokenStatus};
+use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::system::monitoring::{CountTokens, CountUsers};
 use tessera_core::policy::NO_REALM;
 use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::user::RealmName;
 
-use super::view::{RealmCounts, Reports, TrendChart, TrendSection};
+use super::view::{EnrolledUsers, RealmCounts, Reports, TrendChart, TrendSection};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::Timestamp;
@@ -26,6 +29,8 @@ const PAGE: &str = "/manage/reports";
 const DAY_MS: u64 = 86_400_000;
 /// Age in days of the cutoff date that the dialog for deleting old reports suggests.
 const DEFAULT_RETENTION_DAYS: u64 = 365;
+/// How long the page waits for the resolvers' user lists.
+const COVERAGE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Matches all realms, and tokens without a realm.
 const ALL_REALMS: &str = "*";
 
@@ -88,9 +93,14 @@ async fn current_counts(
     }
     let (realms, status) = (ALL_REALMS.to_owned(), "active,assigned".to_owned());
     let found = call.run_as_action("monitoring/tokens", CountTokens { realms, status }).await?;
-    let mut all = realm_counts(&found.summary);
-    let mut rows: Vec<(String, RealmCounts)> =
-        found.realms.iter().map(|(realm, counts)| (name(realm), realm_counts(counts))).collect();
+    let mut all = realm_counts(&found.summary, found.pending_total);
+    let row = |(realm, counts): &(RealmName, Counts)| {
+        (name(realm), realm_counts(counts, found.pending.get(realm).copied().unwrap_or(0)))
+    };
+    let mut rows: Vec<(String, RealmCounts)> = found.realms.iter().map(row).collect();
+    if ctx.has_right("admin/userlist") {
+        all.enrolled = add_enrolled_users(call, &mut rows).await;
+    }
     if call.params.text("people") == Some("yes") && ctx.has_right("monitoring/userinfo") {
         // A resolver can be in several realms. Count its users only once.
         let mut per_resolver = BTreeMap::new();
@@ -107,12 +117,34 @@ async fn current_counts(
     Ok(Some((rows, all)))
 }
 
-fn realm_counts(counts: &Counts) -> RealmCounts {
+/// Adds the dashboard's numbers to the rows, and returns their total.
+async fn add_enrolled_users(call: &Call, rows: &mut [(String, RealmCounts)]) -> EnrolledUsers {
+    let coverage = tokio::time::timeout(COVERAGE_TIMEOUT, Box::pin(user_status::coverage(call))).await;
+    let Ok(Ok(mut realms)) = coverage else {
+        rows.iter_mut().for_each(|(_, counts)| counts.enrolled = EnrolledUsers::Unknown);
+        return EnrolledUsers::Unknown;
+    };
+    let sum = |realms: &[RealmCoverage]| match realms.iter().all(|realm| realm.is_complete) {
+        true => EnrolledUsers::Counted(realms.iter().map(|realm| realm.counts.token_holders()).sum()),
+        false => EnrolledUsers::Unknown,
+    };
+    realms.retain(|found| rows.iter().any(|(name, _)| name == found.realm.as_str()));
+    for (name, counts) in rows {
+        if let Some(found) = realms.iter().find(|found| found.realm.as_str() == name) {
+            counts.enrolled = sum(std::slice::from_ref(found));
+        }
+    }
+    sum(&realms)
+}
+
+fn realm_counts(counts: &Counts, pending: u64) -> RealmCounts {
     let count =
         |name| TokenStatus::parse(name).and_then(|status| counts.get(&status)).copied().unwrap_or_default();
     RealmCounts {
         tokens: count("total"),
         enabled: count("active"),
+        pending,
+        enrolled: EnrolledUsers::NotCounted,
         assigned: count("assigned"),
         owner_count: count("total users"),
         users: None,
@@ -126,7 +158,7 @@ struct TrendData {
     days: u64,
     step_starts: Vec<Timestamp>,
     trends: Vec<TrendChart>,
-    reporting_enabled: bool,
+    reporting_enabled: Option<bool>,
 }
 
 impl TrendData {
@@ -141,9 +173,9 @@ impl TrendData {
                         ReportedStatuses { realms: ALL_REALMS.to_owned() },
                     )
                     .await?;
-                reported.iter().any(|(_, statuses)| !statuses.is_empty())
+                Some(reported.iter().any(|(_, statuses)| !statuses.is_empty()))
             }
-            false => true,
+            false => None,
         };
         let realm_trends = found.into_iter().map(|(realm, trend)| TrendChart {
             realm: name(&realm),

@@ -7,10 +7,24 @@ use tessera_api_http::say;
 use crate::components::form::{dropdown, text, url_encode};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field};
 
+/// The dashboard's "Users with a token".
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum EnrolledUsers {
+    /// The row has no users that the caller may list.
+    #[default]
+    NotCounted,
+    /// A resolver did not list all of its users.
+    Unknown,
+    Counted(u64),
+}
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct RealmCounts {
     pub(crate) tokens: u64,
     pub(crate) enabled: u64,
+    /// Tokens that await their setup.
+    pub(crate) pending: u64,
+    pub(crate) enrolled: EnrolledUsers,
     pub(crate) assigned: u64,
     pub(crate) owner_count: u64,
     /// Number of users in the resolvers, or `None` if not counted.
@@ -39,8 +53,8 @@ pub(crate) struct TrendSection<'a> {
     pub(crate) days: u64,
     pub(crate) step_starts: &'a [Timestamp],
     pub(crate) trends: &'a [TrendChart],
-    /// Whether a policy enables reporting.
-    pub(crate) is_recorded: bool,
+    /// Whether a policy enables reporting; `None` if the caller may not view policies.
+    pub(crate) is_recorded: Option<bool>,
     pub(crate) may_export: bool,
     pub(crate) may_purge: bool,
     /// The suggested cutoff date, if the delete dialog is open.
@@ -68,7 +82,7 @@ const STATES: [(&str, [&str; 2]); 6] = [
     ("inactive", ["Disabled tokens", "Deaktivierte Token"]),
     ("assigned", ["Assigned tokens", "Zugewiesene Token"]),
     ("unassigned", ["Unassigned tokens", "Nicht zugewiesene Token"]),
-    ("total users", ["Users with tokens", "Benutzer mit Token"]),
+    ("total users", ["Token owners", "Token-Besitzer"]),
 ];
 
 fn realm(language: Language, name: &str) -> &str {
@@ -99,12 +113,21 @@ impl Reports<'_> {
     fn current_counts_section(&self, language: Language, rows: &[(String, RealmCounts)]) -> Markup {
         let has_user_counts = self.totals.users.is_some();
         let line = |name: &str, counts: &RealmCounts| {
-            let RealmCounts { tokens, enabled, assigned, owner_count: owners, users } = *counts;
-            let (disabled, unassigned) = (tokens.saturating_sub(enabled), tokens.saturating_sub(assigned));
+            let RealmCounts { tokens, enabled, pending, enrolled, assigned, owner_count: owners, users } =
+                *counts;
+            let (disabled, unassigned) =
+                (tokens.saturating_sub(enabled + pending), tokens.saturating_sub(assigned));
             html! {
                 tr {
                     th scope="row" { (name) }
-                    @for count in [tokens, enabled, disabled, assigned, unassigned, owners] { td.end { (language.number(count)) } }
+                    @for count in [tokens, enabled, disabled, pending, assigned, unassigned, owners] { td.end { (language.number(count)) } }
+                    td.end {
+                        @match enrolled {
+                            EnrolledUsers::NotCounted => { "–" }
+                            EnrolledUsers::Unknown => { (language.say("User list incomplete", "Liste unvollständig")) }
+                            EnrolledUsers::Counted(count) => { (language.number(count)) }
+                        }
+                    }
                     @if has_user_counts { td.end { (number(language, users)) } }
                 }
             }
@@ -127,15 +150,23 @@ impl Reports<'_> {
                                 th.end { (language.say("Tokens", "Token")) }
                                 th.end { (language.say("Enabled", "Aktiviert")) }
                                 th.end { (language.say("Disabled", "Deaktiviert")) }
+                                th.end { (language.say("Setup incomplete", "Nicht eingerichtet")) }
                                 th.end { (language.say("Assigned", "Zugewiesen")) }
                                 th.end { (language.say("Unassigned", "Nicht zugewiesen")) }
-                                th.end { (language.say("Users with tokens", "Benutzer mit Token")) }
+                                th.end { (language.say("Token owners", "Token-Besitzer")) }
+                                th.end { (language.say("Users with a token", "Benutzer mit Token")) }
                                 @if has_user_counts { th.end { (language.say("Users", "Benutzer")) } }
                             }
                         }
                         tbody { @for (name, counts) in rows { (line(realm(language, name), counts)) } }
                         @if rows.len() > 1 { tfoot { (line(language.say("Total", "Gesamt"), &self.totals)) } }
                     }
+                }
+                p.soft.small {
+                    (language.say(
+                        "Token owners include administrators, and accounts that are disabled or deleted in the directory.",
+                        "Zu den Token-Besitzern zählen auch Administratoren und im Verzeichnis deaktivierte oder gelöschte Konten.",
+                    ))
                 }
             }
         }
@@ -148,12 +179,14 @@ impl TrendSection<'_> {
         html! {
             section #past {
                 div.head { h2 { (language.say("Over time", "Verlauf")) } }
-                @if !self.is_recorded { (reporting_disabled_note(language)) }
+                @if self.is_recorded == Some(false) { (reporting_disabled_note(language)) }
                 @if has_data {
                     (self.filter_form(language))
                     (self.table(language))
                     (self.steps(language))
-                } @else if self.is_recorded {
+                } @else if self.is_recorded.is_none() {
+                    p.soft { (language.say("No counts are recorded. You may not see whether recording is on.", "Es sind keine Zahlen aufgezeichnet. Ob die Aufzeichnung läuft, dürfen Sie nicht sehen.")) }
+                } @else if self.is_recorded == Some(true) {
                     p.soft { (language.say("No counts have changed since recording began.", "Seit Beginn der Aufzeichnung gab es keine Änderungen.")) }
                 }
                 @if let Some(day) = self.purge_before {
@@ -328,7 +361,8 @@ mod tests {
     #[test]
     fn hides_sections_without_permission() {
         let page = |today| {
-            let all = RealmCounts { tokens: 3, enabled: 2, assigned: 1, owner_count: 1, users: None };
+            let all =
+                RealmCounts { tokens: 3, enabled: 2, assigned: 1, owner_count: 1, ..RealmCounts::default() };
             Reports { today, totals: all, may_count_users: false, history: None, problem: None, csrf: "" }
                 .render(Language::English)
                 .into_string()

@@ -5,7 +5,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 
 use super::view::{Owner, TokenPermissions};
-use crate::components::audit_event::{self, Event};
+use crate::components::audit_event::{self, RecentEvents};
 use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::token::{State, TokenTypeLabel, last_token_notice, undo_notice};
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
@@ -73,8 +73,7 @@ pub(crate) struct TokenDetail<'a> {
     pub(crate) fail_count: u32,
     pub(crate) created: Timestamp,
     /// How many days of the audit log were searched for each key's last use, or `None` if the caller may not view the
-    /// log.
-    pub(crate) events: Option<&'a [Event]>,
+    pub(crate) events: &'a RecentEvents,
     pub(crate) settings: &'a Settings,
     pub(crate) dialog: Dialog,
     pub(crate) problem: Option<&'a str>,
@@ -219,13 +218,14 @@ impl TokenDetail<'_> {
     }
 
     fn recent_activity(&self, language: Language) -> Markup {
-        let Some(events) = self.events else { return html! {} };
         html! {
             section {
-                h3 { (language.say("Recent activity", "Letzte Ereignisse")) }
-                @if events.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
-                (audit_event::list(language, events))
-                @if !events.is_empty() {
+                h3 {
+                    @if self.events.may_view_log { (language.say("Recent activity", "Letzte Ereignisse")) }
+                    @else { (language.say("Recent logins", "Letzte Anmeldungen")) }
+                }
+                (self.events.render(language, audit_event::list))
+                @if self.events.may_view_log {
                     p { a href={ "/manage/audit?q=" (url_encode(self.serial)) } { (language.say("All events", "Alle Ereignisse")) } }
                 }
             }

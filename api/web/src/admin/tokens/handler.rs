@@ -5,7 +5,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
-use tessera_core::audit::search::Column;
+use tessera_core::decide::admins::audit_access::VisibleTokenRows;
 use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
 use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenRow};
 use tessera_core::decide::users::search::UserSearchHit;
@@ -116,12 +116,12 @@ async fn render_page(
     problem: Option<(Dialog, String)>,
 ) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Tokens).await?;
-    let filters = [(Column::Serial, serial)];
-    let (token, events, found) = tokio::try_join!(
+    let (token, found) = tokio::try_join!(
         token(call, serial),
-        recent_events::newest_events(call, &ctx, &filters, false),
         Box::pin(Search::run(call, &ctx, (page_number(&call.params), ROWS_PER_PAGE))),
     )?;
+    let visible = call.run_as_action("admin/show", VisibleTokenRows(token.serial.clone())).await?;
+    let events = recent_events::newest_events(call, &ctx, visible).await;
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
     let (dialog, problem) = match problem {
         Some((dialog, text)) => (dialog, Some(text)),
@@ -136,7 +136,7 @@ async fn render_page(
         locked_until: token.locked_until.map(|until| ctx.timestamp(call, until)),
         fail_count: token.fail_count,
         created: ctx.timestamp(call, token.created_at),
-        events: events.as_deref(),
+        events: &events,
         settings: &row::settings(&token),
         dialog,
         problem: problem.as_deref(),
@@ -249,6 +249,6 @@ pub(crate) fn user_match(user: &UserSearchHit) -> UserMatch {
     }
 }
 
-fn token_counts_by_group(groups: GroupCounts) -> [u64; 6] {
+fn token_counts_by_group(groups: GroupCounts) -> [u64; Filter::ALL.len()] {
     Filter::ALL.map(|filter| filter.group.map_or_else(|| groups.sum(), |group| groups.get(group)))
 }

@@ -3,7 +3,6 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
-use tessera_core::decide::tokens::verify_enrollment::is_unverified;
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::resolver_name::ADMIN_REALM;
 use tessera_core::time::UnixMillis;
@@ -67,7 +66,8 @@ fn is_paired(token: &TokenRow) -> bool {
 pub(crate) fn state(now: UnixMillis, token: &TokenRow) -> State {
     match token.group {
         TokenGroup::Locked => State::Locked,
-        TokenGroup::Disabled if !is_paired(token) || is_unverified(&token.info.0) => State::Unpaired,
+        TokenGroup::Pending => State::Unpaired,
+        TokenGroup::Disabled if !is_paired(token) => State::Unpaired,
         TokenGroup::Disabled => State::Disabled,
         TokenGroup::Unassigned => State::Unassigned,
         TokenGroup::Unused => State::NeverUsed,

@@ -19,10 +19,15 @@ pub(crate) struct Filter {
 }
 
 impl Filter {
-    pub(crate) const ALL: [Self; 6] = [
+    pub(crate) const ALL: [Self; 7] = [
         Self { group: None, code: "", label: ["All", "Alle"] },
         Self { group: Some(TokenGroup::Locked), code: "locked", label: ["Locked", "Gesperrt"] },
         Self { group: Some(TokenGroup::Disabled), code: "disabled", label: ["Disabled", "Deaktiviert"] },
+        Self {
+            group: Some(TokenGroup::Pending),
+            code: "pending",
+            label: ["Setup incomplete", "Nicht eingerichtet"],
+        },
         Self { group: Some(TokenGroup::Expiring), code: "ending", label: ["Expiring", "Läuft ab"] },
         Self { group: Some(TokenGroup::Unused), code: "unused", label: ["Never used", "Nie benutzt"] },
         Self {
@@ -87,7 +92,7 @@ pub(crate) struct TokensPage<'a> {
     pub(crate) query: &'a str,
     pub(crate) filter: Filter,
     /// Token counts, in the order of [`Filter::ALL`].
-    pub(crate) counts: [u64; 6],
+    pub(crate) counts: [u64; Filter::ALL.len()],
     pub(crate) users: &'a [UserMatch],
     /// Resolvers that did not respond to the search.
     pub(crate) unreachable_resolvers: &'a [String],

@@ -40,19 +40,12 @@ impl UserPage<'_> {
         let user_name = self.short_name;
         let (tone, title) = match self.reason {
             DiagnosisReason::Ready => {
-                let last_login_failed = matches!(
-                    self.last_login,
-                    LastLogin::WrongCode | LastLogin::WrongPin | LastLogin::WrongCodeOrPassword
-                );
-                let title = say!(language, "{user_name} can log in", "{user_name} kann sich anmelden");
-                (
-                    if last_login_failed || self.password_problem.is_some() {
-                        Tone::Warn
-                    } else {
-                        Tone::Success
-                    },
-                    title,
-                )
+                let tone = match (self.last_login, self.password_problem) {
+                    (LastLogin::Accepted | LastLogin::NotRecorded, None) => Tone::Success,
+                    (LastLogin::Unknown, None) => Tone::Info,
+                    _ => Tone::Warn,
+                };
+                (tone, say!(language, "{user_name} can log in", "{user_name} kann sich anmelden"))
             }
             DiagnosisReason::NoToken | DiagnosisReason::Unconfirmed if !self.bypass_rules.is_empty() => (
                 Tone::Warn,
@@ -219,7 +212,11 @@ impl UserPage<'_> {
 
     fn last_login(&self, language: Language) -> String {
         let (english, german) = match self.last_login {
-            LastLogin::Unknown => ("No problems found.", "Keine Probleme gefunden."),
+            LastLogin::Unknown => (
+                "Whether recent logins failed is unknown. See below.",
+                "Ob Anmeldungen zuletzt fehlschlugen, ist unbekannt, siehe unten.",
+            ),
+            LastLogin::NotRecorded => ("No problems found.", "Keine Probleme gefunden."),
             LastLogin::Accepted => (
                 "The last login succeeded. If logins fail now, check the VPN or application.",
                 "Die letzte Anmeldung war erfolgreich. Bei Problemen prüfen Sie das VPN oder die Anwendung.",

@@ -6,7 +6,6 @@ use tessera_api_http::language::Language;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::user_paging::paginate;
 use tessera_core::audit::reason::FailureReason;
-use tessera_core::audit::search::Column;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::login::diagnosis::{Diagnose, Diagnosis, DiagnosisReason};
 use tessera_core::decide::rights::token_selection::Selection;
@@ -26,7 +25,7 @@ use crate::admin::flash::Flash;
 use crate::admin::policies::action_labels::action_sentence;
 use crate::admin::tokens::handler::token_permissions;
 use crate::admin::tokens::row::{self, full_name, user_url};
-use crate::components::audit_event::{Event, EventKind};
+use crate::components::audit_event::{EventKind, RecentEvents};
 use crate::components::token::{State, TokenTypeLabel, token_url};
 use crate::layout::Section;
 
@@ -40,13 +39,17 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     }
     let ctx = AdminContext::open(&call, Section::Users).await?;
     let diagnosis = call.run_as_action("admin/why", Diagnose { user: user.clone(), client: None }).await?;
-    let rows = tokens(&call, &user).await?;
-    let entry = entry(&call, &ctx, &UserParams { user: diagnosis.login.clone(), ..user.clone() }).await?;
+    // Without the resolver, the other reads would fail or find nothing.
+    let is_resolved =
+        diagnosis.reason != DiagnosisReason::ResolverUnavailable || !diagnosis.tokens.is_empty();
+    let canonical = UserParams { user: diagnosis.login.clone(), ..user.clone() };
+    let (rows, entry) = match is_resolved {
+        true => (tokens(&call, &user).await?, entry(&call, &ctx, &canonical).await?),
+        false => (None, None),
+    };
     let login = diagnosis.login.as_str();
-    let recent_events =
-        recent_events::newest_events(&call, &ctx, &[(Column::User, login), (Column::Realm, &realm)], true)
-            .await?;
-    let rules: Option<Vec<Rule>> = match ctx.has_right("system/read") {
+    let recent_events = recent_events::newest_events(&call, &ctx, diagnosis.logins.clone()).await;
+    let rules: Option<Vec<Rule>> = match is_resolved && ctx.has_right("system/read") {
         true => Some(
             call.run_as_action("system/explainPolicy", GetEffectiveRules { user: user.clone() })
                 .await?
@@ -84,10 +87,11 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         bypass_rules: &diagnosis.rules,
         protection: &diagnosis.protection,
         lock_ends: lock_ends.map(|end| Some(ctx.timestamp(&call, end?))).collect(),
-        last_login: last_login(recent_events.as_deref()),
-        tokens: &to_user_tokens(&ctx, &rows, &diagnosis),
+        last_login: last_login(&recent_events),
+        tokens: &to_user_tokens(&ctx, rows.as_deref().unwrap_or_default(), &diagnosis),
+        are_tokens_unknown: rows.is_none(),
         rules: rules.as_deref(),
-        events: recent_events.as_deref(),
+        events: &recent_events,
         permissions,
         csrf: &ctx.csrf,
     };
@@ -118,18 +122,19 @@ async fn run_action(call: &Call, user: &UserParams, action: &str, page: &str) ->
     Ok(Flash { action, subject: &user.user, count: 1 }.redirect_with_undo(call, page))
 }
 
-async fn tokens(call: &Call, user: &UserParams) -> Result<Vec<TokenRow>, Failure> {
+/// Returns `None` if a resolver is unavailable.
+async fn tokens(call: &Call, user: &UserParams) -> Result<Option<Vec<TokenRow>>, Failure> {
     let sort_by = Some("State".to_owned());
     match call
         .run_as_action("admin/show", ShowTokens { user: user.clone(), sort_by, ..ShowTokens::default() })
         .await
     {
-        Ok(page) => Ok(page.rows),
-        // The diagnosis already reports an outage, and an unknown or ambiguous username.
-        Err(Failure::Refused {
-            refusal: Refusal::AmbiguousUser(_) | Refusal::UnknownUser(_) | Refusal::Unavailable(_),
-            ..
-        }) => Ok(Vec::new()),
+        Ok(page) => Ok(Some(page.rows)),
+        // The diagnosis already reports an unknown or ambiguous username.
+        Err(Failure::Refused { refusal: Refusal::AmbiguousUser(_) | Refusal::UnknownUser(_), .. }) => {
+            Ok(Some(Vec::new()))
+        }
+        Err(Failure::Refused { refusal: Refusal::Unavailable(_), .. }) => Ok(None),
         Err(other) => Err(other),
     }
 }
@@ -178,15 +183,14 @@ fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) 
     rows.iter().map(item).collect()
 }
 
-fn last_login(events: Option<&[Event]>) -> LastLogin {
-    let logins =
-        events.unwrap_or_default().iter().filter(|event| !matches!(event.kind, EventKind::Call { .. }));
-    match logins.map(|event| &event.kind).next() {
-        None | Some(EventKind::Call { .. }) => LastLogin::Unknown,
+fn last_login(recent: &RecentEvents) -> LastLogin {
+    let Ok(events) = &recent.events else { return LastLogin::Unknown };
+    match events.first().map(|event| &event.kind) {
+        None => LastLogin::NotRecorded,
         Some(EventKind::LoggedIn) => LastLogin::Accepted,
         Some(EventKind::Failed(FailureReason::WrongOtp)) => LastLogin::WrongCode,
         Some(EventKind::Failed(FailureReason::WrongPin)) => LastLogin::WrongPin,
         Some(EventKind::Failed(FailureReason::WrongPassword)) => LastLogin::WrongCodeOrPassword,
-        Some(EventKind::Challenged | EventKind::Failed(_) | EventKind::Refused(_)) => LastLogin::Other,
+        Some(_) => LastLogin::Other,
     }
 }

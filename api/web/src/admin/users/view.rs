@@ -9,7 +9,7 @@ use tessera_core::import::DEFAULT_DESCRIPTION;
 
 use super::networks;
 use crate::admin::tokens::view::TokenPermissions;
-use crate::components::audit_event::{self, Event};
+use crate::components::audit_event::{self, RecentEvents};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::url_encode;
 use crate::components::token::{State, TokenTypeLabel};
@@ -18,9 +18,10 @@ use crate::layout::Section;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum LastLogin {
-    /// No login is recorded, or the caller may not view the audit log.
+    /// The audit log was not read.
     #[default]
     Unknown,
+    NotRecorded,
     Accepted,
     WrongCode,
     WrongPin,
@@ -64,11 +65,10 @@ pub(crate) struct UserPage<'a> {
     /// When the lock on each of `protection.tokens` ends.
     pub(crate) lock_ends: Vec<Option<Timestamp>>,
     pub(crate) tokens: &'a [UserToken],
+    pub(crate) are_tokens_unknown: bool,
     /// The effective policies; `None` if the caller may not view policies.
     pub(crate) rules: Option<&'a [Rule]>,
-    /// How many days of the audit log were searched for each key's last use, or `None` if the caller may not view the
-    /// log.
-    pub(crate) events: Option<&'a [Event]>,
+    pub(crate) events: &'a RecentEvents,
     pub(crate) permissions: TokenPermissions,
     pub(crate) csrf: &'a str,
 }
@@ -128,15 +128,12 @@ impl UserPage<'_> {
                     (self.render_rules(language))
                 }
                 (networks::render(language, self.protection, &self.lock_ends))
-                @if let Some(recent_events) = self.events {
-                    section {
-                        div.head {
-                            h2 { (language.say("Recent logins", "Letzte Anmeldungen")) }
-                            a.small href=(events) { (language.say("All events", "Alle Ereignisse")) }
-                        }
-                        @if recent_events.is_empty() { p.soft { (language.say("No events yet.", "Noch keine Ereignisse.")) } }
-                        @else { (audit_event::table(language, recent_events)) }
+                section {
+                    div.head {
+                        h2 { (language.say("Recent logins", "Letzte Anmeldungen")) }
+                        @if self.events.may_view_log { a.small href=(events) { (language.say("All events", "Alle Ereignisse")) } }
                     }
+                    (self.events.render(language, audit_event::table))
                 }
             }
         }
@@ -168,7 +165,9 @@ impl UserPage<'_> {
         html! {
             section {
                 div.head { h2 { (language.say("Tokens", "Token")) } }
-                @if self.tokens.is_empty() {
+                @if self.are_tokens_unknown {
+                    p.problem { (language.say("Unknown while a resolver is unreachable.", "Unbekannt, solange ein Resolver nicht erreichbar ist.")) }
+                } @else if self.tokens.is_empty() {
                     p.soft { (language.say("None.", "Keine.")) }
                 } @else {
                     ul.card.items { @for item in self.tokens { (self.token(language, item)) } }

@@ -3,8 +3,9 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
-use tessera_api_ops::audit::last_login::LOGIN_ACTIONS;
 use tessera_api_ops::audit::user_history;
+use tessera_core::audit::action::ActionClass;
+use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
 
 use super::view;
@@ -14,12 +15,8 @@ use crate::selfservice::context::PortalContext;
 
 const MAX_HISTORY_ROWS: u64 = 40;
 
-/// Actions listed in addition to logins: portal sign-ins and changes to sign-in methods.
-const EXTRA_ACTIONS: [&str; 18] = [
-    "validate/check_t",
-    "validate/check_yubikey",
-    "userservice/login",
-    "userservice/auth",
+/// The changes to sign-in methods that are listed along with logins and sign-ins.
+const CHANGES: [&str; 14] = [
     "userservice/enroll",
     "userservice/link",
     "userservice/delete",
@@ -38,10 +35,11 @@ const EXTRA_ACTIONS: [&str; 18] = [
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
-    let filter = Filter::matching(
-        Column::Action,
-        LOGIN_ACTIONS.into_iter().chain(EXTRA_ACTIONS).map(Pattern::glob).collect(),
-    );
+    let filter = Filter::Any(vec![
+        LoginResult::filter(|result| result != LoginResult::Repeated),
+        ActionClass::filter(&[ActionClass::PortalSignIn]),
+        Filter::matching(Column::Action, CHANGES.map(Pattern::glob).to_vec()),
+    ]);
     let (rows, _) = user_history::rows_of_session_user(
         &call,
         Query { filter, descending: true, take: MAX_HISTORY_ROWS, ..Query::default() },

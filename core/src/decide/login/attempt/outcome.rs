@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::{CheckResult, CheckedToken, Context, LoginInput, TokenChecker};
 use crate::audit::CHALLENGE_CREATED;
+use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, StoredChallenge, TokenToChallenge, origin};
 use crate::decide::directory::account_status::password_failure;
@@ -183,11 +184,9 @@ impl TokenChecker<'_> {
             if candidates.iter().any(|candidate| is_unconfirmed_push(&candidate.result)) {
                 let token = audit_tokens(cx, candidates, |candidate| is_unconfirmed_push(&candidate.result));
                 cx.record_failure_reason(FailureReason::PushNotConfirmed);
-                return Ok(Verdict {
-                    challenge: Self::pending_challenge(candidates),
-                    token,
-                    ..Verdict::default()
-                });
+                let challenge = Self::pending_challenge(candidates);
+                cx.login.step = challenge.is_some().then_some(Step::Waiting);
+                return Ok(Verdict { challenge, token, ..Verdict::default() });
             }
             let token = audit_tokens(cx, candidates, |candidate| {
                 matches!(candidate.result, CheckResult::Unavailable)

@@ -3,8 +3,10 @@
 use super::{
     CandidateToken, CheckResult, CheckedToken, Context, Interruption, TokenChecker, append_audit_detail,
 };
+use crate::audit::detail::{PUSH_CONFIRMED, Step};
 use crate::audit::reason::FailureReason;
 use crate::decide::challenge::{self, ChallengeReply, ChallengedToken};
+use crate::decide::login::polled_push;
 use crate::decide::login::verdict::{UsedToken, Verdict};
 use crate::decide::policy_lookup::{PolicyTarget, is_on, resolve_owner};
 use crate::decide::stored::tokens::change_token;
@@ -56,7 +58,8 @@ impl TokenChecker<'_> {
         let (candidate, found, data) = confirmed?;
         challenge::replace_data(cx, found, data);
         cx.audit.success = true;
-        append_audit_detail(cx, "confirmed on the phone");
+        append_audit_detail(cx, PUSH_CONFIRMED);
+        cx.login.step = polled_push::was_reported(cx, &found.id).then_some(Step::Retry);
         cx.record_verified(&candidate.serial);
         Some(Verdict::verified_by(UsedToken::record(cx, &candidate.serial, candidate.token.token_type)))
     }

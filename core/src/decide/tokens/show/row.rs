@@ -7,6 +7,7 @@ use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
 use super::status::TokenGroup;
 use crate::ascii_json::quoted;
 use crate::context::Context;
+use crate::decide::reports::enrollment::awaits_setup;
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
 use crate::decision::Stop;
@@ -229,7 +230,8 @@ pub(super) fn row(
         last_match_at: usage.last_match_at,
         realms: token.realms.clone(),
         user: row_user(token.owner.as_ref(), name, user_fields),
-        group: TokenGroup::from_token(&TokenHead::from(&**token), &usage, cx.facts.now),
+        group: TokenGroup::from_token(&TokenHead::from(&**token), &usage, cx.facts.now)
+            .or_pending(|| awaits_setup(token)),
     }
 }
 

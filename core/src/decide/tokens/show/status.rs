@@ -13,6 +13,8 @@ const EXPIRY_WARNING_SECONDS: u64 = 14 * 86_400;
 pub enum TokenGroup {
     /// Locked after too many failures.
     Locked,
+    /// Awaits its setup, such as an invitation's placeholder.
+    Pending,
     Disabled,
     /// Expired or about to expire.
     Expiring,
@@ -23,8 +25,15 @@ pub enum TokenGroup {
 }
 
 impl TokenGroup {
-    pub const ALL: [Self; 6] =
-        [Self::Locked, Self::Disabled, Self::Expiring, Self::Unassigned, Self::Unused, Self::Ready];
+    pub const ALL: [Self; 7] = [
+        Self::Locked,
+        Self::Pending,
+        Self::Disabled,
+        Self::Expiring,
+        Self::Unassigned,
+        Self::Unused,
+        Self::Ready,
+    ];
 
     #[must_use]
     pub(super) fn from_token(token: &TokenHead<'_>, usage: &UsageV1, now: UnixMillis) -> Self {
@@ -49,12 +58,17 @@ impl TokenGroup {
         if has_counter(token.token_type) && !was_used { Self::Unused } else { Self::Ready }
     }
 
+    /// Tells pending tokens from disabled ones, which can require the whole token.
+    pub(super) fn or_pending(self, awaits_setup: impl FnOnce() -> bool) -> Self {
+        if self == Self::Disabled && awaits_setup() { Self::Pending } else { self }
+    }
+
     /// Returns the sort order: tokens that need attention first, unassigned tokens last.
     pub(super) const fn sort_priority(self) -> u64 {
         match self {
             Self::Locked => 0,
             Self::Expiring => 1,
-            Self::Disabled | Self::Unused | Self::Ready => 2,
+            Self::Pending | Self::Disabled | Self::Unused | Self::Ready => 2,
             Self::Unassigned => 3,
         }
     }
@@ -76,7 +90,7 @@ const fn has_counter(token_type: TokenType) -> bool {
 
 /// Token counts by state, in [`TokenGroup::ALL`] order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct GroupCounts(pub [u64; 6]);
+pub struct GroupCounts(pub [u64; 7]);
 
 impl GroupCounts {
     pub(super) fn add(&mut self, group: TokenGroup) {

@@ -1,0 +1,104 @@
+//! Who sees the logins of a user or a token, and what is shown if they cannot be read.
+
+use tessera_api::ApiSettings;
+
+use crate::server::{Admin, OTPS, PASSWORD, Server, wait_until};
+use crate::test_cluster::TestCluster;
+
+const ALICE: &str = "/manage/users/myrealm/alice";
+const TOKEN: &str = "/manage/tokens/A1";
+
+async fn assert_page(admin: &Admin<'_>, path: &str, shown: &str, hidden: &[&str]) {
+    let page = admin.get(path).await.text();
+    assert!(page.contains(shown), "{path} lacks {shown}: {page}");
+    assert_eq!(hidden.iter().find(|text| page.contains(**text)), None, "{path}");
+}
+
+async fn holder<'a>(server: &'a Server, name: &str, role: &str) -> Admin<'a> {
+    let form = format!("username={name}&password={PASSWORD}&role={role}");
+    server.admin().await.post("/admins/roles/add", &form).await.value();
+    server.login(name, PASSWORD).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_help_desk_sees_only_the_logins_of_its_users() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin
+        .post("/system/setRealm", "realm=lab&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres")
+        .await
+        .value();
+    admin.enroll("A1", "user=alice").await;
+    admin.post("/admin/tokenrealm", "serial=A1&realms=myrealm,lab").await.value();
+    let desk = holder(&server, "desk", "helpdesk&realms=myrealm").await;
+    server.post("/validate/check", "user=alice&pass=000000").await;
+    server.post("/validate/check", "user=ALICE&pass=000000").await;
+    assert_eq!(
+        server.post("/validate/check", &format!("user=alice&realm=lab&pass={}", OTPS[0])).await.value(),
+        true
+    );
+
+    let foreign = ["Logged in", "Unknown user", "Token enrolled", "/manage/audit", "No problems found"];
+    assert_page(&desk, ALICE, "the last code was wrong", &foreign).await;
+    assert_page(&desk, TOKEN, "Wrong code", &foreign).await;
+    assert_page(&admin, TOKEN, "Logged in", &[]).await;
+    assert_eq!(desk.get("/admin/why?user=alice").await.value()["last_login"]["reason"], "wrong_otp");
+    for path in ["/admin/why?user=alice&realm=lab", "/audit/search?user=alice", "/audit/status"] {
+        assert_eq!(desk.get(path).await.error().0, 410, "{path}");
+    }
+    server.post("/validate/check_s", &format!("serial=A1&pass={}", OTPS[1])).await;
+    assert_page(&desk, ALICE, "The last login succeeded", &[]).await;
+
+    let auditor = holder(&server, "auditor", "auditor&realms=myrealm").await;
+    let global_desk = holder(&server, "global", "helpdesk").await;
+    admin.enroll("OWN", "user=admin&realm=linotp_admins").await;
+    for (viewer, realm, user, serial) in
+        [(&auditor, "myrealm", "alice", "A1"), (&global_desk, "linotp_admins", "admin", "OWN")]
+    {
+        for path in [format!("/manage/users/{realm}/{user}"), format!("/manage/tokens/{serial}")] {
+            assert_page(viewer, &path, "You may not see these logins", &foreign).await;
+        }
+        let why = viewer.get(&format!("/admin/why?user={user}&realm={realm}")).await.value();
+        assert!(why["last_login"].is_null() && why["last_login_unknown"]["kind"] == "denied", "{why}");
+    }
+
+    std::fs::remove_file(server.dir.path().join("passwd")).unwrap();
+    let is_unknown = async || desk.get(ALICE).await.text().contains("Unknown while a resolver");
+    wait_until(is_unknown, "the tokens are not shown as unknown").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gap_that_is_not_recorded_yet_is_named_as_the_cause() {
+    let mut cluster = TestCluster::start().await;
+    cluster.leader().await.admin_with_realm().await.enroll("A1", "user=alice").await;
+    for server in &cluster.servers {
+        server.node.store().barrier().await.unwrap();
+        server.node.store().snapshot().await.unwrap();
+        wait_until(async || server.node.store().status().snapshot_index > 0, "no snapshot").await;
+    }
+    let mut stopped = Vec::new();
+    for Server { node, dir, .. } in std::mem::take(&mut cluster.servers) {
+        stopped.push((dir, node.config().clone()));
+        node.shutdown().await;
+    }
+    // The third node stays down and might have the rows, so the others cannot record them as lost.
+    let restarts = stopped.drain(..2).map(|(dir, config)| {
+        std::fs::remove_dir_all(config.node.data_dir.join("history")).unwrap();
+        Server::spawn(dir, config, ApiSettings::default())
+    });
+    let servers = futures::future::join_all(restarts).await;
+    servers[0].wait_until_ready().await;
+    let admin = servers[0].admin().await;
+    assert_eq!(admin.get("/audit/search").await.status, 503);
+    for path in [
+        "/audit/search",
+        "/audit/status",
+        "/admin/loginstats",
+        "/admin/why?user=alice",
+        "/manage/audit",
+        ALICE,
+        TOKEN,
+    ] {
+        assert_page(&admin, path, "audit log on this node lacks rows", &["No problems found"]).await;
+    }
+}

@@ -1,0 +1,42 @@
+//! Counts a confirmed push as one login, whether the client learns of it by polling, by a final check or by both.
+//!
+//! A poll must leave the confirmation for the final check. The first poll that sees it therefore stores an empty reply
+//! as a marker, a record that nodes of every version can apply and expire.
+
+use std::sync::Arc;
+
+use crate::context::Context;
+use crate::decide::challenge;
+use crate::decision::Stop;
+use crate::record::{Key, Record, ReplyV1, TokenType};
+use crate::token::PhoneStatus;
+use crate::user::TransactionId;
+
+/// The keys of real replies are hexadecimal, so no client can ask for this one.
+fn marker_key(id: &TransactionId) -> Key {
+    Key::Reply(format!("polled {id}").into())
+}
+
+pub(super) fn was_reported(cx: &mut Context<'_>, id: &TransactionId) -> bool {
+    cx.view.get(&marker_key(id)).is_some()
+}
+
+/// Returns true if the challenge is a confirmed push that no poll or check has reported yet.
+pub(super) fn report(cx: &mut Context<'_>, id: &TransactionId) -> Result<bool, Stop> {
+    let Some(found) = challenge::find_by_transaction(cx, id.as_str()).pop() else { return Ok(false) };
+    let status = TokenType::Push.rules().poll_phone(cx.facts.keyring, &found.record, "");
+    if !matches!(status, Ok(PhoneStatus::Accepted(_))) || was_reported(cx, id) {
+        return Ok(false);
+    }
+    let marker = ReplyV1 {
+        request: cx.facts.keyring.hash_pin(id.as_str(), cx.random.bytes())?,
+        expires_at: found.record.expires_at,
+        accepted: false,
+        auth_info: None,
+        root: None,
+        challenges: Vec::new(),
+        detail: None,
+    };
+    cx.view.put(marker_key(id), Record::Reply(Arc::new(marker)));
+    Ok(true)
+}
