@@ -24,7 +24,6 @@ pub(crate) enum Config {
     #[command(after_help = "Example:\n  tessera config set DefaultMaxFailCount 5")]
     Set(entry::Set),
     /// Delete a configuration entry, restoring its default.
-    #[command(visible_alias = "unset")]
     Delete(Delete),
     /// List changes to settings, policies, realms and the rest of the configuration.
     ///

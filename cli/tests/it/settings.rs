@@ -42,7 +42,14 @@ async fn session(url: &str) -> impl AsyncFn(&str, &[(&str, &str)]) -> String {
     async move |path: &str, form: &[(&str, &str)]| {
         let request =
             http.post(format!("{url}{path}")).header("cookie", &cookies).header("x-csrf-token", &csrf);
-        request.header("sec-fetch-site", "same-origin").form(form).send().await.unwrap().text().await.unwrap()
+        request
+            .form(&[form, &[("csrf_token", csrf.as_str())]].concat())
+            .send()
+            .await
+            .unwrap()
+            .text()
+            .await
+            .unwrap()
     }
 }
 

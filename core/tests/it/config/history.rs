@@ -62,11 +62,9 @@ fn a_rollback_restores_secrets_after_the_old_key_is_gone() {
     assert_eq!(history(&mut state).current, 2);
 
     let empty = (export(&mut cluster()), Vec::new());
-    for (version, expected) in [(1, &before), (0, &empty), (3, &before)] {
-        assert_eq!(
-            roll_back(&mut state, Version(version)).unwrap().warnings.len(),
-            if version == 3 { 2 } else { 0 }
-        );
+    // One warning is about the unknown key `vault`.
+    for (version, expected, warnings) in [(1, &before, 1), (0, &empty, 0), (3, &before, 3)] {
+        assert_eq!(roll_back(&mut state, Version(version)).unwrap().warnings.len(), warnings);
         assert_eq!(&(export(&mut state), stored_secrets(&state)), expected, "{version}");
     }
 }

@@ -118,6 +118,12 @@ fn encrypting_a_typed_setting_is_rejected_and_can_be_repaired() {
 }
 
 #[test]
+fn token_default_that_apps_do_not_support_gets_a_warning() {
+    let reply = cluster().run(&form(&[("DefaultOtpLen", "8"), ("totp.timeStep", "45")])).unwrap();
+    assert_eq!(reply.warnings, ["totp.timeStep must be 30 or 60 to enroll authenticator apps"]);
+}
+
+#[test]
 fn unknown_key_is_stored_with_a_warning() {
     let mut state = cluster();
     for (key, end) in [

@@ -42,6 +42,7 @@ pub(crate) struct SettingSpec {
     names: [&'static str; 2],
     help: [&'static str; 2],
     /// Further Markdown text for the manual's reference page; may be empty. The form does not show it.
+    #[cfg_attr(not(test), expect(dead_code, reason = "a test generates the reference"))]
     details: &'static str,
 }
 

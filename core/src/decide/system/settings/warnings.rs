@@ -42,6 +42,17 @@ fn problem(cx: &mut Context<'_>, name: &str, value: &SettingValue) -> Option<Str
     let SettingValue::Plain(text) = value else {
         return needs_plaintext(key).then(|| "is encrypted, so it cannot be read".to_owned());
     };
+    // Other values are valid, because they work for imported tokens and for codes that are sent.
+    let app_values = match name {
+        "DefaultOtpLen" => Some([6, 8]),
+        "totp.timeStep" => Some([30, 60]),
+        _ => None,
+    };
+    if let Some(values @ [first, second]) = app_values
+        && text.trim().parse().is_ok_and(|value: u32| !values.contains(&value))
+    {
+        return Some(format!("must be {first} or {second} to enroll authenticator apps"));
+    }
     let (noun, target) = match channel {
         Some(channel) => ("provider", Key::Provider(channel, (&**text).into())),
         None if name == DEFAULT_REALM => ("realm", Key::Realm(RealmName::normalized(text))),
