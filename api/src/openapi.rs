@@ -142,7 +142,8 @@ mod tests {
         let query = [row("pin", "query", true), row("serial[]", "query", false)];
         assert_eq!(locations("get"), [vec![in_path.clone()], query.to_vec()].concat());
         assert_eq!(locations("post"), [in_path]);
-        assert_eq!(path["post"]["requestBody"]["required"], true);
+        let body = &path["post"]["requestBody"]["content"]["application/json"];
+        assert_eq!(body["schema"]["$ref"], "#/components/schemas/AdminNameRequest");
         assert!(path["get"].get("requestBody").is_none());
     }
 

@@ -53,7 +53,8 @@ pub(super) fn body(route: &RouteSpec, schemas: &mut Schemas) -> Option<Value> {
         return None;
     }
     let mut media = |suffix: &str, encoding: Encoding| json!({ "schema": schemas.define(&name_for(route.path, suffix), body_schema(route, encoding)) });
-    let content = if route.doc.class == RequestClass::File {
+    let is_upload = route.doc.class == RequestClass::File;
+    let content = if is_upload {
         json!({ "multipart/form-data": media("Request", Encoding::Form) })
     } else {
         let has_list = body_params(route).any(|param| matches!(param.kind, ParamType::List));
@@ -62,7 +63,9 @@ pub(super) fn body(route: &RouteSpec, schemas: &mut Schemas) -> Option<Value> {
             "application/x-www-form-urlencoded": media(if has_list { "Form" } else { "Request" }, Encoding::Form),
         })
     };
-    Some(json!({ "required": body_params(route).any(|param| param.required), "content": content }))
+    // The query string can replace any body but an upload. `openapi-python-client` also writes code that fails to import
+    // for a required body with two media types.
+    Some(json!({ "required": is_upload, "content": content }))
 }
 
 fn body_params(route: &RouteSpec) -> impl Iterator<Item = &'static Param> {
@@ -74,7 +77,9 @@ fn body_schema(route: &RouteSpec, encoding: Encoding) -> Value {
     let mut required = BTreeSet::new();
     for param in body_params(route) {
         let (name, is_required) = encoding.field(param);
-        let mut property = schema(param.kind);
+        // JSON and URL-encoded forms carry a file as text.
+        let is_text_file = matches!(param.kind, ParamType::File) && route.doc.class != RequestClass::File;
+        let mut property = schema(if is_text_file { ParamType::Text } else { param.kind });
         insert(&mut property, "description", json!(param.description));
         required.extend(is_required.then(|| name.clone()));
         properties.insert(name, property);

@@ -440,7 +440,7 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
     &[Content::Other("text/xml"), value::<bool>(), value::<DryRunSummary>()],
 )
 .with_params(&[&[
-    optional("file", File, "a policy file exported by `getPolicy`"),
+    optional("file", File, "a policy file exported by `getPolicy`, as text or as an upload"),
     optional(
         "preview",
         Text,
