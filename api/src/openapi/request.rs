@@ -86,7 +86,9 @@ fn body_schema(route: &RouteSpec, encoding: Encoding) -> Value {
     }
     let mut body = json!({ "type": "object", "properties": properties, "required": required });
     if let Some(description) = route.doc.extra_params {
-        insert(&mut body, "additionalProperties", json!({ "type": "string", "description": description }));
+        // TypeScript also applies this type to the named properties.
+        let scalar = json!({ "type": ["string", "integer", "boolean"], "description": description });
+        insert(&mut body, "additionalProperties", scalar);
     }
     body
 }
