@@ -16,6 +16,8 @@ const INTRODUCTION: &str = "\
 This page lists the HTTP endpoints with their parameters and their differences from LinOTP. The [HTTP API](http-api.md) page
 explains authentication, errors and retries. For the schema of each reply, read `/openapi.json` on any node.
 
+In a form or query string, send an array as `serial[]=A&serial[]=B`, or a single value as `serial=A`.
+
 ";
 
 fn text(value: &Value) -> &str {
