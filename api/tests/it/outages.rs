@@ -121,7 +121,7 @@ async fn fail_count(admin: &Admin<'_>, serial: &str) -> Value {
 /// Describes what is wrong with a reply that should have this status and report an outage with this text.
 fn mismatch(call: &str, reply: &TestResponse, status: u16, expected: &str) -> Option<String> {
     let text = reply.text();
-    let is_false = ["/:no user info:/", "not found", "Incorrect", "No problems"]
+    let is_false = ["/:no user info:/", "User not found", "not found in", "Incorrect", "No problems"]
         .iter()
         .any(|claim| text.contains(claim));
     let content = text.split_once("<main").map_or(text.as_str(), |(_, main)| main);

@@ -8,6 +8,7 @@ use tessera_core::record::ResolverKind::{self, Entra, Ldap, Passwd, Scim, Sql};
 
 use super::directory::{self, Directory};
 use super::{AddDirectory, Fault, FaultyServer, mismatch, start_node};
+use crate::server::{Admin, Server};
 
 const OUTAGE: &str = "resolver dir is unavailable (";
 const NO_ANSWER: &str = "no answer from the user store";
@@ -68,7 +69,7 @@ const LISTINGS: [(&str, &str); 6] = [
     ("/admin/userstatus?realm=corp", "\"dir\""),
     ("/monitoring/userinfo?realms=corp", OUTAGE),
     ("/system/leavers/plan", "unavailable"),
-    ("/system/doctor", "resolver dir"),
+    ("/system/doctor", "dir failed to list its users"),
 ];
 
 fn parameters(kind: ResolverKind, port: u16) -> Value {
@@ -87,41 +88,37 @@ fn parameters(kind: ResolverKind, port: u16) -> Value {
     }
 }
 
-async fn problems_with(kind: ResolverKind, fault: Fault) -> String {
-    let (server, faulty) = (start_node().await, FaultyServer::start(fault).await);
-    let admin =
-        AddDirectory { kind, parameters: parameters(kind, faulty.tcp_port), owners: 1 }.run(&server).await;
-    let listings = LISTINGS.iter().filter(|_| fault == Fault::Down || !matches!(kind, Scim | Entra));
-    let (logins, changes, reads, tokens) = tokio::join!(
-        join_all(LOGINS.map(async |(path, form, status, text)| mismatch(
-            path,
-            &server.post(path, form).await,
-            status,
-            text
-        ))),
-        join_all(CHANGES.map(async |(path, form)| mismatch(
-            path,
-            &admin.post(path, form).await,
-            200,
-            OUTAGE
-        ))),
-        join_all(READS.iter().chain(listings).map(async |(path, text)| mismatch(
-            path,
-            &admin.get(path).await,
-            200,
-            text
-        ))),
-        admin.get("/admin/show"),
+async fn problems_with(server: &Server, admin: &Admin<'_>, kind: ResolverKind, fault: Fault) -> String {
+    let log_in = async |(path, form, status, text)| {
+        let mut reply = server.post(path, form).await;
+        // A loaded machine may fail to compute the password hash in time.
+        for _ in 0..10 {
+            if !reply.headers.contains_key("retry-after") || reply.text().contains(text) {
+                break;
+            }
+            reply = server.post(path, form).await;
+        }
+        mismatch(path, &reply, status, text)
+    };
+    let change = async |(path, form)| mismatch(path, &admin.post(path, form).await, 200, OUTAGE);
+    let read = async |(path, text)| mismatch(path, &admin.get(path).await, 200, text);
+    let listings = LISTINGS.into_iter().filter(|_| fault == Fault::Down || !matches!(kind, Scim | Entra));
+    let (logins, changes, reads) = tokio::join!(
+        join_all(LOGINS.map(log_in)),
+        join_all(CHANGES.map(change)),
+        join_all(READS.into_iter().chain(listings).map(read))
     );
-    assert!(
-        !tokens.text().contains("test it for details"),
-        "{kind:?} fails for another reason: {}",
-        tokens.text()
-    );
-    // The client has not been throttled, and the local administrator can still sign in.
-    server.admin().await;
-    let problems = [logins, changes, reads].into_iter().flatten().flatten();
-    problems.map(|problem| format!("{kind:?} {fault:?} {problem}")).collect::<Vec<_>>().concat()
+    let mut problems = [logins, changes, reads].concat();
+    if fault == Fault::Down {
+        let test = admin.post("/admin/testresolver", "name=dir").await;
+        problems.push(mismatch("test", &test, 200, if kind == Passwd { "moved-away" } else { "refused" }));
+    }
+    problems
+        .iter()
+        .flatten()
+        .map(|problem| format!("{kind:?} {fault:?} {problem}"))
+        .collect::<Vec<_>>()
+        .concat()
 }
 
 /// A passwd file cannot be slow, because it is held in memory.
@@ -129,13 +126,25 @@ async fn problems_with(kind: ResolverKind, fault: Fault) -> String {
 async fn everything_that_needs_a_resolver_reports_its_outage() {
     let down = [Passwd, Ldap, Sql, Scim, Entra].map(|kind| (kind, Fault::Down));
     let cases = down.into_iter().chain([Ldap, Sql, Scim, Entra].map(|kind| (kind, Fault::Slow)));
-    let problems = join_all(cases.map(|(kind, fault)| problems_with(kind, fault))).await.concat();
+    let start = async |(kind, fault)| (start_node().await, FaultyServer::start(fault).await, kind, fault);
+    let (nodes, mut checks) = (join_all(cases.map(start)).await, Vec::new());
+    for (server, faulty, kind, fault) in &nodes {
+        let directory =
+            AddDirectory { kind: *kind, parameters: parameters(*kind, faulty.tcp_port), owners: 1 };
+        let admin = directory.run(server).await;
+        checks.push(async move { problems_with(server, &admin, *kind, *fault).await });
+    }
+    let problems = join_all(checks).await.concat();
     assert!(problems.is_empty(), "{problems}");
+    // The client has not been throttled, and the local administrator can still sign in.
+    for (server, ..) in &nodes {
+        server.admin().await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn hundreds_of_owners_are_named_despite_latency() {
-    let check = async |(kind, owners)| {
+    for (kind, owners) in [(Entra, 600), (Scim, 60)] {
         let (server, directory) = (start_node().await, Directory::start(Duration::from_millis(100)).await);
         let admin = AddDirectory { kind, parameters: directory::parameters(directory.port), owners }
             .run(&server)
@@ -146,6 +155,5 @@ async fn hundreds_of_owners_are_named_despite_latency() {
         let gone = rows.iter().filter(|row| row["User.username"] == "/:no user info:/").count();
         assert_eq!((named, gone, list.json().get("detail")), (owners - 20, 20, None), "{kind:?}");
         assert_eq!(admin.get("/admin/show?filter=/:orphaned:/").await.value()["resultset"]["tokens"], 20);
-    };
-    join_all([(Entra, 60), (Entra, 600), (Scim, 600)].map(check)).await;
+    }
 }

@@ -28,6 +28,7 @@ pub(crate) fn refusal_page(
         }
         Refusal::NotAllowed(_) if page_request.is_in_portal => (ErrorKind::NotOffered, StatusCode::FORBIDDEN),
         Refusal::NotAllowed(_) => (ErrorKind::Forbidden, StatusCode::FORBIDDEN),
+        Refusal::Unavailable(_) => (ErrorKind::Refused, StatusCode::SERVICE_UNAVAILABLE),
         Refusal::UnknownSerial(_) | Refusal::UnknownUser(_) => (ErrorKind::NotFound, StatusCode::NOT_FOUND),
         Refusal::MissingParameter(_)
         | Refusal::InvalidParameter { .. }
@@ -55,7 +56,6 @@ pub(crate) fn refusal_page(
         | Refusal::Invalid(_)
         | Refusal::Conflict(_)
         | Refusal::NotFound(_)
-        | Refusal::Unavailable(_)
         | Refusal::UpgradePending(_)
         | Refusal::Internal(_)
         | Refusal::Unauthenticated(_)
@@ -82,6 +82,7 @@ pub(crate) fn server_error_page(
     reply: Reply,
 ) -> Reply {
     let kind = match reply.status {
+        _ if reply.outcome != ReplyOutcome::Unavailable && !reply.body.is_empty() => return reply,
         StatusCode::SERVICE_UNAVAILABLE => ErrorKind::Timeout,
         StatusCode::INTERNAL_SERVER_ERROR => ErrorKind::Internal,
         _ => return reply,

@@ -292,6 +292,7 @@ fn portal_explains_a_restriction_only_if_it_implies_the_password_was_correct() {
         ExplainedSignIn(SignIn { kind: SessionKind::Portal, credentials: Credentials::Password(fields) });
     site.set_account_statuses(AccountStatus::ENABLED);
     assert_eq!(site.state.run(&sign_in), Ok(Err(SignInFailure::Undisclosed)));
+    site.state.questions.retain(|question| matches!(question, Question::CheckPassword { .. }));
     let password_check = site.state.questions.pop().unwrap();
     for (restriction, expected) in [
         (AccountRestriction::Locked, SignInFailure::Undisclosed),

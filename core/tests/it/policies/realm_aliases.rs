@@ -216,7 +216,7 @@ cases! {
         site.with_aliases().policy(policy_with_action("*").scope("admin").realm("r2"));
         for (user, realm, is_allowed) in [("max@lab", "", true), ("", "LAB", true), (r"CORP\hans", "", false), (r"NT\hans", "", false), ("", "corp", false)] {
             let listed = site.state.run(&UserList { user: in_realm(user, realm), terms: Vec::new() });
-            assert_eq!(listed.ok().map(|users| users.len()), is_allowed.then_some(1), "{user} {realm}");
+            assert_eq!(listed.ok().map(|found| found.users.len()), is_allowed.then_some(1), "{user} {realm}");
             let serial = format!("N{}", user.len() + realm.len());
             assert_eq!(site.init(&init_request(&serial, "", user, realm)).is_ok(), is_allowed, "{user} {realm}");
             assert!(!is_allowed || site.state.token(&serial).realms == ["r2".into()]);

@@ -222,7 +222,7 @@ fn unavailable_resolver_is_skipped_and_audited() {
     check(&mut state, params("alice", "both", ""), "alice@both#u1");
     let detail = "Failed to connect to:useridresolver.PasswdIdResolver.IdResolver.guests, ";
     assert_eq!(&*state.last_audit().action_detail, detail);
-    check(&mut state, params("carol", "both", ""), "?carol@both");
+    check(&mut state, params("carol", "both", ""), "resolver guests is unavailable (connection refused)");
     assert_eq!(&*state.last_audit().action_detail, detail);
 }
 
@@ -248,7 +248,7 @@ fn audit_row_records_the_requested_user() {
     for (user, realm, expected) in
         [("carol@LAB", "", ("carol", "lab")), ("nobody", "", ("nobody", "corp")), ("", "Lab", ("", "lab"))]
     {
-        state.run(&Probe(params(user, realm, ""))).unwrap();
+        let _ = state.run(&Probe(params(user, realm, ""))).unwrap();
         assert_eq!((&*state.last_audit().user, &*state.last_audit().realm), expected);
     }
 }
