@@ -16,7 +16,7 @@ fn a_policy_for_an_unknown_realm_is_saved_with_a_warning() {
         command.args([TIMEOUT_ARG, "--url", &env.urls[0]]).current_dir(temp.path());
         let output = command.env("TESSERA_USER", "admin").env("TESSERA_PASSWORD", PASSWORD).output().unwrap();
         assert!(output.status.success(), "{line}: {}", stderr(&output));
-        stderr(&output)
+        stderr(&output).split_inclusive('\n').filter(|line| line.starts_with("warning")).collect::<String>()
     };
     file("users", USERS);
     env.run_ok(&["resolver", "add-passwd", "files", temp.path().join("users").to_str().unwrap()]);

@@ -6,6 +6,7 @@ use tessera_client::Client;
 use tessera_core::branding::LOGO_KEY;
 use tessera_core::settings::{find, nearest_key, stored_key};
 
+use crate::command::side_request::or_warn;
 use crate::output::{self, Format};
 
 const MASK: &str = "********";
@@ -28,7 +29,7 @@ impl Set {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let Self { key, value, secret } = self;
         // An administrator may have write access only.
-        let before = client.config_entry(&key).await.ok();
+        let before = or_warn("read the value", client.config_entry(&key).await);
         let (text, result) = if key == "policy_time_zone" {
             let clock = client.set_policy_time_zone(&value).await?;
             let suffix = clock.as_ref().map(|clock| format!("; the current time in this zone is {clock}"));
@@ -38,13 +39,14 @@ impl Set {
             (format!("{key} set"), json!({ "set": key }))
         };
         // The server normalizes and masks the value. The change is made, even if reading it back fails.
-        let after = if before.is_some() { client.config_entry(&key).await.ok() } else { None };
+        let after =
+            if before.is_some() { or_warn("read the value", client.config_entry(&key).await) } else { None };
         report(format, &key, &text, result, before.zip(after))
     }
 }
 
 pub(super) async fn delete(client: &Client, format: Format, key: &str) -> anyhow::Result<()> {
-    let before = client.config_entry(key).await.ok();
+    let before = or_warn("read the value", client.config_entry(key).await);
     client.delete_config(key).await?;
     report(format, key, &format!("{key} deleted"), json!({ "deleted": key }), before.zip(Some(None)))
 }

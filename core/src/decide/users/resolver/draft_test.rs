@@ -63,7 +63,11 @@ impl Request for TestDraftConnection {
     const NEEDS_LONG_TIMEOUT: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<TestResolverReply, Stop> {
-        let (resolver, outcome) = connect(cx, &self.0)?;
+        let (resolver, mut outcome) = connect(cx, &self.0)?;
+        if let (Err(failure), Some(name)) = (&mut outcome, &self.0.name) {
+            let placeholder = format!("resolver {DRAFT_RESOLVER_NAME} ");
+            failure.message = failure.message.replacen(&placeholder, &format!("resolver {name} "), 1);
+        }
         cx.audit.success = outcome.is_ok();
         Ok(TestResolverReply { kind: resolver.definition.kind, outcome })
     }
