@@ -40,7 +40,7 @@ async fn errors_have_a_kind_and_get_a_real_status_only_on_request() {
         ("POST /system/delPolicy?name=x", 200, 404, "not_found", Some("name")),
         ("POST /system/delProvider?type=sms&name=x", 200, 404, "not_found", Some("name")),
         ("POST /cluster/remove?node=9", 200, 404, "not_found", Some("node")),
-        ("POST /admin/loadtokens?type=pskc&pskc_type=plain&file=x", 200, 400, "invalid", Some("file")),
+        ("POST /admin/loadtokens?type=aladdin-xml&file=x", 200, 400, "invalid", Some("file")),
         ("GET /admin/userlist?username=*&page=x", 200, 400, "invalid", Some("page")),
         ("GET /api/v2/tokens/NOPE", 200, 404, "not_found", Some("serial")),
         ("POST /userservice/enable", 401, 401, "unauthenticated", None),

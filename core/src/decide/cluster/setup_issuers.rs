@@ -13,7 +13,7 @@ use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
 use crate::decide::rights::grants::Grants;
 use crate::decide::rights::limiting_grants;
 use crate::decide::system::doctor::Finding;
-use crate::decision::Stop;
+use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::{Action, access, cluster};
 use crate::record::{IssuerV1, Key, NodeEntry, Record, RedemptionV1, SetupTokensV1};
 use crate::state::StateRead;
@@ -81,7 +81,7 @@ pub(super) fn record_issuer(cx: &mut Context<'_>, node: u64) -> Result<(), Stop>
                 Owner { resolver: administrator.resolver.clone(), user_id: entry.user_id.clone() }
             }
             UserLookup::Absent | UserLookup::Unavailable(_) => {
-                return Err(node_registry::rejection("failed to look up your account"));
+                return Err(Refusal::Unavailable("failed to look up your account".to_owned()).into());
             }
         },
     };

@@ -109,9 +109,11 @@ impl Request for RedeemSetupToken {
                 return Err(unusable_token_error("was issued by an administrator who is no longer an Owner"));
             }
             IssuerStatus::Unknown => {
-                return Err(rejection(
-                    "failed to check the setup token's issuer: a resolver is unavailable; try again later",
-                ));
+                return Err(Refusal::Unavailable(
+                    "failed to check the setup token's issuer: a resolver is unavailable; try again later"
+                        .to_owned(),
+                )
+                .into());
             }
         }
         invitation.token_hash = join_hash;

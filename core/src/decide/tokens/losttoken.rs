@@ -158,7 +158,10 @@ fn owner_of(cx: &mut Context<'_>, lost_token: &TokenV1, serial: &Serial) -> Resu
     match user_by_id(cx, owner)? {
         UserLookup::Entry(entry) if !entry.login.is_empty() => Ok(entry),
         UserLookup::Entry(_) | UserLookup::Absent => Err(refuse("belongs to a user who does not exist")),
-        UserLookup::Unavailable(_) => Err(refuse("belongs to a user whose resolver is unavailable")),
+        UserLookup::Unavailable(_) => Err(Refusal::Unavailable(format!(
+            "token {serial} belongs to a user whose resolver is unavailable"
+        ))
+        .into()),
     }
 }
 
