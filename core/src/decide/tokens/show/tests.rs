@@ -4,6 +4,7 @@ use crate::decide::fixtures::{add_policy, add_token, root_admin};
 use crate::facts::Answer;
 use crate::record::{AutoResync, InfoValue, Record, ResolverKind, ResolverV1, TokenV1};
 use crate::test_state::TestState;
+use crate::time::UnixMillis;
 use crate::user::UserId;
 
 /// A1 and A2 belong to alice, B1 to bob, C1 to carol and E1 to a deleted user. N1 and N2 are unassigned.
