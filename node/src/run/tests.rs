@@ -144,7 +144,9 @@ impl Request for Probe {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
         let revision = cx.view.read(&Key::Revocation("x".into())).map_or(0, |slot| slot.revision.0);
-        cx.ask(question("a"))?;
+        if let Answer::Unavailable(problem) = cx.ask(question("a"))? {
+            cx.note(problem);
+        }
         Ok((revision, *cx.facts.entropy))
     }
 }
