@@ -69,9 +69,12 @@ pub(super) fn all(route: &RouteSpec, schemas: &mut Schemas) -> Map<String, Value
     }
     responses.insert("200".to_owned(), response("The result or an error.", &content(route, 200, schemas)));
     for &(status, description) in route.doc.statuses {
-        let described = match status {
-            204 | 300..400 => json!({ "description": description }),
-            _ => response(description, &content(route, status, schemas)),
+        // An endpoint that describes only its errors answers with the status alone.
+        let is_empty = (300..400).contains(&status) || matches!(route.doc.replies, [Content::Failure]);
+        let described = if is_empty {
+            json!({ "description": description })
+        } else {
+            response(description, &content(route, status, schemas))
         };
         responses.insert(status.to_string(), described);
     }
