@@ -14,12 +14,12 @@ pub use self::conditional_update::{ChangeSettings, ListSettings, SettingChange, 
 pub(crate) use self::flat_table::{ciphertext, flat_config, setting_syntax};
 use self::flat_table::{display_value, value};
 pub(crate) use self::warnings::write_warnings;
-use super::provider::LegacyProviderKey;
+use super::provider::{LegacyProviderKey, unknown_key_warnings};
 use crate::context::{Context, Request, format_level};
 use crate::decide::users::resolver::ResolverField;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{Key, Record, SettingV1, SettingValue};
+use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
 use crate::settings::{check, is_always_secret, needs_plaintext, stored_key, stored_value};
 use crate::time_zone::{WallTime, Zone};
@@ -240,7 +240,16 @@ impl Request for SetConfig {
         let zone =
             self.value_of(TIME_ZONE_KEY).and_then(|text| Zone::parse(&stored_value(TIME_ZONE_KEY, text)));
         let policy_clock = zone.map(|zone| zone.wall_time(cx.facts.now));
-        Ok(SetConfigReply { names, policy_clock, warnings: write_warnings(cx) })
+        let mut warnings = write_warnings(cx);
+        let configuration = cx.view.configuration();
+        for key in [Channel::Sms, Channel::Email].map(Channel::config_key) {
+            let class = self.value_of(key).or_else(|| configuration.settings.text(key)).unwrap_or_default();
+            warnings.extend(unknown_key_warnings(
+                class,
+                self.value_of(&format!("{key}Config")).unwrap_or_default(),
+            ));
+        }
+        Ok(SetConfigReply { names, policy_clock, warnings })
     }
 }
 

@@ -124,6 +124,12 @@ fn token_default_that_apps_do_not_support_gets_a_warning() {
 }
 
 #[test]
+fn misspelled_key_of_a_legacy_provider_gets_a_warning() {
+    let reply = cluster().run(&form(&[("SMSProviderConfig", r#"{"PASWORD":"hush"}"#)])).unwrap();
+    assert_eq!(reply.warnings, ["'PASWORD' is unknown (did you mean PASSWORD?)"]);
+}
+
+#[test]
 fn unknown_key_is_stored_with_a_warning() {
     let mut state = cluster();
     for (key, end) in [

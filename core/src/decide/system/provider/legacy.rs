@@ -237,12 +237,9 @@ mod tests {
     #[test]
     fn rejects_invalid_definition() {
         let mut state = default_state();
-        for entry in [
-            ("SMSProvider", "os.system"),
-            ("SMSProviderConfig", "hunter2"),
-            ("SMSProviderConfig", r#"{"PASWORD":"hunter2"}"#),
-            ("EmailProvider", HTTP_CLASS),
-        ] {
+        for entry in
+            [("SMSProvider", "os.system"), ("SMSProviderConfig", "hunter2"), ("EmailProvider", HTTP_CLASS)]
+        {
             let refusal = set(&mut state, &[entry]).unwrap_err();
             assert!(matches!(refusal, Refusal::InvalidParameter { .. }), "{entry:?}: {refusal}");
             assert!(!format!("{refusal} {:?}", state.last_audit()).contains("hunter2"));
