@@ -148,7 +148,7 @@ fn add_system_routes(table: RouteTable) -> RouteTable {
         Post "/system/delProvider", requires_action(&access::WRITE) => provider::{del_provider, DEL_PROVIDER};
         Post "/system/testProvider", requires_action(&access::READ) => provider::{test_provider, TEST_PROVIDER};
         Post "/system/testProviderDraft", requires_action(&access::WRITE) => provider::{test_draft, TEST_DRAFT};
-        Post "/system/testResolverDraft", requires_action(&access::WRITE) => resolver::{test_draft, TEST_DRAFT};
+        Post "/system/testResolverDraft", requires_action(&access::WRITE) => testresolver::{test_draft, TEST_DRAFT};
         Post "/system/setDefaultProvider", requires_action(&access::WRITE)
             => provider::{set_default_provider, SET_DEFAULT_PROVIDER};
         Post "/system/setSupport", ADMIN_CHECKED_IN_HANDLER => support::{set_support, SET_SUPPORT};

@@ -1,4 +1,4 @@
-//! `POST /admin/testresolver`: tests a resolver's connection.
+//! `POST /admin/testresolver` and `/system/testResolverDraft`: test a resolver's connection.
 
 use schemars::JsonSchema;
 use serde_json::{Value, json};
@@ -6,10 +6,12 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{AnyJson, Doc, Text, required, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
-use tessera_core::decide::users::resolver::{TestResolver, TestResolverReply};
+use tessera_core::decide::users::resolver::{TestDraftConnection, TestResolver, TestResolverReply};
 use tessera_core::facts::ResolverTest;
 use tessera_core::record::ResolverKind;
 use tessera_core::resolver_failure::ResolverFailure;
+
+use crate::linotp::system::resolver::{SET_RESOLVER, definition};
 
 #[derive(JsonSchema)]
 #[schemars(extend("required" = ["result", "desc"]))]
@@ -47,8 +49,25 @@ pub(crate) async fn testresolver(call: Call) -> Result<Reply, Failure> {
     Ok(reply::value(render(outcome)))
 }
 
+pub(crate) const TEST_DRAFT: Doc = Doc::new(
+    "Tests a resolver's definition without saving it.",
+    TESTRESOLVER.replies,
+)
+.with_params(SET_RESOLVER.params)
+.extra_params("a type-specific parameter, such as `fileName` or `LDAPURI`")
+.listing()
+.notes(
+    "Takes the parameters of `/system/setResolver`, and replies like `/admin/testresolver`. The stored \
+             password of `previous_name` is used only if the server is unchanged.",
+);
+
+pub(crate) async fn test_draft(call: Call) -> Result<Reply, Failure> {
+    let call = call.audited_as("admin/testresolver");
+    Ok(reply::value(render(call.run(TestDraftConnection(definition(&call))).await?)))
+}
+
 /// LDAP, SCIM and Entra ID resolvers return the users found; other resolvers return a count.
-pub(crate) fn render(outcome: TestResolverReply) -> Value {
+fn render(outcome: TestResolverReply) -> Value {
     match (outcome.kind, outcome.outcome) {
         (_, Ok(ResolverTest::Users { uids, size_limit_exceeded, problem })) => {
             let users: Vec<Value> = uids.into_iter().map(|uid| json!({ "userid": uid })).collect();

@@ -9,11 +9,10 @@ use tessera_api_http::endpoint_doc::{Doc, Flag, OneOf, Param, Text, optional, re
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply};
 use tessera_core::decide::users::resolver::{
-    DelResolver, GetResolver, GetResolvers, ResolverView, SetResolver, TestDraftConnection,
+    DelResolver, GetResolver, GetResolvers, ResolverView, SetResolver,
 };
 
 use super::config::param_map;
-use crate::linotp::admin::testresolver;
 
 /// Parameters of `setResolver` that are common to all resolver types.
 const COMMON_PARAMS: [&str; 4] = ["name", "type", "previous_name", "readonly"];
@@ -83,7 +82,7 @@ pub(crate) const SET_RESOLVER: Doc = Doc::new("Creates, updates or renames a res
          `Database`, not in `User`.",
     );
 
-fn definition(call: &Call) -> SetResolver {
+pub(crate) fn definition(call: &Call) -> SetResolver {
     let params = &call.params;
     let text = |name: &str| params.text(name).map(str::to_owned);
     let mut parameters = param_map(params);
@@ -100,23 +99,6 @@ fn definition(call: &Call) -> SetResolver {
 pub(crate) async fn set_resolver(call: Call) -> Result<Reply, Failure> {
     call.run(definition(&call)).await?;
     Ok(reply::value(true))
-}
-
-pub(crate) const TEST_DRAFT: Doc = Doc::new(
-    "Tests a resolver's definition without saving it.",
-    testresolver::TESTRESOLVER.replies,
-)
-.with_params(SET_RESOLVER.params)
-.extra_params("a type-specific parameter, such as `fileName` or `LDAPURI`")
-.listing()
-.notes(
-    "Takes the parameters of `/system/setResolver`, and replies like `/admin/testresolver`. The stored \
-             password of `previous_name` is used only if the server is unchanged.",
-);
-
-pub(crate) async fn test_draft(call: Call) -> Result<Reply, Failure> {
-    let call = call.audited_as("admin/testresolver");
-    Ok(reply::value(testresolver::render(call.run(TestDraftConnection(definition(&call))).await?)))
 }
 
 pub(crate) const GET_RESOLVERS: Doc = Doc::new("Lists resolvers.", &[value::<Members<ResolverSummary>>()]);
