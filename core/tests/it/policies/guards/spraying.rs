@@ -184,7 +184,8 @@ fn login_events_name_the_end_users_address() {
                 entry,
                 with_calling_station(request("hans", "wrong"), station.unwrap_or_default()),
             );
-            let row = EventRow { info: site.state.last_audit().info.as_str(), ..EventRow::default() };
+            let stored = site.state.last_audit();
+            let row = EventRow { action: &stored.action, info: &stored.info, ..EventRow::default() };
             let mut json = Vec::new();
             Event::from_row("cluster", 1, row).write(SinkFormat::Json, &mut json);
             let event: serde_json::Value = serde_json::from_slice(&json).unwrap();
