@@ -1,11 +1,7 @@
 //! Keeps "unknown" apart from "no" in the answers of external systems.
 
 use crate::decision::Refusal;
-
-/// Why an external system gave no answer. The text is meant for administrators.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct Outage(pub(crate) String);
+pub use crate::resolver_failure::Outage;
 
 impl Outage {
     /// Fails a request that cannot do without the answer. `operation` completes "failed to".

@@ -8,12 +8,11 @@ use sha2::Sha256;
 use zeroize::Zeroizing;
 
 use crate::account::AccountRestriction;
-use crate::availability::Outage;
 use crate::foreign_hash::ForeignHash;
 use crate::message::ProviderRef;
 use crate::message::template::Content;
 use crate::record::{Channel, ResolverV1};
-use crate::resolver_failure::ResolverFailure;
+use crate::resolver_failure::{Outage, ResolverFailure};
 use crate::roster::{Freshness, Roster};
 use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;

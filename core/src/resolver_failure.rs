@@ -103,3 +103,8 @@ impl ResolverFailure {
         Self::new(cause.unwrap_or(FailureCause::Other), messages.join("; "))
     }
 }
+
+/// Why an external system gave no answer. The text is meant for administrators.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Outage(pub(crate) String);
