@@ -203,10 +203,7 @@ fn rejects_parameters_that_authenticator_apps_do_not_support() {
     for step in [0, 1, 29, 45, u64::MAX] {
         let request =
             Init { token_type: Some("totp".to_owned()), time_step: Some(step), ..init("A", SEED, "", "") };
-        assert!(
-            matches!(enroll_err(&request), Refusal::InvalidParameter { .. } | Refusal::Invalid(_)),
-            "{step} s"
-        );
+        assert_eq!(enroll_err(&request).kind().name(), "invalid", "{step} s");
     }
 }
 

@@ -3,7 +3,6 @@
 use tessera_core::configuration::Configuration;
 use tessera_core::decide::system::sinks::cursor::{self, AdvanceCursor};
 use tessera_core::decide::system::sinks::{RemoveSink, SetSink};
-use tessera_core::decision::Refusal;
 use tessera_core::event::destination::{Destination, UrlError};
 use tessera_core::event::webhook::{Payload, signing_key};
 use tessera_core::event::{Event, EventRow, syslog};
@@ -156,7 +155,7 @@ fn invalid_changes_name_their_parameter() {
         (SetSink { is_new: Some(true), ..same() }, "name"),
     ] {
         let refusal = state.run(&request).unwrap_err();
-        assert!(matches!(&refusal, Refusal::InvalidParameter { name, .. } if name == parameter), "{refusal}");
+        assert_eq!(refusal.parameter(), Some(parameter), "{refusal}");
     }
     let moved = set("https://b.example", &[(SinkSecret::Signing, ""), (SinkSecret::Authorization, "")]);
     assert!(state.run(&moved).unwrap().is_some());
