@@ -23,6 +23,7 @@ use tessera_core::audit::{LoginLabels, unknown_action};
 use tessera_core::configuration::Configuration;
 use tessera_core::context::{Context, Request};
 use tessera_core::decide::messages::outbox::FinishDelivery;
+use tessera_core::decide::messages::undelivered_login::ChallengedLogin;
 use tessera_core::decide::{decide_dyn, handler_for, take_reply};
 use tessera_core::decision::{Decision, Defect, Effect, LoginSubject, Refusal, Step};
 use tessera_core::facts::{Answer, Caller, Facts, Question};
@@ -306,6 +307,11 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
                 job.undelivered.push(id);
             }
         }
+        if let Some(request) = job.challenged_login.take().and_then(|login| login.rejection(&job.undelivered))
+            && let Err(error) = Box::pin(self.commit_follow_up(&request, caller)).await
+        {
+            tracing::warn!(%error, "failed to audit a login whose message was not sent");
+        }
         Ok(RunOutput { reply, subjects, state, permits })
     }
 
@@ -331,14 +337,23 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
         let keyring = self.keys.keyring_for(&*self.store.view());
         let sent = self.connectors.deliver(message, &keyring).await;
         let caller = Caller { action: "outbox".to_owned(), server: self.name.clone(), ..Caller::default() };
-        let (request, mut saved) = (FinishDelivery { id: message.id.clone(), sent }, None);
-        if let Err(error) = self
-            .decide_and_commit(&mut Job::new(&request, &mut handler_for(&request, &mut saved)), &caller)
-            .await
+        if let Err(error) =
+            self.commit_follow_up(&FinishDelivery { id: message.id.clone(), sent }, &caller).await
         {
             tracing::warn!(%error, "failed to remove a processed message from the outbox");
         }
         sent
+    }
+
+    /// Commits the result of an effect.
+    async fn commit_follow_up<R: Request<Reply = ()>>(
+        &self,
+        request: &R,
+        caller: &Caller,
+    ) -> Result<(), RunError> {
+        self.decide_and_commit(&mut Job::new(request, &mut handler_for(request, &mut None)), caller)
+            .await
+            .map(drop)
     }
 
     /// Evaluates a request and commits the decision, without running its effects.
@@ -377,6 +392,8 @@ impl<S: Replica, O: ExternalServices> Runner<S, O> {
             }
             debug_assert_eq!(unknown_action(&txn.history), None, "add it to the table of audit actions");
             let login = LoginLabels::from_history(&txn.history);
+            job.challenged_login =
+                effects.first().and_then(|_| ChallengedLogin::from_txn(&txn)).map(Box::new);
             queues.release_unneeded(&txn);
             let outcome = self.store.commit(txn, deadline + COMMIT_GRACE).await;
             let is_too_large = matches!(outcome, Err(RunError::Defect(RunDefect::TooLarge)));

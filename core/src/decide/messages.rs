@@ -4,3 +4,4 @@ pub mod compose;
 pub mod notice_queue;
 pub(crate) mod notifications;
 pub mod outbox;
+pub mod undelivered_login;

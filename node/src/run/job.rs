@@ -4,6 +4,7 @@
 //! of code and minutes of compile time, and the loop's large future would be embedded in the future of every caller.
 
 use tessera_core::context::Request;
+use tessera_core::decide::messages::undelivered_login::ChallengedLogin;
 use tessera_core::decide::{RequestHandler, RequestMeta};
 use tessera_core::user::TransactionId;
 
@@ -17,6 +18,8 @@ pub(super) struct Job<'a> {
     pub(super) questions_max: usize,
     /// Collects the challenges whose messages could not be delivered.
     pub(super) undelivered: Vec<TransactionId>,
+    /// Set if the outcome of a login depends on the delivery of its messages.
+    pub(super) challenged_login: Option<Box<ChallengedLogin>>,
 }
 
 impl<'a> Job<'a> {
@@ -29,6 +32,7 @@ impl<'a> Job<'a> {
             is_slow: request.needs_long_timeout(),
             questions_max: R::QUESTIONS_MAX,
             undelivered: Vec::new(),
+            challenged_login: None,
         }
     }
 }

@@ -49,6 +49,8 @@ async fn a_failed_provider_is_reported_and_counts_no_guess() {
             admin.post("/admin/init", &token).await.value();
             expect_outage(&server, fault, &format!("user={user}&pass=pin"), "could not be sent").await;
             assert_eq!(fail_count(&admin, channel).await, 0);
+            let why = admin.get(&format!("/admin/why?user={user}")).await.value();
+            assert_eq!(why["last_login"]["reason"], "message_not_sent");
         }))
         .await;
     }))
