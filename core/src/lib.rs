@@ -63,6 +63,7 @@ pub mod time_zone;
 pub mod token;
 pub mod token_info;
 pub mod txn;
+mod upstream_reply;
 pub mod url_password;
 pub mod user;
 pub mod user_input;

@@ -188,14 +188,7 @@ impl LoginObservations {
     /// Returns true if the login failed only because an external system gave no answer.
     #[must_use]
     pub const fn is_outage(&self) -> bool {
-        use FailureReason::{
-            ForwardUnavailable, OtpServerUnavailable, PasswordCheckRefused, ResolverUnavailable,
-        };
-        !self.has_wrong_guess
-            && matches!(
-                self.failure,
-                Some(ResolverUnavailable | OtpServerUnavailable | ForwardUnavailable | PasswordCheckRefused)
-            )
+        !self.has_wrong_guess && matches!(self.failure, Some(reason) if reason.is_outage())
     }
 
     #[must_use]

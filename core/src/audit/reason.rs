@@ -122,6 +122,16 @@ impl FailureReason {
         Self::ALL.iter().copied().find(|reason| reason.code() == code)
     }
 
+    pub(crate) const fn is_outage(self) -> bool {
+        matches!(
+            self,
+            Self::ResolverUnavailable
+                | Self::OtpServerUnavailable
+                | Self::ForwardUnavailable
+                | Self::PasswordCheckRefused
+        )
+    }
+
     pub(crate) fn message_with_value(self, value: &str) -> String {
         self.sentence().replacen(PLACEHOLDER, value, 1)
     }

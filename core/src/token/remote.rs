@@ -24,6 +24,7 @@ use crate::secret::{Keyring, Purpose, SealError, SecretText};
 use crate::settings::Settings;
 use crate::token::init::{Init, UpstreamParams};
 use crate::token_info;
+use crate::upstream_reply::{is_success, reports_outage};
 use crate::url_password::{SECRET_MASK, UrlParts, mask_all};
 use crate::user::Serial;
 
@@ -287,12 +288,6 @@ pub(crate) fn is_accepted(answer: &Answer) -> bool {
     serde_json::from_str::<Value>(body).is_ok_and(|reply| is_success(&reply))
 }
 
-fn is_success(reply: &Value) -> bool {
-    ["/result/status", "/result/value"]
-        .iter()
-        .all(|pointer| reply.pointer(pointer) == Some(&Value::Bool(true)))
-}
-
 /// Parses the PIN and OTP lengths that the remote server reports in `detail.auth_info`.
 fn reported_lengths(reply: &Value) -> Option<Vec<(String, u32)>> {
     let pairs = reply.pointer("/detail/auth_info")?.as_array()?;
@@ -335,6 +330,9 @@ fn interpret_reply(attempt: &Attempt<'_>) -> Result<Verification, TokenError> {
                     _ if is_success(&reply) => {
                         let lengths = reported_lengths(&reply);
                         Verification::Accepted(Proof { lengths, ..Proof::NO_COUNTER })
+                    }
+                    _ if reports_outage(&reply) => {
+                        return Err(TokenError::Unusable("the remote OTP server failed to check the login"));
                     }
                     Some(id) => relay_challenge(attempt, id, text("/detail/message").unwrap_or_default()),
                     None => Verification::Refused(ResyncUpdate::Keep),

@@ -25,6 +25,7 @@ use crate::policy::catalogue::authentication::{
 use crate::policy::forward_server::{SEAL_CONTEXT, Server, servers};
 use crate::secret::{Purpose, SealError, Sealed, SecretText};
 use crate::token_info::LOST;
+use crate::upstream_reply::{is_success, reports_outage};
 use crate::url_password::UrlParts;
 
 /// Forwards the login if the policy is set to forward all users, including those with local tokens.
@@ -197,6 +198,7 @@ fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
 
 /// Converts the server's reply to a verdict. The reply's details are passed to the client unchanged.
 fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, answered: Option<&str>) -> Verdict {
+    let mut failure = FailureReason::ForwardRejected;
     let (accepted, remote_detail) = match reply {
         RemoteReply::Accepted => (true, None),
         RemoteReply::Rejected => (false, None),
@@ -206,9 +208,11 @@ fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, answered: Optio
         }
         RemoteReply::Http(body) => match serde_json::from_str::<Value>(body) {
             Ok(reply) => {
-                let result = |name: &str| reply.pointer(name) == Some(&Value::Bool(true));
+                if reports_outage(&reply) {
+                    failure = FailureReason::ForwardUnavailable;
+                }
                 let remote_detail = reply.get("detail").filter(|remote_detail| remote_detail.is_object());
-                (result("/result/status") && result("/result/value"), remote_detail.map(Value::to_string))
+                (is_success(&reply), remote_detail.map(Value::to_string))
             }
             Err(_) => {
                 cx.note("the server's reply is not a valid LinOTP response");
@@ -221,7 +225,7 @@ fn verdict_from_reply(cx: &mut Context<'_>, reply: &RemoteReply, answered: Optio
     if accepted {
         append_audit_detail(cx, "Forwarded, result True");
     } else {
-        cx.record_failure_reason(FailureReason::ForwardRejected);
+        cx.record_failure_reason(failure);
     }
     let status =
         if accepted { LoginStatus::Verified(Evidence::Upstream(None)) } else { LoginStatus::Rejected };

@@ -261,6 +261,20 @@ cases! {
         assert_eq!(&*site.state.last_audit().info, "no server can be reached");
     }
 
+    an_outage_behind_the_server_is_not_a_rejection(site) {
+        site.policy(policy_with_action("forward_server=https://one/"));
+        for (body, expected) in [
+            (r#"{"result":{"status":false,"error":{"code":-311}}}"#, "forward_unavailable"),
+            (r#"{"result":{"value":false},"detail":{"reason":"resolver_unavailable"}}"#, "forward_unavailable"),
+            (r#"{"result":{"value":false},"detail":{"reason":"wrong_otp"}}"#, "forward_rejected"),
+            (r#"{"result":{"status":false,"error":{"code":410}}}"#, "forward_rejected"),
+        ] {
+            answer(&mut site, &http_forward_question("https://one/", login("hans", "x")), http_reply(body));
+            site.check("hans", "x", false);
+            assert_eq!(site.state.last_audit().failure_reason().unwrap().code(), expected, "{body}");
+        }
+    }
+
     certificates_are_verified_unless_the_policy_says_otherwise(site) {
         for (url, verifies) in [("https://one/", true), ("https://one/?verify_ssl_certificate=false", false)] {
             site.policy(policy_with_action(&format!("forward_server={url}")));
