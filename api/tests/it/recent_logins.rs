@@ -102,3 +102,19 @@ async fn a_gap_that_is_not_recorded_yet_is_named_as_the_cause() {
         assert_page(&admin, path, "audit log on this node lacks rows", &["No problems found"]).await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failed_login_stays_with_a_renamed_user() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.enroll("A1", "user=alice").await;
+    server.post("/validate/check", "user=alice&pass=000000").await;
+    let file = server.dir.path().join("passwd");
+    let renamed = std::fs::read_to_string(&file).unwrap().replacen("alice:", "alicia:", 1);
+    std::fs::write(file, format!("alice:x:7777:7777:::\n{renamed}")).unwrap();
+    let reason = async |user| {
+        admin.get(&format!("/admin/why?user={user}")).await.value()["last_login"]["reason"].clone()
+    };
+    wait_until(async || reason("alicia").await == "wrong_otp", "the login is not shown").await;
+    assert!(reason("alice").await.is_null());
+}

@@ -6,7 +6,8 @@
 use crate::audit::login_outcome::LoginResult;
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserParams, UserResolution};
+use crate::decide::directory::known_logins::{accounts_named, recorded_login};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution};
 use crate::decide::rights::{
     GrantedRealms, granted_realms, require, require_permission_for_tokens, require_user,
 };
@@ -14,6 +15,7 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin::CHECK_STATUS;
+use crate::record::Key;
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::Serial;
 use crate::user_input::unicode_forms;
@@ -73,7 +75,7 @@ impl Request for VisibleTokenRows {
 pub(crate) fn visible_logins(
     cx: &mut Context<'_>,
     (params, user): (&UserParams, &UserResolution),
-    serials: impl IntoIterator<Item = impl AsRef<str>>,
+    serials: &[&Serial],
 ) -> Result<Option<Filter>, Stop> {
     let (login, realm, known) = match user {
         UserResolution::Known(user) => (&user.login, Some(&user.realm), Some(user)),
@@ -95,9 +97,27 @@ pub(crate) fn visible_logins(
     };
     let by_name =
         Filter::matching(Column::User, unicode_forms(login).iter().map(|form| pattern(form)).collect());
-    let unnamed = Filter::matching(Column::User, vec![Pattern::exactly("")]);
-    let user = Filter::Any(vec![by_name, Filter::All(vec![unnamed, lists_any(Column::Serial, serials)])]);
+    let foreign = known.map(|user| tokens_of_namesakes(cx, user, serials)).unwrap_or_default();
+    let by_name = Filter::All(vec![
+        by_name,
+        Filter::negate(lists_any(Column::Serial, foreign.iter().map(Serial::as_str))),
+    ]);
+    // After a rename, a token still has the former login.
+    let by_token = serials.iter().map(|serial| {
+        let names = ["".into()].into_iter().chain(recorded_login(cx, serial));
+        let names = Filter::matching(Column::User, names.map(|name| Pattern::exactly(&name)).collect());
+        Filter::All(vec![names, lists_any(Column::Serial, [serial.as_str()])])
+    });
+    let user = Filter::Any(by_token.chain([by_name]).collect());
     Ok(is_allowed.then(|| Filter::All(vec![user, lists_any(Column::Realm, [realm]), logins()])))
+}
+
+/// Returns the tokens of other accounts that have or had this user's login.
+fn tokens_of_namesakes(cx: &Context<'_>, user: &KnownUser, own: &[&Serial]) -> Vec<Serial> {
+    let others = accounts_named(cx, &user.login).into_iter().filter(|account| account.owner != user.owner);
+    let serials = others
+        .filter_map(|account| if let Key::TokenTrust(serial) = account.key { Some(serial) } else { None });
+    serials.filter(|serial| !own.contains(&serial)).collect()
 }
 
 fn logins() -> Filter {

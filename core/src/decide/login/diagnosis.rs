@@ -205,8 +205,8 @@ impl Request for Diagnose {
         }
         // The caller's permissions depend on the caller's own address.
         (cx.simulated_client, cx.nas) = (None, None);
-        let serials = diagnosis.tokens.iter().map(|token| token.serial.as_str());
-        diagnosis.logins = visible_logins(cx, (&self.user, &login_user.resolution), serials)?;
+        let serials: Vec<&Serial> = diagnosis.tokens.iter().map(|token| &token.serial).collect();
+        diagnosis.logins = visible_logins(cx, (&self.user, &login_user.resolution), &serials)?;
         cx.audit.action_detail = diagnosis.reason.name().into();
         cx.audit.success = true;
         Ok(diagnosis)
