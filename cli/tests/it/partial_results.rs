@@ -93,6 +93,7 @@ fn reports_failed_lookups(env: &DevCluster, home: &Path) {
     let (code, listing, messages) = run_cli(&["token", "list", "--filter", "spare"]);
     assert_eq!((code, listing.lines().count()), (Some(0), 4), "{listing}{messages}");
     assert!(messages.starts_with("Failed to search token owners: "), "{messages}");
+    assert_eq!(run_cli(&["token", "list", "--filter", "no-such-text"]).0, Some(3));
     let (code, _, messages) = run_cli(&["token", "disable", "--filter", "spare", "--yes"]);
     assert_eq!(code, Some(3), "{messages}");
     let expected = "tessera: nothing was changed: failed to search token owners for 'spare': ";

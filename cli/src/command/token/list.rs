@@ -97,6 +97,10 @@ async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyho
     let (page, size) = (request.page, request.page_size);
     let FoundTokens { mut tokens, owner_search_error } = token_search::search(client, &request, text).await?;
     if let Some(problem) = owner_search_error {
+        // An empty list would say that there is no such token.
+        if tokens.is_empty() {
+            return Err(problem.into());
+        }
         output::note(&format!("Failed to search token owners: {problem}"));
     }
     token_search::sort(&mut tokens, request.sort_by.as_deref(), request.descending);

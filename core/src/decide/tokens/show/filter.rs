@@ -250,7 +250,7 @@ impl OwnerFilter {
             })
             .collect();
         if let Some(outage) = outage.filter(|_| matching.is_empty()) {
-            return Err(outage.refusal("search token owners").into());
+            return Err(outage.refusal("look up users").into());
         }
         let keep = |candidate: &Candidate<'_>| candidate.owner.is_some_and(|owner| matching.contains(&owner));
         found.retain(keep);
