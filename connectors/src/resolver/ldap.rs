@@ -337,11 +337,34 @@ impl LdapResolver {
         let problem = if found.entries.is_empty() {
             String::new()
         } else {
+            self.test_login_filter(&mut connection.ldap, &found.entries).await?;
             describe_missing_attributes(config, &found.entries)
         };
         let people = found.entries.into_iter().filter(|entry| !self.status_of(entry).is_system);
         let uids = people.map(|entry| entry.dn).collect();
         Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
+    }
+
+    /// Tries listed users first, because not every filter works with a wildcard. The wildcard covers a filter that admits
+    /// only some of them.
+    async fn test_login_filter(
+        &self,
+        ldap: &mut ldap3::Ldap,
+        listed: &[Entry],
+    ) -> Result<(), DirectoryError> {
+        const SAMPLE_SIZE: usize = 5;
+        let config = self.config();
+        let logins = listed.iter().filter_map(|entry| entry.first_value(&config.login_attribute));
+        let mut filters: Vec<String> =
+            logins.take(SAMPLE_SIZE).map(|login| config.filters.for_login(&login)).collect();
+        filters.push(config.filters.for_any_login());
+        for filter in filters {
+            let query = self.query(&config.base_dn, Scope::Subtree, filter);
+            if !search::search_with_limit(ldap, &query, 1).await?.entries.is_empty() {
+                return Ok(());
+            }
+        }
+        Err(DirectoryError::NoLoginMatches)
     }
 
     /// Boxes an operation and reports its failure as [`ResolverError::Unavailable`].

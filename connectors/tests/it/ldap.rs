@@ -255,6 +255,10 @@ async fn lists_are_paged_and_connection_tests_respect_the_size_limit() {
     };
     assert_eq!((uids.len(), size_limit_exceeded), (500, true));
     assert!(uids.contains(&"uid=alice,dc=example".to_owned()));
+    for (filter, works) in [("(uidd=%s)", false), ("(&(uid=%s)(uid=user0999*))", true)] {
+        let answer = ldap_resolver(&uri(slapd.port), &[("LDAPFILTER", filter)]).test().await;
+        assert_eq!(matches!(answer, Answer::ResolverTested(_)), works, "{filter}");
+    }
     // If the filter matches all users, only two are fetched, and the login is reported as ambiguous.
     let too_broad = ldap_resolver(&uri(slapd.port), &[("LDAPFILTER", "(|(uid=%s)(objectClass=*))")]);
     assert_eq!(too_broad.by_login("x").await.unwrap_err(), "2 users");

@@ -35,6 +35,8 @@ pub(super) enum DirectoryError {
     /// The response is malformed or too large.
     #[error("the LDAP server sent {0}")]
     InvalidResponse(&'static str),
+    #[error("the login filter (LDAPFILTER) matches no user")]
+    NoLoginMatches,
 }
 
 impl DirectoryError {
@@ -58,7 +60,7 @@ impl DirectoryError {
                 failure.cause.clone()
             }
             Self::ErrorResult { code: NO_SUCH_OBJECT | INVALID_DN, .. } => FailureCause::BaseDnNotFound,
-            Self::ErrorResult { .. } | Self::InvalidResponse(_) => FailureCause::Other,
+            Self::ErrorResult { .. } | Self::InvalidResponse(_) | Self::NoLoginMatches => FailureCause::Other,
         }
     }
 }

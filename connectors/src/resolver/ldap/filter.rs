@@ -34,6 +34,10 @@ impl Filters {
         self.with_current_time(&self.user).replace(LOGIN_PLACEHOLDER, &ldap_escape(login))
     }
 
+    pub(super) fn for_any_login(&self) -> String {
+        self.with_current_time(&self.user).replace(LOGIN_PLACEHOLDER, "*")
+    }
+
     /// Builds the listing filter with additional conditions.
     pub(super) fn list_filter(&self, conditions: &str) -> String {
         format!("(&{}{conditions})", self.with_current_time(&self.list))
