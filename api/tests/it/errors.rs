@@ -119,3 +119,27 @@ async fn clearing_the_default_realm_is_not_an_error() {
     let admin = server.admin().await;
     assert_eq!(send(&server, Some(&admin), PROBLEM, "POST /system/setDefaultRealm").await.value(), false);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_policy_call_warns_if_it_bars_the_owner() {
+    let server = Server::start().await;
+    let admin = server.admin().await;
+    let allow =
+        |user| format!("name={user}&user={user}&scope=authorization&action=authorize&realm=linotp_admins");
+    let file =
+        "file=[eve]%0Auser=eve%0Ascope=authorization%0Aaction=authorize%0Arealm=linotp_admins%0Aactive=True";
+    for (call, form, warns) in [
+        ("setPolicy", allow("eve").as_str(), true),
+        ("setPolicy", allow("admin").as_str(), false),
+        ("delPolicy", "name=admin", true),
+        ("delPolicy", "name=eve", false),
+        ("importPolicy", file, true),
+    ] {
+        let reply = admin.post(&format!("/system/{call}"), form).await.json();
+        assert_eq!(
+            reply["detail"]["warnings"].to_string().contains("from signing in"),
+            warns,
+            "{call}: {reply}"
+        );
+    }
+}

@@ -23,7 +23,8 @@ impl Warnings {
 
 impl Reply {
     /// Adds warnings to a success envelope. Errors, streamed replies and other formats are left unchanged.
-    pub(crate) fn with_warnings(mut self, warnings: Vec<String>) -> Self {
+    #[must_use]
+    pub fn with_warnings(mut self, warnings: Vec<String>) -> Self {
         if !warnings.is_empty()
             && self.error.is_none()
             && let Some(body) = add_warnings(&self.body, warnings)

@@ -8,10 +8,12 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
 use serde_json::{Map, Value};
 use tessera_client::Client;
+use tessera_core::decide::system::policy::SIGN_IN_WARNING;
 use tessera_core::text_encoding::decode_text;
 use tessera_core::user_input::trim_secret_line;
 
 use super::changes::{ChangeFlags, print_report};
+use crate::command::prompt;
 use crate::output::{self, Format};
 
 /// Twice the server's limit, to allow for UTF-16.
@@ -86,6 +88,15 @@ impl Apply {
             if self.file == Path::new("-") { read_text(std::io::stdin()) } else { read_file(&self.file) };
         let document = text.and_then(|text| parse(&text, self.file.parent().unwrap_or(Path::new(""))));
         let document = document.with_context(|| format!("failed to read {}", self.file.display()))?;
+        let mut preview = self.flags.options();
+        if prompt::is_interactive() && !preview.dry_run && !preview.enforce {
+            preview.dry_run = true;
+            let report = client.apply_config(&document, self.prune, preview).await?;
+            if report.warnings.iter().any(|warning| warning == SIGN_IN_WARNING) {
+                output::server_warning(SIGN_IN_WARNING);
+                ensure!(prompt::ask_yes_no("Continue?")?, "cancelled; nothing was changed");
+            }
+        }
         print_report(format, &client.apply_config(&document, self.prune, self.flags.options()).await?)
     }
 }

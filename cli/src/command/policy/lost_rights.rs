@@ -26,7 +26,7 @@ pub(super) async fn confirm(
         }
     };
     if lost.remove(Scope::Authorization.name()).is_some() {
-        output::note(&format!("warning: {SIGN_IN_WARNING}"));
+        output::server_warning(SIGN_IN_WARNING);
     }
     let describe = |(scope, actions): (&String, &Vec<String>)| match actions.len() {
         ..=LISTED_ACTIONS_MAX => format!("{scope} ({})", actions.join(", ")),

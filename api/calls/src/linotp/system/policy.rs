@@ -146,18 +146,29 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     };
     let [scope, realm, action] = ["scope", "realm", "action"].map(|key| params.text(key).unwrap_or_default());
     let preview = PreviewLostRights { saved: Some(request.clone()), ..PreviewLostRights::default() };
-    // If the preview fails, saving reports the cause.
-    let loses_sign_in = Scope::find(scope.trim()) == Some(Scope::Authorization)
-        && call.run(preview).await.is_ok_and(|lost| lost.contains_key(&Scope::Authorization));
+    let lockout =
+        match Scope::find(scope.trim()) == Some(Scope::Authorization) || has_authorization_policies(&call) {
+            true => sign_in_warning(&call, preview).await,
+            false => None,
+        };
     let name = call.run(request).await?;
     let warnings = [
-        loses_sign_in.then(|| SIGN_IN_WARNING.to_owned()),
         call.shared.node.configuration().known_realms().warning(name.as_str(), scope, realm),
         nondefault_otp_parameters::warning(scope, action),
     ];
     let warning = warnings.into_iter().flatten().reduce(|first, second| format!("{first}; {second}"));
     let stored = Members(FIELDS.map(|field| (field.to_owned(), true)).to_vec());
-    Ok(reply::success(Members(vec![(format!("setPolicy {name}"), stored)]), 1, warning.map(Message::new)))
+    Ok(reply::success(Members(vec![(format!("setPolicy {name}"), stored)]), 1, warning.map(Message::new))
+        .with_warnings(Vec::from_iter(lockout)))
+}
+
+fn has_authorization_policies(call: &Call) -> bool {
+    call.shared.node.configuration().policies.has_active_policy(Scope::Authorization)
+}
+
+/// If the preview fails, the change itself reports the cause.
+async fn sign_in_warning(call: &Call, change: PreviewLostRights) -> Option<String> {
+    call.run(change).await.ok()?.contains_key(&Scope::Authorization).then(|| SIGN_IN_WARNING.to_owned())
 }
 
 pub(crate) const DEL_POLICY: Doc =
@@ -166,6 +177,11 @@ pub(crate) const DEL_POLICY: Doc =
 
 pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
     let request = DelPolicy { name: raw_param(&call.params, "name"), enforce: is_forced(&call.params) };
+    let deleted = request.name.iter().flat_map(|names| names.split(',')).map(str::to_owned).collect();
+    let lockout = match has_authorization_policies(&call) {
+        true => sign_in_warning(&call, PreviewLostRights { deleted, ..PreviewLostRights::default() }).await,
+        false => None,
+    };
     let deleted = call.run(request).await?;
     let entries =
         deleted.iter().flat_map(|name| FIELDS.map(|field| (format!("linotp.Policy.{name}.{field}"), true)));
@@ -175,7 +191,8 @@ pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
         !deleted.is_empty(),
         "policy",
         "name",
-    ))
+    )
+    .with_warnings(Vec::from_iter(lockout)))
 }
 
 fn filter(params: &Params) -> GetPolicy {
@@ -473,9 +490,14 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
         ),
         None => raw_param(&call.params, "file"),
     };
+    let lockout =
+        sign_in_warning(&call, PreviewLostRights { imported: file.clone(), ..PreviewLostRights::default() })
+            .await;
     match call.run(ImportPolicy { file, dry_run: false }).await {
-        Ok(imported) if is_upload => Ok(xml_success(&imported.count().to_string(), &[])),
-        Ok(_) => Ok(reply::value(true)),
+        Ok(imported) if is_upload => {
+            Ok(xml_success(&imported.count().to_string(), lockout.map(|text| ("warning", text)).as_slice()))
+        }
+        Ok(_) => Ok(reply::value(true).with_warnings(Vec::from_iter(lockout))),
         Err(Failure::Refused { refusal, .. })
             if is_upload && !matches!(refusal, Refusal::MissingParameter(_)) =>
         {
