@@ -274,11 +274,19 @@ pub fn value<V: Serialize>(value: V) -> Reply {
 
 /// Like [`value`], for endpoints whose value reports a missing object. `parameter` names the object.
 pub fn value_or_not_found<V: Serialize>(result: V, is_found: bool, object: &str, parameter: &str) -> Reply {
-    if is_found {
-        return value(result);
+    value(result).not_found_unless(is_found, object, parameter)
+}
+
+impl Reply {
+    /// Marks a success envelope that reports a missing object. `parameter` names the object.
+    #[must_use]
+    pub fn not_found_unless(self, is_found: bool, object: &str, parameter: &str) -> Self {
+        if is_found {
+            return self;
+        }
+        let error = ApiError::new(ErrorKind::NotFound, format!("{object} not found"));
+        self.with_error(ApiError { parameter: Some(parameter.to_owned()), ..error })
     }
-    let error = ApiError::new(ErrorKind::NotFound, format!("{object} not found"));
-    value(result).with_error(ApiError { parameter: Some(parameter.to_owned()), ..error })
 }
 
 /// Like [`value`], for a value that contains a potentially long list.

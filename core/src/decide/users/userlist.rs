@@ -34,6 +34,8 @@ pub struct ListedUser {
 pub struct UserListing {
     /// All matching users, in realm and resolver order. The caller paginates.
     pub users: Vec<ListedUser>,
+    /// False if the request names a realm that does not exist.
+    pub is_realm_found: bool,
     /// Names the resolvers whose users are missing.
     pub warnings: Vec<String>,
 }
@@ -61,7 +63,11 @@ impl Request for UserList {
             return Err(outage.refusal("list users").into());
         }
         cx.audit.success = true;
-        Ok(UserListing { users, warnings: cx.outage_warnings() })
+        let exists = |pattern: RealmName| {
+            configuration.realms.keys().any(|name| matches_pattern(pattern.as_str(), name.as_str()))
+        };
+        let is_realm_found = self.user.named_realm(&configuration).is_none_or(exists);
+        Ok(UserListing { users, is_realm_found, warnings: cx.outage_warnings() })
     }
 }
 

@@ -12,13 +12,15 @@ use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, 
 
 /// Replies with the number of affected tokens. If there are none, the reply explains why.
 fn count_reply(count: ChangeCount) -> Reply {
+    let is_found = count.tokens > 0 || count.missing.is_none();
+    let parameter = if matches!(count.missing, Some(UnmatchedSelector::User(_))) { "user" } else { "serial" };
     let detail = count.missing.map(|missing| {
         Message::new(match missing {
             UnmatchedSelector::Serial(serial) => format!("No token with serial {serial}"),
             UnmatchedSelector::User(user) => format!("No tokens for this user: {user}"),
         })
     });
-    reply::success(count.tokens, 1, detail)
+    reply::success(count.tokens, 1, detail).not_found_unless(is_found, "token", parameter)
 }
 
 /// The schema of the reply built by `count_reply`.

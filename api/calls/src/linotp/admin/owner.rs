@@ -40,6 +40,12 @@ pub(crate) async fn token_realm(mut call: Call) -> Result<Reply, Failure> {
     join_operation(&mut call)?;
     // Accepts a comma-separated string or `realms[]`.
     let realms = call.params.has("realms").then(|| call.params.list("realms").join(","));
-    call.run(SetTokenRealms { serial: call.params.get_owned("serial"), realms }).await?;
-    Ok(reply::value(1_u32))
+    call.run(SetTokenRealms { serial: call.params.get_owned("serial"), realms: realms.clone() }).await?;
+    let configuration = call.shared.node.configuration();
+    let names = realms.iter().flat_map(|names| names.split(',')).map(str::trim);
+    let unknown = names.filter(|name| {
+        !name.is_empty() && !configuration.realms.contains_key(&configuration.canonical_realm(name))
+    });
+    Ok(reply::value(1_u32)
+        .with_warnings(unknown.map(|name| format!("unknown realm '{name}' was ignored")).collect()))
 }

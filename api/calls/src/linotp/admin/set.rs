@@ -46,6 +46,7 @@ pub(crate) const SET: Doc = Doc::new("Changes token properties.", &[value::<Memb
 pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     call.params = std::mem::take(&mut call.params).lowercased();
     let changes = parse_property_changes(&call.params)?;
+    let parameter = if call.params.has("serial") { "serial" } else { "user" };
     let parts = call
         .run_on_selected_tokens(move |selection| SetProperties { selection, changes: changes.clone() })
         .await?;
@@ -57,7 +58,8 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
             None => members.push((name, tokens)),
         }
     }
-    Ok(reply::value(Members(members)))
+    let is_found = members.iter().any(|(_, tokens)| *tokens > 0);
+    Ok(reply::value_or_not_found(Members(members), is_found, "token", parameter))
 }
 
 fn parse_property_changes(params: &Params) -> Result<Vec<TokenProperty>, Refusal> {

@@ -21,7 +21,11 @@ pub(crate) async fn userlist(call: Call) -> Result<Reply, Failure> {
     let terms =
         fields.map(|(name, text)| SearchTerm { field: name.to_owned(), pattern: text.to_owned() }).collect();
     let (found, list) = call.run_list(UserList { user: call.user(), terms }).await?;
-    Ok(page.render(found.users, row, list.into_permits(), found.warnings))
+    Ok(page.render(found.users, row, list.into_permits(), found.warnings).not_found_unless(
+        found.is_realm_found,
+        "realm",
+        "realm",
+    ))
 }
 
 fn row(user: &ListedUser) -> Members<String> {

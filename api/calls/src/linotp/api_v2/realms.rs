@@ -51,5 +51,9 @@ pub(crate) async fn users(call: Call) -> Result<Reply, Failure> {
     let user = UserParams { realm: Some(call.path_param("realm").to_owned()), ..UserParams::default() };
     let request = UserList { user, terms: search_terms(&call.params, &["page", "rp"]) };
     let (found, list) = call.run_list(request).await?;
-    Ok(page.render(found.users, User::new, list.into_permits(), found.warnings))
+    Ok(page.render(found.users, User::new, list.into_permits(), found.warnings).not_found_unless(
+        found.is_realm_found,
+        "realm",
+        "realm",
+    ))
 }

@@ -36,7 +36,7 @@ pub(crate) async fn user_view(call: Call) -> Result<Reply, Failure> {
         pattern: grid.query.unwrap_or_else(|| "*".to_owned()),
     };
     let user = UserParams { realm: call.params.get_owned("realm"), ..UserParams::default() };
-    let (UserListing { mut users, warnings }, list) =
+    let (UserListing { mut users, warnings, .. }, list) =
         call.run_list(UserList { user, terms: vec![term] }).await?;
     sort(&mut users, grid.descending, |user| cell(user, column));
     let total = u64::try_from(users.len()).unwrap_or(u64::MAX);
