@@ -92,6 +92,7 @@ pub fn describe(finding: &Finding, language: Language) -> Description {
         }
         Finding::AuditLog { node, problem } => audit_log::describe_problem(language, *node, *problem),
         Finding::AuditGap { first, last } => audit_log::describe_gap(language, *first, *last),
+        Finding::ResolverUnavailable(name) => resolver::describe_unavailable(language, name),
         Finding::UserIdIsDn(name) => resolver::describe_dn_as_id(language, name),
         Finding::PlainHttp { nodes, .. } => cluster::describe_plain_http(language, nodes),
         Finding::CertificateExpiry { certificate, nodes, expires_at, days_left } => {

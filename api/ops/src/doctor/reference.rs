@@ -120,6 +120,7 @@ fn tokens() -> Vec<Example> {
         (Finding::LeaversSkippedResolver("staff".into()), ""),
         (Finding::InitResetsCounter, ""),
         (Finding::UnknownResolver { policy: "vpn".into(), resolver: "staff".into() }, ""),
+        (Finding::ResolverUnavailable("staff".into()), ""),
         (Finding::UserIdIsDn("staff".into()), ""),
     ]
 }

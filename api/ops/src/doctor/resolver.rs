@@ -46,3 +46,21 @@ pub(super) fn describe_unknown(
         command: None,
     }
 }
+
+pub(super) fn describe_unavailable(language: Language, name: &ResolverName) -> Description {
+    Description {
+        object: AffectedObject::Resolver,
+        names: vec![name.to_string()],
+        message: say!(
+            language,
+            "Resolver {name} is unavailable on this node.",
+            "Der Resolver {name} ist auf diesem Knoten nicht verfügbar."
+        ),
+        fix: say!(
+            language,
+            "Test the resolver to see the cause.",
+            "Testen Sie den Resolver, um die Ursache zu sehen."
+        ),
+        command: None,
+    }
+}

@@ -68,6 +68,7 @@ impl Request for CheckConfiguration {
         findings.extend(administrators::check_role_holders(cx)?);
         findings.extend(policies::missing_defaults(&configuration));
         findings.extend(unsigned_radius_clients(&configuration));
+        findings.extend(resolvers::unavailable(cx)?);
         findings.extend(resolvers::unstable_user_ids(&configuration));
         let unknown = configuration.unknown_resolvers().into_iter();
         findings.extend(unknown.map(|(policy, resolver)| Finding::UnknownResolver { policy, resolver }));

@@ -101,6 +101,8 @@ pub enum Finding {
     },
     /// An LDAP resolver identifies users by their DN, which changes when they are moved or renamed.
     UserIdIsDn(ResolverName),
+    /// A realm's resolver failed a lookup from this node.
+    ResolverUnavailable(ResolverName),
     /// Clients reach these nodes over plain HTTP.
     PlainHttp {
         nodes: Vec<u64>,
@@ -284,6 +286,7 @@ impl Finding {
             Self::AuditLog { problem, .. } => problem.code(),
             Self::AuditGap { .. } => "audit_gap",
             Self::UserIdIsDn(_) => "user_id_is_dn",
+            Self::ResolverUnavailable(_) => "resolver_unavailable",
             Self::PlainHttp { .. } => "plain_http",
             Self::CertificateExpiry { certificate, .. } => match certificate {
                 Certificate::Ca => "ca_certificate_expiry",
@@ -339,6 +342,7 @@ impl Finding {
             | Self::LeaversSkippedResolver(_)
             | Self::AuditGap { .. }
             | Self::UserIdIsDn(_)
+            | Self::ResolverUnavailable(_)
             | Self::IgnoredProviderSettings { .. }
             | Self::NoRecentBackup(_)
             | Self::BackupNodesLost(_)

@@ -264,7 +264,7 @@ fn administrators_from_a_resolver_are_counted() {
     add_token(&mut state, "BOB", Some(("staff", "u2")), &[ADMIN_REALM]);
     assert_eq!(finding_codes(&mut state), "");
     state.unavailable_resolvers.insert(TestState::spec("staff"));
-    assert_eq!(finding_codes(&mut state), "admins_unchecked");
+    assert_eq!(finding_codes(&mut state), "admins_unchecked resolver_unavailable");
 }
 
 #[test]
