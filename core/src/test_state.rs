@@ -426,9 +426,8 @@ impl TestState {
                 Answer::Roster(Roster::from_entries(&self.users_of(&resolver.spec)).into())
             }
             Question::UsersById { resolver, user_ids, .. } => {
-                let matching = self.directory.iter().filter(|user| user.resolver == resolver.spec);
-                let matching = matching.filter(|user| user_ids.contains(&user.entry.user_id));
-                Answer::Users(matching.map(|user| user.entry.clone()).collect())
+                let users = self.users_of(&resolver.spec).into_iter();
+                Answer::Users(users.filter(|user| user_ids.contains(&user.user_id)).collect())
             }
             Question::LoadResolver { .. } | Question::ListPermit { .. } => Answer::Loaded,
             Question::TestResolver { resolver } => {

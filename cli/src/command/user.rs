@@ -365,10 +365,12 @@ impl User {
             match can_view_all_tokens(client).await {
                 Ok(true) => {}
                 Ok(false) => {
-                    output::note("This list includes users whose tokens you are not allowed to see.")
+                    output::note("This list includes users whose tokens you are not allowed to see.");
                 }
                 Err(error) => {
-                    output::note(&format!("warning: failed to check whether you may see all tokens: {error}"))
+                    output::note(&format!(
+                        "warning: failed to check whether you may see all tokens: {error}"
+                    ));
                 }
             }
         }

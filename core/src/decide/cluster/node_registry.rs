@@ -395,7 +395,7 @@ mod tests {
     fn assert_rejected(state: &mut TestState, request: &RegisterNode, part: &str) {
         match state.run(request) {
             Err(Refusal::Conflict(text) | Refusal::Denied(text)) => {
-                assert!(text.contains(part), "{part:?} is not in {text:?}")
+                assert!(text.contains(part), "{part:?} is not in {text:?}");
             }
             other => panic!("{other:?}"),
         }

@@ -259,7 +259,7 @@ fn find(
     let mut resolution = find_spelling(cx, name, &mut resolvers, &mut outage, first)?;
     match (&resolution, fallback) {
         (None, Some(fallback)) => {
-            resolution = find_spelling(cx, name, &mut resolvers, &mut outage, fallback)?
+            resolution = find_spelling(cx, name, &mut resolvers, &mut outage, fallback)?;
         }
         // If the realm is named after a DNS domain, `login@realm` can also be another user's principal name.
         (Some(UserResolution::Known(user)), Some(full_name))

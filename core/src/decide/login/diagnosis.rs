@@ -246,8 +246,7 @@ fn diagnose(
 ) -> Result<Diagnosis, Stop> {
     let (login, realm) = login_and_realm(&login_user.resolution);
     let protection = protection_status(cx, login_user, client);
-    let mut rules = Vec::new();
-    let mut tokens = Vec::new();
+    let (mut rules, mut tokens) = (Vec::new(), Vec::new());
     let mut password_problem = None;
     let mut pin_mode = OtpPinMode::TokenPin;
     let reason = match &login_user.resolution {
@@ -261,10 +260,9 @@ fn diagnose(
             } else if protection.client_blocked_until.is_some() {
                 DiagnosisReason::SourceBlocked
             } else if !may_log_in(cx, login_user)? {
-                if cx.login.is_outage() {
-                    DiagnosisReason::ResolverUnavailable
-                } else {
-                    DiagnosisReason::UserForbidden
+                match cx.login.is_outage() {
+                    true => DiagnosisReason::ResolverUnavailable,
+                    false => DiagnosisReason::UserForbidden,
                 }
             } else if (is_forwarded(cx, user)? || tokens.is_empty()) && is_blocked(cx, user)? {
                 DiagnosisReason::Disabled

@@ -117,7 +117,9 @@ impl RealmUsers {
                 {
                     found
                 }
-                entries => entries.map(|entries| Arc::new(Roster::from_entries(&entries))),
+                entries @ (Availability::Available(_) | Availability::Unavailable(_)) => {
+                    entries.map(|entries| Arc::new(Roster::from_entries(&entries)))
+                }
             };
         }
         match found {
