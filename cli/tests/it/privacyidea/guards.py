@@ -9,9 +9,9 @@ from real_server import OPENER, TIMEOUT, send
 from sites import PASSWORD, PIN
 
 
-def only_ambiguous_encodings_fail(site):
+def every_encoding_is_accepted(site):
     failed = {step for step, reply in site.replies.items() if step.startswith("encodings/") and outcome(reply) != "ACCEPT"}
-    assert failed == {"encodings/java-1.5/space", "encodings/java-1.6/escape"}, failed
+    assert not failed, failed
 
 
 def pam_keeps_its_own_prompt_after_an_empty_password(site):
@@ -86,7 +86,7 @@ def otponly_needs_the_permission_and_a_usable_token(site):
 
 
 GUARDS = [
-    only_ambiguous_encodings_fail,
+    every_encoding_is_accepted,
     pam_keeps_its_own_prompt_after_an_empty_password,
     pam_shows_the_letter_and_cannot_skip_it,
     foreign_origins_cannot_register,
