@@ -4,6 +4,7 @@ mod config_keys;
 mod connection_test;
 mod draft_test;
 mod import_users;
+mod lost_users;
 mod migrate_tokens;
 mod parameters;
 mod save;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::lost_users::loses_all_users;
 use super::parameters::plain_text;
 use super::{SetResolver, TestResolverReply};
 use crate::availability::Availability;
@@ -11,7 +12,7 @@ use crate::decision::Stop;
 use crate::facts::{LongList, Question, ResolverRef, ResolverTest};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::ResolverV1;
-use crate::resolver_failure::ResolverFailure;
+use crate::resolver_failure::{FailureCause, ResolverFailure};
 use crate::resolver_name::spec;
 use crate::user::{ResolverName, UserEntry};
 
@@ -83,7 +84,17 @@ fn connect(
     let previous = draft.previous_definition(cx, &name, kind)?;
     let definition = draft.definition(cx, &name, kind, None, previous.as_ref())?;
     let resolver = ResolverRef::new(spec(kind, DRAFT_RESOLVER_NAME), definition);
-    let result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
+    let mut result = cx.ask(Question::TestResolver { resolver: resolver.clone() })?.resolver_test()?;
+    let configuration = cx.view.configuration();
+    if result.is_ok()
+        && let Some(stored) =
+            previous.and_then(|(name, _)| configuration.sources.get(&spec(kind, name.as_str())))
+        && loses_all_users(cx, stored, &resolver)?
+    {
+        let problem =
+            "no sampled user would be found by their login; check the filters and the username mapping";
+        result = Err(ResolverFailure::new(FailureCause::Other, problem.to_owned()));
+    }
     if let Err(problem) = &result {
         probe_shared_servers(cx, &resolver)?;
         cx.note(&problem.message);
@@ -185,6 +196,18 @@ mod tests {
             state.run(&TestResolverDraft(passwd_draft(""))),
             Err(Refusal::MissingParameter("fileName"))
         );
+    }
+
+    #[test]
+    fn a_draft_that_loses_all_users_fails_its_test() {
+        let mut state = TestState::with_users();
+        state.run(&ldap_draft("corp", "", "ldap://a", "geheim")).unwrap();
+        let draft = TestDraftConnection(ldap_draft("corp", "corp", "ldap://a", ""));
+        for (resolver, works) in [("corp", false), (DRAFT_RESOLVER_NAME, true)] {
+            state.add_user(resolver, "dora", "d1");
+            state.directory.last_mut().unwrap().resolver = spec(crate::record::ResolverKind::Ldap, resolver);
+            assert_eq!(state.run(&draft).unwrap().outcome.is_ok(), works);
+        }
     }
 
     #[test]
