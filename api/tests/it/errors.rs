@@ -45,6 +45,7 @@ async fn errors_have_a_kind_and_get_a_real_status_only_on_request() {
         ("POST /admin/disable?serial=NOPE", 200, 404, "not_found", Some("serial")),
         ("POST /admin/set?serial=NOPE&description=x", 200, 404, "not_found", Some("serial")),
         ("POST /admin/resync?serial=NOPE&otp1=1&otp2=2", 200, 404, "not_found", Some("serial")),
+        ("POST /admin/setValidity?tokens=NOPE&countAuthMax=1", 200, 404, "not_found", Some("tokens")),
         ("GET /api/v2/realms/nope/users", 200, 404, "not_found", Some("realm")),
         ("GET /api/v2/tokens/NOPE", 200, 404, "not_found", Some("serial")),
         ("POST /userservice/enable", 401, 401, "unauthenticated", None),
@@ -145,5 +146,17 @@ async fn every_policy_call_warns_if_it_bars_the_owner() {
             warns,
             "{call}: {reply}"
         );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unknown_token_realm_gets_a_warning() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    for (call, form) in [("/admin/init", "type=spass&pin=x&realm"), ("/admin/tokenrealm", "realms")] {
+        for (realm, warns) in [("MyRealm", false), ("nope", true)] {
+            let reply = admin.post(call, &format!("serial=S1&{form}={realm}")).await.json();
+            assert_eq!(reply["detail"]["warnings"].is_array(), warns, "{call}: {reply}");
+        }
     }
 }

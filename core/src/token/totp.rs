@@ -159,7 +159,7 @@ impl TokenRules for Totp {
         seed: &SecretText,
         names: UriNames<'_>,
     ) -> Result<Option<SecretText>, Refusal> {
-        let step = stored_step(token).map_err(|error| Refusal::Conflict(error.to_string()))?.unwrap_or(30);
+        let step = stored_step(token).map_err(|error| Refusal::Invalid(error.to_string()))?.unwrap_or(30);
         if !matches!(step, 30 | 60) {
             return Err(invalid_step(step));
         }

@@ -173,7 +173,8 @@ pub(crate) async fn init(mut call: Call) -> Result<Reply, Failure> {
     request.counter = call.params.number("counter")?;
     request.reset_counter = call.params.flag("reset_counter")?.unwrap_or(false);
     let form = ReplyFormat::read(&call.params)?;
-    Ok(form.reply(&call.run(request).await?))
+    let warnings = super::owner::unknown_realm_warnings(&call, call.params.text("realm"));
+    Ok(form.reply(&call.run(request).await?).with_warnings(warnings))
 }
 
 /// Options for returning the reply as a QR code.

@@ -9,6 +9,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::undo::{OPERATION, join_operation};
 use tessera_core::decide::tokens::get_owner::TokenOwner;
 use tessera_core::decide::tokens::token_realm::SetTokenRealms;
+use tessera_core::policy::NO_REALM;
 
 pub(crate) const GET_TOKEN_OWNER: Doc =
     Doc::new("Shows the owner of a token.", &[value::<BTreeMap<String, String>>()])
@@ -41,11 +42,18 @@ pub(crate) async fn token_realm(mut call: Call) -> Result<Reply, Failure> {
     // Accepts a comma-separated string or `realms[]`.
     let realms = call.params.has("realms").then(|| call.params.list("realms").join(","));
     call.run(SetTokenRealms { serial: call.params.get_owned("serial"), realms: realms.clone() }).await?;
+    Ok(reply::value(1_u32).with_warnings(unknown_realm_warnings(&call, realms.as_deref())))
+}
+
+/// As in LinOTP, unknown names in a token's comma-separated realms are left out.
+pub(super) fn unknown_realm_warnings(call: &Call, realms: Option<&str>) -> Vec<String> {
     let configuration = call.shared.node.configuration();
-    let names = realms.iter().flat_map(|names| names.split(',')).map(str::trim);
-    let unknown = names.filter(|name| {
-        !name.is_empty() && !configuration.realms.contains_key(&configuration.canonical_realm(name))
-    });
-    Ok(reply::value(1_u32)
-        .with_warnings(unknown.map(|name| format!("unknown realm '{name}' was ignored")).collect()))
+    let names = realms.unwrap_or_default().split(',').map(str::trim);
+    names
+        .filter(|name| !matches!(*name, "" | "*" | NO_REALM))
+        .filter(|name| !configuration.realms.contains_key(&configuration.canonical_realm(name)))
+        .map(|name| {
+            format!("realm '{name}' does not exist, so the token may now be in no realm; check its realms")
+        })
+        .collect()
 }

@@ -5,6 +5,8 @@ use tessera_api_http::endpoint_doc::{Doc, List, Text, optional, required, value}
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::set_validity::SetValidity;
+use tessera_core::record::Key;
+use tessera_core::state::StateRead as _;
 
 use crate::linotp::system::config::param_map;
 
@@ -29,5 +31,9 @@ pub(crate) async fn set_validity(mut call: Call) -> Result<Reply, Failure> {
     let serials = call.params.list("tokens");
     let parameters = param_map(&call.params);
     call.run(SetValidity { serials: serials.clone(), parameters }).await.map_err(Failure::with_zero_id)?;
-    Ok(reply::value(serials))
+    let state = call.shared.node.store().view();
+    let unknown = serials.iter().filter(|serial| state.record(&Key::Token(serial.as_str().into())).is_none());
+    let warnings: Vec<String> = unknown.map(|serial| format!("no token with serial {serial}")).collect();
+    let is_found = warnings.len() < serials.len();
+    Ok(reply::value(serials).with_warnings(warnings).not_found_unless(is_found, "token", "tokens"))
 }
