@@ -84,7 +84,7 @@ impl RecentEvents {
     pub(crate) fn render(&self, language: Language, layout: fn(Language, &[Event]) -> Markup) -> Markup {
         html! {
             @match &self.events {
-                Ok(events) if events.is_empty() => { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } }
+                Ok(events) if events.is_empty() => { p.soft { (language.say("None in the audit log under this name.", "Keine unter diesem Namen im Audit-Log.")) } }
                 Ok(events) => { (layout(language, events)) }
                 Err(Unread::Denied) => { p.soft { (language.say("You may not see these logins.", "Sie dürfen diese Anmeldungen nicht sehen.")) } }
                 Err(Unread::Unavailable(cause)) => { p.problem { (language.say("Currently unavailable", "Derzeit nicht verfügbar")) ": " (cause) } }
