@@ -121,5 +121,6 @@ async fn list_has_one_name_in_each_encoding() {
         let properties = &resolve(&document, &content[media]["schema"])["properties"];
         assert_eq!(properties[name]["type"], "array", "{media}");
         assert!(properties.get(other).is_none(), "{media}");
+        assert_eq!(&content[media]["schema"]["properties"], properties, "{media}");
     }
 }
