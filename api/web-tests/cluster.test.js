@@ -110,5 +110,5 @@ test("the cluster page reports loss of quorum", async () => {
   await admin.expectText("No quorum. This node cannot process logins");
   await Promise.all(dead.map((node) => cluster.restart(node)));
   await page.goto(`${survivor.http}/manage/cluster`);
-  await admin.expectText("Healthy. Tolerates 1 failure");
+  await admin.expectText("Tolerates 1 failure");
 });

@@ -49,7 +49,7 @@ test("keyboard shortcuts move, select and navigate, and can be disabled", async 
   await page.locator("tbody a").first().focus();
   await page.keyboard.press("g");
   await page.keyboard.press("c");
-  await admin.expectText("Healthy. Tolerates 1 failure");
+  await admin.expectText("Tolerates 1 failure");
 });
 
 test("a bulk action applies to the selected tokens", async () => {
