@@ -392,14 +392,14 @@ impl<'a> TokenChecker<'a> {
             }
             verification => verification?,
         };
+        // The answer to a challenge comes without the password, so an upstream challenge needs it now.
+        let proceeds = matches!(verification, Verification::Accepted(_))
+            || (matches!(verification, Verification::Challenged(_)) && self.should_challenge(subject));
+        if proceeds && otp_first && !self.accepts_pin(cx, subject, &split)? {
+            let is_unchecked = self.pin_check.resolver_unavailable();
+            return Ok(if is_unchecked { CheckResult::Unavailable } else { CheckResult::Invalid });
+        }
         Ok(match verification {
-            Verification::Accepted(_) if otp_first && !self.accepts_pin(cx, subject, &split)? => {
-                if self.pin_check.resolver_unavailable() {
-                    CheckResult::Unavailable
-                } else {
-                    CheckResult::Invalid
-                }
-            }
             Verification::Accepted(mut proof) => {
                 let reported = proof.lengths.take();
                 let lengths = self.login.auth_info.then(|| reported.unwrap_or_else(|| split.lengths()));

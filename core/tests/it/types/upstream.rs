@@ -21,8 +21,8 @@ use super::{enroll_err, init_for, login};
 use crate::policies::site::policy_with_action;
 use crate::state::TestState;
 use crate::tokens::{
-    RFC_OTPS, RFC_SEED, answer_request, check_request, enroll, init, serial_request, some_string,
-    state_with_token,
+    RFC_OTPS, RFC_SEED, answer_request, check_request, enroll, init, serial_request, set_pin_policy,
+    some_string, state_with_token,
 };
 
 const ACCEPTED: &str = r#"{"result": {"status": true, "value": true}, "detail": {"x": 1}}"#;
@@ -175,6 +175,26 @@ fn upstream_challenges_are_relayed() {
     assert!(!state.run(&answer("111111")).unwrap().accepted());
     assert!(state.run(&answer("222222")).unwrap().accepted());
     assert!(!state.run(&answer("222222")).unwrap().accepted(), "the challenge is closed");
+}
+
+/// The answer comes without the password, so the first step must check it.
+#[test]
+fn an_upstream_challenge_needs_the_directory_password() {
+    let challenged = RemoteReply::Challenged { state: "0x00ff".to_owned(), message: "Enter code".to_owned() };
+    for (token, question, reply) in [
+        (remote_token_init(Some(true)), serial_query("123456"), RemoteReply::Http(CHALLENGE_BODY.to_owned())),
+        (radius_token_init(Some(true)), radius_question("123456", None), challenged),
+    ] {
+        let mut state = state_with_token(&token);
+        set_pin_policy(&mut state, "otppin=password, challenge_response=*");
+        state.answers.push((question, Answer::Remote(reply)));
+        for (pass, is_challenged) in
+            [("123456", false), ("wrong123456", false), ("alice-password123456", true)]
+        {
+            let verdict = state.run(&check_request("alice", pass)).unwrap();
+            assert_eq!((verdict.accepted(), verdict.challenge.is_some()), (false, is_challenged), "{pass}");
+        }
+    }
 }
 
 fn set_challenge_response(state: &mut TestState) {
