@@ -15,7 +15,7 @@ pub fn has_valid_token(call: &Call) -> bool {
 /// Removes the `action` parameter unless the CSRF token is valid.
 pub(crate) fn strip_forged_action(mut call: Call) -> Call {
     if !has_valid_token(&call) {
-        drop(call.params.take_secret("action"));
+        call.params.remove("action");
     }
     call
 }

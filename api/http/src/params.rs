@@ -187,13 +187,18 @@ impl Params {
         self.text(name).ok_or(Refusal::MissingParameter(name))
     }
 
-    /// Moves a secret out of the parameters, so that no extra copy of the plaintext is made.
+    /// Moves a secret out of the parameters, so that no extra copy of the plaintext is made. The parameter stays,
+    /// with an empty value.
     pub fn take_secret(&mut self, name: &str) -> Option<SecretText> {
         let (_, value) = self.entries.iter_mut().find(|(known, _)| known == name)?;
         match value {
             Value::Text(text) => Some(SecretText::new(std::mem::take(text))),
             Value::List(list) => list.first_mut().map(|text| SecretText::new(std::mem::take(text))),
         }
+    }
+
+    pub(crate) fn remove(&mut self, name: &str) {
+        self.entries.retain(|(known, _)| known != name);
     }
 
     /// Removes an uploaded file from the parameters and returns its name and content.

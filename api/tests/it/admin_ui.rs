@@ -2,8 +2,10 @@
 
 use http::header::COOKIE;
 use http::{Request, StatusCode};
+use tessera_core::record::Key;
 
 use crate::server::{ADMIN, Admin, PASSWORD, SEED, Server, TestResponse, form_request};
+use crate::test_cluster::records;
 
 /// Submits a form like a browser, with the CSRF token in a field rather than a header.
 async fn form(server: &Server, admin: &Admin<'_>, path: &str, fields: &str) -> TestResponse {
@@ -57,6 +59,37 @@ async fn forms_need_a_csrf_token_and_the_same_origin() {
     let removed = form(&server, &admin, "/manage/tokens/A1", "action=remove").await;
     assert_eq!(redirect_target(&removed), "/manage/tokens?did=remove&about=A1");
     assert_eq!(admin.get("/manage/tokens/A1").await.status, StatusCode::NOT_FOUND);
+}
+
+/// A browser sends the session cookies when it follows a link from another site.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_link_changes_nothing() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.enroll("A1", "user=alice").await;
+    let stored = async || {
+        let mut found = records(&server).await;
+        found.retain(|key, _| {
+            matches!(
+                key,
+                Key::Setting(_) | Key::Policy(_) | Key::Token(_) | Key::ApiKey(_) | Key::RadiusClient(_)
+            )
+        });
+        found
+    };
+    let before = stored().await;
+    for link in [
+        "/manage/self-service?action=save&enabled=1&url=https://evil.example",
+        "/manage/keys?action=create&ask=create&name=planted&scope=admin",
+        "/manage/radius?action=save&name=planted&address=192.0.2.1",
+        "/manage/tokens/A1?action=remove",
+    ] {
+        let request =
+            Request::get(link).header("sec-fetch-site", "cross-site").header(COOKIE, admin.cookie());
+        let page = server.send(request.body(String::new().into()).unwrap()).await;
+        assert_eq!(page.status, StatusCode::OK, "{link}");
+        assert!(stored().await == before, "{link} changed a record");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
