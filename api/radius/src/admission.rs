@@ -1,10 +1,12 @@
-//! Decides which packets to process. Dropping a packet is cheap: it needs no task or audit row.
+//! Decides which packets to process. Dropping a packet is cheap: it needs no audit row, and only a few a second
+//! get a task.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use tessera_api_http::metrics::EndpointMetrics;
 use tessera_api_http::metrics::drop_reason::DropReason;
@@ -16,6 +18,7 @@ use tessera_core::algo::radius::{
 };
 use tessera_core::radius_client::{RadiusClientEntry, clients_for_address};
 use tessera_core::user::{RadiusClientName, RealmName};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use zeroize::Zeroizing;
 
 use crate::accounting_limits::RecentEvents;
@@ -23,6 +26,10 @@ use crate::sender::{Sender, authenticate};
 
 /// The maximum number of concurrent requests, including those waiting for a phone.
 const IN_FLIGHT_MAX: usize = 4096;
+
+/// How many packets are checked again within [`RECHECK_INTERVAL`]. This bounds the read barriers that forged packets cause.
+const RECHECKS_MAX: usize = 32;
+const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The key for detecting retransmissions (RFC 5080 section 2.2.2).
 type PacketKey = (SocketAddr, u8, Authenticator);
@@ -74,7 +81,57 @@ pub(crate) struct Server {
     pub(crate) accounting_metrics: EndpointMetrics,
     pub(crate) recent_events: RecentEvents,
     in_flight: Mutex<BTreeSet<PacketKey>>,
+    rechecks: Arc<Semaphore>,
     is_stopped: AtomicBool,
+}
+
+pub(crate) enum Admission {
+    Admitted(AdmittedRequest),
+    /// This node's configuration rejects the sender, but may lag behind a change that the cluster has confirmed.
+    Doubtful(Recheck),
+    Dropped(DropReason),
+}
+
+/// A packet to authenticate again once this node has caught up.
+pub(crate) struct Recheck {
+    server: Arc<Server>,
+    bytes: Zeroizing<Vec<u8>>,
+    peer: SocketAddr,
+    port: Port,
+    permit: OwnedSemaphorePermit,
+}
+
+impl Admission {
+    /// Waits only for a doubtful packet.
+    pub(crate) async fn resolve(
+        self,
+        is_eligible: impl Fn(&RadiusClientEntry) -> bool,
+    ) -> Result<AdmittedRequest, DropReason> {
+        let Recheck { server, bytes, peer, port, permit } = match self {
+            Self::Admitted(request) => return Ok(request),
+            Self::Dropped(reason) => return Err(reason),
+            Self::Doubtful(recheck) => recheck,
+        };
+        // Without a quorum, the local configuration is the newest that this node can get.
+        drop(Box::pin(server.shared.node.store().barrier()).await);
+        server.try_admit(&bytes, peer, port, is_eligible).inspect_err(|reason| {
+            server.record_drop(*reason, peer);
+            tokio::spawn(async move {
+                tokio::time::sleep(RECHECK_INTERVAL).await;
+                drop(permit);
+            });
+        })
+    }
+}
+
+const fn depends_on_configuration(reason: DropReason) -> bool {
+    matches!(
+        reason,
+        DropReason::UnknownClient
+            | DropReason::WrongSecret
+            | DropReason::Unsigned
+            | DropReason::UnknownNasIdentifier
+    )
 }
 
 /// A request from a known RADIUS client. Retransmissions are ignored for as long as this value is alive.
@@ -112,6 +169,7 @@ impl Server {
             recent_events: RecentEvents::default(),
             shared,
             in_flight: Mutex::default(),
+            rechecks: Arc::new(Semaphore::new(RECHECKS_MAX)),
             is_stopped: false.into(),
         }
     }
@@ -141,13 +199,33 @@ impl Server {
         peer: SocketAddr,
         port: Port,
         is_eligible: impl Fn(&RadiusClientEntry) -> bool,
+    ) -> Admission {
+        let reason = match self.try_admit(bytes, peer, port, is_eligible) {
+            Ok(request) => return Admission::Admitted(request),
+            Err(reason) => reason,
+        };
+        if depends_on_configuration(reason)
+            && let Ok(permit) = self.rechecks.clone().try_acquire_owned()
+        {
+            let bytes = bytes.to_vec().into();
+            return Admission::Doubtful(Recheck { server: self.clone(), bytes, peer, port, permit });
+        }
+        self.record_drop(reason, peer);
+        Admission::Dropped(reason)
+    }
+
+    fn try_admit(
+        self: &Arc<Self>,
+        bytes: &[u8],
+        peer: SocketAddr,
+        port: Port,
+        is_eligible: impl Fn(&RadiusClientEntry) -> bool,
     ) -> Result<AdmittedRequest, DropReason> {
         let configuration = self.shared.node.configuration();
         let candidates = clients_for_address(&configuration.radius_clients, peer.ip(), is_eligible);
         // Catch panics. A single loop receives all packets, so one bad packet could otherwise stop RADIUS on all nodes.
         catch_unwind(AssertUnwindSafe(|| self.check(bytes, peer, port, &candidates)))
             .unwrap_or(Err(DropReason::Malformed))
-            .inspect_err(|reason| self.record_drop(*reason, peer))
     }
 
     fn check(

@@ -91,7 +91,7 @@ async fn serve_connection(
         while let (Ok(permit), Some(packet)) =
             (replies.clone().reserve_owned().await, read_packet(&mut incoming).await)
         {
-            match server.admit(&packet, peer, Port::Tls, is_eligible) {
+            match server.admit(&packet, peer, Port::Tls, is_eligible).resolve(is_eligible).await {
                 Ok(request) => {
                     tokio::spawn(async move { request.reply().await.map(|reply| permit.send(reply)) });
                 }

@@ -14,10 +14,11 @@ use nix::sys::socket::{
 };
 use tessera_api_http::server::{ACCEPT_BACKOFF, canonical_address};
 use tessera_core::algo::radius::PACKET_MAX;
+use tessera_core::radius_client::RadiusClientEntry;
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
 
-use crate::admission::{Port, Server};
+use crate::admission::{Admission, Port, Server};
 
 /// Receive buffer size for bursts, such as all users reconnecting after a VPN restart. The kernel may grant less.
 const RECEIVE_BUFFER_BYTES: usize = 4 * 1024 * 1024;
@@ -93,13 +94,14 @@ pub(crate) async fn serve(server: &Arc<Server>, socket: Arc<Socket>, port: Port)
             continue;
         };
         let bytes = packet.get(..length).unwrap_or_default();
-        let Ok(request) =
-            server.admit(bytes, canonical_address(route.peer), port, |client| client.certificate().is_none())
-        else {
+        let is_eligible = |client: &RadiusClientEntry| client.certificate().is_none();
+        let admission = server.admit(bytes, canonical_address(route.peer), port, is_eligible);
+        if matches!(admission, Admission::Dropped(_)) {
             continue;
-        };
+        }
         let socket = socket.clone();
         tokio::spawn(async move {
+            let Ok(request) = admission.resolve(is_eligible).await else { return };
             let Some(reply) = request.reply().await else { return };
             // Stop suppressing retransmissions: from now on, a retransmission means that the reply was lost.
             drop(request);

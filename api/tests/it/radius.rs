@@ -7,10 +7,13 @@ use std::time::Duration;
 use http::StatusCode;
 use tessera_api::{Api, ApiSettings, Limits, ServerState, services};
 use tessera_core::algo::radius::dictionary::{CALLING_STATION_ID, NAS_IP_ADDRESS, USER_NAME};
-use tessera_core::algo::radius::{ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, PacketBuilder};
+use tessera_core::algo::radius::{
+    ACCESS_ACCEPT, ACCESS_REJECT, ACCESS_REQUEST, PacketBuilder, STATUS_SERVER,
+};
 use tokio::sync::watch;
 
 use crate::server::{OTPS, Server, TEST_TIMEOUT};
+use crate::test_cluster::TestCluster;
 
 const SECRET: &str = "sixteen-letters!";
 
@@ -87,6 +90,35 @@ async fn radius_guessing_affects_neither_the_owners_network_nor_the_nas() {
     }
     let sources = &admin.get("/system/getBlockedSources").await.value()["sources"];
     assert!(sources[0]["source"] == attacker && sources[1].is_null(), "{sources}");
+    phase.send_replace(ServerState::Stopped);
+    radius_task.await.unwrap();
+}
+
+/// A follower confirms a change before it has applied it, and not every device resends a dropped packet.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_first_packet_with_a_new_secret_is_answered() {
+    let cluster = TestCluster::start_with_long_timeouts().await;
+    let follower = cluster.follower().await;
+    let admin = follower.admin().await;
+    let (_, mut radius) =
+        services(Api { node: follower.node.clone(), settings: ApiSettings::default() }).unwrap();
+    let client = tokio::net::UdpSocket::bind("127.0.0.1:0").await.unwrap();
+    client.connect(radius.listen(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap()).await.unwrap();
+    let (phase, serving) = watch::channel(ServerState::Normal);
+    let radius_task = tokio::spawn(radius.serve(Duration::from_secs(10), serving));
+
+    for number in 0..40 {
+        let secret = format!("{SECRET}{number}");
+        let packet = PacketBuilder::new(STATUS_SERVER, number, [number; 16], secret.as_bytes()).finish();
+        admin
+            .post("/system/setRadiusClient", &format!("name=vpn&address=127.0.0.1&secret={secret}"))
+            .await
+            .value();
+        client.send(&packet).await.unwrap();
+        let mut reply = [0; 2];
+        tokio::time::timeout(TEST_TIMEOUT, client.recv(&mut reply)).await.unwrap().unwrap();
+        assert_eq!(reply, [ACCESS_ACCEPT, number]);
+    }
     phase.send_replace(ServerState::Stopped);
     radius_task.await.unwrap();
 }
