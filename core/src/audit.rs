@@ -1,7 +1,9 @@
 //! The audit log. Each request writes one row as part of its own transaction.
 
+pub mod account;
 pub mod action;
 pub mod detail;
+mod encoding;
 pub mod event_type;
 pub mod login_outcome;
 pub mod reason;
@@ -47,6 +49,10 @@ pub struct GenericAuditRow<Text> {
     pub client: Text,
     /// The request ID, which also appears in the log and the `X-Request-Id` response header.
     pub request_id: Text,
+    /// Whom the row is about, as `resolver:user ID`. Empty if no one was identified, and below format level 6.
+    /// [`GenericHistoryRow`] encodes it, because the encoding of the fields above is released.
+    #[serde(skip)]
+    pub account: Text,
 }
 
 pub type AuditRowV1 = GenericAuditRow<SmolStr>;
@@ -108,6 +114,10 @@ impl AuditRowV1 {
             (&mut self.server, NAME_MAX),
             (&mut self.client, NAME_MAX),
         ];
+        // A truncated ID would be someone else's.
+        if self.account.len() > TEXT_MAX {
+            self.account = SmolStr::default();
+        }
         for (text, max_chars) in limits {
             // Check the byte length first: it is a cheap upper bound on the character count.
             if text.len() > max_chars && text.chars().count() > max_chars {
@@ -181,7 +191,7 @@ pub fn unknown_action(history: &[HistoryRow]) -> Option<&str> {
 pub type HistoryRow = GenericHistoryRow<SmolStr>;
 
 /// A row of the append-only history. With `Text = &str`, audit rows are decoded without copying.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GenericHistoryRow<Text> {
     Audit(GenericAuditRow<Text>),
     Report(ReportRowV1),

@@ -33,7 +33,7 @@ pub mod undo;
 pub mod usage;
 pub mod users;
 
-use crate::context::{Context, CounterRule, Request, TokenIntent};
+use crate::context::{AUDIT_ACCOUNTS_LEVEL, Context, CounterRule, Request, TokenIntent};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
 use crate::login_origin::LoginObservations;
@@ -41,11 +41,13 @@ use crate::masking::{Syntax, mask};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::audit::account::account_of;
 use crate::audit::{AuditRowV1, HistoryRow};
 use crate::configuration::Configuration;
-use crate::decision::{Decision, Defect, Refusal, Step, Stop};
+use crate::decision::{Decision, Defect, LoginSubject, Refusal, Step, Stop};
 use crate::facts::{Facts, Random};
 use crate::policy::catalogue::access::SystemRight;
+use crate::record::{Key, Record};
 use crate::size_limits;
 use crate::state::StateRead;
 use crate::txn::Txn;
@@ -222,8 +224,17 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
         // This read makes the transaction conflict with a key rotation, so no secret is encrypted with a retired key.
         view.read(&key_rotation::key_check_record_key());
     }
+    // A login by serial or transaction names no user.
+    if let (1, Some(LoginSubject::User(owner))) = (subjects.len(), subjects.first())
+        && audit.user.is_empty()
+    {
+        audit.account = account_of(owner);
+    }
+    // The level never falls, so this read needs no precondition.
+    let level = view.untracked_state().record(&Key::FormatLevel).map(|slot| slot.record);
+    let stores_accounts = matches!(level, Some(Record::FormatLevel(AUDIT_ACCOUNTS_LEVEL..)));
     let rows = (audited && !login.is_unaudited).then_some(audit).into_iter().chain(rows);
-    let rows = rows.map(|row| HistoryRow::Audit(complete_audit_row(row, facts)));
+    let rows = rows.map(|row| HistoryRow::Audit(complete_audit_row(row, facts, stores_accounts)));
     let history = rows.chain(history).collect();
     let (expects, writes) = view.finish();
     Decision {
@@ -235,7 +246,10 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     }
 }
 
-fn complete_audit_row(mut audit: AuditRowV1, facts: Facts<'_>) -> AuditRowV1 {
+fn complete_audit_row(mut audit: AuditRowV1, facts: Facts<'_>, stores_accounts: bool) -> AuditRowV1 {
+    if !stores_accounts {
+        audit.account = "".into();
+    }
     let caller = facts.caller;
     audit.at = facts.now;
     if audit.action.is_empty() {

@@ -105,7 +105,9 @@ impl<'a> ParsedCommand<'a> {
         Self::parse_with_string_type::<&[u8]>(bytes)
     }
 
-    fn parse_with_string_type<Text: Deserialize<'a>>(bytes: &'a [u8]) -> Result<Self, MalformedInput> {
+    fn parse_with_string_type<Text: Deserialize<'a> + Default>(
+        bytes: &'a [u8],
+    ) -> Result<Self, MalformedInput> {
         // 0 is the variant index of `Command::Txn`.
         let Some(fields) = bytes.strip_prefix(&[0]) else {
             let command = Reader::new(bytes).decode_exact()?;

@@ -103,18 +103,87 @@ async fn a_gap_that_is_not_recorded_yet_is_named_as_the_cause() {
     }
 }
 
+const UNCERTAIN: &str = "may be someone else";
+
+/// Replaces the directory's users. In the original, alice is 1001 and bob is 1002.
+async fn set_users(server: &Server, admin: &Admin<'_>, users: &[(&str, u32)]) {
+    let marker: String = users.iter().map(|(login, _)| *login).chain(["marker"]).collect();
+    let users = users.iter().copied().chain([(marker.as_str(), 9999)]);
+    let lines: Vec<String> = users.map(|(login, id)| format!("{login}:x:{id}:{id}:::\n")).collect();
+    std::fs::write(server.dir.path().join("passwd"), lines.concat()).unwrap();
+    let path = format!("/admin/why?user={marker}");
+    wait_until(async || admin.get(&path).await.value()["reason"] == "no_token", "the file is not reloaded")
+        .await;
+}
+
+/// Returns the reason or result of the last login, followed by `?` if it is uncertain.
+async fn last_login(admin: &Admin<'_>, user: &str) -> String {
+    let why = admin.get(&format!("/admin/why?user={user}")).await.value();
+    let login = &why["last_login"];
+    let outcome = login["reason"].as_str().or_else(|| login["result"].as_str()).unwrap_or("none");
+    [outcome, if login["uncertain"] == true { "?" } else { "" }].concat()
+}
+
 #[tokio::test(flavor = "multi_thread")]
-async fn a_failed_login_stays_with_a_renamed_user() {
+async fn logins_follow_people_through_swaps_renames_and_reused_names() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin
+        .post("/system/setRealm", "realm=lab&resolvers=useridresolver.PasswdIdResolver.IdResolver.pwres")
+        .await
+        .value();
+    admin.enroll("A1", "user=alice").await;
+    admin.post("/admin/tokenrealm", "serial=A1&realms=myrealm,lab").await.value();
+    let desk = holder(&server, "desk", "helpdesk&realms=myrealm").await;
+    server.post("/validate/check", "user=alice&pass=000000").await;
+    server.post("/validate/check", "user=bob&pass=000000").await;
+    server.post("/validate/check", &format!("user=alice&realm=lab&pass={}", OTPS[0])).await;
+
+    for [with_token, without_token, newcomer] in
+        [["bob", "alice", "carol"], ["alicia", "robert", "bob"], ["alicia", "robert", "alice"]]
+    {
+        set_users(&server, &admin, &[(with_token, 1001), (without_token, 1002), (newcomer, 7777)]).await;
+        for viewer in [&admin, &desk] {
+            assert_eq!(last_login(viewer, with_token).await, "wrong_otp");
+            assert_eq!(last_login(viewer, without_token).await, "user_has_no_token");
+            assert_eq!(last_login(viewer, newcomer).await, "none");
+        }
+        assert_eq!(last_login(&admin, &format!("{with_token}@lab")).await, "accepted");
+    }
+    let alicia = "/manage/users/myrealm/alicia";
+    assert_page(&desk, alicia, "the last code was wrong", &["Logged in", UNCERTAIN]).await;
+    assert_page(&desk, ALICE, "None in the audit log", &["Wrong code"]).await;
+    server.post("/validate/check", &format!("user=alicia&pass={}", OTPS[1])).await;
+    assert_page(&desk, alicia, "Wrong code", &[UNCERTAIN]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_login_by_serial_stays_with_the_owner_at_the_time() {
     let server = Server::start().await;
     let admin = server.admin_with_realm().await;
     admin.enroll("A1", "user=alice").await;
-    server.post("/validate/check", "user=alice&pass=000000").await;
+    server.post("/validate/check_s", "serial=A1&pass=000000").await;
+    admin.post("/admin/unassign", "serial=A1").await.value();
+    admin.post("/admin/assign", "serial=A1&user=bob").await.value();
+    assert_eq!(last_login(&admin, "alice").await, "wrong_otp");
+    assert_eq!(last_login(&admin, "bob").await, "none");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn logins_without_a_comparable_account_are_uncertain() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.enroll("A1", "user=alice").await;
+    server.post("/validate/check", &format!("user=alice&pass={}", OTPS[0])).await;
+    // Like every row from before format level 6, this one has no account.
+    server.post("/validate/check", "user=carol&pass=000000").await;
+    set_users(&server, &admin, &[("alicia", 1001), ("carol", 7777)]).await;
+    assert_eq!(last_login(&admin, "carol").await, "unknown_user?");
+
     let file = server.dir.path().join("passwd");
-    let renamed = std::fs::read_to_string(&file).unwrap().replacen("alice:", "alicia:", 1);
-    std::fs::write(file, format!("alice:x:7777:7777:::\n{renamed}")).unwrap();
-    let reason = async |user| {
-        admin.get(&format!("/admin/why?user={user}")).await.value()["last_login"]["reason"].clone()
-    };
-    wait_until(async || reason("alicia").await == "wrong_otp", "the login is not shown").await;
-    assert!(reason("alice").await.is_null());
+    let rename = format!("name=staff&previous_name=pwres&type=passwdresolver&fileName={}", file.display());
+    admin.post("/system/setResolver", &rename).await.value();
+    assert_eq!(last_login(&admin, "alicia").await, "accepted?");
+    let verdicts = ["The last login succeeded", "No problems found"];
+    assert_page(&admin, "/manage/users/myrealm/alicia", UNCERTAIN, &verdicts).await;
 }

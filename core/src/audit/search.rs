@@ -34,6 +34,8 @@ pub enum Column {
     LogLevel,
     /// Always [`CLEARANCE_LEVEL`].
     ClearanceLevel,
+    /// See [`super::account`].
+    Account,
 }
 
 /// The log level of every row; kept for clients that expect it.
@@ -60,7 +62,7 @@ impl RowKind {
 }
 
 /// The text columns that vary between rows, in the order returned by [`text_columns`].
-pub const TEXT_COLUMNS: [Column; 11] = [
+pub const TEXT_COLUMNS: [Column; 12] = [
     Column::Action,
     Column::ActionDetail,
     Column::Success,
@@ -72,6 +74,7 @@ pub const TEXT_COLUMNS: [Column; 11] = [
     Column::Info,
     Column::Server,
     Column::Client,
+    Column::Account,
 ];
 
 /// Returns a row's timestamp and its values for [`TEXT_COLUMNS`], as `str` or as unvalidated bytes.
@@ -79,7 +82,7 @@ pub const TEXT_COLUMNS: [Column; 11] = [
 pub fn text_columns<'a, T: ?Sized>(
     row: &'a GenericHistoryRow<impl Deref<Target = T>>,
     count: &'a mut String,
-) -> (UnixMillis, [&'a T; 11])
+) -> (UnixMillis, [&'a T; 12])
 where
     str: AsRef<T>,
 {
@@ -98,15 +101,16 @@ where
                 &*row.info,
                 &*row.server,
                 &*row.client,
+                &*row.account,
             ];
             (row.at, texts)
         }
         GenericHistoryRow::Report(row) => {
             *count = row.count.to_string();
-            let texts = [&*row.event, "", "", "", &*row.status, "", &*row.realm, "", count, "", ""];
+            let texts = [&*row.event, "", "", "", &*row.status, "", &*row.realm, "", count, "", "", ""];
             (row.at, texts.map(AsRef::as_ref))
         }
-        GenericHistoryRow::Seal(row) => (row.at, ["".as_ref(); 11]),
+        GenericHistoryRow::Seal(row) => (row.at, ["".as_ref(); 12]),
     }
 }
 

@@ -58,7 +58,8 @@ impl<'a> CompiledCondition<'a> {
             | Column::Administrator
             | Column::Info
             | Column::Server
-            | Column::Client => Self::Always(false),
+            | Column::Client
+            | Column::Account => Self::Always(false),
         }
     }
 

@@ -369,7 +369,12 @@ impl Index {
         if magic != MAGIC || crc32fast::hash(packed) != u32::from_le_bytes(*crc) {
             return None;
         }
-        let segment: Segment = codec::decode_plain(&zstd::decode_all(packed).ok()?).ok()?;
+        let mut segment: Segment = codec::decode_plain(&zstd::decode_all(packed).ok()?).ok()?;
+        // Files from before format level 6 lack the accounts, as do their rows. Rebuilding them would stall a search.
+        if TEXT_COLUMNS.get(segment.columns.len()) == Some(&Column::Account) {
+            let rows = vec![0; segment.times.len()];
+            segment.columns.push(TextColumn { rows, text: String::new(), ends: vec![0] });
+        }
         let last = *row_range(number).end();
         let valid = segment.next_row() == last.saturating_add(1)
             && segment.columns.len() == TEXT_COLUMNS.len()

@@ -477,7 +477,12 @@ FILES = {
     "parameter": {"plain": variant(0, text("x")), "secret": variant(1, SEALED)},
     "setting_value": {"plain": variant(0, text("x")), "secret": variant(1, SEALED)},
     "dependency": {"record": RECORD_DEPENDENCY, "index": INDEX_DEPENDENCY},
-    "history_row": {"audit": variant(0, AUDIT), "report": variant(1, REPORT), "seal": variant(2, SEAL)},
+    "history_row": {
+        "audit": variant(0, AUDIT),
+        "report": variant(1, REPORT),
+        "seal": variant(2, SEAL),
+        "audit_with_account": variant(3, AUDIT, text("staff:1001")),
+    },
     "txn": {"full": TXN, "empty": u(0) + many([]) + many([]) + many([])},
     "outcome": {
         "committed": COMMITTED,

@@ -16,6 +16,18 @@ pub(crate) struct Event {
     pub(crate) client: String,
     pub(crate) serial: String,
     pub(crate) node: String,
+    /// Whether only a name or a token links the entry to the user whose history shows it.
+    pub(crate) is_uncertain: bool,
+}
+
+impl Event {
+    pub(crate) fn uncertainty_note(&self, language: Language) -> Markup {
+        html! {
+            @if self.is_uncertain {
+                p.soft.small { (language.say("Not matched by user ID; may be someone else’s", "Nicht per Benutzer-ID zugeordnet; betrifft evtl. eine andere Person")) }
+            }
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +96,7 @@ impl RecentEvents {
     pub(crate) fn render(&self, language: Language, layout: fn(Language, &[Event]) -> Markup) -> Markup {
         html! {
             @match &self.events {
-                Ok(events) if events.is_empty() => { p.soft { (language.say("None in the audit log under this name.", "Keine unter diesem Namen im Audit-Log.")) } }
+                Ok(events) if events.is_empty() => { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } }
                 Ok(events) => { (layout(language, events)) }
                 Err(Unread::Denied) => { p.soft { (language.say("You may not see these logins.", "Sie dürfen diese Anmeldungen nicht sehen.")) } }
                 Err(Unread::Unavailable(cause)) => { p.problem { (language.say("Currently unavailable", "Derzeit nicht verfügbar")) ": " (cause) } }
@@ -123,7 +135,7 @@ pub(crate) fn table(language: Language, events: &[Event]) -> Markup {
                 @for event in events {
                     tr {
                         td.soft { (event.timestamp.render_long(language)) }
-                        td { (event.kind.style().badge(&event.kind.text(language))) }
+                        td { (event.kind.style().badge(&event.kind.text(language))) (event.uncertainty_note(language)) }
                         td { (event.client) }
                         td.soft { (event.serial) }
                         td.end.soft { (event.node) }

@@ -3,10 +3,10 @@
 //! `audit/view` opens the whole log. `admin/checkstatus`, which every stored Help desk role has, opens only the logins
 //! of the users and tokens that it covers.
 
+use crate::audit::account::Accounts;
 use crate::audit::login_outcome::LoginResult;
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::{Context, Request};
-use crate::decide::directory::known_logins::{accounts_named, recorded_login};
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution};
 use crate::decide::rights::{
     GrantedRealms, granted_realms, require, require_permission_for_tokens, require_user,
@@ -15,7 +15,6 @@ use crate::decision::{Refusal, Stop};
 use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin::CHECK_STATUS;
-use crate::record::Key;
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::Serial;
 use crate::user_input::unicode_forms;
@@ -70,8 +69,8 @@ impl Request for VisibleTokenRows {
     }
 }
 
-/// Selects a user's logins, including those that name only one of `serials`. Returns `None` if the caller may not see
-/// them. API keys never may, because their scopes can exclude the audit log.
+/// Selects a user's logins, and unattributed ones with their name or one of `serials`. Returns `None` if the caller
+/// may not see them. API keys never may, because their scopes can exclude the audit log.
 pub(crate) fn visible_logins(
     cx: &mut Context<'_>,
     (params, user): (&UserParams, &UserResolution),
@@ -90,34 +89,26 @@ pub(crate) fn visible_logins(
     let is_allowed = !cx.facts.caller.administrator.as_ref().is_some_and(is_api_key)
         && (is_permitted(require(cx, &VIEW))?
             || (may_be_managed && is_permitted(require_user(cx, &CHECK_STATUS, params, user))?));
-    let pattern = if known.is_some_and(|user| user.lowercase_login.is_some()) {
-        Pattern::exactly
-    } else {
-        Pattern::verbatim
+    let user = match known {
+        Some(user) => rows_of_user(cx, user, serials),
+        None => named(login, Pattern::verbatim),
     };
-    let by_name =
-        Filter::matching(Column::User, unicode_forms(login).iter().map(|form| pattern(form)).collect());
-    let foreign = known.map(|user| tokens_of_namesakes(cx, user, serials)).unwrap_or_default();
-    let by_name = Filter::All(vec![
-        by_name,
-        Filter::negate(lists_any(Column::Serial, foreign.iter().map(Serial::as_str))),
-    ]);
-    // After a rename, a token still has the former login.
-    let by_token = serials.iter().map(|serial| {
-        let names = ["".into()].into_iter().chain(recorded_login(cx, serial));
-        let names = Filter::matching(Column::User, names.map(|name| Pattern::exactly(&name)).collect());
-        Filter::All(vec![names, lists_any(Column::Serial, [serial.as_str()])])
-    });
-    let user = Filter::Any(by_token.chain([by_name]).collect());
     Ok(is_allowed.then(|| Filter::All(vec![user, lists_any(Column::Realm, [realm]), logins()])))
 }
 
-/// Returns the tokens of other accounts that have or had this user's login.
-fn tokens_of_namesakes(cx: &Context<'_>, user: &KnownUser, own: &[&Serial]) -> Vec<Serial> {
-    let others = accounts_named(cx, &user.login).into_iter().filter(|account| account.owner != user.owner);
-    let serials = others
-        .filter_map(|account| if let Key::TokenTrust(serial) = account.key { Some(serial) } else { None });
-    serials.filter(|serial| !own.contains(&serial)).collect()
+/// Selects the rows about a user in any realm. Rows that identify no one are matched by the name or one of `serials`;
+/// present those as [uncertain](Accounts::is_uncertain).
+pub(crate) fn rows_of_user(cx: &mut Context<'_>, user: &KnownUser, serials: &[&Serial]) -> Filter {
+    let pattern = if user.lowercase_login.is_some() { Pattern::exactly } else { Pattern::verbatim };
+    let by_token = lists_any(Column::Serial, serials.iter().map(|serial| serial.as_str()));
+    let guess = Filter::Any(vec![named(&user.login, pattern), by_token]);
+    let configuration = cx.view.configuration();
+    let resolvers = configuration.realms.get(&user.realm).map(|realm| realm.resolvers.as_slice());
+    Accounts::new(user.owners()).filter(resolvers.unwrap_or_default(), guess)
+}
+
+fn named(login: &str, pattern: fn(&str) -> Pattern) -> Filter {
+    Filter::matching(Column::User, unicode_forms(login).iter().map(|form| pattern(form)).collect())
 }
 
 fn logins() -> Filter {

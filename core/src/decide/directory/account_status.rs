@@ -11,6 +11,7 @@ use std::borrow::Cow;
 use super::user::KnownUser;
 use super::{UserLookup, lookup_from_answer, outage, resolver_ref, user_by_login};
 use crate::account::{AccountRestriction, SQL_DISABLED_FIELD, SQL_ENABLED_FIELD};
+use crate::audit::account::account_of;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decision::Stop;
@@ -72,9 +73,10 @@ impl BlockReason {
         Ok(match lookup_from_answer(cx, &owner.resolver, answer)? {
             UserLookup::Entry(entry) => {
                 let block_reason = Self::from_entry(cx, &entry);
-                // Record the user name in the audit row, because `tessera why` searches by it.
+                // Name the blocked user, so that a search of the audit log finds the row.
                 if block_reason.is_some() && cx.audit.user.is_empty() {
                     cx.audit.user = entry.login.as_str().into();
+                    cx.audit.account = account_of(owner);
                 }
                 block_reason
             }

@@ -9,6 +9,8 @@ use std::sync::Arc;
 
 use super::known_logins::accounts_named;
 use super::{LoginMatch, match_login, prefetch_login};
+use crate::audit::AuditRowV1;
+use crate::audit::account::account_of;
 use crate::availability::Outage;
 use crate::configuration::Configuration;
 use crate::context::Context;
@@ -103,6 +105,13 @@ impl KnownUser {
     /// Returns the user's identity in each resolver that matched.
     pub fn owners(&self) -> impl Iterator<Item = &Owner> {
         std::iter::once(&self.owner).chain(&self.aliases)
+    }
+
+    /// Makes this user the one whom the row is about.
+    pub(crate) fn record_in(&self, row: &mut AuditRowV1) {
+        row.user = self.login.as_str().into();
+        row.realm = self.realm.as_str().into();
+        row.account = account_of(&self.owner);
     }
 
     pub(crate) fn identity(&self) -> Identity<'_> {
@@ -229,8 +238,9 @@ fn audit_user(cx: &mut Context<'_>, resolution: &UserResolution) {
         UserResolution::Unknown(user)
         | UserResolution::Ambiguous(user)
         | UserResolution::Unavailable(user, _) => (&user.login, user.realm.as_ref()),
-        UserResolution::Known(user) => (&user.login, Some(&user.realm)),
+        UserResolution::Known(user) => return user.record_in(&mut cx.audit),
     };
+    cx.audit.account = "".into();
     cx.audit.user = login.as_str().into();
     cx.audit.realm = realm.map_or("", RealmName::as_str).into();
 }

@@ -2,6 +2,7 @@
 
 use super::rules::{Change, Step, confirm};
 use crate::audit::AuditRowV1;
+use crate::audit::account::account_of;
 use crate::context::{Context, Request};
 use crate::decide::policy_lookup::realm_of_owner;
 use crate::decide::stored::tokens::{change_token, remove_token};
@@ -65,6 +66,7 @@ fn audit(cx: &mut Context<'_>, change: &Change) {
         serial: serial.as_str().into(),
         token_type: token.token_type.stored_name().into(),
         user: change.login.as_deref().unwrap_or_default().into(),
+        account: account_of(owner),
         realm: realm.as_ref().map_or("", RealmName::as_str).into(),
         action_detail: if change.step == Step::Keep { "the owner is back" } else { change.reason.name() }
             .into(),

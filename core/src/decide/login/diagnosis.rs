@@ -11,6 +11,7 @@ use super::tokenless_user::tokenless_rules;
 use super::unknown_user;
 use super::verdict::UsedToken;
 use crate::account::AccountRestriction;
+use crate::audit::account::Accounts;
 use crate::audit::search::Filter;
 use crate::context::{Context, Request};
 use crate::decide::admins::audit_access::visible_logins;
@@ -177,6 +178,8 @@ pub struct Diagnosis {
     pub tokens: Vec<DiagnosedToken>,
     /// Selects the user's logins in the audit log; `None` if the caller may not see them.
     pub logins: Option<Filter>,
+    /// Tells which of those logins may be someone else's.
+    pub accounts: Accounts,
     /// False if a policy replaces or ignores the token PIN.
     pub uses_token_pin: bool,
     pub protection: ProtectionStatus,
@@ -202,6 +205,7 @@ impl Request for Diagnose {
         let mut diagnosis = diagnose(cx, &self.user, &login_user, client.address)?;
         if let Some(user) = login_user.as_known_user() {
             diagnosis.has_former_factor = Enrollment::load(cx, user)?.has_former_factor;
+            diagnosis.accounts = Accounts::new(user.owners());
         }
         // The caller's permissions depend on the caller's own address.
         (cx.simulated_client, cx.nas) = (None, None);
@@ -247,8 +251,7 @@ fn diagnose(
     let (login, realm) = login_and_realm(&login_user.resolution);
     let protection = protection_status(cx, login_user, client);
     let (mut rules, mut tokens) = (Vec::new(), Vec::new());
-    let mut password_problem = None;
-    let mut pin_mode = OtpPinMode::TokenPin;
+    let (mut password_problem, mut pin_mode) = (None, OtpPinMode::TokenPin);
     let reason = match &login_user.resolution {
         UserResolution::Known(user) => {
             password_problem = find_password_problem(user);
@@ -312,6 +315,7 @@ fn diagnose(
         tokens,
         has_former_factor: false,
         logins: None,
+        accounts: Accounts::default(),
         uses_token_pin: pin_mode == OtpPinMode::TokenPin,
         protection,
     })
@@ -511,6 +515,17 @@ mod tests {
         let request = Diagnose { user: UserParams::login("alice"), client: Some("vpn".to_owned()) };
         assert!(matches!(state.run(&request), Err(refusal) if refusal.to_string().contains("'vpn'")));
         assert_eq!(state.run(&Diagnose::default()), Err(Refusal::MissingParameter("user")));
+    }
+
+    #[test]
+    fn rows_are_attributed_only_from_format_level_6() {
+        for (level, account) in [(5, ""), (6, "staff:u1")] {
+            let mut state = state();
+            state.set_format_level(level);
+            let found = run_diagnosis(&mut state, "alice", "");
+            assert_eq!(&*state.last_audit().account, account);
+            assert_eq!(found.accounts.is_uncertain(state.last_audit()), level == 5);
+        }
     }
 
     #[test]

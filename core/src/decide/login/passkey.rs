@@ -209,7 +209,7 @@ impl CheckPasskey {
             return Ok(None);
         };
         let Some((user, serial)) = self.find_owner(cx, entry)? else { return Ok(None) };
-        (cx.audit.user, cx.audit.realm) = (user.login.as_str().into(), user.realm.as_str().into());
+        user.record_in(&mut cx.audit);
         cx.record_login_token(&serial);
         Ok(self.log_in_owner(cx, entry, &ticket, &user, &serial)?.grant().map(|grant| (user, grant)))
     }

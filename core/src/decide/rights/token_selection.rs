@@ -1,5 +1,6 @@
 //! Selects tokens by serial, wildcard or owner.
 
+use crate::audit::account::account_of;
 use crate::wildcard::matches_pattern;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -257,6 +258,7 @@ pub(crate) fn audit_tokens(cx: &mut Context<'_>, serials: &[Serial]) -> Result<(
         && let UserLookup::Entry(entry) = user_by_id(cx, owner)?
     {
         cx.audit.user = entry.login.as_str().into();
+        cx.audit.account = account_of(owner);
     }
     Ok(())
 }

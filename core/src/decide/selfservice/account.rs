@@ -7,7 +7,10 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::rights;
+use crate::audit::account::Accounts;
+use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::Context;
+use crate::decide::admins::audit_access::rows_of_user;
 use crate::decide::directory::user::KnownUser;
 use crate::decide::login::without_pin::effective_token;
 use crate::decide::policy_lookup::{named_value, value};
@@ -231,12 +234,14 @@ impl SelfServiceAction for ListTokens {
 pub struct AuthorizeHistoryView;
 
 impl SelfServiceAction for AuthorizeHistoryView {
-    type Reply = KnownUser;
+    type Reply = (Filter, Accounts);
 
-    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<KnownUser, Stop> {
+    fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Self::Reply, Stop> {
         session.require_permission(cx, HISTORY.name)?;
         cx.audit.success = true;
-        Ok(session.user.clone())
+        let user = &session.user;
+        let realm = Filter::matching(Column::Realm, vec![Pattern::exactly(user.realm.as_str())]);
+        Ok((Filter::All(vec![rows_of_user(cx, user, &[]), realm]), Accounts::new(user.owners())))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::audit::account::account_of;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status;
@@ -353,6 +354,7 @@ impl Request for SignOut {
         let key = self.0.kind.key(&self.0.secret);
         if let Some(session) = sessions::get_unexpired(cx, &key) {
             (cx.audit.user, cx.audit.realm) = ((*session.login).into(), session.realm.as_str().into());
+            cx.audit.account = account_of(&session.owner);
             cx.view.delete(key);
         }
         cx.audit.success = true;

@@ -6,6 +6,7 @@ use super::show::OWNER_UNAVAILABLE;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use crate::audit::account::account_of;
 use crate::context::{Context, Request};
 use crate::decide::directory::is_deleted;
 use crate::decide::directory::{UserLookup, user_by_id};
@@ -81,6 +82,7 @@ impl Request for SerialByOtp {
             Some(owner) => match user_by_id(cx, owner)? {
                 UserLookup::Entry(entry) => {
                     cx.audit.user = entry.login.as_str().into();
+                    cx.audit.account = account_of(owner);
                     entry.login.clone()
                 }
                 UserLookup::Unavailable(_) if !is_deleted(cx, &owner.resolver) => {

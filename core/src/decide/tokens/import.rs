@@ -15,6 +15,7 @@ use super::enroll::store;
 use super::enrollment_policies::{EnrollmentScope, PinStorage, random_pin, stored_pin};
 use crate::algo::hotp::DIGITS;
 use crate::audit::AuditRowV1;
+use crate::audit::account::account_of;
 use crate::audit::detail::format_token_count;
 use crate::context::{Context, CounterRule, Request};
 use crate::decide::directory::user::UserParams;
@@ -310,6 +311,7 @@ fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditR
         serial: report.serial.as_str().into(),
         token_type: token_type.map_or("", TokenType::stored_name).into(),
         user: user.map_or("", |user| &user.login).into(),
+        account: user.map(|user| account_of(&user.owner)).unwrap_or_default(),
         realm: realm.map_or("", RealmName::as_str).into(),
         info: info.into(),
         ..AuditRowV1::default()

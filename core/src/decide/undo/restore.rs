@@ -9,6 +9,7 @@ use super::filter::UndoFilter;
 use super::outcome::{SkipReason, TokenOutcome};
 use super::permissions::Permissions;
 use crate::audit::AuditRowV1;
+use crate::audit::account::account_of;
 use crate::availability::Availability;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::users_by_id;
@@ -245,6 +246,7 @@ fn audit_row(entry: &UndoEntryV1, outcome: &TokenOutcome) -> AuditRowV1 {
         serial: entry.serial.as_str().into(),
         token_type: entry.token.token_type.stored_name().into(),
         user: outcome.owner.as_str().into(),
+        account: entry.token.owner.as_ref().map(account_of).unwrap_or_default(),
         action_detail: format!("{} by {}, operation {}", entry.action.name(), operation.actor, operation.id)
             .into(),
         info: outcome.skipped.map(|reason| reason.to_string()).unwrap_or_default().into(),

@@ -168,6 +168,7 @@ fn audit_lock(cx: &mut Context<'_>, action: &str, (serial, token): (&Serial, &To
         serial: serial.as_str().into(),
         token_type: token.token_type.stored_name().into(),
         user: cx.audit.user.clone(),
+        account: cx.audit.account.clone(),
         realm: cx.audit.realm.clone(),
         ..AuditRowV1::default()
     });

@@ -27,6 +27,7 @@ fn audit() -> AuditRowV1 {
         server: "node-1".into(),
         client: "192.0.2.7".into(),
         request_id: "0f8fad5bd9cb469f".into(),
+        account: "".into(),
     }
 }
 
@@ -85,6 +86,7 @@ fn transactions_and_outcomes_match_golden_bytes() {
             ("audit", HistoryRow::Audit(audit())),
             ("report", HistoryRow::Report(report)),
             ("seal", HistoryRow::Seal(seal)),
+            ("audit_with_account", HistoryRow::Audit(AuditRowV1 { account: "staff:1001".into(), ..audit() })),
         ],
     );
     let committed = Outcome::Committed(Revision(9));

@@ -7,6 +7,7 @@ use tessera_api_http::endpoint_doc::{Doc, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::recent::{Unread, newest_rows};
+use tessera_core::audit::account::Accounts;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::timestamp;
@@ -85,6 +86,9 @@ struct LastLogin {
     reason: Option<&'static str>,
     serial: String,
     client: String,
+    /// True if only the name or a token links the entry to this user, so it may be someone else's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    uncertain: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -117,6 +121,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         rules,
         tokens,
         logins,
+        accounts,
         protection,
         ..
     } = call.run(request).await?;
@@ -132,7 +137,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         realm: realm.map(|realm| realm.to_string()),
         rules,
         tokens: tokens.into_iter().map(Token::from).collect(),
-        last_login: last_login.map(LastLogin::from),
+        last_login: last_login.map(|row| LastLogin::new(row, &accounts)),
         last_login_unknown: unread.map(UnknownLastLogin::from),
         familiar_networks: protection.familiar_networks.iter().map(ToString::to_string).collect(),
         unfamiliar_failures: protection.tokens.into_iter().map(UnfamiliarFailures::from).collect(),
@@ -174,10 +179,11 @@ impl From<Unread> for UnknownLastLogin {
     }
 }
 
-impl From<AuditLogRow> for LastLogin {
-    fn from(AuditLogRow { row, .. }: AuditLogRow) -> Self {
+impl LastLogin {
+    fn new(AuditLogRow { row, .. }: AuditLogRow, accounts: &Accounts) -> Self {
         Self {
             time: timestamp(row.at),
+            uncertain: accounts.is_uncertain(&row).then_some(true),
             result: row.login_result().map_or("rejected", LoginResult::name),
             reason: row.failure_reason().map(FailureReason::code),
             detail: row.action_detail.into(),

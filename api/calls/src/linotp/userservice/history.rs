@@ -27,6 +27,9 @@ struct Row {
     id: u64,
     /// Date in UTC, action, success, serial, token type, administrator, action detail, info.
     cell: [String; 8],
+    /// True if only the name links the entry to this user, so it may be someone else's. Tessera extension.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    uncertain: Option<bool>,
 }
 
 pub(crate) const HISTORY: Doc =
@@ -40,7 +43,7 @@ pub(crate) const HISTORY: Doc =
 
 pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
     let (query, page) = search::parse_query(&call.params)?;
-    let (rows, total) = rows_of_session_user(&call, query).await?;
+    let (rows, total, accounts) = rows_of_session_user(&call, query).await?;
     let row = |AuditLogRow { number, row, .. }: AuditLogRow| {
         let date = timestamp(row.at).replace('T', " ").replace("+00:00", "000");
         let success = if row.success { "1" } else { "0" };
@@ -54,7 +57,11 @@ pub(crate) async fn history(call: Call) -> Result<Reply, Failure> {
             &row.action_detail,
             &row.info,
         ];
-        Row { id: number, cell: cell.map(str::to_owned) }
+        Row {
+            id: number,
+            cell: cell.map(str::to_owned),
+            uncertain: accounts.is_uncertain(&row).then_some(true),
+        }
     };
     Ok(Reply::bare_json(&Grid {
         page: if total == 0 { 1 } else { page },

@@ -62,8 +62,11 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 }
 
 fn to_row(call: &Call, AuditLogRow { number, row, integrity_verified: proven }: AuditLogRow) -> Row {
-    let event =
-        recent_events::event(call, AuditLogRow { number, row: row.clone(), integrity_verified: proven });
+    let event = recent_events::event(
+        call,
+        AuditLogRow { number, row: row.clone(), integrity_verified: proven },
+        None,
+    );
     let (actor, target) = actor_and_target(&row, &event.kind);
     Row {
         number,

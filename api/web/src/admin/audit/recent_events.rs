@@ -3,6 +3,7 @@
 use tessera_api_http::call::Call;
 use tessera_api_ops::audit::recent::newest_rows;
 use tessera_core::audit::AuditRowV1;
+use tessera_core::audit::account::Accounts;
 use tessera_core::audit::action::ActionClass;
 use tessera_core::audit::detail::Detail;
 use tessera_core::audit::login_outcome::LoginResult;
@@ -16,15 +17,21 @@ use crate::local_time;
 const MAX_RECENT_EVENTS: u64 = 8;
 
 /// Loads the newest entries that `visible` selects; see [`newest_rows`].
-pub(crate) async fn newest_events(call: &Call, ctx: &AdminContext, visible: Option<Filter>) -> RecentEvents {
+pub(crate) async fn newest_events(
+    call: &Call,
+    ctx: &AdminContext,
+    visible: Option<Filter>,
+    user: Option<&Accounts>,
+) -> RecentEvents {
     let rows = newest_rows(&call.shared.node, visible, MAX_RECENT_EVENTS).await;
     RecentEvents {
-        events: rows.map(|rows| rows.into_iter().map(|row| event(call, row)).collect()),
+        events: rows.map(|rows| rows.into_iter().map(|row| event(call, row, user)).collect()),
         may_view_log: ctx.has_right("audit/view"),
     }
 }
 
-pub(crate) fn event(call: &Call, row: AuditLogRow) -> Event {
+/// `user` is the person whose history shows the event, if any.
+pub(crate) fn event(call: &Call, row: AuditLogRow, user: Option<&Accounts>) -> Event {
     let AuditLogRow { row, .. } = row;
     Event {
         timestamp: local_time::format_timestamp(call, row.at),
@@ -32,6 +39,7 @@ pub(crate) fn event(call: &Call, row: AuditLogRow) -> Event {
         serial: row.serial.to_string(),
         node: row.server.to_string(),
         kind: classify(&row),
+        is_uncertain: user.is_some_and(|accounts| accounts.is_uncertain(&row)),
     }
 }
 

@@ -121,7 +121,7 @@ async fn render_page(
         Box::pin(Search::run(call, &ctx, (page_number(&call.params), ROWS_PER_PAGE))),
     )?;
     let visible = call.run_as_action("admin/show", VisibleTokenRows(token.serial.clone())).await?;
-    let events = recent_events::newest_events(call, &ctx, visible).await;
+    let events = recent_events::newest_events(call, &ctx, visible, None).await;
     let realms: Vec<String> = ctx.realms().map(ToString::to_string).collect();
     let (dialog, problem) = match problem {
         Some((dialog, text)) => (dialog, Some(text)),

@@ -48,7 +48,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         false => (None, None),
     };
     let login = diagnosis.login.as_str();
-    let recent_events = recent_events::newest_events(&call, &ctx, diagnosis.logins.clone()).await;
+    let recent_events =
+        recent_events::newest_events(&call, &ctx, diagnosis.logins.clone(), Some(&diagnosis.accounts)).await;
     let rules: Option<Vec<Rule>> = match is_resolved && ctx.has_right("system/read") {
         true => Some(
             call.run_as_action("system/explainPolicy", GetEffectiveRules { user: user.clone() })
@@ -185,6 +186,9 @@ fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) 
 
 fn last_login(recent: &RecentEvents) -> LastLogin {
     let Ok(events) = &recent.events else { return LastLogin::Unknown };
+    if events.first().is_some_and(|event| event.is_uncertain) {
+        return LastLogin::Unknown;
+    }
     match events.first().map(|event| &event.kind) {
         None => LastLogin::NotRecorded,
         Some(EventKind::LoggedIn) => LastLogin::Accepted,

@@ -18,7 +18,7 @@ use crate::layout::Section;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum LastLogin {
-    /// The audit log was not read.
+    /// The audit log was not read, or the last login may be someone else's.
     #[default]
     Unknown,
     NotRecorded,

@@ -40,13 +40,13 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         ActionClass::filter(&[ActionClass::PortalSignIn]),
         Filter::matching(Column::Action, CHANGES.map(Pattern::glob).to_vec()),
     ]);
-    let (rows, _) = user_history::rows_of_session_user(
+    let (rows, _, accounts) = user_history::rows_of_session_user(
         &call,
         Query { filter, descending: true, take: MAX_HISTORY_ROWS, ..Query::default() },
     )
     .await?;
     let event = |row| {
-        let event = recent_events::event(&call, row);
+        let event = recent_events::event(&call, row, Some(&accounts));
         match portal.token(&event.serial) {
             Ok(token) => {
                 Event { serial: portal.token_card(&call, token).name(portal.language).to_owned(), ..event }

@@ -46,6 +46,7 @@ pub(crate) fn render(viewer: Viewer<'_>, events: &[Event]) -> PortalPage {
                     div {
                         (event.kind.style().badge(&label(language, &event.kind)))
                         p.soft.small { (event.serial) @if !event.serial.is_empty() && !event.client.is_empty() { " · " } (event.client) }
+                        (event.uncertainty_note(language))
                     }
                 }
             }

@@ -94,7 +94,7 @@ impl TokenChecker<'_> {
         let token = Some(UsedToken::record(cx, &candidate.serial, candidate.token.token_type));
         let owner = resolve_owner(cx, &candidate.token)?;
         if let Some(owner) = &owner {
-            (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
+            owner.record_in(&mut cx.audit);
         }
         cx.audit.success = reason != DeclineReason::WrongButton;
         match reason {

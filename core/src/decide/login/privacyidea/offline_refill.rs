@@ -102,7 +102,7 @@ impl Request for Refill {
             None if cx.resolver_unavailable => return Err(unknown().into()),
             None => return Ok(None),
         };
-        (cx.audit.user, cx.audit.realm) = (owner.login.as_str().into(), owner.realm.as_str().into());
+        owner.record_in(&mut cx.audit);
         if !account_status::account_status_allows(cx, &owner)? {
             return Ok(None);
         }

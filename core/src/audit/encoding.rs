@@ -1,0 +1,69 @@
+//! The encodings of a history row. An audit row without an account keeps its released bytes, and so its hash.
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::signature::SealV1;
+use super::{GenericAuditRow, GenericHistoryRow, HistoryRow, ReportRowV1};
+
+/// What is replicated, stored and hashed. Append only.
+#[derive(Serialize, Deserialize)]
+enum Stored<Row, Text, Report, Seal> {
+    Audit(Row),
+    Report(Report),
+    Seal(Seal),
+    /// Requires format level 6.
+    AuditWithAccount(Row, Text),
+}
+
+/// The JSON of an export, whose readers expect every audit row under `Audit`.
+#[derive(Serialize, Deserialize)]
+enum Exported<Row, Text, Report, Seal> {
+    Audit {
+        #[serde(flatten)]
+        row: Row,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        account: Option<Text>,
+    },
+    Report(Report),
+    Seal(Seal),
+}
+
+impl Serialize for HistoryRow {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let stored = match self {
+            Self::Audit(row) if row.account.is_empty() => Stored::Audit(row),
+            Self::Audit(row) => Stored::AuditWithAccount(row, &row.account),
+            Self::Report(row) => Stored::Report(row),
+            Self::Seal(row) => Stored::Seal(row),
+        };
+        if !serializer.is_human_readable() {
+            return stored.serialize(serializer);
+        }
+        let exported = match stored {
+            Stored::Audit(row) => Exported::Audit { row, account: None },
+            Stored::AuditWithAccount(row, account) => Exported::Audit { row, account: Some(account) },
+            Stored::Report(row) => Exported::Report(row),
+            Stored::Seal(row) => Exported::Seal(row),
+        };
+        exported.serialize(serializer)
+    }
+}
+
+impl<'de, Text: Deserialize<'de> + Default> Deserialize<'de> for GenericHistoryRow<Text> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let audit = |row: GenericAuditRow<Text>, account| Self::Audit(GenericAuditRow { account, ..row });
+        if deserializer.is_human_readable() {
+            return Ok(match Exported::<_, Text, ReportRowV1, SealV1>::deserialize(deserializer)? {
+                Exported::Audit { row, account } => audit(row, account.unwrap_or_default()),
+                Exported::Report(row) => Self::Report(row),
+                Exported::Seal(row) => Self::Seal(row),
+            });
+        }
+        Ok(match Stored::deserialize(deserializer)? {
+            Stored::Audit(row) => Self::Audit(row),
+            Stored::AuditWithAccount(row, account) => audit(row, account),
+            Stored::Report(row) => Self::Report(row),
+            Stored::Seal(row) => Self::Seal(row),
+        })
+    }
+}
