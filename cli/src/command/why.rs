@@ -119,7 +119,7 @@ fn value(
     let login = |login: &LastLogin| {
         json!({
             "time": login.time, "result": login.result, "detail": login.detail, "serial": login.serial,
-            "client": login.client, "reason": code,
+            "client": login.client, "reason": code, "uncertain": login.uncertain,
         })
     };
     json!({
@@ -214,6 +214,7 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
 fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, code: Option<&str>) -> String {
     let Some(login) = last else { return format!("nothing prevents {user_label} from logging in") };
     match login.result.as_str() {
+        _ if login.uncertain => format!("{user_label} can log in; whether recent logins failed is unknown"),
         "accepted" => {
             format!(
                 "{user_label} can log in, and the last login succeeded; if logins fail now, check the VPN or \
@@ -254,7 +255,8 @@ fn failure_hint(code: Option<&str>) -> &'static str {
 fn describe_last_login(login: &LastLogin) -> String {
     let LastLogin { time, result, detail, client, .. } = login;
     let outcome = if result == "rejected" { format!("{result}: {detail}") } else { result.clone() };
-    format!("last login at {} UTC from {client}: {outcome}", format_seconds(time))
+    let doubt = if login.uncertain { " (not matched by user ID; may be someone else's)" } else { "" };
+    format!("last login at {} UTC from {client}: {outcome}{doubt}", format_seconds(time))
 }
 
 /// Returns the value of a token's STATE column.
@@ -271,6 +273,18 @@ fn token_state(reason: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_uncertain_login_is_not_reported_as_the_users() {
+        for uncertain in [false, true] {
+            let login = LastLogin { result: "accepted".into(), uncertain, ..LastLogin::default() };
+            assert_eq!(
+                describe_unblocked_user("alice", Some(&login), None).contains("succeeded"),
+                !uncertain
+            );
+            assert_eq!(describe_last_login(&login).contains("someone else"), uncertain);
+        }
+    }
 
     #[test]
     fn the_summary_suggests_a_remedy() {
