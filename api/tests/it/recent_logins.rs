@@ -4,6 +4,7 @@ use tessera_api::ApiSettings;
 
 use crate::server::{Admin, OTPS, PASSWORD, Server, wait_until};
 use crate::test_cluster::TestCluster;
+use crate::userservice::browser::Browser;
 
 const ALICE: &str = "/manage/users/myrealm/alice";
 const TOKEN: &str = "/manage/tokens/A1";
@@ -186,4 +187,24 @@ async fn logins_without_a_comparable_account_are_uncertain() {
     assert_eq!(last_login(&admin, "alicia").await, "accepted?");
     let verdicts = ["The last login succeeded", "No problems found"];
     assert_page(&admin, "/manage/users/myrealm/alicia", UNCERTAIN, &verdicts).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn user_ids_still_count_after_the_resolver_is_renamed() {
+    let server = Server::start().await;
+    let browser = Browser::open(vec![&server]).await;
+    browser.allow("history").await;
+    let admin = server.admin().await;
+    server.post("/validate/check", "user=alice&pass=000000").await;
+    // Someone else gets her name and password.
+    let (old, new) = (server.dir.path().join("passwd"), server.dir.path().join("new"));
+    let users = std::fs::read_to_string(old).unwrap().replace(":1001:", ":7777:");
+    std::fs::write(&new, format!("amy:x:1001:1001:::\n{users}")).unwrap();
+    let rename = format!("name=staff&previous_name=pwres&type=passwdresolver&fileName={}", new.display());
+    admin.post("/system/setResolver", &rename).await.value();
+
+    assert_eq!(last_login(&admin, "amy").await, "user_has_no_token?");
+    browser.sign_in().await;
+    let history = browser.get("history", "").await.text();
+    assert!(history.contains("userservice/login") && !history.contains("validate/check"), "{history}");
 }

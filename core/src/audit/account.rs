@@ -16,28 +16,42 @@ pub(crate) fn account_of(owner: &Owner) -> SmolStr {
 
 /// One person's accounts. Empty if the person could not be identified.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Accounts(Vec<SmolStr>);
+pub struct Accounts(Vec<Owner>);
 
 impl Accounts {
     pub(crate) fn new(owners: impl Iterator<Item: Deref<Target = Owner>>) -> Self {
-        Self(owners.map(|owner| account_of(&owner)).collect())
+        Self(owners.map(|owner| Owner::clone(&owner)).collect())
     }
 
     /// Returns true unless the row is known to be about this person.
     #[must_use]
     pub fn is_uncertain(&self, row: &AuditRowV1) -> bool {
-        !self.0.contains(&row.account)
+        !self.0.iter().any(|owner| account_of(owner) == row.account)
     }
 
-    /// Selects this person's rows, and the rows of `guess` that are not about someone else in one of `resolvers`.
-    /// An account elsewhere proves nothing, because its resolver may have been renamed or replaced.
-    pub(crate) fn filter(&self, resolvers: &[ResolverSpec], guess: Filter) -> Filter {
-        let own = self.0.iter().map(|account| Pattern::verbatim(account)).collect();
+    /// Selects this person's rows, and those that may be theirs by user ID or by `guess`. Only an account in one of
+    /// `resolvers` is conclusive: another resolver may have been renamed or replaced, or may be unrelated.
+    pub(crate) fn filter(&self, resolvers: &[ResolverSpec], guess: Filter, reader: Reader) -> Filter {
+        let accounts = |patterns| Filter::matching(Column::Account, patterns);
+        let own = self.0.iter().map(|owner| Pattern::verbatim(&account_of(owner))).collect();
         let identified =
             resolvers.iter().map(|spec| Pattern::glob(&format!("{}:*", name_of(spec)))).collect();
-        Filter::Any(vec![
-            Filter::matching(Column::Account, own),
-            Filter::All(vec![guess, Filter::negate(Filter::matching(Column::Account, identified))]),
-        ])
+        let same_id = self.0.iter().map(|owner| Pattern::ending_with(&format!(":{}", owner.user_id)));
+        let possible = match reader {
+            Reader::Administrator => Filter::Any(vec![guess, accounts(same_id.collect())]),
+            Reader::User => {
+                Filter::All(vec![guess, accounts(same_id.chain([Pattern::exactly("")]).collect())])
+            }
+        };
+        Filter::Any(vec![accounts(own), Filter::All(vec![possible, Filter::negate(accounts(identified))])])
     }
+}
+
+/// Who reads a person's rows.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Reader {
+    /// Must not miss a row that could explain a problem.
+    Administrator,
+    /// Must not see a row whose name or user ID points to someone else.
+    User,
 }

@@ -84,7 +84,7 @@ impl<'a> Browser<'a> {
         self.post_raw(call, body).await
     }
 
-    pub(super) async fn get(&self, call: &str, query: &str) -> TestResponse {
+    pub(crate) async fn get(&self, call: &str, query: &str) -> TestResponse {
         let call = format!("{call}?session={}&{query}", self.session());
         self.send(self.request("GET", &call).body(Body::empty()).unwrap()).await
     }

@@ -61,6 +61,12 @@ impl Pattern {
         Self { refinement: Some(Refinement::SameCase), ..Self::exactly(text) }
     }
 
+    pub(crate) fn ending_with(suffix: &str) -> Self {
+        let mut tokens = Self::exactly(suffix).tokens;
+        tokens.insert(0, Token::AnyString);
+        Self { tokens, exact: None, refinement: None }
+    }
+
     /// Matches a space-separated list that includes `word`. Case matters.
     #[must_use]
     pub fn word(word: &str) -> Self {

@@ -3,7 +3,7 @@
 //! `audit/view` opens the whole log. `admin/checkstatus`, which every stored Help desk role has, opens only the logins
 //! of the users and tokens that it covers.
 
-use crate::audit::account::Accounts;
+use crate::audit::account::{Accounts, Reader};
 use crate::audit::login_outcome::LoginResult;
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::{Context, Request};
@@ -90,7 +90,7 @@ pub(crate) fn visible_logins(
         && (is_permitted(require(cx, &VIEW))?
             || (may_be_managed && is_permitted(require_user(cx, &CHECK_STATUS, params, user))?));
     let user = match known {
-        Some(user) => rows_of_user(cx, user, serials),
+        Some(user) => rows_of_user(cx, user, serials, Reader::Administrator),
         None => named(login, Pattern::verbatim),
     };
     Ok(is_allowed.then(|| Filter::All(vec![user, lists_any(Column::Realm, [realm]), logins()])))
@@ -98,13 +98,18 @@ pub(crate) fn visible_logins(
 
 /// Selects the rows about a user in any realm. Rows that identify no one are matched by the name or one of `serials`;
 /// present those as [uncertain](Accounts::is_uncertain).
-pub(crate) fn rows_of_user(cx: &mut Context<'_>, user: &KnownUser, serials: &[&Serial]) -> Filter {
+pub(crate) fn rows_of_user(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    serials: &[&Serial],
+    reader: Reader,
+) -> Filter {
     let pattern = if user.lowercase_login.is_some() { Pattern::exactly } else { Pattern::verbatim };
     let by_token = lists_any(Column::Serial, serials.iter().map(|serial| serial.as_str()));
     let guess = Filter::Any(vec![named(&user.login, pattern), by_token]);
     let configuration = cx.view.configuration();
     let resolvers = configuration.realms.get(&user.realm).map(|realm| realm.resolvers.as_slice());
-    Accounts::new(user.owners()).filter(resolvers.unwrap_or_default(), guess)
+    Accounts::new(user.owners()).filter(resolvers.unwrap_or_default(), guess, reader)
 }
 
 fn named(login: &str, pattern: fn(&str) -> Pattern) -> Filter {

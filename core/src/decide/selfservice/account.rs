@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::rights;
-use crate::audit::account::Accounts;
+use crate::audit::account::{Accounts, Reader};
 use crate::audit::search::{Column, Filter, Pattern};
 use crate::context::Context;
 use crate::decide::admins::audit_access::rows_of_user;
@@ -241,7 +241,10 @@ impl SelfServiceAction for AuthorizeHistoryView {
         cx.audit.success = true;
         let user = &session.user;
         let realm = Filter::matching(Column::Realm, vec![Pattern::exactly(user.realm.as_str())]);
-        Ok((Filter::All(vec![rows_of_user(cx, user, &[]), realm]), Accounts::new(user.owners())))
+        Ok((
+            Filter::All(vec![rows_of_user(cx, user, &[], Reader::User), realm]),
+            Accounts::new(user.owners()),
+        ))
     }
 }
 
