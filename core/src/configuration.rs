@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::application::Application;
 use crate::facts::API_KEY_RESOLVER_SPEC;
 use crate::facts::ResolverRef;
 use crate::message::Providers;
@@ -22,12 +23,14 @@ use crate::settings::protection::ProtectionSettings;
 use crate::state::StateRead;
 use crate::time_zone::Zone;
 use crate::txn::Revision;
-use crate::user::{PolicyName, ProviderName, RealmName, ResolverName, ResolverSpec, SinkName};
+use crate::user::{
+    ApplicationName, PolicyName, ProviderName, RealmName, ResolverName, ResolverSpec, SinkName,
+};
 
 /// Prefix of the entries that store realm aliases. The key ends with the alias, and the value is the realm.
 pub(crate) const ALIAS_PREFIX: &str = "useridresolver.alias.";
 
-/// Settings, realms, resolvers, policies, providers and RADIUS clients at one revision.
+/// Settings, realms, resolvers, policies, providers, RADIUS clients and applications at one revision.
 #[derive(Clone, Debug, Default)]
 pub struct Configuration {
     /// The revision of [`IndexKey::Configuration`] this was loaded at.
@@ -42,6 +45,7 @@ pub struct Configuration {
     pub sources: BTreeMap<ResolverSpec, ResolverRef>,
     pub providers: BTreeMap<(Channel, ProviderName), Arc<ProviderV1>>,
     pub radius_clients: Vec<RadiusClientEntry>,
+    pub applications: BTreeMap<ApplicationName, Arc<Application>>,
     pub sinks: BTreeMap<SinkName, Arc<SinkV1>>,
     pub policies: PolicySet,
     pub time_zone: Zone,
@@ -175,6 +179,9 @@ impl Configuration {
             (Key::RadiusClient(name), Record::RadiusClientV2(record)) => {
                 let (base, options) = (record.base.clone(), record.options.clone());
                 self.radius_clients.push(RadiusClientEntry::new(name.clone(), base, options));
+            }
+            (Key::Application(name), Record::Application(record)) => {
+                self.applications.insert(name.clone(), Arc::new(Application::new(name.clone(), record)));
             }
             (Key::Sink(name), Record::Sink(sink)) => {
                 self.sinks.insert(name.clone(), sink);

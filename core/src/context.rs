@@ -423,6 +423,9 @@ pub const MIGRATION_LEVEL: u32 = 5;
 /// Minimum format level for recorded trust: token authorities, required factors, used OTPs by key and roles by user ID.
 pub const TRUST_LEVEL: u32 = 6;
 
+/// Minimum format level for applications.
+pub const APPLICATIONS_LEVEL: u32 = 6;
+
 /// Minimum format level for the account in an audit row.
 pub const AUDIT_ACCOUNTS_LEVEL: u32 = 6;
 

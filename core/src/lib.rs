@@ -14,6 +14,7 @@ extern crate self as tessera_core;
 
 pub mod account;
 pub mod algo;
+pub mod application;
 pub mod ascii_json;
 pub mod audit;
 pub mod availability;

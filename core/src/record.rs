@@ -6,6 +6,7 @@
 
 mod admin_grants;
 mod api_key;
+mod application;
 mod audit_gap;
 mod challenge;
 mod cluster;
@@ -34,14 +35,17 @@ use std::sync::Arc;
 
 use crate::time::UnixMillis;
 use crate::user::{
-    AdminLogin, Owner, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName, Serial,
-    SettingKey, SinkName, TransactionId,
+    AdminLogin, ApplicationName, Owner, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName,
+    Serial, SettingKey, SinkName, TransactionId,
 };
 
 pub use admin_grants::{
     BoundAccount, IssuerV1, NamedRoleV1, RedemptionV1, RoleBindingV1, RoleBindingsV1, SetupTokensV1,
 };
 pub use api_key::ApiKeyV1;
+pub use application::{
+    ApplicationKeyV1, ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1,
+};
 pub use audit_gap::AuditGapV1;
 pub(crate) use challenge::root_transaction_id as transaction_root;
 pub use challenge::{ChallengeAttributeV1, ChallengeV1, IssuedChallengeV1, ReplyV1, RevocationV1};
@@ -193,6 +197,8 @@ pub enum Key {
     AdminRecovery(AdminLogin),
     /// Requires format level 6.
     AuditGaps,
+    /// Requires format level 6.
+    Application(ApplicationName),
 }
 
 /// A record. Cloning is cheap because the contents are shared.
@@ -257,6 +263,7 @@ pub enum Record {
     AdminRecovery(UnixMillis),
     /// In ascending order, with at least one row between two gaps.
     AuditGaps(Arc<Vec<AuditGapV1>>),
+    Application(Arc<ApplicationV1>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -326,6 +333,7 @@ impl Record {
                 | Self::RoleBindings(_)
                 | Self::Provider(_)
                 | Self::Sink(_)
+                | Self::Application(_)
                 | Self::RadiusClient(_)
                 | Self::RadiusClientV2(_),
                 _,
@@ -444,6 +452,7 @@ impl Record {
             | Self::LeaverMark(_)
             | Self::ReportFloors(_)
             | Self::Sink(_)
+            | Self::Application(_)
             | Self::SinkCursor(_)
             | Self::ConfigHistory(_)
             | Self::ConfigChange(_)

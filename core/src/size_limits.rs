@@ -129,6 +129,7 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         | Record::Nodes(_)
         | Record::ReportFloors(_)
         | Record::Sink(_)
+        | Record::Application(_)
         | Record::SinkCursor(_)
         | Record::ConfigHistory(_)
         | Record::ConfigChange(_)

@@ -69,6 +69,8 @@ names! {
     RadiusClientName;
     /// Name of an event sink: letters, digits, `_`, `-` and `.`.
     SinkName;
+    /// Name of an application: letters, digits, `_`, `-` and `.`.
+    ApplicationName;
 }
 
 impl Borrow<str> for SettingKey {

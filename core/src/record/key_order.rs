@@ -69,6 +69,7 @@ impl Key {
             Self::RequiredFactor(owner) => (50, &**owner),
             Self::AdminRecovery(login) => (51, login.as_str()),
             Self::AuditGaps => (52, ""),
+            Self::Application(name) => (53, name.as_str()),
         };
         out.push(kind);
         out.extend_from_slice(text.as_bytes());
@@ -137,6 +138,7 @@ impl Key {
             50 => Self::RequiredFactor(text.into()),
             51 => Self::AdminRecovery(text.into()),
             52 => Self::AuditGaps,
+            53 => Self::Application(text.into()),
             _ => return None,
         })
     }
@@ -255,6 +257,7 @@ mod tests {
             Key::RoleBindings,
             Key::SetupTokens,
             Key::ReportFloors,
+            Key::Application("a".into()),
             Key::Sink("a".into()),
             Key::SinkCursor("a".into()),
             Key::ConfigHistory,

@@ -173,6 +173,7 @@ const fn record_label(key: &Key) -> &'static str {
         Key::Nodes => "lists of nodes",
         Key::Policy(_) => "policies",
         Key::Provider(..) => "message providers",
+        Key::Application(_) => "applications",
         Key::Sink(_) => "event sinks",
         Key::SinkCursor(_) => "event sink cursors",
         Key::Message(_) => "messages",

@@ -1,0 +1,80 @@
+//! An application: something that people log in to. Requires format level 6.
+
+use serde::{Deserialize, Serialize};
+
+use super::TokenType;
+use crate::time::UnixMillis;
+use crate::user::{RadiusClientName, RealmName, ResolverName};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApplicationV1 {
+    pub kind: ApplicationKind,
+    /// A disabled application keeps its connection, and rejects every login.
+    pub enabled: bool,
+    pub connection: ConnectionV1,
+    pub realm: RealmName,
+    /// A user must be in one of these. Empty means everyone in the realm.
+    pub groups: Vec<GroupV1>,
+    pub first_factor: FirstFactor,
+    /// `None` means every second factor that the connection can carry.
+    pub methods: Option<Vec<TokenType>>,
+    /// Until then, people who never had a second factor log in with the first alone.
+    pub grace_until: Option<UnixMillis>,
+    pub replies: Vec<GroupReplyV1>,
+}
+
+/// Variants are stored by position, so only append new ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum ApplicationKind {
+    Radius,
+    Pam,
+    Api,
+}
+
+/// Variants are stored by position, so only append new ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum FirstFactor {
+    /// The directory password.
+    #[default]
+    Password,
+    /// The token's PIN, which must not be empty.
+    Pin,
+    /// The application checks a first factor itself.
+    Application,
+}
+
+/// What identifies an application's requests. No two applications share any of it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConnectionV1 {
+    pub radius_clients: Vec<RadiusClientName>,
+    /// Oldest first. There are two during a rotation.
+    pub keys: Vec<ApplicationKeyV1>,
+    /// In CIDR notation. HTTP requests from here belong to the application if they carry no key.
+    pub networks: Vec<Box<str>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApplicationKeyV1 {
+    /// See [`crate::application::hash_key`].
+    pub hash: [u8; 32],
+    pub created_at: UnixMillis,
+}
+
+/// A group in a directory.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct GroupV1 {
+    pub resolver: ResolverName,
+    /// The stable ID where the directory has one, or else the group's full name.
+    pub id: Box<str>,
+    /// The name when the group was chosen, for display.
+    pub name: Box<str>,
+}
+
+/// RADIUS attributes that an Access-Accept carries.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GroupReplyV1 {
+    /// `None` means every user.
+    pub group: Option<GroupV1>,
+    /// In the syntax of the `radius_reply` policy action.
+    pub attributes: Box<str>,
+}
