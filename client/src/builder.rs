@@ -14,6 +14,8 @@ use crate::session::Session;
 use crate::tls;
 use crate::transport::{Transport, UrlChoice};
 
+/// The header that carries an application's key.
+pub const APPLICATION_KEY_HEADER: &str = "x-tessera-application-key";
 /// Default connect timeout. It is short so that failover from a dead node is fast.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 /// Default request timeout. It exceeds the time a cluster needs to elect a leader.
@@ -42,6 +44,7 @@ pub struct ClientBuilder {
     any_host_name: bool,
     session: Option<Session>,
     api_key: Option<Secret>,
+    application_key: Option<Secret>,
     reporting: Reporting,
 }
 
@@ -125,6 +128,13 @@ impl ClientBuilder {
         self
     }
 
+    /// Sends an application's key, so that logins follow that application's rules (Tessera only).
+    #[must_use]
+    pub fn application_key(mut self, key: Secret) -> Self {
+        self.application_key = Some(key);
+        self
+    }
+
     /// Returns [`ClientError::Detailed`] instead of [`ClientError::Api`], and [`ClientError::OtpRequired`] for a login
     /// that needs an OTP. This is off by default, so that code that matches on `Api` keeps working.
     #[must_use]
@@ -165,6 +175,9 @@ impl ClientBuilder {
             value.set_sensitive(true);
             headers.insert(AUTHORIZATION, value);
         }
+        if let Some(key) = &self.application_key {
+            headers.insert(APPLICATION_KEY_HEADER, application_key_value(key)?);
+        }
         let tls = match self.any_host_name && !self.insecure {
             true => tls::config_without_host_name_check(self.ca_pem.as_deref())?,
             false => tls::tls_config(self.ca_pem.as_deref(), self.insecure)?,
@@ -190,6 +203,24 @@ impl ClientBuilder {
             self.reporting,
         )))
     }
+}
+
+/// Validates an application's key, and returns it without surrounding whitespace.
+///
+/// # Errors
+/// [`ClientError::UnusableApplicationKey`]. An empty key is an error because proxies drop empty headers, and the login
+/// would then escape the application's rules.
+pub fn application_key(key: &Secret) -> Result<&str, ClientError> {
+    let key = key.expose().trim();
+    let is_valid = !key.is_empty() && key.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
+    is_valid.then_some(key).ok_or(ClientError::UnusableApplicationKey)
+}
+
+fn application_key_value(key: &Secret) -> Result<HeaderValue, ClientError> {
+    let mut value =
+        HeaderValue::from_str(application_key(key)?).map_err(|_| ClientError::UnusableApplicationKey)?;
+    value.set_sensitive(true);
+    Ok(value)
 }
 
 /// Validates a base URL and strips any trailing slash.

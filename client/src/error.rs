@@ -115,6 +115,9 @@ pub enum ClientError {
         /// The server's error message.
         message: String,
     },
+    /// The application key is empty, or cannot be sent in an HTTP header.
+    #[error("the application key must be one line of ASCII text; check that it was copied correctly")]
+    UnusableApplicationKey,
 }
 
 /// Returns a hint to append to the message for an HTTP status.
@@ -142,6 +145,7 @@ impl ClientError {
             | Self::InvalidCaCertificate { .. }
             | Self::Tls(_)
             | Self::UnusableApiKey
+            | Self::UnusableApplicationKey
             | Self::Setup(_)
             | Self::Refused { .. }
             | Self::BadReply { .. }

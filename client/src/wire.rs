@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use reqwest::header::HeaderMap;
 
-pub use crate::builder::base_url;
+pub use crate::builder::{APPLICATION_KEY_HEADER, application_key, base_url};
 use crate::error::ClientError;
 use crate::reply::{RawReply, Reply, Reporting};
 pub use crate::tls::config_without_host_name_check;
