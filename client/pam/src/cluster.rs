@@ -9,7 +9,7 @@ use zeroize::Zeroize;
 use crate::event_loop::EventLoop;
 use crate::node::{Node, NodeError, NodeErrorKind, Response};
 use crate::options::Options;
-use crate::{Failure, error_message, host, tls};
+use crate::{Failure, error_message, host, key, tls};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// A node that has not responded after this long may be frozen, so the request also goes to the next one.
@@ -31,6 +31,7 @@ pub(crate) struct Cluster<'a> {
     /// The host that the user connects from. It is sent explicitly because the cluster sees only this machine's
     /// address.
     calling_station_id: Option<String>,
+    application_key: Option<Secret>,
     nodes: Vec<Node>,
     /// The index of the node that responded last.
     preferred_node: AtomicUsize,
@@ -42,7 +43,9 @@ impl<'a> Cluster<'a> {
         user: &'a str,
         remote_host: Option<&str>,
     ) -> Result<Self, Failure> {
-        let tls = host::run_isolated(SPARE_DESCRIPTORS, || tls::connector(options))?;
+        let (tls, application_key) = host::run_isolated(SPARE_DESCRIPTORS, || {
+            Ok((tls::connector(options)?, options.key_file.as_deref().map(key::read).transpose()?))
+        })?;
         let nodes = options.urls.iter().enumerate().map(|(position, url)| Node::new(position, url, &tls));
         let calling_station_id = remote_host.filter(|host| !host.is_empty());
         let calling_station_id = calling_station_id
@@ -51,6 +54,7 @@ impl<'a> Cluster<'a> {
             options,
             user,
             calling_station_id,
+            application_key,
             nodes: nodes.collect::<Result<_, _>>()?,
             preferred_node: AtomicUsize::new(0),
         })
@@ -126,7 +130,7 @@ impl<'a> Cluster<'a> {
         let first = self.preferred_node.load(Ordering::Relaxed);
         let order = self.nodes.iter().enumerate().cycle().skip(first).take(self.nodes.len());
         let attempts = order.map(|(index, node)| async move {
-            let result = node.post(events, path, &request.0).await;
+            let result = node.post(events, path, &request.0, self.application_key.as_ref()).await;
             result.inspect(|_| self.preferred_node.store(index, Ordering::Relaxed))
         });
         events.first_success(HEDGE_DELAY, attempts).await.map_err(|errors| NodeError {

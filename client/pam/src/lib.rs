@@ -7,6 +7,7 @@ mod ffi;
 #[expect(unsafe_code, reason = "FFI calls into libc")]
 mod host;
 mod input;
+mod key;
 mod login;
 mod node;
 mod options;

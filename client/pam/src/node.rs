@@ -14,7 +14,7 @@ use hyper::http::request::Builder;
 use hyper::http::uri::Authority;
 use hyper::{Request, Uri};
 use hyper_util::rt::TokioIo;
-use tessera_client::{CheckRequest, wire};
+use tessera_client::{CheckRequest, Secret, wire};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
@@ -79,11 +79,15 @@ impl Node {
         events: &EventLoop,
         path: &str,
         check: &CheckRequest,
+        application_key: Option<&Secret>,
     ) -> Result<Response, NodeError> {
         let mut head =
             Request::post(self.target(path)).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
         if let Some(key) = &check.idempotency_key {
             head = head.header("Idempotency-Key", key);
+        }
+        if let Some(key) = application_key {
+            head = head.header(wire::APPLICATION_KEY_HEADER, key.expose());
         }
         self.send(events, head, wire::encode(check)).await
     }

@@ -15,6 +15,8 @@ const OTP_LENGTH: usize = 6;
 pub(crate) struct Options {
     /// Base URLs of the nodes, in failover order.
     pub(crate) urls: Vec<String>,
+    /// The file with the key of the application that this host belongs to.
+    pub(crate) key_file: Option<PathBuf>,
     pub(crate) realm: Option<String>,
     pub(crate) resolver: Option<String>,
     pub(crate) ca_file: Option<PathBuf>,
@@ -65,6 +67,11 @@ impl Options {
         let flag = || if value.is_none() { Ok(true) } else { Err("does not take a value") };
         match name.to_ascii_lowercase().as_str() {
             "url" => self.urls.extend(list()?.map(base_url)),
+            "key_file" => {
+                // A relative path would let the caller of a program such as `su` choose the application.
+                let path = Some(PathBuf::from(text()?)).filter(|path| path.is_absolute());
+                self.key_file = Some(path.ok_or("expected an absolute path")?);
+            }
             "realm" => self.realm = non_empty()?,
             "resconf" => self.resolver = non_empty()?,
             "ca_file" => self.ca_file = Some(text()?.into()),
@@ -116,6 +123,7 @@ mod tests {
                     CA_path=/cas nosslhostnameverify prompt=Your_code: use_first_pass tokenlength=6;8 hide_otp_input debug";
         let expected = Options {
             urls: ["https://a/otp", "https://b", "https://c"].map(str::to_owned).into(),
+            key_file: None,
             realm: Some("office".to_owned()),
             resolver: None,
             ca_file: Some("/ca.pem".into()),
@@ -143,6 +151,8 @@ mod tests {
             ("url = https://a", "option url: expected a value, with no spaces around the ="),
             ("nosslcertverify=false", "option nosslcertverify: does not take a value"),
             ("tokenlength=six", "option tokenlength: expected numbers, such as 6,8"),
+            ("key_file=", "option key_file: expected an absolute path"),
+            ("key_file=ssh.key", "option key_file: expected an absolute path"),
             ("timeout=0", "option timeout: expected 1 to 120 seconds"),
         ] {
             assert_eq!(Options::parse(line.split(' ')), Err(Failure::Misconfigured(problem.to_owned())));
