@@ -11,7 +11,7 @@ use crate::decide::policy_lookup::{PolicyTarget, value};
 use crate::decide::rights::device_routes::ForwardTokens;
 use crate::decide::selfservice::pin_rule::{can_choose_pin, inherit_pin, set_first_pin, set_pin};
 use crate::decide::selfservice::session::{SelfServiceAction, Session};
-use crate::decide::stored::sessions::{IssuedSession, SessionKind};
+use crate::decide::stored::sessions::{self, IssuedSession, SessionKind};
 use crate::decide::stored::tokens::change_token;
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::pending;
@@ -95,7 +95,10 @@ impl SelfServiceAction for EnrollmentStep {
     }
 }
 
-/// Exchanges a one-time link for a portal session that can only enroll the link's token.
+/// Opens a portal session that can only enroll the link's token.
+///
+/// The link stays valid until the token is set up, because mail scanners submit forms. Each use voids the previous
+/// one's session and seed.
 #[derive(Clone, Copy, Debug)]
 pub struct FollowLink;
 
@@ -115,9 +118,9 @@ impl SelfServiceAction for FollowLink {
         }
         UsedToken::record(cx, &serial, token.token_type);
         let enrolled = pending::renew(cx, &session.user, &serial)?;
-        session.kind = SessionKind::Portal;
+        sessions::end_other_links(cx, &session.record.owner, &serial);
         cx.audit.success = true;
-        Ok((session.reissue(cx)?, enrolled))
+        Ok((session.issue_copy(cx, SessionKind::Portal)?, enrolled))
     }
 }
 

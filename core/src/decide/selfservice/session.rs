@@ -158,9 +158,17 @@ impl Session {
     /// Rotates the session secret, invalidating the old one.
     pub(super) fn reissue(&self, cx: &mut Context<'_>) -> Result<IssuedSession, Refusal> {
         self.end(cx);
+        self.issue_copy(cx, self.kind)
+    }
+
+    pub(super) fn issue_copy(
+        &self,
+        cx: &mut Context<'_>,
+        kind: SessionKind,
+    ) -> Result<IssuedSession, Refusal> {
         let seconds = cx.view.configuration().settings.selfservice_session_seconds();
         let record = SessionV1 { expires_at: cx.facts.now.plus_seconds(seconds), ..self.record.clone() };
-        sessions::issue(cx, self.kind, record)
+        sessions::issue(cx, kind, record)
     }
 
     pub(super) fn policy_subject(&self) -> PolicyTarget<'_> {

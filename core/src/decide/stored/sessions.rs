@@ -11,7 +11,7 @@ use crate::decision::Refusal;
 use crate::record::{EntryPoint, IndexKey, Key, Record, SessionStage, SessionV1};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
-use crate::user::Owner;
+use crate::user::{Owner, Serial};
 
 /// Maximum sessions per user and stage; the oldest is evicted. Stages are counted separately, so that an attacker with
 /// only the password cannot evict signed-in sessions.
@@ -96,6 +96,18 @@ pub(crate) fn issue(
     let expires_at = session.expires_at;
     cx.view.put(kind.key(&secret), Record::Session(Arc::new(session)));
     Ok(IssuedSession { secret, expires_at })
+}
+
+/// Ends the link to a token and the sessions opened from it, except the one that sent the request.
+pub(crate) fn end_other_links(cx: &mut Context<'_>, owner: &Owner, serial: &Serial) {
+    for (key, session) in list_by_owner(cx, owner) {
+        if session.stage == SessionStage::Invited
+            && session.enrolling_token.as_ref() == Some(serial)
+            && cx.session.as_ref() != Some(&key)
+        {
+            cx.view.delete(key);
+        }
+    }
 }
 
 pub(crate) fn get_unexpired(cx: &mut Context<'_>, key: &Key) -> Option<Arc<SessionV1>> {

@@ -71,13 +71,7 @@ pub(crate) fn discard(
             continue;
         }
         remove_token(cx, &serial);
-        for (key, session) in sessions::list_by_owner(cx, &user.owner) {
-            if session.stage == crate::record::SessionStage::Invited
-                && session.enrolling_token.as_ref() == Some(&serial)
-            {
-                cx.view.delete(key);
-            }
-        }
+        sessions::end_other_links(cx, &user.owner, &serial);
     }
     Ok(())
 }
@@ -119,6 +113,9 @@ pub(crate) fn finish(cx: &mut Context<'_>, user: &KnownUser, serial: &Serial) ->
     }
     let policy_scope = EnrollmentScope::new(cx, Some(user), &UserParams::default());
     check_realm_limits(cx, &policy_scope, &BTreeSet::from([serial.clone()]), &token.realms)?;
+    if is_pending(&token) {
+        sessions::end_other_links(cx, &user.owner, serial);
+    }
     change_token(cx, serial, |token| {
         if is_pending(token) {
             token.info.retain(|key, _| {

@@ -112,12 +112,17 @@ cases! {
         let (former, created) = (invite(&mut site), invite(&mut site));
         assert_eq!(created.sent_to.as_deref(), Some("hans@example.org"));
         assert!(follow_link(&mut site, former.link.expose()).is_err());
+        // A mail scanner submits the form first, more often than a user may have sessions.
+        let mut scans: Vec<_> = (0..20).map(|_| follow_link(&mut site, created.link.expose()).unwrap()).collect();
+        let (scanner, scanned) = scans.pop().unwrap();
         let (session, new) = follow_link(&mut site, created.link.expose()).unwrap();
-        assert!(follow_link(&mut site, created.link.expose()).is_err());
+        assert_eq!(site.finish(&scanner, &new, None), Err(Refusal::NoSession));
+        assert_eq!(site.finish(&session, &scanned, None), Ok(false));
         assert_eq!(site.run_action(&session, AuthorizeHistoryView), Err(Refusal::NoSession));
         assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
         assert_eq!(site.finish(&session, &new, None), Ok(true));
         assert_eq!(site.finish(&session, &new, None), Err(Refusal::NoSession));
+        assert!(follow_link(&mut site, created.link.expose()).is_err());
         let code = site.code(new.otpauth_url.unwrap().expose());
         site.check("hans", &format!("4711{code}"), true);
         assert!(site.token_exists("H1") && !format!("{:?}", site.state.audit).contains("key="));

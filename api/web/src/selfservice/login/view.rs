@@ -151,8 +151,8 @@ pub(crate) fn help(viewer: Viewer<'_>, contact: Option<&str>) -> PortalPage {
 pub(crate) fn enrollment_link_page(viewer: Viewer<'_>, login: &str, key: &str) -> PortalPage {
     let lead = say!(
         viewer.language,
-        "This link is for the account {login} and works only once. Have your phone or security key ready.",
-        "Dieser Link gilt einmalig für das Konto {login}. Halten Sie Ihr Handy oder Ihren Sicherheitsschlüssel bereit."
+        "This link is for the account {login} and sets up one sign-in method. Have your phone or security key ready.",
+        "Mit diesem Link richten Sie eine Anmeldemethode für das Konto {login} ein. Halten Sie Ihr Handy oder Ihren Sicherheitsschlüssel bereit."
     );
     let content = html! { (hidden_input("key", key)) button.button.main.wide { (viewer.say("Get started", "Beginnen")) } };
     let title = viewer.say("Set up your sign-in method", "Richten Sie Ihre Anmeldung ein");
