@@ -54,21 +54,26 @@ pub(super) struct Callback {
 }
 
 impl Callback {
-    /// Reads the callback from policies. Fails if none is set or if it differs between the token's realms.
+    /// Reads the callback from policies, or else uses `path` below the public URL. Fails if there is neither, or
+    /// if it differs between the token's realms.
     pub(super) fn from_policies(
         cx: &mut Context<'_>,
         token: &TokenV1,
-        url: &Action<Box<str>>,
+        (url, path): (&Action<Box<str>>, Option<&str>),
         sms: Option<&Action<Box<str>>>,
     ) -> Result<Self, Stop> {
         let text = |found: Option<Box<str>>| found.map(|text| text.trim().to_owned());
-        let found = Self {
+        let mut found = Self {
             url: text(value_for_token(cx, url.name, token)?),
             sms: match sms {
                 Some(sms) => text(value_for_token(cx, sms.name, token)?),
                 None => None,
             },
         };
+        if let (None, None, Some(path)) = (&found.url, &found.sms, path) {
+            found.url =
+                cx.view.configuration().settings.selfservice_base_url().map(|base| format!("{base}{path}"));
+        }
         for (action, text, max) in [(Some(url), &found.url, URL_MAX), (sms, &found.sms, SMS_NUMBER_BYTES_MAX)]
         {
             let (Some(action), Some(text)) = (action, text) else { continue };

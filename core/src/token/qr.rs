@@ -4,7 +4,7 @@ use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::phone::endpoint::{self, LINOTP_PAIRING_PATH};
+use super::phone::endpoint::{self, LINOTP_PAIRING_PATH, QR_RESPONSE_PATH};
 use super::phone::pairing::{self, partition_of, server_key};
 use super::phone::{
     CHALLENGE_SENT, Callback, KEY_RECEIVED, TOKEN_ID, display_text, phone_refusal, set_state, state,
@@ -67,11 +67,20 @@ impl TokenRules for Qr {
             let text = format!("token {} is already paired: unpair it first", draft.serial);
             return Err(Refusal::Conflict(text).into());
         }
-        let callback =
-            Callback::from_policies(cx, &draft.token, &QRTOKEN_PAIRING_URL, Some(&QRTOKEN_PAIRING_SMS))?;
+        let callback = Callback::from_policies(
+            cx,
+            &draft.token,
+            (&QRTOKEN_PAIRING_URL, Some(LINOTP_PAIRING_PATH)),
+            Some(&QRTOKEN_PAIRING_SMS),
+        )?;
         endpoint::check(QRTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING_PATH)?;
         // Check the challenge callback now. Without one, the token could be paired but never used.
-        Callback::from_policies(cx, &draft.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
+        Callback::from_policies(
+            cx,
+            &draft.token,
+            (&QRTOKEN_CHALLENGE_URL, Some(QR_RESPONSE_PATH)),
+            Some(&QRTOKEN_CHALLENGE_SMS),
+        )?;
         let settings = cx.view.configuration();
         let digits = request.otplen.unwrap_or_else(|| settings.settings.qr_digits());
         if !DIGITS.contains(&digits) {
@@ -132,8 +141,12 @@ impl TokenRules for Qr {
 
     fn issue_challenge(&self, cx: &mut Context<'_>, trigger: &Trigger<'_>) -> Result<NewChallenge, Stop> {
         let (token_id, public_key) = phone_id_and_key(trigger.token)?;
-        let callback =
-            Callback::from_policies(cx, trigger.token, &QRTOKEN_CHALLENGE_URL, Some(&QRTOKEN_CHALLENGE_SMS))?;
+        let callback = Callback::from_policies(
+            cx,
+            trigger.token,
+            (&QRTOKEN_CHALLENGE_URL, Some(QR_RESPONSE_PATH)),
+            Some(&QRTOKEN_CHALLENGE_SMS),
+        )?;
         let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
         let message = display_text(cx, trigger)?;
         let content = match state(&trigger.token.info) {

@@ -168,8 +168,7 @@ actions! { MESSAGES in Authentication;
 }
 
 actions! { APPS in Authentication;
-    /// The URL that receives pairing responses for QR tokens. Enrollment requires either this URL or the SMS callback
-    /// number.
+    /// The URL that receives pairing responses for QR tokens. By default, it is derived from the public URL.
     ///
     /// # Details
     ///
@@ -177,8 +176,7 @@ actions! { APPS in Authentication;
     QRTOKEN_PAIRING_URL: Text = "qrtoken_pairing_callback_url";
     /// The SMS number that receives pairing responses for QR tokens.
     QRTOKEN_PAIRING_SMS: Text = "qrtoken_pairing_callback_sms";
-    /// The URL that receives challenge responses for QR tokens. Either this URL or the callback SMS number must be set
-    /// in order to enroll a token or issue a challenge.
+    /// The URL that receives challenge responses for QR tokens. By default, it is derived from the public URL.
     ///
     /// # Details
     ///
@@ -188,7 +186,7 @@ actions! { APPS in Authentication;
     QRTOKEN_CHALLENGE_SMS: Text = "qrtoken_challenge_callback_sms";
     /// ID of a pairing certificate. Accepted for older clients, but has no effect.
     QRTOKEN_PAIRING_CERT: Text = "qrtoken_pairing_cert";
-    /// The URL that receives pairing responses for push tokens. Required for enrollment.
+    /// The URL that receives pairing responses for push tokens. By default, it is derived from the public URL.
     ///
     /// # Details
     ///

@@ -6,6 +6,7 @@ use crate::decision::Refusal;
 pub(in crate::token) const LINOTP_PAIRING_PATH: &str = "/validate/pair";
 /// The only endpoint that the privacyIDEA Authenticator uses.
 pub(in crate::token) const PRIVACYIDEA_PAIRING: &str = "/ttype/push";
+pub(in crate::token) const QR_RESPONSE_PATH: &str = "/validate/check_t";
 
 /// The endpoints that are likely to be entered as a callback URL.
 const KNOWN_ENDPOINTS: [&str; 9] = [
@@ -15,7 +16,7 @@ const KNOWN_ENDPOINTS: [&str; 9] = [
     "/validate/reject_transaction",
     "/validate/check",
     "/validate/check_s",
-    "/validate/check_t",
+    QR_RESPONSE_PATH,
     "/validate/check_status",
     "/validate/simplecheck",
 ];

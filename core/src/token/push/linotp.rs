@@ -32,7 +32,8 @@ const PUSH_ADDRESS: &str = "gda";
 
 /// Starts pairing and adds the pairing URL to the reply.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
-    let callback = Callback::from_policies(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
+    let callback =
+        Callback::from_policies(cx, &draft.token, (&PUSHTOKEN_PAIRING_URL, Some(LINOTP_PAIRING_PATH)), None)?;
     endpoint::check(PUSHTOKEN_PAIRING_URL.name, callback.url.as_deref(), LINOTP_PAIRING_PATH)?;
     // Restart an unfinished pairing, because the phone may generate a new key when it scans again.
     if matches!(state(&draft.token.info), KEY_RECEIVED | CHALLENGE_SENT) {
@@ -119,7 +120,7 @@ pub(super) fn issue_challenge(
     let Some((number, key)) = number.zip(phone_public_key(trigger.token)) else {
         return Err(Refusal::Conflict("the token is not paired with a phone".to_owned()).into());
     };
-    let callback = Callback::from_policies(cx, trigger.token, &PUSHTOKEN_CHALLENGE_URL, None)?;
+    let callback = Callback::from_policies(cx, trigger.token, (&PUSHTOKEN_CHALLENGE_URL, None), None)?;
     let is_login = trigger.options.get("content_type").is_some_and(|kind| kind == "2");
     // The app signs the text, so client-supplied transaction text must not be changed.
     let is_client_text = trigger.auth.entry.is_login() && client_text(trigger).is_some();

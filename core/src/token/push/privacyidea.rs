@@ -114,7 +114,8 @@ fn normalize_url(url: &str) -> Result<String, Stop> {
 
 /// Starts pairing and adds the pairing URL to the reply. An existing phone keeps working until the new one registers.
 pub(super) fn begin(cx: &mut Context<'_>, draft: &mut TokenDraft) -> Result<(), Stop> {
-    let callback = Callback::from_policies(cx, &draft.token, &PUSHTOKEN_PAIRING_URL, None)?;
+    let callback =
+        Callback::from_policies(cx, &draft.token, (&PUSHTOKEN_PAIRING_URL, Some(PRIVACYIDEA_PAIRING)), None)?;
     endpoint::check(PUSHTOKEN_PAIRING_URL.name, callback.url.as_deref(), PRIVACYIDEA_PAIRING)?;
     let url = normalize_url(&callback.url.unwrap_or_default())?;
     // Generate the key now, so that the phone does not have to wait for it.
@@ -235,7 +236,12 @@ impl Phone<'_> {
         if let Some(url) = token_info::text(&self.token.info, URL) {
             return Ok(url.to_owned());
         }
-        let callback = Callback::from_policies(cx, self.token, &PUSHTOKEN_PAIRING_URL, None)?;
+        let callback = Callback::from_policies(
+            cx,
+            self.token,
+            (&PUSHTOKEN_PAIRING_URL, Some(PRIVACYIDEA_PAIRING)),
+            None,
+        )?;
         normalize_url(&callback.url.unwrap_or_default())
     }
 
