@@ -2,6 +2,7 @@
 
 pub mod invitations;
 mod job_store;
+pub mod method_check;
 mod realm_users;
 mod recipient;
 pub mod sending;

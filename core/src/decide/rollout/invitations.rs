@@ -58,7 +58,7 @@ fn check_options(options: &InvitationOptionsV1) -> Result<(), Refusal> {
     Ok(())
 }
 
-fn require_invite_permission(
+pub(super) fn require_invite_permission(
     cx: &mut Context<'_>,
     realm: &RealmName,
     token_type: TokenType,

@@ -19,7 +19,7 @@ use crate::decide::tokens::pending;
 use crate::decision::{Refusal, Stop};
 use crate::message::OutgoingMessage;
 use crate::record::{
-    InvitationFailure, InvitationJobV1, JobPhase, RecipientV1, Record, SessionStage, SessionV1,
+    InvitationFailure, InvitationJobV1, JobPhase, RecipientV1, Record, SessionStage, SessionV1, TokenType,
 };
 use crate::secret::{Purpose, SecretText, hmac_sha256};
 use crate::token::init::{Init, SeedSource};
@@ -112,18 +112,18 @@ fn has_link(cx: &mut Context<'_>, user: &KnownUser) -> bool {
     all.any(|(_, session)| session.stage == SessionStage::Invited && session.realm == user.realm)
 }
 
+pub(super) fn token_request(method: TokenType) -> Init {
+    let seed = SeedSource { provided: None, generate: true };
+    Init { token_type: Some(method.name().to_owned()), seed, ..Init::default() }
+}
+
 fn create_link(
     cx: &mut Context<'_>,
     job: &mut InvitationJobV1,
     user: &KnownUser,
     secret: &SecretText,
 ) -> Result<Serial, Stop> {
-    let token = Init {
-        token_type: Some(job.options.token_type.name().to_owned()),
-        seed: SeedSource { provided: None, generate: true },
-        ..Init::default()
-    };
-    let serial = prepare_token(cx, &token, user)?;
+    let serial = prepare_token(cx, &token_request(job.options.token_type), user)?;
     pending::restrict_to_first_factor(cx, &serial);
     let seconds = u64::from(job.options.valid_days) * 86_400;
     let link = SessionV1 {

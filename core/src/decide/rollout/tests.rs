@@ -114,6 +114,26 @@ impl Site {
 }
 
 #[test]
+fn methods_are_checked_without_enrolling_anything() {
+    use super::method_check::{CheckMethod, MethodProblem};
+    use crate::record::TokenType;
+
+    let mut site = Site::new();
+    for (method, problem) in [
+        (TokenType::Totp, None),
+        // The callback URLs follow from the public URL.
+        (TokenType::Qr, None),
+        (TokenType::Fido2, Some(MethodProblem::NoPasskeyDomain)),
+        (TokenType::Push, Some(MethodProblem::NoPushService)),
+    ] {
+        let decision =
+            site.0.decide(&CheckMethod { realm: "corp".into(), login: "alice".to_owned(), method });
+        assert_eq!(decision.reply, Ok(problem), "{method:?}");
+        assert!(decision.txn.writes.is_empty() && decision.effects.is_empty(), "{method:?}");
+    }
+}
+
+#[test]
 fn status_follows_the_best_token_in_the_realm() {
     let mut site = Site::new();
     add_token(&mut site.0, "OTHER", Some(("staff", "u2")), &["lab"]);

@@ -4,24 +4,54 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::rollout::invitations::{EMAILS_PER_MINUTE_MAX, REMINDERS_MAX, VALID_DAYS_MAX};
+use tessera_core::decide::rollout::method_check::MethodProblem;
 use tessera_core::decide::rollout::status::UserStatus;
 use tessera_core::decide::rollout::user_list::{UserFilter, UserStatusPage};
+use tessera_core::decision::Refusal;
 use tessera_core::record::{InvitationOptionsV1, TokenType};
 use tessera_core::user::RealmName;
 
 use super::view::{method_name, parent_links};
 use crate::admin::user_list::view::{filter_query, list_url, resolver_warnings};
+use crate::components::form::problem_text;
 use crate::components::{Form, Note, Tone, button, field, hidden_input};
 
 pub(super) const OFFERED_TYPES: [TokenType; 5] =
     [TokenType::Totp, TokenType::Fido2, TokenType::Push, TokenType::Qr, TokenType::Hmac];
+
+pub(super) struct Method {
+    pub(super) token_type: TokenType,
+    /// An error means that the method could not be checked.
+    pub(super) problem: Result<Option<MethodProblem>, Refusal>,
+}
+
+impl Method {
+    fn remark(&self, language: Language) -> Option<String> {
+        let name = method_name(language, self.token_type);
+        let reason = match self.problem.as_ref().map(Option::as_ref).transpose()? {
+            Err(refusal) => {
+                let cause = problem_text(refusal);
+                return Some(say!(language, "{name} could not be checked: {cause}", "{name} konnte nicht geprüft werden: {cause}"));
+            }
+            Ok(MethodProblem::Enrollment(refusal)) => &problem_text(refusal),
+            Ok(MethodProblem::NoApplication) => language.say("No application of this realm accepts it.", "Keine Anwendung dieses Realms akzeptiert diese Methode."),
+            Ok(MethodProblem::NoPasskeyDomain) => language.say(
+                "Passkeys need a domain. Turn on self-service with a public URL that has one.",
+                "Passkeys benötigen eine Domain. Aktivieren Sie den Self-Service mit einer entsprechenden öffentlichen URL."),
+            Ok(MethodProblem::NoPushService) => language.say(
+                "Choose the privacyIDEA Authenticator in a policy, or set up the push service of LinOTP’s app.",
+                "Wählen Sie per Richtlinie den privacyIDEA Authenticator, oder richten Sie den Push-Dienst der LinOTP-App ein."),
+        };
+        Some(say!(language, "{name} is not available. {reason}", "{name} ist nicht verfügbar. {reason}"))
+    }
+}
 
 pub(super) struct InvitationForm<'a> {
     pub(super) filter: &'a UserFilter,
     /// The realms in which the administrator may invite users.
     pub(super) realms: &'a [&'a RealmName],
     pub(super) recipients: &'a UserStatusPage,
-    pub(super) token_types: &'a [TokenType],
+    pub(super) methods: &'a [Method],
     pub(super) options: InvitationOptionsV1,
     pub(super) has_public_url: bool,
     pub(super) has_email_provider: bool,
@@ -125,9 +155,12 @@ impl InvitationForm<'_> {
         };
         let (options, count) = (self.options, language.number(self.email_count()));
         let types = html! {
-            select.input name="type" id="type" {
-                @for token_type in self.token_types {
-                    option value=(token_type.name()) selected[*token_type == options.token_type] { (method_name(language, *token_type)) }
+            select.input name="type" id="type" required {
+                @for Method { token_type, problem } in self.methods {
+                    @let is_unavailable = matches!(problem, Ok(Some(_)));
+                    option value=(token_type.name()) disabled[is_unavailable] selected[!is_unavailable && *token_type == options.token_type] {
+                        (method_name(language, *token_type))
+                    }
                 }
             }
         };
@@ -137,6 +170,7 @@ impl InvitationForm<'_> {
                 (field("type", language.say("Method", "Methode"), "", None, &types))
                 (number("valid_days", language.say("Link lifetime in days", "Gültigkeit des Links in Tagen"), "", [options.valid_days, 1, VALID_DAYS_MAX]))
             }
+            @for remark in self.methods.iter().filter_map(|method| method.remark(language)) { p.soft.small { (remark) } }
             div.pair {
                 (number("reminders", language.say("Reminders", "Erinnerungen"),
                     language.say("Sent only while a link is unused and valid.", "Nur solange ein Link unbenutzt und gültig ist."), [options.reminders, 0, REMINDERS_MAX]))

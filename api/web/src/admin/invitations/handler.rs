@@ -6,16 +6,18 @@ use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_ops::{invitations, user_status};
 use tessera_core::decide::rollout::invitations::{JobChange, ListInvitationJobs, ShowInvitationJob};
+use tessera_core::decide::rollout::method_check::CheckMethod;
 use tessera_core::decide::rollout::status::UserStatus;
-use tessera_core::decide::rollout::user_list::ListUserStatus;
+use tessera_core::decide::rollout::user_list::{ListUserStatus, UserRow};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::admin::init_action_name;
 use tessera_core::record::{Channel, TokenType};
 use tessera_core::user::RealmName;
 
-use super::form::{InvitationForm, OFFERED_TYPES};
+use super::form::{InvitationForm, Method, OFFERED_TYPES};
 use super::view::{JobPage, job_list, job_url, title};
 use crate::admin::context::AdminContext;
+use crate::admin::resolvers::handler::extract_refusal;
 use crate::admin::user_list::handler::LISTING_TIMEOUT;
 use crate::components::form::problem_text;
 use crate::layout::Section;
@@ -27,6 +29,24 @@ fn may_invite(ctx: &AdminContext, realm: &RealmName, token_type: TokenType) -> b
 
 fn permitted_types(ctx: &AdminContext, realm: &RealmName) -> Vec<TokenType> {
     OFFERED_TYPES.into_iter().filter(|token_type| may_invite(ctx, realm, *token_type)).collect()
+}
+
+async fn check_methods(
+    call: &Call,
+    types: Vec<TokenType>,
+    recipient: Option<&UserRow>,
+) -> Result<Vec<Method>, Failure> {
+    let Some(UserRow { realm, user, .. }) = recipient else { return Ok(Vec::new()) };
+    let mut methods = Vec::new();
+    for token_type in types {
+        let request = CheckMethod { realm: realm.clone(), login: user.login.to_string(), method: token_type };
+        let problem = match call.run_as_action(user_status::AUDIT_ACTION, request).await {
+            Ok(problem) => Ok(problem),
+            Err(failure) => Err(extract_refusal(failure)?),
+        };
+        methods.push(Method { token_type, problem });
+    }
+    Ok(methods)
 }
 
 pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
@@ -75,15 +95,16 @@ pub(crate) async fn new(call: Call) -> Result<Reply, Failure> {
         filter: filter.clone(),
         status: Some(UserStatus::NotEnrolled),
         offset: 0,
-        limit: 0,
+        limit: 1,
         refresh: true,
     };
     let recipients = call.run_as_action(user_status::AUDIT_ACTION, request).await?;
+    let methods = check_methods(&call, permitted_types(&ctx, &realm), recipients.rows.first()).await?;
     let form = InvitationForm {
         filter: &filter,
         realms: &realms,
         recipients: &recipients,
-        token_types: &permitted_types(&ctx, &realm),
+        methods: &methods,
         options: invitations::read_options(&call.params).unwrap_or_default(),
         has_public_url: configuration.settings.selfservice_base_url().is_some(),
         has_email_provider: !configuration.providers_of(Channel::Email).names.is_empty(),
