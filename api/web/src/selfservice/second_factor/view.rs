@@ -125,7 +125,7 @@ impl FactorForm {
                     button.button.(class) { (if self.completes_enrollment { viewer.say("Finish", "Fertig") } else { viewer.say("Confirm", "Bestätigen") }) }
                 }
                 p.soft.small.hint #otp-help {
-                    (viewer.say("Do not include your PIN.", "Geben Sie den Code ohne PIN ein."))
+                    (viewer.say("Enter only the code.", "Geben Sie nur den Code ein."))
                     @if digits > 0 { " " (viewer.say("The code is checked as soon as you finish typing.", "Der Code wird geprüft, sobald er vollständig ist.")) }
                 }
             }
