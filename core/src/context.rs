@@ -1,5 +1,6 @@
 //! The per-request context for making a decision.
 
+use crate::assumption::{Assumption, TokenlessRule};
 use crate::audit::reason::FailureReason;
 use crate::audit::{AuditRowV1, HistoryRow};
 use crate::availability::{Availability, Outage};
@@ -135,9 +136,61 @@ pub struct Context<'a> {
     pub(crate) counter_rule: CounterRule,
     /// Additional questions to run concurrently with the one that the decision is waiting for.
     pub(crate) concurrent_questions: Vec<Question>,
+    /// Private, so that a context that is committed can never have one.
+    assumption: Option<Box<Assumption>>,
 }
 
 impl<'a> Context<'a> {
+    pub(crate) fn new(view: View<'a>, facts: Facts<'a>) -> Self {
+        Self {
+            view,
+            facts,
+            random: Random::new(facts.entropy),
+            audit: AuditRowV1::default(),
+            rows: Vec::new(),
+            history: Vec::new(),
+            effects: Vec::new(),
+            subjects: BTreeSet::new(),
+            verified_subject: None,
+            login: LoginObservations::default(),
+            commits: true,
+            renamed_resolvers: BTreeMap::new(),
+            resolver_unavailable: false,
+            outages: Vec::new(),
+            simulated_client: None,
+            intent: TokenIntent::Unstated,
+            nas: None,
+            session: None,
+            notifies_owners: true,
+            token_permissions: BTreeSet::new(),
+            may_clear_realms: false,
+            counter_rule: CounterRule::Continue,
+            concurrent_questions: Vec::new(),
+            assumption: None,
+        }
+    }
+
+    /// Creates the context of a dry run, which takes credentials to be correct and is never committed.
+    pub(crate) fn assuming(view: View<'a>, facts: Facts<'a>, assumption: Assumption) -> Self {
+        Self { assumption: Some(Box::new(assumption)), ..Self::new(view, facts) }
+    }
+
+    /// Returns `None` unless this is a dry run.
+    pub(crate) fn assumption(&mut self) -> Option<&mut Assumption> {
+        self.assumption.as_deref_mut()
+    }
+
+    pub(crate) const fn is_dry_run(&self) -> bool {
+        self.assumption.is_some()
+    }
+
+    /// Tells a dry run that a rule applies.
+    pub(crate) fn record_rule(&mut self, rule: TokenlessRule) {
+        if let Some(assumption) = self.assumption() {
+            assumption.rules.push(rule);
+        }
+    }
+
     /// Returns true if cached resolver results may be used.
     ///
     /// Only requests from authenticated administrators may use the cache. A real or simulated login must check that the

@@ -33,19 +33,17 @@ pub mod undo;
 pub mod usage;
 pub mod users;
 
-use crate::context::{AUDIT_ACCOUNTS_LEVEL, Context, CounterRule, Request, TokenIntent};
+use crate::context::{AUDIT_ACCOUNTS_LEVEL, Context, Request};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::cluster::key_rotation;
-use crate::login_origin::LoginObservations;
 use crate::masking::{Syntax, mask};
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::audit::account::account_of;
 use crate::audit::{AuditRowV1, HistoryRow};
 use crate::configuration::Configuration;
 use crate::decision::{Decision, Defect, LoginSubject, Refusal, Step, Stop};
-use crate::facts::{Facts, Random};
+use crate::facts::Facts;
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Key, Record};
 use crate::size_limits;
@@ -127,31 +125,7 @@ pub fn decide_dyn(
     meta: RequestMeta,
     handler: &mut RequestHandler<'_>,
 ) -> Step<()> {
-    let mut cx = Context {
-        view: View::new(state, configuration),
-        facts,
-        random: Random::new(facts.entropy),
-        audit: AuditRowV1::default(),
-        rows: Vec::new(),
-        history: Vec::new(),
-        effects: Vec::new(),
-        subjects: BTreeSet::new(),
-        verified_subject: None,
-        login: LoginObservations::default(),
-        commits: true,
-        renamed_resolvers: BTreeMap::new(),
-        resolver_unavailable: false,
-        outages: Vec::new(),
-        simulated_client: None,
-        intent: TokenIntent::Unstated,
-        nas: None,
-        session: None,
-        notifies_owners: true,
-        token_permissions: BTreeSet::new(),
-        may_clear_realms: false,
-        counter_rule: CounterRule::Continue,
-        concurrent_questions: Vec::new(),
-    };
+    let mut cx = Context::new(View::new(state, configuration), facts);
     let allowed = meta.right.map_or(Ok(()), |right| rights::require_system_right(&mut cx, right));
     let result = allowed.and_then(|()| handler(&mut cx));
     let result = result.and_then(|()| check_sizes(&cx));

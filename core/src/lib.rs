@@ -16,6 +16,7 @@ pub mod account;
 pub mod algo;
 pub mod application;
 pub mod ascii_json;
+pub mod assumption;
 pub mod audit;
 pub mod availability;
 pub mod backoff;

@@ -12,6 +12,7 @@ mod check_request;
 mod credential;
 pub mod detail;
 pub mod diagnosis;
+pub mod dry_run;
 pub(crate) mod expired_tokens;
 pub(crate) mod forward_learn;
 pub(crate) mod forward_server;

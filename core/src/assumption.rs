@@ -1,0 +1,51 @@
+//! What a [dry run](crate::decide::login::dry_run) assumes in place of a credential, and what the login then asks for.
+
+use std::collections::BTreeMap;
+
+use crate::record::{FirstFactor, TokenType};
+use crate::user::Serial;
+
+#[derive(Debug, Default)]
+pub(crate) struct Assumption {
+    /// The token in the user's hand. `None` stands for any of their own.
+    pub(crate) token: Option<Serial>,
+    /// The secret that the login has checked besides the token.
+    pub(crate) first_factor: Option<FirstFactor>,
+    pub(crate) is_forwarded: bool,
+    /// In the order in which the login has tried them.
+    pub(crate) rules: Vec<TokenlessRule>,
+    /// One token of each type that the login could have assigned to the user.
+    pub(crate) assignable: BTreeMap<TokenType, Serial>,
+}
+
+/// A rule that lets in someone who has no token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum TokenlessRule {
+    AssignmentByCode,
+    Assignment,
+    Enrollment,
+    NoTokenSetting,
+    Passthru,
+    NoTokenPolicy,
+    Forwarding,
+    UnknownUser,
+    GracePeriod,
+}
+
+impl TokenlessRule {
+    /// Returns the name of the setting, policy action or application field.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::AssignmentByCode => "autoassignment_without_password",
+            Self::Assignment => "autoassignment",
+            Self::Enrollment => "autoenrollment",
+            Self::NoTokenSetting => "PassOnUserNoToken",
+            Self::Passthru => "passthru",
+            Self::NoTokenPolicy => "passOnNoToken",
+            Self::Forwarding => "forward_server",
+            Self::UnknownUser => "PassOnUserNotFound",
+            Self::GracePeriod => "grace_until",
+        }
+    }
+}

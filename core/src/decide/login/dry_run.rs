@@ -1,0 +1,108 @@
+//! Runs the real login for a user whose credentials are assumed to be correct.
+//!
+//! Each attempt has a context of its own, which is dropped with its writes, messages and grant. Only directory lookups
+//! leave it. The login code knows of a dry run only where it would compare a secret or ask another server.
+
+mod attempt;
+pub mod overview;
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use self::attempt::Environment;
+use crate::assumption::TokenlessRule;
+use crate::audit::reason::FailureReason;
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decide::directory::user::{UserParams, UserResolution};
+use crate::decision::{Refusal, Stop};
+use crate::facts::{Answer, Question};
+use crate::nas_identifier::NasKey;
+use crate::record::{FirstFactor, TokenType};
+use crate::user::{ApplicationName, RadiusClientName, Serial};
+
+/// A login to evaluate. The caller checks that the administrator may see the user.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DryRun {
+    pub user: UserParams,
+    pub client: Client,
+    /// Without a method, each of the user's tokens is tried.
+    pub method: Option<TokenType>,
+}
+
+/// Where a login comes from. A RADIUS client or an address identifies its application, as in a real login.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Client {
+    /// Stands for the application's key, or for its first RADIUS client. Ignored if `radius_client` is set.
+    pub application: Option<ApplicationName>,
+    pub radius_client: Option<RadiusClientName>,
+    /// Defaults to the connection's first address. Without any, policies for all addresses apply.
+    pub address: Option<IpAddr>,
+    pub nas: Option<NasKey>,
+}
+
+impl From<ApplicationName> for Client {
+    fn from(name: ApplicationName) -> Self {
+        Self { application: Some(name), ..Self::default() }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    Accepted(Acceptance),
+    Rejected(Rejection),
+    /// The login passes the checks here, and another server checks the factors.
+    Forwarded,
+    /// The reason is an outage.
+    Unknown(FailureReason),
+}
+
+/// How a user gets in. If there are several ways, all fields but `methods` describe the weakest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Acceptance {
+    pub first_factor: Option<FirstFactor>,
+    /// The types of the tokens that are accepted, sorted.
+    pub methods: Vec<TokenType>,
+    /// From 0 to 2, including one that the application checks.
+    pub factors: u8,
+    pub rule: Option<TokenlessRule>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Rejection {
+    Reason(FailureReason),
+    /// The request ends in an error, for example because a policy is invalid or the RADIUS client does not exist.
+    Error(Refusal),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Report {
+    pub outcome: Outcome,
+    /// `NoUser` if the login ends before the user is looked up.
+    pub user: UserResolution,
+    /// The application whose rules apply.
+    pub application: Option<ApplicationName>,
+    /// The outcome with each of the user's confirmed tokens.
+    pub tokens: Vec<(Serial, Outcome)>,
+    /// The rules that the login tries for lack of a token, in order.
+    pub rules: Vec<TokenlessRule>,
+}
+
+impl DryRun {
+    /// Evaluates the login under the configuration that `cx` sees.
+    pub fn run(&self, cx: &mut Context<'_>) -> Result<Report, Stop> {
+        let (configuration, answers) = (cx.view.configuration(), cx.facts.answers);
+        self.run_with(cx, &configuration, answers)
+    }
+
+    /// Evaluates the login under any configuration. Returns [`Stop::Ask`] for a lookup that `answers` lacks, which a
+    /// caller with a user list can answer itself.
+    pub fn run_with(
+        &self,
+        cx: &Context<'_>,
+        configuration: &Arc<Configuration>,
+        answers: &[(Question, Answer)],
+    ) -> Result<Report, Stop> {
+        Environment::new(cx, configuration, answers, self).evaluate()
+    }
+}

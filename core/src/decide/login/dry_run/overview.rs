@@ -1,0 +1,103 @@
+//! Which applications a user can log in to, and which policies narrow an application.
+
+use super::{DryRun, Outcome};
+use crate::application::Application;
+use crate::configuration::Configuration;
+use crate::context::{Context, Request};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, realms_of};
+use crate::decide::rights::{granted_realms, user_access_denied};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::admin;
+use crate::policy::catalogue::authentication::FORWARD_SERVER;
+use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
+use crate::record::ApplicationKind;
+use crate::user::{ApplicationName, PolicyName, RealmName};
+
+/// Evaluates a user's login at each application in the realms that the user is in and the caller may see.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UserApplications {
+    pub user: UserParams,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ApplicationAccess {
+    pub name: ApplicationName,
+    pub kind: ApplicationKind,
+    pub realm: RealmName,
+    pub outcome: Outcome,
+}
+
+impl Request for UserApplications {
+    type Reply = Vec<ApplicationAccess>;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let granted = granted_realms(cx, &[])?;
+        let resolution = identify_user(cx, &self.user)?;
+        if !granted.covers_user(cx, &self.user, &resolution) {
+            return Err(user_access_denied(&admin::SHOW, &self.user));
+        }
+        let user =
+            resolution.into_known_user()?.ok_or_else(|| Refusal::UnknownUser(self.user.user.clone()))?;
+        let mut found = applications_of(cx, &user)?;
+        found.retain(|access| {
+            let there = UserResolution::Known(KnownUser { realm: access.realm.clone(), ..user.clone() });
+            granted.covers_user(cx, &self.user, &there)
+        });
+        cx.audit.success = true;
+        Ok(found)
+    }
+}
+
+/// Evaluates the user's login at each application whose realm includes them, ordered by name. Checks no permission.
+pub(crate) fn applications_of(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+) -> Result<Vec<ApplicationAccess>, Stop> {
+    let configuration = cx.view.configuration();
+    let realms: Vec<RealmName> = user.owners().flat_map(|owner| realms_of(cx, owner)).collect();
+    let mut found = Vec::new();
+    for application in configuration.applications.values().filter(|one| realms.contains(&one.record.realm)) {
+        let (name, record) = (application.name.clone(), &application.record);
+        let login =
+            DryRun { user: UserParams::login(&user.login), client: name.clone().into(), method: None };
+        let outcome = login.run(cx)?.outcome;
+        found.push(ApplicationAccess { name, kind: record.kind, realm: record.realm.clone(), outcome });
+    }
+    Ok(found)
+}
+
+/// How a policy limits an application.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Narrowing {
+    /// It decides who may log in, from where or when.
+    Users,
+    /// It allows only some token types or serials.
+    Tokens,
+    /// Another server checks the factors.
+    Forwarding,
+}
+
+/// Returns the active policies that can keep someone out whom the application admits.
+#[must_use]
+pub fn narrowing_policies(
+    configuration: &Configuration,
+    application: &Application,
+) -> Vec<(PolicyName, Narrowing)> {
+    let actions = [
+        (AUTHORIZE.name, Narrowing::Users),
+        (TOKENTYPE.name, Narrowing::Tokens),
+        (SERIAL.name, Narrowing::Tokens),
+        (FORWARD_SERVER.name, Narrowing::Forwarding),
+    ];
+    let mut found = Vec::new();
+    for policy in configuration.policies.iter() {
+        let sets = |name: &str| policy.parsed_actions().is_ok_and(|items| items.get(name).is_some());
+        if policy.realm().specificity(application.record.realm.as_str()).is_some() {
+            found.extend(
+                actions.iter().find(|(name, _)| sets(name)).map(|(_, how)| (policy.name.clone(), *how)),
+            );
+        }
+    }
+    found
+}
