@@ -36,6 +36,19 @@ impl Application {
     }
 }
 
+/// Whose rules a login follows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LoginClient {
+    Application(Arc<Application>),
+    /// The request comes from the address of an application that must send its key.
+    MissingKey(Arc<Application>),
+    InvalidKey,
+    /// A client that belongs to no application.
+    Other,
+    /// A phone, or an administrator who tests a token. `applications.reject_other_clients` does not apply.
+    Exempt,
+}
+
 /// Returns false for token types that are only another password.
 #[must_use]
 pub const fn is_second_factor(method: TokenType) -> bool {

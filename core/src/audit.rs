@@ -90,9 +90,9 @@ impl<Text: Deref<Target = str>> GenericAuditRow<Text> {
     #[must_use]
     pub fn source(&self) -> SourceNote<'_> {
         match self.class() {
-            Some(ActionClass::Login | ActionClass::LoginSupport | ActionClass::Accounting) => {
-                SourceNote::parse(&self.info)
-            }
+            Some(
+                ActionClass::Login | ActionClass::Poll | ActionClass::LoginSupport | ActionClass::Accounting,
+            ) => SourceNote::parse(&self.info),
             _ => SourceNote::default(),
         }
     }

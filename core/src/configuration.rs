@@ -52,6 +52,23 @@ pub struct Configuration {
 }
 
 impl Configuration {
+    #[must_use]
+    pub fn application_of_radius_client(&self, client: &str) -> Option<&Arc<Application>> {
+        self.applications.values().find(|application| {
+            application.record.connection.radius_clients.iter().any(|name| name.as_str() == client)
+        })
+    }
+
+    /// Returns the application of HTTP requests from this address that carry no key. The most specific network wins.
+    #[must_use]
+    pub fn application_at(&self, address: std::net::IpAddr) -> Option<&Arc<Application>> {
+        let matches = self.applications.values().flat_map(|application| {
+            let networks = application.networks.iter().filter(move |network| network.contains(&address));
+            networks.map(move |network| (network.prefix_len(), application))
+        });
+        matches.max_by_key(|(length, _)| *length).map(|(_, application)| application)
+    }
+
     /// Loads and compiles the configuration from `state`.
     #[must_use]
     pub fn load(state: &dyn StateRead) -> Self {

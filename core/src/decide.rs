@@ -40,6 +40,7 @@ use crate::masking::{Syntax, mask};
 use std::sync::Arc;
 
 use crate::audit::account::account_of;
+use crate::audit::source::SourceNote;
 use crate::audit::{AuditRowV1, HistoryRow};
 use crate::configuration::Configuration;
 use crate::decision::{Decision, Defect, LoginSubject, Refusal, Step, Stop};
@@ -193,6 +194,9 @@ fn finish(cx: Context<'_>, reply: Result<(), Refusal>, audited: bool) -> Decisio
     let Context { mut view, facts, mut audit, rows, history, effects, subjects, login, .. } = cx;
     if let (Some(step), Ok(())) = (login.step, &reply) {
         audit.action_detail = step.mark(&audit.action_detail).into();
+    }
+    if let Some(application) = login.application() {
+        audit.info = SourceNote::prepend_application(application.name.as_str(), &audit.info).into();
     }
     if view.has_sealed_writes() {
         // This read makes the transaction conflict with a key rotation, so no secret is encrypted with a retired key.

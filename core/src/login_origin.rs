@@ -2,7 +2,9 @@
 
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::sync::Arc;
 
+use crate::application::{Application, LoginClient};
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
@@ -166,6 +168,8 @@ pub struct LoginObservations {
     pub(crate) origin: Option<LoginOrigin>,
     /// A RADIUS gateway's own addresses, which differ from the client's behind a proxy or NAT.
     pub(crate) nas_addresses: [Option<IpAddr>; 2],
+    /// Determined once per login. A test or a dry run sets it beforehand.
+    pub(crate) client: Option<LoginClient>,
     /// The user who was looked up last.
     pub(crate) user: Option<(Owner, Familiarity)>,
     pub(crate) failure: Option<FailureReason>,
@@ -185,6 +189,15 @@ pub struct LoginObservations {
 }
 
 impl LoginObservations {
+    pub(crate) const fn application(&self) -> Option<&Arc<Application>> {
+        match &self.client {
+            Some(LoginClient::Application(application) | LoginClient::MissingKey(application)) => {
+                Some(application)
+            }
+            Some(LoginClient::InvalidKey | LoginClient::Other | LoginClient::Exempt) | None => None,
+        }
+    }
+
     /// Returns true if the login failed only because an external system gave no answer.
     #[must_use]
     pub const fn is_outage(&self) -> bool {

@@ -113,6 +113,19 @@ reasons! {
     SourceBlocked = "source_blocked", "the source is blocked for password spraying";
     /// The directory would not say whether the password is correct, for example because it demands its own MFA.
     PasswordCheckRefused = "password_check_refused", "the directory refused to check the password ({})";
+    InvalidApplicationKey = "invalid_application_key", "the application key is wrong or revoked";
+    /// An application that checks the first factor itself was identified only by its address.
+    ApplicationKeyRequired = "application_key_required", "the application has to send its key";
+    ApplicationDisabled = "application_disabled", "the application is disabled";
+    /// The setting `applications.reject_other_clients` is on.
+    NoApplication = "no_application", "the client belongs to no application";
+    NotInRealm = "not_in_realm", "the user is not in the realm of the application";
+    NotInGroup = "not_in_group", "the user is in none of the groups of the application";
+    GroupsUnavailable = "groups_unavailable", "the groups of the user could not be read";
+    MethodNotAllowed = "method_not_allowed", "the application does not allow this method";
+    TokenHasNoPin = "token_has_no_pin", "the application requires a PIN and the token has none";
+    /// The endpoint or the token checks neither a password nor a PIN.
+    FirstFactorRequired = "first_factor_required", "this login would skip the first factor of the application";
 }
 
 impl FailureReason {
@@ -129,6 +142,7 @@ impl FailureReason {
                 | Self::OtpServerUnavailable
                 | Self::ForwardUnavailable
                 | Self::PasswordCheckRefused
+                | Self::GroupsUnavailable
         )
     }
 

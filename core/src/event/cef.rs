@@ -21,6 +21,7 @@ pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
         Ok(IpAddr::V6(_)) => " c6a2Label=client c6a2=",
         Err(_) => " shost=",
     };
+    let source = row.source();
     for (key, value) in [
         (" deviceExternalId=", event.cluster),
         (" act=", row.action),
@@ -29,7 +30,8 @@ pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
         (" duser=", row.user),
         (" suser=", row.administrator),
         (client_key, row.client),
-        (" flexString1Label=station flexString1=", event.row.source().station.unwrap_or_default()),
+        (" flexString1Label=station flexString1=", source.station.unwrap_or_default()),
+        (" destinationServiceName=", source.application.unwrap_or_default()),
         (" dvchost=", row.server),
         (" cs1Label=realm cs1=", row.realm),
         (" cs2Label=serial cs2=", row.serial),

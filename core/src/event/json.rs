@@ -47,6 +47,9 @@ struct Data<'a> {
     /// The end user's address, present only if the client reported it. It is not verified. CEF: `flexString1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     station: Option<&'a str>,
+    /// The application that a login was for, present only if there is one. CEF: `destinationServiceName`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    application: Option<&'a str>,
     /// The node that handled the request. CEF: `dvchost`.
     node: &'a str,
     /// The request's `X-Request-Id`. CEF: `cs4`.
@@ -70,7 +73,7 @@ impl Serialize for Timestamp {
 }
 
 pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
-    let row = &event.row;
+    let (row, source) = (&event.row, event.row.source());
     let envelope = Envelope {
         version: SCHEMA_VERSION,
         kind: event.kind.code,
@@ -88,7 +91,8 @@ pub(super) fn write(event: &Event<'_>, out: &mut Vec<u8>) {
             token_type: row.token_type,
             administrator: row.administrator,
             client: row.client,
-            station: event.row.source().station,
+            station: source.station,
+            application: source.application,
             node: row.server,
             request_id: row.request_id,
             detail: row.action_detail,

@@ -86,6 +86,16 @@ pub const fn reason_label(language: Language, reason: FailureReason) -> &'static
         R::RadiusPapRequired => ("RADIUS client must use PAP", "RADIUS-Client muss PAP verwenden"),
         R::RadiusPasswordTooLong => ("Password too long for RADIUS", "Passwort zu lang für RADIUS"),
         R::RadiusReplyInvalid => ("Invalid RADIUS reply attributes", "Ungültige RADIUS-Antwortattribute"),
+        R::InvalidApplicationKey => ("Wrong application key", "Falscher Anwendungsschlüssel"),
+        R::ApplicationKeyRequired => ("Application key is missing", "Anwendungsschlüssel fehlt"),
+        R::ApplicationDisabled => ("Application is disabled", "Anwendung ist deaktiviert"),
+        R::NoApplication => ("Client belongs to no application", "Client gehört zu keiner Anwendung"),
+        R::NotInRealm => ("Not in the application's realm", "Nicht im Realm der Anwendung"),
+        R::NotInGroup => ("Not in an allowed group", "In keiner zugelassenen Gruppe"),
+        R::GroupsUnavailable => ("Groups could not be read", "Gruppen nicht lesbar"),
+        R::MethodNotAllowed => ("Method not allowed here", "Methode hier nicht erlaubt"),
+        R::TokenHasNoPin => ("Token has no PIN", "Token hat keine PIN"),
+        R::FirstFactorRequired => ("First factor would be skipped", "Erster Faktor würde übersprungen"),
     };
     language.say(english, german)
 }

@@ -34,8 +34,12 @@ impl Request for RecordAccounting {
         cx.audit.success = true;
         cx.audit.action_detail = status.into();
         cx.audit.user = event.user.as_deref().unwrap_or_default().into();
-        let source =
-            SourceNote { radius_client: Some(client.name.as_str()), station: event.station.as_deref() };
+        let application = configuration.application_of_radius_client(client.name.as_str());
+        let source = SourceNote {
+            application: application.map(|application| application.name.as_str()),
+            radius_client: Some(client.name.as_str()),
+            station: event.station.as_deref(),
+        };
         let mut details = Vec::from_iter(source.text());
         details.extend(event.session.as_ref().map(|session| format!("session {session}")));
         details.extend(event.addresses.iter().map(|address| format!("address {address}")));

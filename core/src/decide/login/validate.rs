@@ -157,7 +157,11 @@ impl Check {
     /// Adds the RADIUS client and the Calling-Station-Id to the audit row.
     pub(super) fn add_source_to_audit_row(&self, cx: &mut Context<'_>) {
         let station = self.source.calling_station.as_ref().map(CallingStation::as_str);
-        let source = SourceNote { radius_client: self.source.radius_client.as_deref(), station };
+        let source = SourceNote {
+            radius_client: self.source.radius_client.as_deref(),
+            station,
+            ..SourceNote::default()
+        };
         if let Some(note) = source.text() {
             cx.note(&note);
         }
