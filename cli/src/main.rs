@@ -7,6 +7,7 @@
 
 mod command;
 mod exit;
+mod impact;
 mod output;
 mod private_file;
 mod terminal;

@@ -13,6 +13,7 @@ pub mod directory;
 #[cfg(test)]
 mod fixtures;
 pub(crate) mod foreign_pin;
+pub mod impact;
 pub mod leavers;
 pub mod login;
 pub mod messages;

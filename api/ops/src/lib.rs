@@ -10,6 +10,7 @@ pub mod cluster;
 pub mod config_params;
 pub mod doctor;
 pub mod enroll_params;
+pub mod impact;
 pub mod invitations;
 pub mod license_upload;
 pub mod login_stats;

@@ -5,6 +5,7 @@ pub(crate) mod authenticator;
 pub(crate) mod breadcrumbs;
 pub(crate) mod form;
 mod icon;
+pub(crate) mod impact;
 mod note;
 pub(crate) mod pager;
 pub(crate) mod role;

@@ -1,0 +1,105 @@
+//! Previews what a configuration change would do to the last week's logins.
+
+pub mod wording;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_core::context::Request;
+use tessera_core::decide::impact::{Draft, DraftChange, Effect, EvaluateImpact, Impact, Omission, Service};
+use tessera_core::time::UnixMillis;
+
+const AUDIT_ACTION: &str = "config/preview";
+const WEEK_MS: u64 = 7 * 24 * 3_600_000;
+
+/// Runs a writing request without storing anything. Fails if the request itself would fail.
+pub async fn preview<R: Request>(call: &Call, request: R) -> Result<(R::Reply, Impact), Failure> {
+    let (reply, draft) = call.run_as_action(AUDIT_ACTION, DraftChange(request)).await?;
+    Ok((reply, Box::pin(evaluate(call, draft)).await?))
+}
+
+async fn evaluate(call: &Call, draft: Draft) -> Result<Impact, Failure> {
+    let node = &call.shared.node;
+    let since = UnixMillis(node.now().0.saturating_sub(WEEK_MS));
+    let logins = async { node.audit_log().await?.distinct_logins(since).await };
+    match logins.await {
+        Ok(logins) => call.run_as_action(AUDIT_ACTION, EvaluateImpact { draft, logins }).await,
+        // A broken audit log must not keep the configuration from being changed.
+        Err(error) => {
+            tracing::warn!(%error, "failed to read the recent logins");
+            Ok(Impact { omissions: [Omission::AuditLogUnavailable].into(), ..Impact::default() })
+        }
+    }
+}
+
+/// What a change would do to the last week's logins, assuming correct credentials.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Impact")]
+pub struct ImpactReply {
+    summary: String,
+    /// The number of people whose logins were evaluated.
+    evaluated: usize,
+    /// False if there were no logins, or some were not evaluated. Empty `groups` then do not mean "no change".
+    complete: bool,
+    groups: Vec<ImpactGroup>,
+    /// Which logins were left out.
+    notes: Vec<&'static str>,
+}
+
+/// People whom a change affects in the same way.
+#[derive(Serialize, JsonSchema)]
+struct ImpactGroup {
+    /// `rejected`, `fewer_factors`, `admitted`, `forwarded`, `other_method`, `other_input` or `unknown`.
+    effect: &'static str,
+    application: Option<String>,
+    /// Set for a RADIUS client that belongs to no application.
+    radius_client: Option<String>,
+    message: String,
+    count: usize,
+    /// As `login@realm`. Empty for API keys.
+    users: Vec<String>,
+}
+
+impl ImpactReply {
+    #[must_use]
+    pub fn new(impact: &Impact) -> Self {
+        let language = Language::English;
+        let groups = impact.affected.iter().map(|((effect, service), people)| {
+            let (application, radius_client) = match service {
+                Service::Application(name) => (Some(name.to_string()), None),
+                Service::RadiusClient(name) => (None, Some(name.to_string())),
+                Service::Http => (None, None),
+            };
+            let named = people.iter().filter(|_| !impact.hides_names);
+            ImpactGroup {
+                effect: effect_code(*effect),
+                application,
+                radius_client,
+                message: wording::group(language, *effect, service, people.len()),
+                count: people.len(),
+                users: named.map(ToString::to_string).collect(),
+            }
+        });
+        Self {
+            summary: wording::summary(language, impact),
+            evaluated: impact.evaluated,
+            complete: impact.is_complete(),
+            groups: groups.collect(),
+            notes: impact.omissions.iter().map(|omission| wording::omission(language, *omission)).collect(),
+        }
+    }
+}
+
+const fn effect_code(effect: Effect) -> &'static str {
+    match effect {
+        Effect::Rejected(_) => "rejected",
+        Effect::FewerFactors(_) => "fewer_factors",
+        Effect::Admitted(_) => "admitted",
+        Effect::Forwarded => "forwarded",
+        Effect::OtherMethod => "other_method",
+        Effect::OtherInput => "other_input",
+        Effect::Unknown(_) => "unknown",
+    }
+}

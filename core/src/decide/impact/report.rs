@@ -1,0 +1,102 @@
+//! Whose logins a change would affect, and how.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::audit::reason::FailureReason;
+use crate::user::{ApplicationName, RadiusClientName, RealmName};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Impact {
+    /// The number of people with a login that could be evaluated.
+    pub evaluated: usize,
+    /// The most serious effects come first.
+    pub affected: BTreeMap<(Effect, Service), BTreeSet<Person>>,
+    pub omissions: BTreeSet<Omission>,
+    /// True if the viewer may see only how many people are affected.
+    pub hides_names: bool,
+}
+
+impl Impact {
+    /// Returns true if someone is affected, or a failure or limit leaves that open.
+    #[must_use]
+    pub fn needs_review(&self) -> bool {
+        !self.affected.is_empty()
+            || self.omissions.contains(&Omission::AuditLogUnavailable)
+            || self.omissions.contains(&Omission::TooManyLogins)
+            || self.omissions.contains(&Omission::OtherTimes { is_window_changed: true })
+    }
+
+    /// Returns true if there were logins to go by, and all of them were evaluated.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.evaluated > 0
+            && self.omissions.is_empty()
+            && !self.affected.keys().any(|(effect, _)| matches!(effect, Effect::Unknown(_)))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Person {
+    pub login: String,
+    pub realm: RealmName,
+}
+
+impl std::fmt::Display for Person {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}@{}", self.login, self.realm)
+    }
+}
+
+/// What people logged in to.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Service {
+    Application(ApplicationName),
+    RadiusClient(RadiusClientName),
+    /// The HTTP clients that belong to no application.
+    Http,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Effect {
+    Rejected(Option<FailureReason>),
+    /// Would get in with this many factors, where more are needed today.
+    FewerFactors(u8),
+    /// Is rejected today, and would get in with this many factors.
+    Admitted(u8),
+    /// Another server would check the factors.
+    Forwarded,
+    /// The method that was used would stop working, but another one works.
+    OtherMethod,
+    /// Would have to type something else, such as the password instead of the PIN.
+    OtherInput,
+    Unknown(Uncertainty),
+}
+
+/// Why a person's login could not be evaluated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Uncertainty {
+    Outage(FailureReason),
+    /// The cached user list is not enough, and there are too many users to look up.
+    TooManyLookups,
+    /// The change revokes one of several ways to connect, and the audit log does not say which was used.
+    Connection,
+    /// Querying a changed resolver would replace the connections that logins use.
+    ResolverChanged,
+}
+
+/// Logins that were left out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Omission {
+    AuditLogUnavailable,
+    TooManyLogins,
+    /// The viewer may not see the logins of every realm.
+    OtherRealms,
+    /// Logins by serial, which name no user.
+    WithoutUser,
+    /// The change removes a realm alias, and audit rows hold only the realm's own name.
+    Aliases,
+    /// Policies have time windows, and logins are evaluated only for the present.
+    OtherTimes {
+        is_window_changed: bool,
+    },
+}
