@@ -166,17 +166,8 @@ impl Connectors {
             Question::UserById { resolver, user_id } => {
                 Answer::User(self.user_by_id(resolver, user_id, keyring).await?)
             }
-            // Reject overlong passwords here. An LDAP server would take longer to reject them, and the delay would
-            // reveal that the user exists.
-            Question::CheckPassword { password, .. }
-                if password.expose().len() > crate::password::PASSWORD_BYTES_MAX =>
-            {
-                Answer::Verdict(false)
-            }
             Question::CheckPassword { resolver, user_id, password } => {
-                let verdict = self.resolver(resolver, keyring).await?.check_password(user_id, password).await;
-                self.password_health.record(&resolver.spec, verdict.is_ok());
-                password_answer(verdict?)
+                self.check_password(resolver, user_id, password, keyring).await?
             }
             Question::PasswordCheckHealth { resolver } => self.password_health.answer(&resolver.spec),
             Question::PasswordFingerprint { resolver, user_id } => {
@@ -189,6 +180,12 @@ impl Connectors {
             }
             Question::Roster { resolver, freshness } => {
                 self.rosters.get(resolver, self.resolver(resolver, keyring).await?, *freshness).await
+            }
+            Question::UserGroups { resolver, user_id } => {
+                Answer::Groups(self.resolver(resolver, keyring).await?.user_groups(user_id).await?)
+            }
+            Question::GroupIsReadable { resolver, id } => {
+                Answer::Verdict(self.resolver(resolver, keyring).await?.can_read_group(id).await?)
             }
             Question::LoadResolver { resolver } => {
                 // The definition might never be stored, so the resolver is not cached.
@@ -232,6 +229,23 @@ impl Connectors {
                 Answer::Verdict(subscription_signature::verify(public_key, message.as_bytes(), signature)?)
             }
         })
+    }
+
+    async fn check_password(
+        &self,
+        resolver: &ResolverRef,
+        id: &UserId,
+        password: &SecretText,
+        keyring: &Keyring,
+    ) -> Result<Answer, ConnectorError> {
+        // Reject overlong passwords here. An LDAP server would take longer to reject them, and the delay would reveal
+        // that the user exists.
+        if password.expose().len() > crate::password::PASSWORD_BYTES_MAX {
+            return Ok(Answer::Verdict(false));
+        }
+        let verdict = self.resolver(resolver, keyring).await?.check_password(id, password).await;
+        self.password_health.record(&resolver.spec, verdict.is_ok());
+        Ok(password_answer(verdict?))
     }
 
     async fn user_by_login(

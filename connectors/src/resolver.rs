@@ -28,6 +28,7 @@ pub(crate) use sql::SqlResolver;
 
 use tessera_core::account::AccountRestriction;
 use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::group::Group;
 use tessera_core::resolver_failure::FailureCause;
 use tessera_core::roster::Roster;
 use tessera_core::secret::SecretText;
@@ -94,6 +95,18 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
     /// Like [`Self::find_by_uid`], but may omit attributes that only policies use.
     fn find_for_listing<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<Arc<UserEntry>>> {
         self.find_by_uid(uid)
+    }
+
+    /// Returns all groups of a user or fails, because a partial list could lift a restriction.
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Vec<Arc<Group>>> {
+        Box::pin(async move {
+            Ok(self.find_by_uid(uid).await?.map(|user| user.groups_from_field()).unwrap_or_default())
+        })
+    }
+
+    /// Returns false if [`Self::user_groups`] may omit this group, because it is gone or hidden.
+    fn can_read_group<'a>(&'a self, _id: &'a str) -> ResolverFuture<'a, bool> {
+        Box::pin(async { Ok(true) })
     }
 
     /// Verifies the password of user `uid`. An unknown user counts as a mismatch.

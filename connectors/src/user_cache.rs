@@ -65,7 +65,10 @@ pub(crate) struct UserCache {
 fn estimated_size(user: &UserEntry) -> usize {
     let one = user.attributes.iter().flat_map(|(name, value)| [name, value]);
     let several = user.multi_valued.iter().flat_map(|(name, values)| values.iter().chain([name]));
-    one.chain(several).map(|text| text.len() + STRING_OVERHEAD).sum::<usize>() + ENTRY_OVERHEAD
+    let groups =
+        user.groups.list.iter().flat_map(|group| [group.id.len(), group.name.len(), group.full_name.len()]);
+    one.chain(several).map(String::len).chain(groups).map(|length| length + STRING_OVERHEAD).sum::<usize>()
+        + ENTRY_OVERHEAD
 }
 
 impl UserCache {

@@ -9,6 +9,7 @@ use zeroize::Zeroizing;
 
 use crate::account::AccountRestriction;
 use crate::foreign_hash::ForeignHash;
+use crate::group::Group;
 use crate::message::ProviderRef;
 use crate::message::template::Content;
 use crate::record::{Channel, ResolverV1};
@@ -231,6 +232,16 @@ pub enum Question {
         /// The token list page that needs these users. Carried along so that the token search is not repeated.
         page: Option<Arc<SerialPage>>,
     },
+    /// Lists all groups of a user, including nested ones.
+    UserGroups {
+        resolver: ResolverRef,
+        user_id: UserId,
+    },
+    /// Checks that a group exists and that its members can be searched. The answer is a verdict.
+    GroupIsReadable {
+        resolver: ResolverRef,
+        id: Box<str>,
+    },
     /// Fetches a value that changes whenever the user's password does.
     PasswordFingerprint {
         resolver: ResolverRef,
@@ -344,6 +355,7 @@ pub enum Answer {
     /// Answers `ForwardLogin`.
     Remote(RemoteReply),
     Roster(Arc<Roster>),
+    Groups(Vec<Arc<Group>>),
     ResolverTested(ResolverTest),
     ProviderTested(ProviderTest),
     /// The external service did not respond or is misconfigured. The message is meant for administrators.

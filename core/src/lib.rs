@@ -34,6 +34,7 @@ pub mod event;
 pub mod facts;
 pub mod fields;
 pub mod foreign_hash;
+pub mod group;
 pub mod import;
 pub mod login_origin;
 pub mod managed_users;

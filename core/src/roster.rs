@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::Arc;
 
+use crate::group::{Group, KnownGroups};
 use crate::text_search::searchable_text;
 use crate::user::{AccountStatus, UserEntry, UserId};
 
-/// The resolver field that lists a user's groups, separated by commas.
-const GROUPS_FIELD: &str = "groups";
+const MEMBER_OF: &str = "memberOf";
 
 /// How current a roster must be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,9 +28,14 @@ pub struct RosterUser {
     pub given_name: Box<str>,
     pub surname: Box<str>,
     pub email: Box<str>,
+    mobile: Box<str>,
+    phone: Box<str>,
+    ignores_case: bool,
     pub account: AccountStatus,
-    /// The names of the groups that the user belongs to. [`Roster::new`] moves them into its index.
-    pub groups: Vec<Arc<str>>,
+    /// The groups that the user belongs to, including nested ones.
+    pub groups: Vec<Arc<Group>>,
+    /// The groups that a `memberOf` condition sees.
+    pub member_of: Vec<Arc<Group>>,
     /// The folded fields. The name comes first, so this text is also the sort key.
     pub(crate) search_text: Box<str>,
 }
@@ -41,15 +46,23 @@ impl RosterUser {
         let field = |name: &str| entry.attributes.get(name).map_or("", |text| text.trim());
         let (given_name, surname, email) = (field("givenname"), field("surname"), field("email"));
         let searched = [given_name, surname, &entry.login, email, field("mobile"), field("phone")];
-        let groups = field(GROUPS_FIELD).split(',').map(str::trim).filter(|name| !name.is_empty());
         Self {
             user_id: entry.user_id.clone(),
             login: crate::user_input::to_nfc(&entry.login).into(),
             given_name: given_name.into(),
             surname: surname.into(),
             email: email.into(),
+            mobile: field("mobile").into(),
+            phone: field("phone").into(),
+            ignores_case: entry.ignores_case,
             account: entry.account,
-            groups: groups.map(Arc::from).collect(),
+            groups: entry.groups_from_field(),
+            member_of: entry
+                .values(MEMBER_OF)
+                .unwrap_or_default()
+                .iter()
+                .map(|name| Arc::new(Group::new(name, name)))
+                .collect(),
             search_text: searchable_text(&searched).into(),
         }
     }
@@ -86,6 +99,10 @@ pub struct Roster {
     pub(crate) groups: BTreeMap<Arc<str>, Vec<usize>>,
     /// Whether the directory stopped the listing at its own size limit.
     pub is_truncated: bool,
+    /// Every group, with its number of members.
+    pub(crate) member_counts: BTreeMap<Arc<Group>, usize>,
+    /// Whether the directory failed to list all of its groups.
+    pub lacks_groups: bool,
 }
 
 impl Roster {
@@ -96,14 +113,55 @@ impl Roster {
         users.sort_by(|a, b| a.search_text.cmp(&b.search_text));
         let mut id_index = Vec::with_capacity(users.len());
         let mut groups: BTreeMap<Arc<str>, Vec<usize>> = BTreeMap::new();
+        let mut member_counts: BTreeMap<Arc<Group>, usize> = BTreeMap::new();
         for (position, user) in users.iter_mut().enumerate() {
             id_index.push((hash(user.user_id.as_str()), position));
-            for group in std::mem::take(&mut user.groups) {
-                groups.entry(group).or_default().push(position);
+            for group in &mut user.groups {
+                let count = member_counts.entry(Arc::clone(group));
+                // All members share one copy.
+                *group = Arc::clone(count.key());
+                *count.or_default() += 1;
+                groups.entry(Arc::clone(&group.name)).or_default().push(position);
             }
         }
         id_index.sort_unstable();
-        Self { users, id_index, groups, is_truncated }
+        Self { users, id_index, groups, is_truncated, member_counts, lacks_groups: false }
+    }
+
+    /// Adds the groups that none of the listed users belongs to.
+    #[must_use]
+    pub fn with_groups(mut self, groups: Vec<Arc<Group>>, is_complete: bool) -> Self {
+        for group in groups {
+            self.member_counts.entry(group).or_default();
+        }
+        Self { lacks_groups: !is_complete, ..self }
+    }
+
+    /// Returns the entry that a login would get, or `None` if the roster lacks groups or one of the attributes.
+    #[must_use]
+    pub fn login_entry(&self, position: usize, attributes: &[Box<str>]) -> Option<UserEntry> {
+        let user = self.users.get(position).filter(|_| !self.lacks_groups)?;
+        let mut entry = user.to_entry();
+        let fields = [
+            ("username", &*user.login),
+            ("userid", user.user_id.as_str()),
+            ("mobile", &*user.mobile),
+            ("phone", &*user.phone),
+        ];
+        entry.attributes.extend(fields.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        entry.ignores_case = user.ignores_case;
+        entry.groups = KnownGroups { list: user.groups.clone(), is_complete: true };
+        if !user.member_of.is_empty() {
+            let names = user.member_of.iter().map(|group| group.full_name.to_string());
+            entry.multi_valued.insert(MEMBER_OF.to_owned(), names.collect());
+        }
+        // Any other attribute may have more values than the roster keeps.
+        attributes.iter().all(|name| **name == *MEMBER_OF).then_some(entry)
+    }
+
+    #[must_use]
+    pub fn group(&self, id: &str) -> Option<&Arc<Group>> {
+        self.member_counts.keys().find(|group| *group.id == *id)
     }
 
     #[must_use]

@@ -385,6 +385,27 @@ impl TestState {
         }
     }
 
+    fn outage(&self, question: &Question) -> Option<ResolverFailure> {
+        let (Question::UserByLogin { resolver, .. }
+        | Question::UserById { resolver, .. }
+        | Question::CheckPassword { resolver, .. }
+        | Question::PasswordFingerprint { resolver, .. }
+        | Question::SearchUsers { resolver, .. }
+        | Question::Roster { resolver, .. }
+        | Question::UserGroups { resolver, .. }
+        | Question::GroupIsReadable { resolver, .. }
+        | Question::UsersById { resolver, .. }
+        | Question::LoadResolver { resolver }
+        | Question::TestResolver { resolver }) = question
+        else {
+            return None;
+        };
+        let message = format!("resolver {} does not answer", resolver.spec);
+        self.unavailable_resolvers
+            .contains(&resolver.spec)
+            .then(|| ResolverFailure::new(FailureCause::ConnectionRefused, message))
+    }
+
     fn answer(&self, question: &Question) -> Answer {
         if let Some((_, answer)) = self.answers.iter().find(|(prepared, _)| prepared == question) {
             return answer.clone();
@@ -392,21 +413,10 @@ impl TestState {
         let find_user = |spec: &ResolverSpec, matches: &dyn Fn(&DirectoryUser) -> bool| {
             self.directory.iter().find(|user| user.resolver == *spec && matches(user))
         };
+        if let Some(failure) = self.outage(question) {
+            return Answer::ResolverFailed(failure);
+        }
         match question {
-            Question::UserByLogin { resolver, .. }
-            | Question::UserById { resolver, .. }
-            | Question::CheckPassword { resolver, .. }
-            | Question::PasswordFingerprint { resolver, .. }
-            | Question::SearchUsers { resolver, .. }
-            | Question::Roster { resolver, .. }
-            | Question::UsersById { resolver, .. }
-            | Question::LoadResolver { resolver }
-            | Question::TestResolver { resolver }
-                if self.unavailable_resolvers.contains(&resolver.spec) =>
-            {
-                let message = format!("resolver {} does not answer", resolver.spec);
-                Answer::ResolverFailed(ResolverFailure::new(FailureCause::ConnectionRefused, message))
-            }
             Question::UserByLogin { resolver, login } => Answer::User(
                 find_user(&resolver.spec, &|user| user.matches_login(login)).map(|u| u.entry.clone()),
             ),
@@ -420,6 +430,13 @@ impl TestState {
             Question::PasswordFingerprint { resolver, user_id } => {
                 let user = find_user(&resolver.spec, &|user| user.entry.user_id == *user_id);
                 Answer::Hash(SecretText::new(user.map_or(String::new(), |u| format!("of {}", u.password))))
+            }
+            Question::UserGroups { resolver, user_id } => {
+                let user = find_user(&resolver.spec, &|user| user.entry.user_id == *user_id);
+                Answer::Groups(user.map(|user| user.entry.groups_from_field()).unwrap_or_default())
+            }
+            Question::GroupIsReadable { resolver, id } => {
+                Answer::Verdict(Roster::from_entries(&self.users_of(&resolver.spec)).group(id).is_some())
             }
             Question::SearchUsers { resolver, .. } => Answer::Users(self.users_of(&resolver.spec)),
             Question::Roster { resolver, .. } => {

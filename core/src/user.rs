@@ -3,11 +3,13 @@
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::account::AccountRestriction;
+use crate::group::{Group, KnownGroups};
 use crate::time::UnixMillis;
 
 /// Defines string newtypes that are cheap to clone. Names of up to 23 bytes need no allocation, which matters because
@@ -154,9 +156,21 @@ pub struct UserEntry {
     pub ignores_case: bool,
     /// Whether the directory allows the user to log in.
     pub account: AccountStatus,
+    pub groups: KnownGroups,
 }
 
 impl UserEntry {
+    /// Returns the comma-separated names in the field `groups`, for resolvers that have no group objects.
+    #[must_use]
+    pub fn groups_from_field(&self) -> Vec<Arc<Group>> {
+        let names = self.values("groups").unwrap_or_default().iter().flat_map(|list| list.split(','));
+        names
+            .map(str::trim)
+            .filter(|name| !name.is_empty())
+            .map(|name| Arc::new(Group::new(name, name)))
+            .collect()
+    }
+
     /// Returns an attribute's values, which may be empty strings, or `None` if the user lacks the attribute.
     #[must_use]
     pub fn values(&self, attribute: &str) -> Option<&[String]> {
@@ -176,6 +190,7 @@ impl UserEntry {
             multi_valued: BTreeMap::new(),
             ignores_case: false,
             account: AccountStatus::ENABLED,
+            groups: KnownGroups { list: Vec::new(), is_complete: false },
         }
     }
 }

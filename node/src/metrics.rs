@@ -188,6 +188,7 @@ impl NodeMetrics {
                 | Answer::SigningKey(_)
                 | Answer::Yubico { .. }
                 | Answer::Remote(_)
+                | Answer::Groups(_)
                 | Answer::ResolverTested(_)
                 | Answer::ProviderTested(_),
             ) => "answered",
@@ -228,6 +229,7 @@ const fn question_label(question: &Question) -> &'static str {
         Question::CheckPassword { .. } => "check_password",
         Question::PasswordCheckHealth { .. } => "password_check_health",
         Question::SearchUsers { .. } => "search_users",
+        Question::UserGroups { .. } | Question::GroupIsReadable { .. } => "groups",
         Question::Roster { .. } => "list_users",
         Question::LoadResolver { .. } => "load_resolver",
         Question::TestResolver { .. } => "test_resolver",

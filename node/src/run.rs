@@ -613,6 +613,8 @@ const fn can_decide_login_alone(question: &Question) -> bool {
             | Question::CheckPassword { .. }
             | Question::VerifyForeignHash { .. }
             | Question::UserByLogin { .. }
+            | Question::UserGroups { .. }
+            | Question::GroupIsReadable { .. }
             | Question::PasswordFingerprint { .. }
     )
 }

@@ -4,6 +4,7 @@ pub(crate) mod audit_event;
 pub(crate) mod authenticator;
 pub(crate) mod breadcrumbs;
 pub(crate) mod form;
+pub(crate) mod group_picker;
 mod icon;
 pub(crate) mod impact;
 mod note;

@@ -8,12 +8,14 @@ mod entra;
 mod group_names;
 mod scim;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::fields::resolver::CHECK_PASSWORDS;
+use tessera_core::group::{Group, KnownGroups};
 use tessera_core::resolver_failure::ResolverFailure;
 use tessera_core::roster::{Roster, RosterUser};
 use tessera_core::secret::SecretText;
@@ -142,6 +144,7 @@ impl<D: Directory> HttpResolver<D> {
         if self.group_names.are_needed() {
             let groups = self.directory.groups_of(&user, deadline).await?;
             self.group_names.add_to(&mut user.entry, &groups)?;
+            user.entry.groups = KnownGroups { list: self.group_names.describe(&groups), is_complete: true };
         }
         Ok(Arc::new(user.entry))
     }
@@ -201,6 +204,20 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
         })
     }
 
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Vec<Arc<Group>>> {
+        self.lookup(move |deadline| async move {
+            let user =
+                self.by_id(uid, deadline).await?.ok_or_else(|| invalid_reply("no user with this ID"))?;
+            Ok(self.group_names.describe(&self.directory.groups_of(&user, deadline).await?))
+        })
+    }
+
+    fn can_read_group<'a>(&'a self, id: &'a str) -> ResolverFuture<'a, bool> {
+        self.lookup(move |deadline| async move {
+            Ok(is_plausible(id) && self.directory.has_group(id, deadline).await?)
+        })
+    }
+
     fn check_password<'a>(
         &'a self,
         uid: &'a UserId,
@@ -246,14 +263,21 @@ impl<D: Directory> UserIdResolver for HttpResolver<D> {
             let mut users = self.all_users(deadline).await?;
             self.directory.add_groups(&mut users, &self.group_names.named_ids(), deadline).await?;
             let mut listed = Vec::with_capacity(users.len());
+            let mut shared = BTreeMap::new();
+            let mut share = |group: Arc<Group>| Arc::clone(shared.entry(Arc::clone(&group)).or_insert(group));
             for user in users {
                 let mut row = RosterUser::new(&user.entry);
-                row.groups = self.group_names.names(&user.groups)?.into_iter().map(Arc::from).collect();
+                row.groups = self.group_names.describe(&user.groups).into_iter().map(&mut share).collect();
+                let values = self.group_names.member_of(&user.groups)?;
+                row.member_of =
+                    values.iter().map(|value| share(Arc::new(Group::new(value, value)))).collect();
                 listed.push(row);
                 // Yield periodically, because logins run on this thread too.
                 tokio::task::consume_budget().await;
             }
-            let builder: RosterBuilder = Box::new(move || Roster::new(listed, false));
+            let named = self.group_names.named();
+            let builder: RosterBuilder =
+                Box::new(move || Roster::new(listed, false).with_groups(named, true));
             Ok(builder)
         })
     }

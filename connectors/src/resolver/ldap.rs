@@ -5,11 +5,13 @@ mod ad_account;
 mod bind_pool;
 mod config;
 mod connect;
+mod connection_test;
 mod dn_cache;
 mod entry;
 mod error;
 mod filter;
 mod generalized_time;
+mod group_cache;
 mod groups;
 mod happy_eyeballs;
 mod lookup;
@@ -28,6 +30,7 @@ use data_encoding::HEXLOWER_PERMISSIVE;
 use futures::TryFutureExt as _;
 use ldap3::Scope;
 use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::group::Group;
 use tessera_core::secret::SecretText;
 use tessera_core::time::UnixMillis;
 use tessera_core::user::{AccountStatus, UserEntry, UserId};
@@ -36,6 +39,7 @@ use self::config::{LdapConfig, MEMBER_OF, UidType};
 use self::dn_cache::DnCache;
 use self::entry::Entry;
 use self::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
+use self::group_cache::GroupCache;
 use self::search::{FoundEntries, Query};
 use self::service_connection::Servers;
 use self::windows_names::DomainCache;
@@ -61,6 +65,7 @@ const ENTRY_MODIFIED_ATTRS: [&str; 2] = ["entryCSN", "modifyTimestamp"];
 pub(crate) struct LdapResolver {
     servers: Arc<Servers>,
     dn_cache: DnCache,
+    group_cache: GroupCache,
     domain_cache: DomainCache,
     /// Set once the warning about a multi-valued `UIDTYPE` attribute has been logged.
     has_warned_about_multiple_ids: AtomicBool,
@@ -83,6 +88,7 @@ impl LdapResolver {
                 return Ok(Self {
                     servers: Arc::new(servers),
                     dn_cache: DnCache::default(),
+                    group_cache: GroupCache::default(),
                     domain_cache: DomainCache::default(),
                     has_warned_about_multiple_ids: AtomicBool::new(false),
                 });
@@ -99,7 +105,8 @@ impl LdapResolver {
 
     fn query<'a>(&'a self, base: &'a str, scope: Scope, filter: String) -> Query<'a> {
         let max_wait = LOOKUP_TIMEOUT.min(self.config().response_timeout);
-        Query { base, scope, filter, attributes: self.config().lookup_attributes(), timeout: max_wait }
+        let attributes = self.config().lookup_attributes(self.group_cache.is_enabled());
+        Query { base, scope, filter, attributes, timeout: max_wait }
     }
 
     /// Searches for the first matching entry.
@@ -229,7 +236,8 @@ impl LdapResolver {
         let config = self.config();
         let mut user = self.to_user(entry)?;
         self.dn_cache.insert(&user.user_id, &entry.dn);
-        let resolves_groups = config.is_active_directory() || groups::primary_group_sid(entry).is_some();
+        user.groups.list = self.group_cache.get(entry.texts(MEMBER_OF), Instant::now());
+        let resolves_groups = self.resolves_nested_groups(entry);
         for name in &config.policy_attributes {
             // If the list of values is truncated, a policy could allow a user that it is meant to deny.
             if entry.is_truncated(name) && !(resolves_groups && config.groups.contains(name)) {
@@ -241,7 +249,9 @@ impl LdapResolver {
             }
         }
         if !config.groups.is_empty() && resolves_groups {
-            let mut groups = self.groups_of(entry, deadline).await?;
+            let found = self.ad_groups(entry, deadline).await?;
+            user.groups.list = found.iter().map(|group| Arc::new(groups::describe(group))).collect();
+            let mut groups: Vec<String> = found.into_iter().map(|group| group.dn).collect();
             groups.extend(entry.sorted_values(MEMBER_OF));
             groups.sort_unstable();
             groups.dedup();
@@ -329,44 +339,6 @@ impl LdapResolver {
         Ok(found.entries.iter().filter_map(|entry| self.to_user(entry).ok()).map(Arc::new).collect())
     }
 
-    async fn run_test(&self) -> Result<ResolverTest, DirectoryError> {
-        let config = self.config();
-        let query = self.query(&config.base_dn, Scope::Subtree, config.filters.list_filter(""));
-        let mut connection = self.servers.connect_ignoring_backoff().await?;
-        let found = search::search_with_limit(&mut connection.ldap, &query, config.size_limit).await?;
-        let problem = if found.entries.is_empty() {
-            String::new()
-        } else {
-            self.test_login_filter(&mut connection.ldap, &found.entries).await?;
-            describe_missing_attributes(config, &found.entries)
-        };
-        let people = found.entries.into_iter().filter(|entry| !self.status_of(entry).is_system);
-        let uids = people.map(|entry| entry.dn).collect();
-        Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
-    }
-
-    /// Tries listed users first, because not every filter works with a wildcard. The wildcard covers a filter that admits
-    /// only some of them.
-    async fn test_login_filter(
-        &self,
-        ldap: &mut ldap3::Ldap,
-        listed: &[Entry],
-    ) -> Result<(), DirectoryError> {
-        const SAMPLE_SIZE: usize = 5;
-        let config = self.config();
-        let logins = listed.iter().filter_map(|entry| entry.first_value(&config.login_attribute));
-        let mut filters: Vec<String> =
-            logins.take(SAMPLE_SIZE).map(|login| config.filters.for_login(&login)).collect();
-        filters.push(config.filters.for_any_login());
-        for filter in filters {
-            let query = self.query(&config.base_dn, Scope::Subtree, filter);
-            if !search::search_with_limit(ldap, &query, 1).await?.entries.is_empty() {
-                return Ok(());
-            }
-        }
-        Err(DirectoryError::NoLoginMatches)
-    }
-
     /// Boxes an operation and reports its failure as [`ResolverError::Unavailable`].
     fn run<'a, T: 'a>(
         &'a self,
@@ -378,30 +350,6 @@ impl LdapResolver {
             source: Arc::new(error),
         }))
     }
-}
-
-/// Describes the configured attributes that are missing from every entry. Returns an empty string if there are none.
-fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String {
-    let fields = config.attributes.iter().map(|(field, attribute)| (attribute.as_str(), field.as_str()));
-    let id = match &config.uid {
-        UidType::Dn => None,
-        UidType::ObjectGuid => Some("objectGUID"),
-        UidType::Attribute(name) => Some(name.as_str()),
-    };
-    let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
-    let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
-    // Also check for the account status attribute: if it cannot be read, disabled accounts could log in.
-    let named =
-        named.chain(config.filters.active_directory.then_some((ad_account::FLAGS_ATTR, "disabled accounts")));
-    let is_present = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());
-    let missing: Vec<String> = named
-        .filter(|(attribute, _)| !is_present(attribute))
-        .map(|(attribute, used)| format!("{attribute} ({used})"))
-        .collect();
-    if missing.is_empty() {
-        return String::new();
-    }
-    format!("no user visible to the service account has the attribute {}", missing.join(", "))
 }
 
 /// Returns the entry's domain, i.e. the trailing `DC=` components of its DN. Groups can be anywhere in the domain.
@@ -445,6 +393,14 @@ impl UserIdResolver for LdapResolver {
             let entry = self.find_entry_by_uid(uid.as_str(), deadline).await?;
             entry.map(|entry| self.to_user(&entry).map(Arc::new)).transpose()
         })
+    }
+
+    fn user_groups<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Vec<Arc<Group>>> {
+        self.run(self.all_groups(uid))
+    }
+
+    fn can_read_group<'a>(&'a self, id: &'a str) -> ResolverFuture<'a, bool> {
+        self.run(self.is_group_searchable(id))
     }
 
     fn check_password<'a>(

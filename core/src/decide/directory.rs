@@ -2,6 +2,7 @@
 
 pub(crate) mod account_status;
 pub(crate) mod departed;
+pub mod groups;
 pub(crate) mod known_logins;
 pub(crate) mod outage;
 pub(crate) mod roster_search;

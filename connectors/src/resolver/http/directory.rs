@@ -50,6 +50,8 @@ pub(crate) trait Directory: Debug + Send + Sync {
     /// Returns all of the user's groups or fails, because a partial list could lift a policy's restriction.
     fn groups_of(&self, user: &User, deadline: Instant) -> impl Future<Output = Result<Groups>> + Send;
 
+    fn has_group(&self, id: &str, deadline: Instant) -> impl Future<Output = Result<bool>> + Send;
+
     /// Fills in the groups for a roster, including at least those in `named_ids`.
     fn add_groups(
         &self,

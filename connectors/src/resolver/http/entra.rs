@@ -219,6 +219,11 @@ impl Directory for Entra {
             .collect())
     }
 
+    async fn has_group(&self, id: &str, deadline: Instant) -> Result<bool> {
+        let reply = self.get(join(&self.graph, &["groups", id], &[IDS_ONLY]), deadline).await?;
+        if is_missing_object(&reply) { Ok(false) } else { reply.into_json().map(|_| true) }
+    }
+
     /// Reads only the named groups, because each group costs a request.
     async fn add_groups(&self, users: &mut [User], named_ids: &[String], deadline: Instant) -> Result<()> {
         for id in named_ids {
@@ -264,11 +269,9 @@ impl Directory for Entra {
 
     async fn test_groups(&self, named_ids: &[String], deadline: Instant) -> Result<()> {
         for id in named_ids {
-            let reply = self.get(join(&self.graph, &["groups", id], &[IDS_ONLY]), deadline).await?;
-            if is_missing_object(&reply) {
+            if !self.has_group(id, deadline).await? {
                 return Err(ResolverFailure::other(format!("group {id} of GROUP_NAMES does not exist")));
             }
-            reply.into_json()?;
         }
         Ok(())
     }

@@ -1,7 +1,9 @@
 //! The names by which policies, roles and RADIUS replies refer to groups.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use tessera_core::group::Group;
 use tessera_core::user::UserEntry;
 
 use super::client::{Result, invalid_reply};
@@ -71,15 +73,32 @@ impl GroupNames {
         Ok(names)
     }
 
-    /// Sets `groups` to the names. `memberOf` also has the IDs of named groups, so naming a group breaks no policy.
+    pub(super) fn named(&self) -> Vec<Arc<Group>> {
+        self.by_id.iter().map(|(id, name)| Arc::new(Group::new(id, name))).collect()
+    }
+
+    pub(super) fn describe(&self, groups: &Groups) -> Vec<Arc<Group>> {
+        let describe = |(id, display_name): (&String, &Option<String>)| {
+            let name = if self.uses_display_names { display_name.as_ref() } else { self.by_id.get(id) };
+            Arc::new(Group::new(id, name.unwrap_or(id)))
+        };
+        groups.iter().map(describe).collect()
+    }
+
+    /// Returns the names, and also the IDs of named groups, so that naming a group breaks no policy.
+    pub(super) fn member_of(&self, groups: &Groups) -> Result<Vec<String>> {
+        let ids = groups.keys().filter(|id| self.by_id.contains_key(*id)).cloned();
+        Ok(self.names(groups)?.into_iter().chain(ids).collect())
+    }
+
+    /// Sets `groups` and `memberOf`.
     pub(super) fn add_to(&self, entry: &mut UserEntry, groups: &Groups) -> Result<()> {
         if groups.is_empty() {
             return Ok(());
         }
         let names = self.names(groups)?;
         for attribute in &self.policy_attributes {
-            let ids = groups.keys().filter(|id| self.by_id.contains_key(*id));
-            entry.multi_valued.insert(attribute.clone(), names.iter().chain(ids).cloned().collect());
+            entry.multi_valued.insert(attribute.clone(), self.member_of(groups)?);
         }
         entry.multi_valued.insert(GROUPS.to_owned(), names);
         Ok(())

@@ -241,6 +241,14 @@ impl Directory for Scim {
         Ok(user.groups.clone().into_iter().chain(found).collect())
     }
 
+    async fn has_group(&self, id: &str, deadline: Instant) -> Result<bool> {
+        if self.group_lookup == GroupLookup::AttributeOnly {
+            return Ok(true);
+        }
+        let reply = self.get(&["Groups", id], &[("excludedAttributes", "members")], deadline).await?;
+        if reply.status == 404 { Ok(false) } else { reply.into_json().map(|_| true) }
+    }
+
     async fn add_groups(&self, users: &mut [User], _: &[String], deadline: Instant) -> Result<()> {
         if self.group_lookup == GroupLookup::AttributeOnly {
             return Ok(());

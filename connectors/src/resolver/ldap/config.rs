@@ -118,12 +118,15 @@ impl LdapConfig {
     }
 
     /// Returns the attributes to request when looking up a single user, including those that policies need.
-    pub(super) fn lookup_attributes(&self) -> Vec<String> {
+    pub(super) fn lookup_attributes(&self, with_groups: bool) -> Vec<String> {
         let mut requested = self.base_attributes();
         requested.extend(self.policy_attributes.iter().cloned());
+        if with_groups && !requested.iter().any(|name| name == MEMBER_OF) {
+            requested.push(MEMBER_OF.to_owned());
+        }
         if self.has_ad_attributes {
             requested.extend(ad_account::LOOKUP_ATTRS.map(str::to_owned));
-            if !self.groups.is_empty() {
+            if with_groups || !self.groups.is_empty() {
                 requested.extend([PRIMARY_GROUP_ATTR, SID_ATTR].map(str::to_owned));
             }
             requested.sort_unstable();

@@ -84,6 +84,11 @@ impl Entry {
         self.values(attribute).first().map(|value| value_to_string(attribute, value))
     }
 
+    /// Returns the values that are text, in the server's order.
+    pub(super) fn texts(&self, attribute: &str) -> impl Iterator<Item = &str> {
+        self.values(attribute).iter().filter_map(|value| std::str::from_utf8(value).ok())
+    }
+
     pub(super) fn first_raw_value(&self, attribute: &str) -> Option<&[u8]> {
         self.values(attribute).first().map(Vec::as_slice)
     }

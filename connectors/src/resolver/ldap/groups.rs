@@ -1,40 +1,152 @@
-//! Looks up the Active Directory groups that `memberOf` omits: the primary group and nested groups.
+//! Looks up one user's groups, including those that `memberOf` omits: primary, nested and POSIX groups.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Instant;
 
+use data_encoding::HEXLOWER;
+use futures::future::try_join_all;
 use ldap3::Scope;
+use tessera_core::group::{Group, normalize_dn};
+use tessera_core::user::UserId;
 
-use super::config::{PRIMARY_GROUP_ATTR, SID_ATTR};
+use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
 use super::entry::Entry;
-use super::error::DirectoryError;
-use super::{LdapResolver, domain_of, filter};
+use super::error::{DirectoryError, INVALID_DN, NO_SUCH_OBJECT};
+use super::filter::{binary_equality_filter, equality_filter, nested_membership_filter};
+use super::{LOOKUP_TIMEOUT, LdapResolver, domain_of};
 
-/// Maximum number of groups per user for policy evaluation, including nested groups.
+/// Maximum number of groups per user, including nested groups.
 const GROUPS_MAX: usize = 5000;
-/// Requests no attributes (RFC 4511, 4.5.1.8).
-const NO_ATTRIBUTE: &str = "1.1";
+const TOO_MANY: &str = "a user with too many groups";
+const CONCURRENT_READS: usize = 16;
+pub(super) const GROUP_FILTER: &str = "(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))";
+/// Without permission to search an attribute, neither a test nor its negation is true (RFC 4511, 4.5.1.7).
+const SEARCHABLE_FILTER: &str = "(|(&(|(objectClass=group)(objectClass=groupOfNames))(|(member=*)(!(member=*))))\
+    (&(objectClass=groupOfUniqueNames)(|(uniqueMember=*)(!(uniqueMember=*))))\
+    (&(objectClass=posixGroup)(|(memberUid=*)(!(memberUid=*)))))";
+/// A group's name, followed by its stable ID in Active Directory, 389 Directory Server and RFC 4530.
+pub(super) const GROUP_ATTRS: [&str; 4] = ["cn", "objectGUID", "nsUniqueId", "entryUUID"];
+
+pub(super) fn describe(entry: &Entry) -> Group {
+    let [name, ids @ ..] = GROUP_ATTRS;
+    let id = ids.iter().find_map(|id| entry.first_value(id)).unwrap_or_else(|| normalize_dn(&entry.dn));
+    let names = entry.sorted_values(name);
+    Group { full_name: entry.dn.as_str().into(), ..Group::new(&id, names.first().unwrap_or(&entry.dn)) }
+}
+
+/// Describes a value of `memberOf` whose entry cannot be read.
+pub(super) fn hidden(dn: &str) -> Group {
+    Group { is_hidden: true, ..Group::new(&normalize_dn(dn), dn) }
+}
 
 impl LdapResolver {
-    /// Returns the DNs of a user's groups in the user's domain.
-    pub(super) async fn groups_of(
+    pub(super) fn group_base(&self) -> &str {
+        domain_of(&self.config().base_dn).unwrap_or(&self.config().base_dn)
+    }
+
+    pub(super) fn resolves_nested_groups(&self, user: &Entry) -> bool {
+        self.config().is_active_directory() || primary_group_sid(user).is_some()
+    }
+
+    pub(super) async fn all_groups(&self, uid: &UserId) -> Result<Vec<Arc<Group>>, DirectoryError> {
+        let started_at = Instant::now();
+        let deadline = started_at + LOOKUP_TIMEOUT;
+        self.group_cache.enable();
+        let user = self.find_entry_by_uid(uid.as_str(), deadline).await?;
+        let user = user.ok_or(DirectoryError::InvalidResponse("no entry for the user's ID"))?;
+        let found = if self.resolves_nested_groups(&user) {
+            self.ad_groups(&user, deadline)
+                .await?
+                .iter()
+                .map(|group| (normalize_dn(&group.dn), describe(group)))
+                .collect()
+        } else {
+            self.walk_groups(&user, deadline).await?
+        };
+        let others: Vec<&str> =
+            user.texts(MEMBER_OF).filter(|dn| !found.contains_key(&normalize_dn(dn))).collect();
+        let mut groups: Vec<Arc<Group>> = found.into_values().map(Arc::new).collect();
+        for batch in others.chunks(CONCURRENT_READS) {
+            let reads: Vec<_> = batch.iter().map(|dn| self.read_group(dn, GROUP_FILTER, deadline)).collect();
+            groups.extend(try_join_all(reads).await?.into_iter().map(Arc::new));
+        }
+        self.group_cache.insert(&groups, started_at);
+        Ok(groups)
+    }
+
+    /// Searches the groups' member lists, once for each level of nesting. The keys are normalized DNs.
+    async fn walk_groups(
         &self,
         user: &Entry,
         deadline: Instant,
-    ) -> Result<Vec<String>, DirectoryError> {
+    ) -> Result<BTreeMap<String, Group>, DirectoryError> {
+        let containing =
+            |dn: &str| [equality_filter("member", dn), equality_filter("uniqueMember", dn)].concat();
+        let mut conditions = containing(&user.dn);
+        conditions.extend(user.texts(MEMBER_OF).map(containing));
+        let logins = user.sorted_values(&self.config().login_attribute);
+        conditions.extend(logins.first().map(|login| equality_filter("memberUid", login)));
+        let mut found = BTreeMap::new();
+        while !conditions.is_empty() {
+            let filter = format!("(&{GROUP_FILTER}(|{}))", std::mem::take(&mut conditions));
+            for group in self.find_groups(self.group_base(), filter, deadline).await? {
+                let is_new = found.insert(normalize_dn(&group.dn), describe(&group)).is_none();
+                if is_new && user.texts(MEMBER_OF).all(|dn| dn != group.dn) {
+                    conditions.push_str(&containing(&group.dn));
+                }
+            }
+            if found.len() > GROUPS_MAX {
+                return Err(DirectoryError::InvalidResponse(TOO_MANY));
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns a user's groups in the user's Active Directory domain.
+    pub(super) async fn ad_groups(
+        &self,
+        user: &Entry,
+        deadline: Instant,
+    ) -> Result<Vec<Entry>, DirectoryError> {
         let base = domain_of(&user.dn).unwrap_or(&self.config().base_dn);
         let mut groups = match primary_group_sid(user) {
-            Some(sid) => {
-                self.find_groups(base, filter::binary_equality_filter(SID_ATTR, &sid), deadline).await?
-            }
+            Some(sid) => self.find_groups(base, binary_equality_filter(SID_ATTR, &sid), deadline).await?,
             None => Vec::new(),
         };
-        let conditions: String = groups
-            .iter()
-            .chain([&user.dn])
-            .map(|dn| filter::nested_membership_filter("member", dn))
-            .collect();
+        let conditions: String =
+            groups.iter().chain([user]).map(|entry| nested_membership_filter("member", &entry.dn)).collect();
         groups.extend(self.find_groups(base, format!("(|{conditions})"), deadline).await?);
         Ok(groups)
+    }
+
+    pub(super) async fn is_group_searchable(&self, id: &str) -> Result<bool, DirectoryError> {
+        let deadline = Instant::now() + LOOKUP_TIMEOUT;
+        if id.contains('=') {
+            let group = self.read_group(id, SEARCHABLE_FILTER, deadline).await?;
+            return Ok(!group.is_hidden && *group.id == *id);
+        }
+        let [_, guid, text_ids @ ..] = GROUP_ATTRS;
+        let conditions = match HEXLOWER.decode(id.as_bytes()) {
+            Ok(bytes) => binary_equality_filter(guid, &bytes),
+            Err(_) => text_ids.map(|name| equality_filter(name, id)).concat(),
+        };
+        let filter = format!("(&(|{conditions}){SEARCHABLE_FILTER})");
+        let found = self.find_groups(self.group_base(), filter, deadline).await?;
+        Ok(found.iter().any(|group| *describe(group).id == *id))
+    }
+
+    async fn read_group(&self, dn: &str, filter: &str, deadline: Instant) -> Result<Group, DirectoryError> {
+        // A roster cannot know the ID of a group outside the base, so a login must not use it either.
+        if !normalize_dn(dn).ends_with(&normalize_dn(self.group_base().trim())) {
+            return Ok(hidden(dn));
+        }
+        let query = self.query(dn, Scope::Base, filter.to_owned()).select(&GROUP_ATTRS);
+        match self.find(&query, deadline).await {
+            Ok(found) => Ok(found.entries.first().map_or_else(|| hidden(dn), describe)),
+            Err(DirectoryError::ErrorResult { code: NO_SUCH_OBJECT | INVALID_DN, .. }) => Ok(hidden(dn)),
+            Err(error) => Err(error),
+        }
     }
 
     async fn find_groups(
@@ -42,13 +154,13 @@ impl LdapResolver {
         base: &str,
         filter: String,
         deadline: Instant,
-    ) -> Result<Vec<String>, DirectoryError> {
-        let query = self.query(base, Scope::Subtree, filter).select(&[NO_ATTRIBUTE]);
+    ) -> Result<Vec<Entry>, DirectoryError> {
+        let query = self.query(base, Scope::Subtree, filter).select(&GROUP_ATTRS);
         let found = self.lookup(&query, deadline, true).await?;
         if found.truncated || found.entries.len() > GROUPS_MAX {
-            return Err(DirectoryError::InvalidResponse("a user with too many groups"));
+            return Err(DirectoryError::InvalidResponse(TOO_MANY));
         }
-        Ok(found.entries.into_iter().map(|entry| entry.dn).collect())
+        Ok(found.entries)
     }
 }
 

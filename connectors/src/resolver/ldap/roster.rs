@@ -1,24 +1,22 @@
 //! Lists all users of a directory with their groups.
 //!
 //! Directories record membership on the user entry (`memberOf`), on the group entry (`member`, `uniqueMember`,
-//! `memberUid`) or on both, so both sides are read. The result is only used to filter user lists; policies look up a
-//! user's groups separately.
+//! `memberUid`) or on both, so both sides are read. Logins look up a user's groups separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ldap3::Scope;
+use tessera_core::group::{Group, normalize_dn};
 use tessera_core::roster::{Roster, RosterUser};
 
+use super::LdapResolver;
 use super::config::{MEMBER_OF, PRIMARY_GROUP_ATTR, SID_ATTR};
 use super::entry::Entry;
 use super::error::DirectoryError;
-use super::groups::primary_group_sid;
+use super::groups::{GROUP_ATTRS, GROUP_FILTER, describe, hidden, primary_group_sid};
 use super::search::{self, Query};
-use super::{LdapResolver, domain_of};
 use crate::resolver::RosterBuilder;
-
-const GROUP_FILTER: &str = "(|(objectClass=group)(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))";
 
 impl LdapResolver {
     pub(super) async fn list_with_groups(&self) -> Result<RosterBuilder, DirectoryError> {
@@ -34,33 +32,40 @@ impl LdapResolver {
 
         // Active Directory always maintains `memberOf`, so its long member lists are not needed.
         let attributes: &[&str] = if config.is_active_directory() {
-            &["cn", MEMBER_OF, SID_ATTR]
+            &[MEMBER_OF, SID_ATTR]
         } else {
-            &["cn", "member", "uniqueMember", "memberUid"]
+            &["member", "uniqueMember", "memberUid"]
         };
-        let base = domain_of(&config.base_dn).unwrap_or(&config.base_dn);
-        let query = Query { base, filter: GROUP_FILTER.to_owned(), ..query }.select(attributes);
+        let base = self.group_base();
+        let query = Query { base, filter: GROUP_FILTER.to_owned(), ..query }
+            .select(&[attributes, &GROUP_ATTRS].concat());
         let groups =
             search::find_all(&mut connection.ldap, &query, self.page_size()).await.unwrap_or_else(|error| {
                 tracing::warn!(resolver.name = %config.name, %error, "failed to list the directory's groups");
-                search::FoundEntries::default()
+                search::FoundEntries { entries: Vec::new(), truncated: true }
             });
 
         let mut users = Vec::with_capacity(found.entries.len());
         for entry in found.entries {
             if let Ok(user) = self.to_user(&entry) {
-                users.push((RosterUser::new(&user), entry));
+                users.push((RosterUser::new(&user), self.resolves_nested_groups(&entry), entry));
             }
             // Yield periodically, because logins run on this thread too.
             tokio::task::consume_budget().await;
         }
         Ok(Box::new(move || {
-            let graph = GroupGraph::new(&groups.entries);
-            let add_groups = |(mut user, entry): (RosterUser, Entry)| {
+            let mut graph = GroupGraph::new(&groups.entries);
+            let add_groups = |(mut user, is_nested, entry): (RosterUser, bool, Entry)| {
                 user.groups = graph.groups_of(&entry, &user.login);
+                user.member_of = if is_nested {
+                    user.groups.clone()
+                } else {
+                    member_of(&entry).iter().map(|dn| graph.group(dn)).collect()
+                };
                 user
             };
             Roster::new(users.into_iter().map(add_groups).collect(), found.truncated)
+                .with_groups(graph.groups.into_values().collect(), !groups.truncated)
         }))
     }
 }
@@ -68,8 +73,8 @@ impl LdapResolver {
 /// The groups of a directory. All DNs are normalized.
 #[derive(Default)]
 struct GroupGraph {
-    /// Each group's display name: its `cn`, or its DN if several groups have that `cn`.
-    names: BTreeMap<Arc<str>, Arc<str>>,
+    /// A group's name is its `cn`, or its DN if several groups have that `cn`.
+    groups: BTreeMap<Arc<str>, Arc<Group>>,
     /// Maps the DN of a user or group to the groups that directly contain it.
     parents: BTreeMap<Arc<str>, Vec<Arc<str>>>,
     by_member_login: BTreeMap<String, Vec<Arc<str>>>,
@@ -79,15 +84,17 @@ struct GroupGraph {
 impl GroupGraph {
     fn new(groups: &[Entry]) -> Self {
         let mut name_counts: BTreeMap<String, usize> = BTreeMap::new();
-        for name in groups.iter().filter_map(|group| group.first_value("cn")) {
+        for name in groups.iter().map(|group| describe(group).name) {
             *name_counts.entry(name.to_lowercase()).or_default() += 1;
         }
         let mut graph = Self::default();
         for group in groups {
             let dn = normalize(&group.dn);
-            let name =
-                group.first_value("cn").filter(|name| name_counts.get(&name.to_lowercase()) == Some(&1));
-            graph.names.insert(dn.clone(), name.as_deref().unwrap_or(&group.dn).into());
+            let mut described = describe(group);
+            if name_counts.get(&described.name.to_lowercase()) != Some(&1) {
+                described.name = group.dn.as_str().into();
+            }
+            graph.groups.insert(dn.clone(), Arc::new(described));
             for member in ["member", "uniqueMember"].into_iter().flat_map(|name| group.sorted_values(name)) {
                 graph.parents.entry(normalize(&member)).or_default().push(dn.clone());
             }
@@ -100,9 +107,12 @@ impl GroupGraph {
         graph
     }
 
-    /// Returns the names of a user's groups, including nested groups. If a group cannot be read, its DN is used as its
-    /// name.
-    fn groups_of(&self, user: &Entry, login: &str) -> Vec<Arc<str>> {
+    fn group(&mut self, dn: &Arc<str>) -> Arc<Group> {
+        Arc::clone(self.groups.entry(Arc::clone(dn)).or_insert_with(|| Arc::new(hidden(dn))))
+    }
+
+    /// Returns a user's groups, including nested groups.
+    fn groups_of(&mut self, user: &Entry, login: &str) -> Vec<Arc<Group>> {
         let mut queue = member_of(user);
         let listed = [self.parents.get(&normalize(&user.dn)), self.by_member_login.get(login)];
         queue.extend(listed.into_iter().flatten().flatten().cloned());
@@ -113,7 +123,7 @@ impl GroupGraph {
                 queue.extend(self.parents.get(&dn).into_iter().flatten().cloned());
             }
         }
-        visited.iter().map(|dn| self.names.get(dn).unwrap_or(dn).clone()).collect()
+        visited.iter().map(|dn| self.group(dn)).collect()
     }
 }
 
@@ -122,5 +132,5 @@ fn member_of(entry: &Entry) -> Vec<Arc<str>> {
 }
 
 fn normalize(dn: &str) -> Arc<str> {
-    dn.to_lowercase().replace(", ", ",").into()
+    normalize_dn(dn).into()
 }

@@ -1,0 +1,64 @@
+//! An input that suggests the directory's groups, with their member counts.
+
+use maud::{Markup, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::directory::groups::{GroupList, ListedGroup};
+use tessera_core::decide::rollout::group_list::SuggestGroups;
+
+/// Any other group can still be typed.
+const SUGGESTIONS_MAX: usize = 1000;
+
+/// Holds `None` if the groups could not be listed. The input works without them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct GroupPicker(pub(crate) Option<GroupList>);
+
+impl GroupPicker {
+    /// An empty `realm` means all realms. Does not wait for a slow directory.
+    pub(crate) async fn load(call: &Call, realm: &str) -> Self {
+        Self(call.run_as_action("admin/grouplist", SuggestGroups { realm: realm.to_owned() }).await.ok())
+    }
+
+    /// Renders a text input with the ID `name`. Each suggestion is `prefix` followed by a group's name.
+    pub(crate) fn input(&self, language: Language, name: &str, value: &str, prefix: &str) -> Markup {
+        let list = format!("{name}-groups");
+        html! {
+            input.input type="text" name=(name) id=(name) value=(value) list=(list) autocomplete="off" spellcheck="false";
+            (self.suggestions(language, &list, prefix))
+        }
+    }
+
+    /// Renders a `datalist`, and a hint if it lacks groups.
+    pub(crate) fn suggestions(&self, language: Language, id: &str, prefix: &str) -> Markup {
+        let is_complete =
+            |list: &GroupList| list.unavailable_resolvers.is_empty() && list.groups.len() <= SUGGESTIONS_MAX;
+        html! {
+            datalist id=(id) {
+                @if let Some(list) = &self.0 {
+                    @for listed in list.groups.iter().take(SUGGESTIONS_MAX) {
+                        option value={ (prefix) (listed.reference) } { (listed.group.name) " · " (member_count(language, list, listed)) }
+                    }
+                }
+            }
+            @if !self.0.as_ref().is_some_and(is_complete) {
+                span.help { (language.say("Not all groups could be listed. You can still type a name.",
+                    "Nicht alle Gruppen konnten aufgelistet werden. Sie können trotzdem einen Namen eingeben.")) }
+            }
+        }
+    }
+}
+
+pub(crate) fn member_count(language: Language, list: &GroupList, listed: &ListedGroup) -> String {
+    let count = language.number(listed.members.try_into().unwrap_or(u64::MAX));
+    let noun = if listed.members == 1 {
+        language.say("member", "Mitglied")
+    } else {
+        language.say("members", "Mitglieder")
+    };
+    if list.is_complete_for(&listed.group.resolver) {
+        format!("{count} {noun}")
+    } else {
+        say!(language, "at least {count} {noun}", "mindestens {count} {noun}")
+    }
+}

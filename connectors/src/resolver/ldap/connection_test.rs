@@ -1,0 +1,73 @@
+//! Tests a definition against the directory.
+
+use ldap3::Scope;
+use tessera_core::facts::ResolverTest;
+
+use super::config::{LdapConfig, UidType};
+use super::entry::Entry;
+use super::error::DirectoryError;
+use super::{LdapResolver, ad_account, search};
+
+impl LdapResolver {
+    pub(super) async fn run_test(&self) -> Result<ResolverTest, DirectoryError> {
+        let config = self.config();
+        let query = self.query(&config.base_dn, Scope::Subtree, config.filters.list_filter(""));
+        let mut connection = self.servers.connect_ignoring_backoff().await?;
+        let found = search::search_with_limit(&mut connection.ldap, &query, config.size_limit).await?;
+        let problem = if found.entries.is_empty() {
+            String::new()
+        } else {
+            self.test_login_filter(&mut connection.ldap, &found.entries).await?;
+            describe_missing_attributes(config, &found.entries)
+        };
+        let people = found.entries.into_iter().filter(|entry| !self.status_of(entry).is_system);
+        let uids = people.map(|entry| entry.dn).collect();
+        Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
+    }
+
+    /// Tries listed users first, because not every filter works with a wildcard. The wildcard covers a filter that admits
+    /// only some of them.
+    async fn test_login_filter(
+        &self,
+        ldap: &mut ldap3::Ldap,
+        listed: &[Entry],
+    ) -> Result<(), DirectoryError> {
+        const SAMPLE_SIZE: usize = 5;
+        let config = self.config();
+        let logins = listed.iter().filter_map(|entry| entry.first_value(&config.login_attribute));
+        let mut filters: Vec<String> =
+            logins.take(SAMPLE_SIZE).map(|login| config.filters.for_login(&login)).collect();
+        filters.push(config.filters.for_any_login());
+        for filter in filters {
+            let query = self.query(&config.base_dn, Scope::Subtree, filter);
+            if !search::search_with_limit(ldap, &query, 1).await?.entries.is_empty() {
+                return Ok(());
+            }
+        }
+        Err(DirectoryError::NoLoginMatches)
+    }
+}
+
+/// Describes the configured attributes that are missing from every entry. Returns an empty string if there are none.
+fn describe_missing_attributes(config: &LdapConfig, entries: &[Entry]) -> String {
+    let fields = config.attributes.iter().map(|(field, attribute)| (attribute.as_str(), field.as_str()));
+    let id = match &config.uid {
+        UidType::Dn => None,
+        UidType::ObjectGuid => Some("objectGUID"),
+        UidType::Attribute(name) => Some(name.as_str()),
+    };
+    let own = [(config.login_attribute.as_str(), "LOGINNAMEATTRIBUTE")];
+    let named = own.into_iter().chain(id.map(|id| (id, "UIDTYPE"))).chain(fields);
+    // Also check for the account status attribute: if it cannot be read, disabled accounts could log in.
+    let named =
+        named.chain(config.filters.active_directory.then_some((ad_account::FLAGS_ATTR, "disabled accounts")));
+    let is_present = |attribute: &str| entries.iter().any(|entry| entry.first_value(attribute).is_some());
+    let missing: Vec<String> = named
+        .filter(|(attribute, _)| !is_present(attribute))
+        .map(|(attribute, used)| format!("{attribute} ({used})"))
+        .collect();
+    if missing.is_empty() {
+        return String::new();
+    }
+    format!("no user visible to the service account has the attribute {}", missing.join(", "))
+}

@@ -1,0 +1,229 @@
+//! Group membership, and groups by name. Membership is read from the directory; names and counts come from rosters.
+
+use std::sync::Arc;
+
+use super::roster_search::{check_length, prefetch_rosters, roster};
+use super::user::KnownUser;
+use super::{outage, resolver_ref};
+use crate::availability::{Availability, Outage};
+use crate::context::Context;
+use crate::decision::{Refusal, Stop};
+use crate::facts::{Answer, Question};
+use crate::group::Group;
+use crate::record::{GroupV1, ResolverKind};
+use crate::resolver_name::{is_local_admin_resolver, name_of};
+use crate::roster::{Freshness, RosterUser};
+use crate::user::{Owner, RealmName, ResolverName, ResolverSpec, UserEntry};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListedGroup {
+    pub group: GroupV1,
+    /// In LDAP, the DN.
+    pub full_name: Box<str>,
+    /// The text that selects this group: its name, or `resolver/…` if the name is ambiguous.
+    pub reference: String,
+    pub members: usize,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GroupList {
+    /// Sorted by name.
+    pub groups: Vec<ListedGroup>,
+    pub unavailable_resolvers: Vec<ResolverName>,
+    /// The resolvers that listed only some users or groups. Their member counts are lower bounds.
+    pub truncated_resolvers: Vec<ResolverName>,
+}
+
+impl GroupList {
+    /// Finds a stored group, which may have been renamed since.
+    #[must_use]
+    pub fn get(&self, group: &GroupV1) -> Option<&ListedGroup> {
+        self.groups
+            .iter()
+            .find(|listed| listed.group.id == group.id && listed.group.resolver == group.resolver)
+    }
+
+    /// Returns true if all users and groups of the resolver were listed.
+    #[must_use]
+    pub fn is_complete_for(&self, resolver: &ResolverName) -> bool {
+        !self.unavailable_resolvers.contains(resolver) && !self.truncated_resolvers.contains(resolver)
+    }
+}
+
+fn stored(spec: &ResolverSpec, group: &Group) -> GroupV1 {
+    GroupV1 { resolver: spec.resolver(), id: group.id.clone(), name: (*group.name).into() }
+}
+
+fn includes(spec: &ResolverSpec, own: &[Arc<Group>], groups: &[GroupV1]) -> bool {
+    let mut groups = groups.iter().filter(|group| group.resolver.as_str() == name_of(spec));
+    groups.any(|group| own.iter().any(|own| own.id == group.id))
+}
+
+/// Returns true if a user from the roster of `spec` is in one of the groups.
+#[must_use]
+pub fn is_listed_member(spec: &ResolverSpec, user: &RosterUser, groups: &[GroupV1]) -> bool {
+    includes(spec, &user.groups, groups)
+}
+
+/// Returns whether the user is in at least one of the groups. That is false for an empty list.
+pub fn is_member(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    groups: &[GroupV1],
+) -> Result<Availability<bool>, Stop> {
+    let mut result = Availability::Available(false);
+    for owner in user.owners() {
+        match has_member(cx, owner, (*owner == user.owner).then_some(&*user.entry), groups)? {
+            Availability::Available(true) => return Ok(Availability::Available(true)),
+            Availability::Available(false) => {}
+            unavailable @ Availability::Unavailable(_) => result = unavailable,
+        }
+    }
+    Ok(result)
+}
+
+/// Like [`is_member`], for one account. Its entry may save the query.
+pub(crate) fn has_member(
+    cx: &mut Context<'_>,
+    owner: &Owner,
+    entry: Option<&UserEntry>,
+    groups: &[GroupV1],
+) -> Result<Availability<bool>, Stop> {
+    let spec = &owner.resolver;
+    let is_proven = entry.is_some_and(|entry| includes(spec, &entry.groups.list, groups));
+    if is_proven || groups.iter().all(|group| group.resolver.as_str() != name_of(spec)) {
+        return Ok(Availability::Available(is_proven));
+    }
+    let own = match read_groups(cx, owner, entry)? {
+        Availability::Available(own) if !includes(spec, &own, groups) => own,
+        other @ (Availability::Available(_) | Availability::Unavailable(_)) => return Ok(other.map(|_| true)),
+    };
+    let hidden =
+        groups.iter().find(|group| own.iter().any(|own| own.is_hidden && own.is_called(&group.name)));
+    Ok(hidden.map_or(Availability::Available(false), |group| Availability::Unavailable(unreadable(group))))
+}
+
+fn unreadable(group: &GroupV1) -> Outage {
+    Outage(format!("group {} of resolver {} is missing or unreadable", group.name, group.resolver))
+}
+
+const fn has_group_objects(kind: ResolverKind) -> bool {
+    !matches!(kind, ResolverKind::Passwd | ResolverKind::Sql)
+}
+
+fn read_groups(
+    cx: &mut Context<'_>,
+    owner: &Owner,
+    entry: Option<&UserEntry>,
+) -> Result<Availability<Vec<Arc<Group>>>, Stop> {
+    if is_local_admin_resolver(&owner.resolver) {
+        return Ok(Availability::Available(Vec::new()));
+    }
+    let Some(resolver) = resolver_ref(cx, &owner.resolver) else {
+        return Ok(Availability::Unavailable(outage::record(cx, &owner.resolver, None)));
+    };
+    Ok(Availability::Available(match entry {
+        Some(entry) if entry.groups.is_complete => entry.groups.list.clone(),
+        Some(entry) if !has_group_objects(resolver.definition.kind) => entry.groups_from_field(),
+        Some(_) | None => {
+            let answer = cx.ask(Question::UserGroups { resolver, user_id: owner.user_id.clone() })?;
+            let Answer::Groups(groups) = answer else {
+                return Ok(Availability::Unavailable(outage::record(
+                    cx,
+                    &owner.resolver,
+                    answer.resolver_failure(),
+                )));
+            };
+            groups.clone()
+        }
+    }))
+}
+
+/// Returns all groups of a user, sorted by name.
+pub fn groups_of(cx: &mut Context<'_>, user: &KnownUser) -> Result<Availability<Vec<GroupV1>>, Stop> {
+    Ok(read_groups(cx, &user.owner, Some(&user.entry))?.map(|own| {
+        let mut groups: Vec<GroupV1> = own.iter().map(|group| stored(&user.owner.resolver, group)).collect();
+        groups.sort_by_cached_key(|group| group.name.to_lowercase());
+        groups
+    }))
+}
+
+/// Lists the groups of these resolvers. The caller checks permissions.
+pub fn list(cx: &mut Context<'_>, specs: &[ResolverSpec], freshness: Freshness) -> Result<GroupList, Stop> {
+    prefetch_rosters(cx, specs, freshness)?;
+    let mut list = GroupList::default();
+    for spec in specs {
+        let Availability::Available(roster) = roster(cx, spec, freshness)? else {
+            list.unavailable_resolvers.push(spec.resolver());
+            continue;
+        };
+        if roster.is_truncated || roster.lacks_groups {
+            list.truncated_resolvers.push(spec.resolver());
+        }
+        list.groups.extend(roster.member_counts.iter().map(|(group, members)| ListedGroup {
+            group: stored(spec, group),
+            full_name: group.full_name.clone(),
+            reference: group.name.to_string(),
+            members: *members,
+        }));
+    }
+    let key = |listed: &ListedGroup| listed.group.name.to_lowercase();
+    list.groups.sort_by_cached_key(key);
+    for namesakes in list.groups.chunk_by_mut(|a, b| key(a) == key(b)).filter(|all| all.len() > 1) {
+        let needs_id =
+            namesakes.chunk_by(|a, b| a.group.resolver == b.group.resolver).any(|all| all.len() > 1);
+        for ListedGroup { group, reference, .. } in namesakes {
+            *reference = format!("{}/{}", group.resolver, if needs_id { &group.id } else { &group.name });
+        }
+    }
+    Ok(list)
+}
+
+/// Finds a realm's group by its name, DN or ID, each with an optional `resolver/` prefix.
+///
+/// Fails unless exactly one group matches. The caller checks permissions.
+pub fn find(cx: &mut Context<'_>, realm: &RealmName, name: &str) -> Result<GroupV1, Stop> {
+    let configuration = cx.view.configuration();
+    let specs: &[ResolverSpec] = configuration.realms.get(realm).map_or(&[], |realm| &realm.resolvers);
+    find_in(cx, specs, name).map(|(group, _)| group)
+}
+
+/// Like [`find`], in these resolvers. Lists them again, because a cached ID may be that of a deleted namesake.
+pub(crate) fn find_in(
+    cx: &mut Context<'_>,
+    specs: &[ResolverSpec],
+    name: &str,
+) -> Result<(GroupV1, Arc<Group>), Stop> {
+    check_length("group", name)?;
+    let name = name.trim();
+    let qualified = specs.iter().find_map(|spec| {
+        Some((std::slice::from_ref(spec), name.strip_prefix(name_of(spec))?.strip_prefix('/')?))
+    });
+    let (specs, name) = qualified.unwrap_or((specs, name));
+    prefetch_rosters(cx, specs, Freshness::Current)?;
+    let (mut found, mut incomplete) = (Vec::new(), None);
+    for spec in specs {
+        let roster = roster(cx, spec, Freshness::Current)?.needed_to(&format!("look up group {name}"))?;
+        incomplete = incomplete.or(roster.lacks_groups.then_some(spec));
+        let usable = roster.member_counts.keys().filter(|group| !(group.is_hidden && roster.lacks_groups));
+        let matching = usable.filter(|group| *group.id == *name || group.is_called(name));
+        found.extend(matching.map(|group| (stored(spec, group), Arc::clone(group))));
+    }
+    let refusal = match (found.as_slice(), incomplete) {
+        ([only], _) => return Ok(only.clone()),
+        ([], Some(spec)) => Refusal::Unavailable(format!(
+            "failed to look up group {name}: resolver {} cannot list all groups; check its account's permissions and size limit",
+            name_of(spec)
+        )),
+        ([], None) => Refusal::invalid("group", format!("group {name} not found")),
+        (several, _) => {
+            let choices = several.iter().take(5).map(|(stored, group)| {
+                let unique = if group.full_name.contains('=') { &group.full_name } else { &group.id };
+                format!("{}/{unique}", stored.resolver)
+            });
+            let choices = choices.collect::<Vec<_>>().join(" or ");
+            Refusal::invalid("group", format!("several groups are called {name}; use {choices}"))
+        }
+    };
+    Err(refusal.into())
+}
