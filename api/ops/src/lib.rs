@@ -13,6 +13,7 @@ pub mod enroll_params;
 pub mod impact;
 pub mod invitations;
 pub mod license_upload;
+pub mod login_outcome;
 pub mod login_stats;
 pub mod radius_clients;
 pub mod reporting;
