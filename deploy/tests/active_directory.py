@@ -109,6 +109,8 @@ def follow_recipe(site, dc):
     reply = site.radius("CORP\\anna", PASSWORD + otp)
     assert "Access-Accept" in reply and "Framed-IP-Address = 192.168.1.10" in reply, reply
     assert set(re.findall(r'Filter-Id = "(.*)"', reply)) == {"Domain Users", "Users", "VPN"}, reply
+    # The other cases also log in through clients that have no application.
+    site.tessera("policy", "set", "windows_password", "--scope=authentication", "--realm=office", "--action=otppin=1")
 
 
 def only_people_are_listed(site, dc):
@@ -181,7 +183,6 @@ def a_windows_name_does_not_hide_a_token_in_another_resolver(site, dc):
     site.enroll("mia", "--realm=mixed")
     site.tessera("realm", "set", "mixed", "--resolver=files", "--resolver=directory")
     site.tessera("policy", "set", "rollout", "--scope=authentication", "--action=passthru", "--realm=mixed")
-    site.tessera("policy", "set", "everyone", "--scope=authorization", "--action=authorize", "--realm=mixed")
     assert site.check("CORP\\tessera", PASSWORD, realm="mixed")
     assert not site.check("CORP\\mia", PASSWORD, realm="mixed")
 

@@ -114,8 +114,7 @@ def set_up(site):
     assert "works: 3 users\n" in shell(site, recipe.replace("https://id.example.com/scim/v2", SCIM_URL))
     site.tessera("realm", "default", "office")
     site.tessera("self-enrollment", "enable", "--public-url", URL)
-    site.tessera("radius", "client", "add", "vpn", "--address", VPN, "--realm=office", "--secret-file=vpn.secret")
-    site.tessera("policy", "set", "reply", "--scope=authorization", "--action=radius_reply=Filter-Id={groups}")
+    site.tessera("app", "set", "vpn", "--secret-file=vpn.secret", "--reply=*: Filter-Id={groups}")
     return ids
 
 
@@ -167,7 +166,6 @@ def a_disabled_user_is_rejected(site, ids):
 
 
 def an_outage_admits_no_one(site, server):
-    site.tessera("policy", "delete", "vpn_users")
     site.tessera("config", "set", "PassOnUserNotFound", "True")
     assert site.check("stranger", "x")
     server.send_signal(signal.SIGSTOP)

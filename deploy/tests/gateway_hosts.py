@@ -48,7 +48,8 @@ class SshHost:
         for source, target in [(package, "pam.deb"), (nodes.ca, "https-ca.pem"), (nodes.hosts, "etc/hosts")]:
             shutil.copy(source, root / target)
         (root / "askpass").write_text(ASKPASS)
-        (root / "etc/pam.d/tessera").write_text("".join(blocks("ssh.md", "pam")))
+        # Most tests use the policies' rules. `application_keys` runs the rule as printed.
+        (root / "etc/pam.d/tessera").write_text(re.sub(r"key_file=\S+", "realm=office", "".join(blocks("ssh.md", "pam"))))
         (root / "etc/ssh/sshd_config.d/10-tessera.conf").write_text("".join(blocks("ssh.md", "sshd")))
         self.run(f"""
             dpkg --install --no-triggers /pam.deb

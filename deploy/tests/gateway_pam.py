@@ -1,6 +1,7 @@
 """Tests how the PAM module treats its host and the rest of the stack, as part of `gateways.py`."""
 
 import contextlib
+import re
 import select
 import shlex
 import socket
@@ -9,8 +10,8 @@ import subprocess
 import threading
 from pathlib import Path
 
-from gateway_hosts import ACCEPTED, KEYLESS, LONG_TIMEOUT, NODE, PASSWORD, REFUSED, UNAVAILABLE, blocks
-from gateway_nodes import PIN, RADIUS
+from gateway_hosts import ACCEPTED, BROKEN, KEYLESS, LONG_TIMEOUT, NODE, PASSWORD, REFUSED, UNAVAILABLE, SshHost, blocks
+from gateway_nodes import PIN, RADIUS, Nodes
 from package import run
 from tools import TIMEOUT, wait_for
 
@@ -166,10 +167,33 @@ def dummy_passwords(nodes, host):
     assert_not_counted("ghost", PASSWORD, "123456")
 
 
+def application_keys(nodes: Nodes, host: SshHost) -> None:
+    """Follows `docs/guides/ssh.md`, but without a group, because the users come from a passwd file."""
+    (command,) = re.findall(r"tessera (app add ssh .*) >", "".join(blocks("ssh.md", "sh")))
+    key_file, options = host.root / "etc/security/tessera.key", f"{NODE} key_file=/etc/security/tessera.key"
+    assert host.pam(options, "alice", nodes.password_of("alice")) == BROKEN
+    for content in ("\n", "two\nlines\n"):
+        key_file.write_text(content)
+        assert host.pam(options, "alice", nodes.password_of("alice")) == BROKEN
+    old_key = nodes.tessera(*command.replace("--group admins", "").split())
+    key_file.write_text(old_key)
+    (rule,) = blocks("ssh.md", "pam")
+    (host.root / "etc/pam.d/keyless").write_text(rule.replace("key_file=", f"{LONG_TIMEOUT} key_file="))
+    assert host.ssh("alice", nodes.otp("alice"), port=KEYLESS) == (True, [FIRST_PROMPT])
+    new_key = nodes.tessera("app", "key", "add", "ssh")
+    assert host.ssh("alice", "", nodes.otp("alice"), port=KEYLESS) == (True, [FIRST_PROMPT, CHALLENGE_PROMPT])
+    nodes.tessera("app", "key", "revoke", "ssh")
+    for typed in (nodes.otp("boss"), nodes.password_of("boss")):
+        assert host.ssh("boss", typed, PASSWORD, port=KEYLESS) == (False, [FIRST_PROMPT]), "a revoked key is no outage"
+    key_file.write_text(new_key)
+    assert host.pam(options, "boss", nodes.otp("boss")) == ACCEPTED
+    assert old_key.strip() not in host.log()
+
+
 def pam_radius(nodes, host):
     """Follows "Through RADIUS" in `docs/guides/ssh.md`, with this test's addresses."""
     source, (address, port) = "127.0.0.30", RADIUS[0]
-    (command,) = (block for block in blocks("ssh.md", "sh") if block.startswith("tessera radius"))
+    (command,) = (block for block in blocks("ssh.md", "sh") if block.startswith("tessera app add shell"))
     secret = nodes.tessera(*shlex.split(command.replace("192.0.2.30", source))[1:]).strip()
     (host.root / "etc/pam_radius_auth.conf").write_text(f"{address}:{port} {secret} 60 {source}\n")
     (host.root / "etc/pam.d/keyless").write_text("auth required pam_radius_auth.so\n")
@@ -189,5 +213,6 @@ PAM_TESTS = [
     standard_options,
     empty_passwords,
     dummy_passwords,
+    application_keys,
     pam_radius,
 ]

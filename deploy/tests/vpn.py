@@ -10,11 +10,12 @@ import re
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
 
 import vpn_site
 from package import REPOSITORY, run
-from tools import require, wait_for
+from tools import TIMEOUT, require, wait_for
 from vpn_site import LOGS, PASSWORDS, Process, follow_recipe, tessera
 
 CONNECTED = "Initialization Sequence Completed"
@@ -31,6 +32,7 @@ def wrong_logins(otp, used):
         ("alice", PASSWORDS["alice"], otp("carl")),
         ("carl", PASSWORDS["alice"], otp("alice")),
         ("dora", PASSWORDS["dora"], ""),
+        ("erik", PASSWORDS["erik"], otp("erik")),
     ]
 
 
@@ -110,15 +112,30 @@ def ocserv(page, otp):
     wait_for_accounting("ocserv")
 
 
+def reply_to(application: str, user: str, credential: str) -> str:
+    command = ["tessera", "app", "test", application, user, f"--timeout={TIMEOUT}"]
+    return subprocess.run(command, input=credential, capture_output=True, text=True, check=False).stdout
+
+
 def firewalls(page, otp):
-    """Checks only Tessera's side of the recipes. The last group policy on the page is Cisco's."""
+    """Checks only Tessera's side of the recipes. The last reply on the page is Cisco's."""
     vpn_site.run_commands(page)
-    assert "OU=STAFF" in tessera("radius client test firewall carl", input=PASSWORDS["carl"] + otp("carl"))
-    assert "OU=STAFF" not in tessera("radius client test firewall bob", input=PASSWORDS["bob"] + otp("bob"))
+    assert "OU=STAFF" in reply_to("firewall", "carl", PASSWORDS["carl"] + otp("carl"))
+    assert "Access-Reject" in reply_to("firewall", "bob", PASSWORDS["bob"] + otp("bob"))
+
+
+def applications(page: str, otp: Callable[[str], str]) -> None:
+    tessera("radius client add wifi --address=192.0.2.41")
+    vpn_site.run_commands(page)
+    assert "wifi" not in tessera("radius client list")
+    assert "Access-Reject" in reply_to("vpn", "carl", otp("carl"))
+    assert "Access-Reject" in reply_to("wiki", "carl", PASSWORDS["carl"] + otp("carl"))
+    assert "Access-Accept" in reply_to("vpn", "carl", PASSWORDS["carl"] + otp("carl"))
 
 
 def scenario(program, directory):
-    pages = {test: (REPOSITORY / f"docs/guides/{test.__name__}.md").read_text() for test in (openvpn, ocserv, firewalls)}
+    tests = (openvpn, ocserv, firewalls, applications)
+    pages = {test: (REPOSITORY / f"docs/guides/{test.__name__}.md").read_text() for test in tests}
     vpn_site.enter_overlay(program, directory)
     try:
         vpn_site.set_up_network()

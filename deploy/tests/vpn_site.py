@@ -16,9 +16,14 @@ GATEWAY, NODES = "192.0.2.10", ["192.0.2.21", "192.0.2.22", "192.0.2.23"]
 URL = "http://127.0.0.1:7480"
 LOGS = Path("/run/logs")
 END_OF_INPUT = b"\x04"
-# Bob's password is the longest that fits into a static challenge. Dora has no token.
-PASSWORDS = {"alice": "Grüße:€,2026", "bob": "b" * 84, "carl": "carl's password", "dora": "dora's password"}
-GROUPS = {"alice": ["vpn-staff", "printers", "vpn-admins"], "bob": [], "carl": ["vpn-staff"], "dora": ["vpn-staff"]}
+# Bob's password is the longest that fits into a static challenge. Dora has no token, and Erik is in no group.
+PASSWORDS = {"alice": "Grüße:€,2026", "bob": "b" * 84} | {user: f"{user}'s password" for user in ("carl", "dora", "erik")}
+GROUPS = {
+    "vpn": ["alice", "bob", "carl", "dora"],
+    "vpn-staff": ["alice", "carl", "dora"],
+    "printers": ["alice"],
+    "vpn-admins": ["alice"],
+}
 SLAPD_CONFIG = """
 include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
@@ -93,9 +98,12 @@ class Process:
 def start_directory():
     entries = ["dn: dc=example\nobjectClass: domain\ndc: example\n"]
     for user, password in PASSWORDS.items():
-        groups = "".join(f"memberOf: cn={group},dc=example\n" for group in GROUPS[user])
+        groups = "".join(f"memberOf: cn={group},dc=example\n" for group, members in GROUPS.items() if user in members)
         names = f"uid: {user}\ncn: {user}\nsn: {user}"
         entries.append(f"dn: uid={user},dc=example\nobjectClass: inetOrgPerson\n{names}\nuserPassword: {password}\n{groups}")
+    for group, users in GROUPS.items():
+        members = "".join(f"member: uid={user},dc=example\n" for user in users)
+        entries.append(f"dn: cn={group},dc=example\nobjectClass: groupOfNames\ncn: {group}\n{members}")
     Path("slapd.conf").write_text(SLAPD_CONFIG)
     run("slapadd", "-f", "slapd.conf", input="\n".join(entries))
     run("slapd", "-f", "slapd.conf", "-h", "ldap://127.0.0.1")
@@ -132,7 +140,7 @@ def enroll_users():
     tessera(f"resolver add staff --type=ldap --server=ldap://127.0.0.1 --base=dc=example {account} --set=EnforceTLS=False")
     tessera("realm set office --resolver=staff")
     otps = {}
-    for user in ("alice", "bob", "carl"):
+    for user in ("alice", "bob", "carl", "erik"):
         seed = hashlib.sha1(user.encode()).hexdigest()
         tessera(f"token init --serial={user} --otpkey={seed} --owner={user}")
         otps[user] = iter(run("oathtool", "--window=50", seed).split())
