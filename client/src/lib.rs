@@ -32,6 +32,8 @@
 #![forbid(unsafe_code)]
 
 mod admin_accounts;
+mod application;
+mod application_change;
 mod audit;
 mod backup;
 mod builder;
@@ -79,6 +81,13 @@ mod validate;
 pub mod wire;
 
 pub use admin_accounts::{ApiKey, ApiKeyStatus, NewApiKey};
+pub use application::{
+    Application, ApplicationEnrollment, ApplicationGroup, ApplicationKey, ApplicationLogin, ApplicationReply,
+    ApplicationStatus, Applications, OtherCaller, OtherClients,
+};
+pub use application_change::{
+    ApplicationChange, ApplicationRemoval, NewApplicationKey, RemovedApplication, SavedApplication,
+};
 pub use audit::{AuditGap, AuditPage, AuditQuery, AuditRecord, AuditStatus};
 pub use backup::Download;
 pub use builder::ClientBuilder;

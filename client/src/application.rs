@@ -1,0 +1,178 @@
+//! Applications and their status (Tessera only).
+
+use serde::{Deserialize, Serialize};
+
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::radius::RadiusTrial;
+use crate::secret::Secret;
+
+/// Something that people log in to, such as a VPN, and its rules.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct Application {
+    /// The application's unique name.
+    pub name: String,
+    /// `radius`, `pam` or `api`.
+    #[serde(rename = "type")]
+    pub kind: String,
+    /// A disabled application rejects every login.
+    pub enabled: bool,
+    /// The realm of its users.
+    pub realm: String,
+    /// A user must be in one of these groups. Empty means everyone in the realm.
+    pub groups: Vec<ApplicationGroup>,
+    /// `password`, `pin` or `application`.
+    pub first_factor: String,
+    /// The allowed token types. `None` means every second factor that the connection supports.
+    pub methods: Option<Vec<String>>,
+    /// The last day (`YYYY-MM-DD`, UTC) on which unenrolled users need only the first factor.
+    pub grace_until: Option<String>,
+    /// RADIUS attributes for accepted logins.
+    pub replies: Vec<ApplicationReply>,
+    /// The names of its RADIUS clients.
+    pub radius_clients: Vec<String>,
+    /// The addresses and networks that identify its requests.
+    pub addresses: Vec<String>,
+    /// Its keys, oldest first.
+    pub keys: Vec<ApplicationKey>,
+}
+
+/// A directory group that may use an application.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct ApplicationGroup {
+    /// The group's name when it was chosen.
+    pub name: String,
+    /// The resolver that has the group.
+    pub resolver: String,
+    /// The group's ID in the directory.
+    pub id: String,
+}
+
+/// Attributes that an application adds to an Access-Accept.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct ApplicationReply {
+    /// The group whose members get the attributes. `None` means every user.
+    pub group: Option<String>,
+    /// In the syntax of the `radius_reply` policy action.
+    pub attributes: String,
+}
+
+/// Describes a key, without the key itself.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct ApplicationKey {
+    /// Identifies the key for revocation.
+    pub id: String,
+    /// When the key was added, in Unix seconds.
+    pub created: u64,
+}
+
+/// An application, and how it is used.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct ApplicationStatus {
+    /// The application's settings.
+    #[serde(flatten)]
+    pub application: Application,
+    /// `None` if its users could not be counted.
+    pub enrollment: Option<ApplicationEnrollment>,
+    /// Problems with its settings.
+    #[serde(default)]
+    pub warnings: Vec<String>,
+    /// Newest first. `None` in a list, or if the audit log could not be read.
+    pub recent_logins: Option<Vec<ApplicationLogin>>,
+}
+
+/// How many of an application's users have a second factor for it.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct ApplicationEnrollment {
+    /// The number of users who may use the application.
+    pub members: u64,
+    /// The number of members with an allowed token.
+    pub enrolled: u64,
+    /// False if some users could not be listed.
+    pub complete: bool,
+}
+
+/// A login attempt at an application.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct ApplicationLogin {
+    /// In Unix seconds.
+    pub time: u64,
+    /// The login name.
+    pub user: String,
+    /// The user's realm.
+    pub realm: String,
+    /// The caller's address.
+    pub client: String,
+    /// The outcome.
+    pub result: String,
+    /// The reason code of a rejection.
+    pub reason: Option<String>,
+}
+
+/// The callers that belong to no application.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct OtherClients {
+    /// Whether their logins are rejected.
+    pub rejected: bool,
+    /// The RADIUS clients that belong to no application.
+    pub radius_clients: Vec<String>,
+    /// `None` if one application was requested, or the audit log could not be read.
+    pub recent_callers: Option<Vec<OtherCaller>>,
+    /// Whether `recent_callers` leaves some out.
+    pub more_callers: bool,
+}
+
+/// A recent caller that belongs to no application.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct OtherCaller {
+    /// The caller's address.
+    pub address: String,
+    /// Its name, if it is a RADIUS client.
+    pub radius_client: Option<String>,
+    /// The number of its recent login attempts.
+    pub logins: u64,
+    /// The time of its last attempt, in Unix seconds.
+    pub last_login: u64,
+}
+
+/// The applications, and the callers that have none.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct Applications {
+    /// Sorted by name.
+    pub applications: Vec<ApplicationStatus>,
+    /// The remaining callers.
+    pub other_clients: OtherClients,
+    /// Why recent logins are missing, if they are.
+    pub logins_unavailable: Option<String>,
+}
+
+impl Client {
+    /// Lists all applications, or one with its recent logins (`/system/getApplications`).
+    pub async fn applications(&self, name: Option<&str>) -> Result<Applications, ClientError> {
+        let parameters = Vec::from_iter(name.map(|name| ("name", name)));
+        self.slow_call(reqwest::Method::GET, "/system/getApplications", &parameters).await?.into_value()
+    }
+
+    /// Logs in at an application of any type (`/system/testApplication`). This consumes the OTP.
+    pub async fn test_application(
+        &self,
+        name: &str,
+        user: &str,
+        pass: &Secret,
+        state: Option<&str>,
+    ) -> Result<RadiusTrial, ClientError> {
+        let parameters =
+            [("name", name), ("user", user), ("pass", pass.expose()), ("state", state.unwrap_or_default())];
+        self.post("/system/testApplication", &parameters).await?.into_value()
+    }
+}

@@ -1,0 +1,180 @@
+//! Changes to applications and their keys (Tessera only).
+
+use reqwest::Method;
+use serde::{Deserialize, Serialize};
+
+use crate::application::Application;
+use crate::client::Client;
+use crate::error::ClientError;
+use crate::impact::Impact;
+use crate::secret::{Secret, plain};
+
+/// Changes to an [`Application`]. Fields set to `None` are left unchanged, and lists are replaced as a whole.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ApplicationChange {
+    /// `Some(true)` fails if the application exists, and `Some(false)` if it does not.
+    pub is_new: Option<bool>,
+    /// `radius`, `pam` or `api`. A new application needs one.
+    pub kind: Option<String>,
+    /// Whether the application accepts logins.
+    pub enabled: Option<bool>,
+    /// The realm of its users.
+    pub realm: Option<String>,
+    /// The names of the allowed groups; empty for everyone in the realm.
+    pub groups: Option<Vec<String>>,
+    /// `password`, `pin` or `application`.
+    pub first_factor: Option<String>,
+    /// The allowed token types; empty for every second factor.
+    pub methods: Option<Vec<String>>,
+    /// The last day of the grace period (`YYYY-MM-DD`, UTC); empty for none.
+    pub grace_until: Option<String>,
+    /// RADIUS attributes, each as `GROUP: Name=value; Name=value`. The group `*` means every user.
+    pub replies: Option<Vec<String>>,
+    /// The addresses and networks of its callers.
+    pub addresses: Option<Vec<String>>,
+    /// The RADIUS secret or the first key, instead of a generated one.
+    pub secret: Option<Secret>,
+    /// The host name in its RADIUS client's certificate; empty for UDP.
+    pub certificate: Option<String>,
+    /// The NAS-Identifier of its RADIUS client; empty for any.
+    pub nas_identifier: Option<String>,
+    /// Whether RADIUS requests without a Message-Authenticator are accepted.
+    pub allow_unsigned: Option<bool>,
+    /// Whether the start and end of RADIUS sessions are written to the audit log.
+    pub record_accounting: Option<bool>,
+    /// Existing RADIUS clients that belong to it. Clients dropped from the list are deleted.
+    pub radius_clients: Option<Vec<String>>,
+    /// Hands dropped addresses and RADIUS clients back to the policies.
+    pub release: bool,
+    /// Only reports the impact, and saves nothing.
+    pub dry_run: bool,
+}
+
+/// The result of [`Client::set_application`].
+#[derive(Debug, Clone, Deserialize)]
+#[non_exhaustive]
+pub struct SavedApplication {
+    /// The application after the change.
+    pub application: Application,
+    /// Whether the application is new.
+    pub created: bool,
+    /// A generated RADIUS secret or key, which cannot be read again.
+    #[serde(default, deserialize_with = "plain::deserialize_optional")]
+    pub secret: Option<Secret>,
+    /// Problems with the new settings.
+    #[serde(default)]
+    pub warnings: Vec<String>,
+    /// The effect on recent logins, in a dry run.
+    pub impact: Option<Impact>,
+}
+
+/// Options for [`Client::remove_application`].
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct ApplicationRemoval {
+    /// Hands the application's addresses and RADIUS clients back to the policies.
+    pub release: bool,
+    /// Only reports the impact, and removes nothing.
+    pub dry_run: bool,
+}
+
+/// The result of [`Client::remove_application`].
+#[derive(Debug, Clone, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct RemovedApplication {
+    /// The RADIUS clients that were removed with the application.
+    pub removed_radius_clients: Vec<String>,
+    /// The effect on recent logins, in a dry run.
+    pub impact: Option<Impact>,
+}
+
+/// The result of [`Client::add_application_key`].
+#[derive(Debug, Clone, Deserialize)]
+#[non_exhaustive]
+pub struct NewApplicationKey {
+    /// Identifies the key for revocation.
+    pub id: String,
+    /// The key, if the server generated it. It cannot be read again.
+    #[serde(default, deserialize_with = "plain::deserialize_optional")]
+    pub key: Option<Secret>,
+}
+
+#[derive(Deserialize)]
+struct RevokedKey {
+    id: String,
+}
+
+impl Client {
+    /// Adds or changes an application (`/system/setApplication`).
+    pub async fn set_application(
+        &self,
+        name: &str,
+        change: &ApplicationChange,
+    ) -> Result<SavedApplication, ClientError> {
+        let bool_param = |is_set: bool| if is_set { "true" } else { "false" };
+        let [methods, addresses, radius_clients] =
+            [&change.methods, &change.addresses, &change.radius_clients]
+                .map(|list| list.as_ref().map(|list| list.join(",")));
+        let replies = change.replies.as_ref().map(|replies| replies.join("\n"));
+        let mut parameters = present([
+            ("name", Some(name)),
+            ("new", change.is_new.map(bool_param)),
+            ("type", change.kind.as_deref()),
+            ("enabled", change.enabled.map(bool_param)),
+            ("realm", change.realm.as_deref()),
+            ("groups", change.groups.as_ref().is_some_and(Vec::is_empty).then_some("")),
+            ("first_factor", change.first_factor.as_deref()),
+            ("methods", methods.as_deref()),
+            ("grace_until", change.grace_until.as_deref()),
+            ("replies", replies.as_deref()),
+            ("address", addresses.as_deref()),
+            ("secret", change.secret.as_ref().map(Secret::expose)),
+            ("certificate", change.certificate.as_deref()),
+            ("nas_identifier", change.nas_identifier.as_deref()),
+            ("allow_unsigned", change.allow_unsigned.map(bool_param)),
+            ("record_accounting", change.record_accounting.map(bool_param)),
+            ("radius_clients", radius_clients.as_deref()),
+            ("release", change.release.then_some("true")),
+            ("dry_run", change.dry_run.then_some("true")),
+        ]);
+        // Group names may contain commas.
+        parameters.extend(change.groups.iter().flatten().map(|group| ("groups[]", group.as_str())));
+        self.slow_call(Method::POST, "/system/setApplication", &parameters).await?.into_value()
+    }
+
+    /// Removes an application with its keys and RADIUS clients (`/system/delApplication`).
+    pub async fn remove_application(
+        &self,
+        name: &str,
+        options: ApplicationRemoval,
+    ) -> Result<RemovedApplication, ClientError> {
+        let parameters = present([
+            ("name", Some(name)),
+            ("release", options.release.then_some("true")),
+            ("dry_run", options.dry_run.then_some("true")),
+        ]);
+        self.slow_call(Method::POST, "/system/delApplication", &parameters).await?.into_value()
+    }
+
+    /// Adds `key`, or else a generated key, to an application (`/system/setApplicationKey`).
+    pub async fn add_application_key(
+        &self,
+        name: &str,
+        key: Option<&Secret>,
+    ) -> Result<NewApplicationKey, ClientError> {
+        let parameters = present([("name", Some(name)), ("secret", key.map(Secret::expose))]);
+        self.post("/system/setApplicationKey", &parameters).await?.into_value()
+    }
+
+    /// Revokes the key `id`, or else the older of two keys (`/system/delApplicationKey`). Returns the key's ID.
+    pub async fn revoke_application_key(&self, name: &str, id: Option<&str>) -> Result<String, ClientError> {
+        let parameters = present([("name", Some(name)), ("id", id)]);
+        let RevokedKey { id } = self.post("/system/delApplicationKey", &parameters).await?.into_value()?;
+        Ok(id)
+    }
+}
+
+fn present<'a, const N: usize>(parameters: [(&'a str, Option<&'a str>); N]) -> Vec<(&'a str, &'a str)> {
+    parameters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+}
