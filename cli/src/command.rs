@@ -2,6 +2,7 @@
 
 mod admin;
 mod aliases;
+mod app;
 mod audit;
 #[cfg(feature = "server")]
 mod backup;
@@ -143,6 +144,9 @@ enum Command {
     #[command(subcommand)]
     #[cfg(feature = "server")]
     Migrate(migrate::Migrate),
+    /// Manage applications: who may log in to a VPN, SSH or a portal, and how.
+    #[command(subcommand)]
+    App(app::App),
     /// Manage realms.
     #[command(subcommand)]
     Realm(realm::Realm),
@@ -229,6 +233,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Token(token) => connection::block_on(token.run(connection)),
         #[cfg(feature = "server")]
         Command::Migrate(migrate) => migrate.run(&connection),
+        Command::App(app) => connection.run(app, app::App::run),
         Command::Realm(realm) => connection.run(realm, realm::Realm::run),
         Command::Policy(policy) => connection.run(policy, policy::Policy::run),
         Command::Resolver(resolver) => connection.run(resolver, resolver::Resolver::run),

@@ -10,7 +10,7 @@ type Groups = &'static [(&'static str, &'static [&'static str])];
 const TOP_LEVEL: Groups = &[
     ("Get started", &["dev", "setup", "login", "logout", "migrate"]),
     ("Help users", &["user", "token", "why", "undo", "self-enrollment", "leavers"]),
-    ("Configure", &["resolver", "realm", "policy", "provider", "radius", "admin", "config"]),
+    ("Configure", &["app", "resolver", "realm", "policy", "provider", "radius", "admin", "config"]),
     ("Monitor", &["doctor", "audit", "monitor", "report", "sink", "protection"]),
     ("Run the cluster", &["server", "cluster", "backup", "key", "cert"]),
     ("Other", &["support", "completion", "manual"]),

@@ -2,7 +2,9 @@
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tessera_client::{Client, RadiusClientChange, RadiusClientOptions, RadiusClients, Secret};
+use tessera_client::{
+    Client, ClientError, RadiusClientChange, RadiusClientOptions, RadiusClients, RadiusTrial, Secret,
+};
 use tessera_core::user_input::trim_secret_line;
 
 use super::prompt::{self, Confirmation};
@@ -19,6 +21,8 @@ pub(crate) enum Radius {
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClientCommand {
     /// Add a RADIUS client and print its generated secret, which is shown only once.
+    ///
+    /// The client follows the policies alone. To give it its own groups and factors, use `tessera app add` instead.
     #[command(after_help = "Examples:\n  tessera radius client add vpn --address 192.0.2.10 --realm office\n  \
         tessera radius client add wlan --address 10.1.0.0/16 \\\n    --certificate wlan.example.com",
         mut_arg("address", |address| address.required(true)))]
@@ -178,7 +182,7 @@ impl ClientOptions {
 
 /// Reads a shared secret and trims stray whitespace, which would be hard to diagnose: the RADIUS client would simply
 /// get no replies.
-fn read_shared_secret(path: &str) -> anyhow::Result<Secret> {
+pub(super) fn read_shared_secret(path: &str) -> anyhow::Result<Secret> {
     let input = if path == "-" {
         prompt::secret_from_stdin("Shared secret")?
     } else {
@@ -221,7 +225,7 @@ async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
 }
 
 /// Warns about conditions under which a real client would get no reply, even if the test succeeds.
-fn print_warnings(clients: &RadiusClients) {
+pub(super) fn print_warnings(clients: &RadiusClients) {
     if clients.listening.is_empty() {
         output::note("RADIUS is not enabled on this node; set radius.listen in its configuration");
     }
@@ -238,15 +242,28 @@ async fn test(
     format: Format,
     (name, login): (&str, &str),
     nas_identifier: Option<&str>,
-    mut state: Option<String>,
+    state: Option<String>,
 ) -> anyhow::Result<()> {
     let all = client.radius_clients().await?;
     anyhow::ensure!(all.clients.iter().any(|entry| entry.name == name), "RADIUS client {name} not found");
     print_warnings(&all);
+    let send = async |pass: &Secret, state: Option<&str>| {
+        client.test_radius_client_as(name, nas_identifier, login, pass, state).await
+    };
+    run_test_login(format, login, "PIN and OTP", state, send).await
+}
+
+/// Prompts for a credential and prints the reply. On a terminal, it also prompts for the answers to challenges.
+pub(super) async fn run_test_login(
+    format: Format,
+    login: &str,
+    first_prompt: &str,
+    mut state: Option<String>,
+    send: impl AsyncFn(&Secret, Option<&str>) -> Result<RadiusTrial, ClientError>,
+) -> anyhow::Result<()> {
     loop {
-        let pass = prompt::secret_from_stdin(if state.is_some() { "Answer" } else { "PIN and OTP" })?;
-        let result =
-            client.test_radius_client_as(name, nas_identifier, login, &pass, state.as_deref()).await?;
+        let pass = prompt::secret_from_stdin(if state.is_some() { "Answer" } else { first_prompt })?;
+        let result = send(&pass, state.as_deref()).await?;
         output::result(format, &result.reply, &result)?;
         for (name, value) in result.attributes.iter().filter(|_| format == Format::Text) {
             output::line(&format!("  {name} = {value}"));

@@ -8,6 +8,7 @@
 )]
 
 mod admin_recovery;
+mod applications;
 mod audit;
 mod backup;
 mod branding;

@@ -1,0 +1,97 @@
+//! `tessera app`: manage and test applications.
+
+mod change;
+mod key;
+mod options;
+mod show;
+
+use clap::Subcommand;
+use tessera_client::{Client, Secret};
+use tessera_core::record::{ApplicationKind, FirstFactor};
+
+use super::{radius, side_request};
+use crate::output::Format;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum App {
+    /// Add an application and print its secret or key, which is shown only once.
+    ///
+    /// By default, everyone in the default realm logs in with their directory password and any second factor.
+    #[command(
+        after_help = "Examples:\n  tessera app add vpn --type radius --address 192.0.2.10 --group vpn\n  \
+        tessera app add ssh --type pam --group admins --first-factor application\n  \
+        tessera app add wifi --type radius --radius-client wifi --dry-run"
+    )]
+    Add(Box<change::Add>),
+    /// Update an application; omitted settings are kept.
+    ///
+    /// An option that may be repeated replaces the whole list. On a terminal, the command first shows the impact on the
+    /// last week's logins, and asks for confirmation if anyone is affected.
+    #[command(after_help = "Examples:\n  tessera app set vpn --methods totp,push --dry-run\n  \
+        tessera app set vpn --enabled=false")]
+    Set(Box<change::Set>),
+    /// List applications, and the clients that belong to none.
+    List,
+    /// Show an application's rules, connection and recent logins.
+    Show {
+        /// Application name
+        name: String,
+    },
+    /// Log in at an application and show the reply.
+    #[command(
+        after_help = "Prompts for the user's credentials, or reads them from standard input. The OTP is \
+        consumed. To check without credentials, use `tessera why LOGIN --app NAME`.\n\n\
+        Example:\n  tessera app test vpn alice"
+    )]
+    Test {
+        /// Application name
+        name: String,
+        /// User name, as the application would send it
+        login: String,
+        /// Answer the challenge with this State attribute
+        #[arg(long)]
+        state: Option<String>,
+    },
+    /// Rotate the key of a PAM or API application.
+    #[command(subcommand)]
+    Key(key::Key),
+    /// Remove an application, with its keys and RADIUS clients.
+    Remove(change::Remove),
+}
+
+impl App {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::Add(add) => add.run(client, format).await,
+            Self::Set(set) => set.run(client, format, None).await,
+            Self::List => show::list(client, format).await,
+            Self::Show { name } => show::show(client, format, &name).await,
+            Self::Test { name, login, state } => test(client, format, &name, &login, state).await,
+            Self::Key(key) => key.run(client, format).await,
+            Self::Remove(remove) => remove.run(client, format).await,
+        }
+    }
+}
+
+async fn test(
+    client: &Client,
+    format: Format,
+    name: &str,
+    login: &str,
+    state: Option<String>,
+) -> anyhow::Result<()> {
+    let application = show::find(client, name).await?.0.application;
+    if application.kind == ApplicationKind::Radius.name()
+        && let Some(clients) = side_request::or_warn("read the RADIUS status", client.radius_clients().await)
+    {
+        radius::print_warnings(&clients);
+    }
+    let prompt = match FirstFactor::find(&application.first_factor).unwrap_or_default() {
+        FirstFactor::Password => "Password and OTP",
+        FirstFactor::Pin => "PIN and OTP",
+        FirstFactor::Application => "OTP",
+    };
+    let send =
+        async |pass: &Secret, state: Option<&str>| client.test_application(name, login, pass, state).await;
+    radius::run_test_login(format, login, prompt, state, send).await
+}

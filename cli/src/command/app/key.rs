@@ -1,0 +1,64 @@
+//! `tessera app key`: rotate an application's key.
+
+use clap::Subcommand;
+use serde_json::json;
+use tessera_client::{Client, Secret};
+
+use crate::command::prompt::Confirmation;
+use crate::command::radius::read_shared_secret;
+use crate::output::{self, Format};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Key {
+    /// Add a key and print it; it is shown only once.
+    ///
+    /// An application can have two keys. The old one works until you revoke it.
+    Add {
+        /// Application name
+        name: String,
+        /// File containing the key; `-` reads it from standard input [default: generate one]
+        #[arg(long, value_name = "FILE")]
+        secret_file: Option<String>,
+    },
+    /// Revoke a key, so that logins with it are rejected.
+    Revoke {
+        /// Application name
+        name: String,
+        /// Key ID from `tessera app show` [default: the older of two keys]
+        id: Option<String>,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+}
+
+impl Key {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        match self {
+            Self::Add { name, secret_file } => {
+                let supplied = secret_file.as_deref().map(read_shared_secret).transpose()?;
+                let added = client.add_application_key(&name, supplied.as_ref()).await?;
+                let key = added.key.as_ref().map(Secret::expose);
+                let message = format!("key {} added to application {name}", added.id);
+                if key.is_some() && format == Format::Text {
+                    output::note(&format!("{message}; it is shown only once:"));
+                }
+                output::result(
+                    format,
+                    key.unwrap_or(&message),
+                    &json!({ "name": name, "id": added.id, "secret": key }),
+                )
+            }
+            Self::Revoke { name, id, confirmation } => {
+                let key = id.as_ref().map_or_else(|| "the older key".to_owned(), |id| format!("key {id}"));
+                confirmation
+                    .confirm(&format!("Revoke {key} of {name}, and reject callers that still use it?"))?;
+                let id = client.revoke_application_key(&name, id.as_deref()).await?;
+                output::result(
+                    format,
+                    &format!("key {id} of application {name} revoked"),
+                    &json!({ "name": name, "id": id }),
+                )
+            }
+        }
+    }
+}

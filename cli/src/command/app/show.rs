@@ -1,0 +1,160 @@
+//! `tessera app list` and `tessera app show`.
+
+use anyhow::Context as _;
+use tessera_client::{Application, ApplicationStatus, Client, OtherClients};
+use tessera_core::record::FirstFactor;
+use tessera_core::time::UnixMillis;
+
+use crate::output::{self, Format};
+
+/// Returns the application, and the reason if its logins could not be read.
+pub(super) async fn find(client: &Client, name: &str) -> anyhow::Result<(ApplicationStatus, Option<String>)> {
+    let reply = client.applications(Some(name)).await?;
+    let found = reply.applications.into_iter().find(|status| status.application.name == name);
+    Ok((found.with_context(|| format!("application {name} not found"))?, reply.logins_unavailable))
+}
+
+pub(super) async fn list(client: &Client, format: Format) -> anyhow::Result<()> {
+    let all = client.applications(None).await?;
+    if format == Format::Json {
+        return output::json(&all);
+    }
+    let rows = all.applications.iter().map(|status| {
+        let application = &status.application;
+        vec![
+            application.name.clone(),
+            application.kind.clone(),
+            application.realm.clone(),
+            group_names(application, ",").unwrap_or_else(|| "(everyone)".to_owned()),
+            application.first_factor.clone(),
+            application.methods.as_ref().map_or_else(|| "all".to_owned(), |methods| methods.join(",")),
+            if application.enabled { "enabled" } else { "disabled" }.to_owned(),
+            enrollment(status),
+        ]
+    });
+    output::table(&["NAME", "TYPE", "REALM", "GROUPS", "FIRST-FACTOR", "METHODS", "STATE", "ENROLLED"], rows);
+    print_other_clients(&all.other_clients);
+    print_warnings(&all.applications, all.logins_unavailable.as_deref());
+    Ok(())
+}
+
+fn print_other_clients(others: &OtherClients) {
+    let rule = if others.rejected { "rejected" } else { "checked by the policies alone" };
+    output::note(&format!("Other clients are {rule}."));
+    if !others.radius_clients.is_empty() {
+        output::note(&format!("  RADIUS clients: {}", others.radius_clients.join(", ")));
+    }
+    for caller in others.recent_callers.iter().flatten() {
+        let name = caller.radius_client.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
+        let last = format_time(caller.last_login);
+        output::note(&format!(
+            "  recent logins from {}{name}: {}, last at {last}",
+            caller.address, caller.logins
+        ));
+    }
+    if others.more_callers {
+        output::note("  there may be more callers; see the audit log");
+    }
+}
+
+pub(super) async fn show(client: &Client, format: Format, name: &str) -> anyhow::Result<()> {
+    let (status, logins_unavailable) = find(client, name).await?;
+    if format == Format::Json {
+        return output::json(&status);
+    }
+    output::line(&summary(&status.application));
+    for (label, value) in fields(&status).into_iter().filter(|(_, value)| !value.is_empty()) {
+        output::line(&format!("  {label:16}{value}"));
+    }
+    match status.recent_logins.as_deref() {
+        None => {}
+        Some([]) => output::line("No recent logins."),
+        Some(logins) => {
+            output::line("");
+            let rows = logins.iter().cloned().map(|login| {
+                vec![
+                    format_time(login.time),
+                    login.user,
+                    login.client,
+                    login.result,
+                    login.reason.unwrap_or_default(),
+                ]
+            });
+            output::table(&["TIME", "USER", "CLIENT", "RESULT", "REASON"], rows);
+        }
+    }
+    print_warnings(&[status], logins_unavailable.as_deref());
+    Ok(())
+}
+
+fn fields(status: &ApplicationStatus) -> Vec<(&'static str, String)> {
+    let application = &status.application;
+    let mut fields = vec![
+        ("type", application.kind.clone()),
+        ("enrolled", enrollment(status)),
+        ("RADIUS clients", application.radius_clients.join(", ")),
+        ("addresses", application.addresses.join(", ")),
+    ];
+    for key in &application.keys {
+        fields.push(("key ID", format!("{}, added {}", key.id, format_time(key.created))));
+    }
+    for reply in &application.replies {
+        fields.push(("reply", format!("{}: {}", reply.group.as_deref().unwrap_or("*"), reply.attributes)));
+    }
+    fields
+}
+
+fn print_warnings(applications: &[ApplicationStatus], logins_unavailable: Option<&str>) {
+    for status in applications {
+        for warning in &status.warnings {
+            output::server_warning(&format!("{}: {warning}", status.application.name));
+        }
+    }
+    if let Some(cause) = logins_unavailable {
+        output::server_warning(&format!("failed to read the recent logins: {cause}"));
+    }
+}
+
+/// Says who logs in, and with what.
+pub(super) fn summary(application: &Application) -> String {
+    let who = group_names(application, " or ")
+        .map_or_else(|| "All users".to_owned(), |names| format!("Members of {names}"));
+    let second = application
+        .methods
+        .as_ref()
+        .map_or_else(|| "any second factor".to_owned(), |methods| methods.join(" or "));
+    let first = match FirstFactor::find(&application.first_factor) {
+        Some(FirstFactor::Password) => "their password",
+        Some(FirstFactor::Pin) => "their PIN",
+        Some(FirstFactor::Application) => "the application's own first factor",
+        None => &application.first_factor,
+    };
+    let (state, verb) = if application.enabled {
+        ("", "log in")
+    } else {
+        ("Disabled: every login is rejected. ", "would log in")
+    };
+    let unenrolled = application
+        .grace_until
+        .as_ref()
+        .map_or_else(|| "are rejected".to_owned(), |day| format!("need no second factor until {day}"));
+    format!(
+        "{state}{who} in realm {} {verb} with {first} and {second}. Unenrolled users {unenrolled}.",
+        application.realm
+    )
+}
+
+/// Returns `None` if the application admits the whole realm.
+fn group_names(application: &Application, separator: &str) -> Option<String> {
+    let names: Vec<&str> = application.groups.iter().map(|group| group.name.as_str()).collect();
+    (!names.is_empty()).then(|| names.join(separator))
+}
+
+fn enrollment(status: &ApplicationStatus) -> String {
+    let Some(counts) = &status.enrollment else { return "unknown".to_owned() };
+    format!("{} of {}{}", counts.enrolled, counts.members, if counts.complete { "" } else { " (incomplete)" })
+}
+
+fn format_time(seconds: u64) -> String {
+    UnixMillis::from_seconds(seconds).format("%Y-%m-%d %H:%M UTC")
+}

@@ -1,0 +1,79 @@
+//! Tests `tessera app` against real logins.
+
+use serde_json::{Value, json};
+use tessera_client::{CheckRequest, Client, Secret};
+
+use crate::dev_cluster::{DevCluster, otp};
+use crate::operator::Operator;
+use crate::policies::{SEED, USERS};
+use crate::support::WAIT_TIMEOUT;
+
+struct Site<'a>(Operator<'a>);
+
+impl Site<'_> {
+    #[track_caller]
+    fn run(&self, line: &str) -> String {
+        self.0.run_ok(&line.split(' ').collect::<Vec<_>>())
+    }
+
+    #[track_caller]
+    fn json(&self, line: &str) -> Value {
+        serde_json::from_str(&self.run(&format!("{line} --json"))).unwrap()
+    }
+
+    fn exit_code(&self, line: &str) -> Option<i32> {
+        self.0.run_script(&line.split(' ').collect::<Vec<_>>()).0
+    }
+
+    async fn accepts(&self, key: &str, counter: usize) -> bool {
+        let client =
+            Client::builder().url(self.0.url).timeout(WAIT_TIMEOUT).application_key(Secret::new(key));
+        client.build().unwrap().check(&CheckRequest::user("hans", otp(counter))).await.unwrap().is_accepted()
+    }
+}
+
+#[tokio::test]
+async fn applications_are_managed_from_the_command_line() {
+    let temp = tempfile::tempdir().unwrap();
+    let users = temp.path().join("users");
+    std::fs::write(&users, USERS).unwrap();
+    let cluster = DevCluster::start(temp.path(), "site", 1);
+    let site = Site(Operator { home: temp.path(), url: &cluster.urls[0] });
+    site.0.log_in();
+    site.0.run_ok(&["resolver", "add-passwd", "files", users.to_str().unwrap()]);
+    site.run("realm set office --resolver files");
+    site.run(&format!("token init --otpkey {SEED} --owner hans --realm office --pin 1234"));
+
+    let old_key = site.run("app add ssh --type pam --realm office --first-factor application");
+    assert!(site.accepts(&old_key, 0).await);
+    assert!(site.run("app show ssh").contains("hans"));
+    assert!(site.run("app set ssh --methods totp,push --dry-run").contains("hans"));
+    site.run("app remove ssh --dry-run");
+    let new_key = site.run("app key add ssh");
+    assert!(site.accepts(&old_key, 1).await, "neither a dry run nor a second key changes anything");
+    site.run("app key revoke ssh");
+    assert!(!site.accepts(&old_key, 2).await);
+    assert!(site.accepts(&new_key, 2).await);
+    site.run("app set ssh --methods totp");
+    assert!(!site.accepts(&new_key, 3).await);
+    site.run("app set ssh --methods= --everyone");
+    assert!(site.accepts(&new_key, 3).await, "the first factor is kept");
+
+    for (line, code) in
+        [("app add ssh --type pam", 1), ("app set shh --everyone", 1), ("app set ssh --group=", 2)]
+    {
+        assert_eq!(site.exit_code(line), Some(code), "{line}");
+    }
+    check_radius_client_adoption(&site);
+}
+
+fn check_radius_client_adoption(site: &Site<'_>) {
+    let other_clients = || site.json("app list")["other_clients"]["radius_clients"].clone();
+    site.run("radius client add gateway --address 192.0.2.10");
+    let added = site.json("app add vpn --type radius --radius-client gateway --realm office");
+    assert_eq!(added["secret"], Value::Null, "the client keeps its secret");
+    assert_eq!(added["application"]["first_factor"], "password");
+    assert_eq!(other_clients(), json!([]));
+    site.run("app remove vpn --release");
+    assert_eq!(other_clients(), json!(["gateway"]));
+}
