@@ -5,6 +5,7 @@
 
 mod data_dir;
 mod demo;
+mod demo_applications;
 mod demo_company;
 mod process;
 
@@ -58,7 +59,7 @@ pub(crate) struct Dev {
     /// Password for the administrator `admin`, saved in the data directory [default: random]
     #[arg(long, value_name = "PASSWORD")]
     admin_password: Option<String>,
-    /// Do not create the demo realms, users, tokens and helpdesk account
+    /// Do not create the demo realms, users, tokens, applications and helpdesk account
     ///
     /// Every demo user has the password `demo` and the PIN 1234. The demo portal asks for no second factor.
     #[arg(long)]
@@ -137,15 +138,12 @@ async fn bring_up(directory: &mut DevDir, children: &mut Children, with_demo: bo
     output::line(&format!("  administrator: {ADMIN}, password: {}", directory.admin_password()));
     output::line("Open any of these addresses in a browser to administer the cluster.");
     let user = if demo.is_some() { " (alice, password: demo)" } else { "" };
-    output::line(&format!(
-        "Users sign in at {}/selfservice/{user}",
-        directory.node(*directory.node_ids().start()).url
-    ));
+    output::line(&format!("Users sign in at {}/selfservice/{user}", demo_company::public_url(directory)));
     if let Some(demo) = demo {
         for line in demo::company_lines(directory) {
             output::line(&line);
         }
-        output::line("Log in as alice (PIN 1234 plus an OTP), replay the OTP, and show her token:");
+        output::line("Log in as alice (PIN 1234 plus an OTP), then replay the OTP:");
         for line in demo.curl_lines(directory) {
             output::line(&format!("  {line}"));
         }

@@ -155,8 +155,6 @@ fn the_printed_curl_commands_work() {
     let curl = curl_lines(&banner);
     assert_eq!(run_in_shell(curl[0])["result"]["value"], true, "the first login");
     assert_eq!(run_in_shell(curl[1])["result"]["value"], false, "the replay");
-    let output = run_in_shell(curl[2]);
-    assert_eq!(output["result"]["value"]["data"][0]["LinOtp.TokenSerialnumber"], "DEMO-HOTP");
     dev.stop();
 }
 
@@ -179,7 +177,7 @@ fn a_single_node_cluster_serves_stops_and_restarts() {
     let pid = file["nodes"][0]["pid"].as_u64().unwrap();
     assert!(is_alive(pid));
 
-    assert_eq!(curl_lines(&banner).len(), 3);
+    assert_eq!(curl_lines(&banner).len(), 2);
     assert!(banner.iter().any(|line| line.starts_with("  oathtool --hotp -c 1 ")), "{banner:#?}");
     run_admin_commands(&url, &home);
     check_demo_company(&banner, &url, &home);
@@ -264,6 +262,8 @@ fn run_admin_commands(url: &str, home: &Path) {
     let audit = json(&["audit", "verify", "--json"], home);
     assert_eq!((&audit["ok"], &audit["nodes"][0]["check"]["fault"]), (&Value::Bool(true), &Value::Null));
     assert!(audit["nodes"][0]["rows"].as_u64().unwrap() > 0, "{audit}");
+    let ssh = json(&["app", "show", "demo-ssh", "--json"], home);
+    assert_eq!(ssh["recent_logins"][0]["result"], "accepted", "{ssh}");
     let users = json(&["user", "list", "--realm", "demo", "--json"], home);
     let logins: Vec<&str> =
         users.as_array().unwrap().iter().map(|user| user["username"].as_str().unwrap()).collect();

@@ -8,7 +8,7 @@ use data_encoding::HEXLOWER_PERMISSIVE as HEX;
 use tessera_client::{Client, InitRequest, Policy, Secret, ShowRequest, UserRef, passwd_resolver_spec};
 use tessera_core::algo::HashAlgorithm;
 use tessera_core::algo::hotp::Hotp;
-use tessera_core::context::SESSIONS_FORMAT_LEVEL;
+use tessera_core::record::FORMAT_LEVEL;
 use tessera_node::entropy;
 use tokio::time::{sleep, timeout};
 
@@ -105,9 +105,9 @@ async fn enroll(client: &Client, directory: &DevDir) -> anyhow::Result<DemoSeeds
     Ok(demo)
 }
 
-/// Waits until enrollment links are available. A new cluster raises its format level late if a node was slow to start.
+/// Waits until applications are available. A new cluster raises its format level late if a node was slow to start.
 async fn wait_for_format_level(client: &Client) -> anyhow::Result<()> {
-    while client.cluster_status().await?.format_level < Some(SESSIONS_FORMAT_LEVEL.into()) {
+    while client.cluster_status().await?.format_level < Some(FORMAT_LEVEL.into()) {
         sleep(FORMAT_POLL_INTERVAL).await;
     }
     Ok(())
@@ -118,40 +118,23 @@ pub(super) fn company_lines(directory: &DevDir) -> Vec<String> {
     let Some(password) = directory.demo_seeds().and_then(|demo| demo.helpdesk_password.as_ref()) else {
         return Vec::new();
     };
-    let (realm, url) = (demo_company::REALM, demo_company::public_url(directory));
+    let realm = demo_company::REALM;
     vec![
         format!("The realm {realm} has more demo users, halfway through a roll-out:"),
+        "  open Applications to see who can log in where".to_owned(),
         format!("  sign in as the helpdesk administrator {HELPDESK} (password {password})"),
-        format!("  enroll at {url}/selfservice/ as {NEW_USER}@{realm} (password demo)"),
+        format!("  enroll in the portal as {NEW_USER}@{realm} (password demo)"),
     ]
 }
 
 impl ExampleLogin {
-    /// Returns three example commands: log in, replay the OTP on another node, and show the token.
-    pub(super) fn curl_lines(&self, directory: &DevDir) -> [String; 3] {
-        let first = directory.node(*directory.node_ids().start()).url;
-        let last = directory.node(*directory.node_ids().end()).url;
-        let otp = &self.otp;
-        let cookie_jar = shell_quote(&directory.path().join("cookies.txt").display().to_string());
-        let password = shell_quote(&format!("password={}", directory.admin_password()));
-        [
-            format!("curl -s {first}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{otp}"),
-            format!("curl -s {last}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{otp}"),
-            format!(
-                "curl -s -o /dev/null -c {cookie_jar} {first}/admin/login -d username={ADMIN} --data-urlencode {password} \
-                 && curl -s -b {cookie_jar} '{first}/admin/show?serial={HOTP_SERIAL}'"
-            ),
-        ]
+    /// Returns two example commands: log in, and replay the OTP on another node.
+    pub(super) fn curl_lines(&self, directory: &DevDir) -> [String; 2] {
+        [*directory.node_ids().start(), *directory.node_ids().end()].map(|id| {
+            let url = directory.node(id).url;
+            format!("curl -s {url}/validate/check -d user=alice -d realm={REALM} -d pass={PIN}{}", self.otp)
+        })
     }
-}
-
-/// Quotes `text` as a single shell word.
-fn shell_quote(text: &str) -> String {
-    let is_safe = |c: char| c.is_ascii_alphanumeric() || "/._-=+:,@%".contains(c);
-    if !text.is_empty() && text.chars().all(is_safe) {
-        return text.to_owned();
-    }
-    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 fn random_seed() -> anyhow::Result<String> {
@@ -161,14 +144,6 @@ fn random_seed() -> anyhow::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn shell_words_are_quoted() {
-        assert_eq!(shell_quote("/tmp/a-b"), "/tmp/a-b");
-        assert_eq!(shell_quote("password=a b"), "'password=a b'");
-        assert_eq!(shell_quote("it's"), r"'it'\''s'");
-        assert_eq!(shell_quote(""), "''");
-    }
 
     #[test]
     fn seeds_are_twenty_bytes() {

@@ -17,6 +17,7 @@ use tessera_core::branding::BANNER_KEY;
 use tokio::task::JoinSet;
 
 use super::data_dir::DevDir;
+use super::demo_applications::{self, Callers};
 
 // The prefix keeps these names clear of those that scripts and the manual's examples create.
 pub(super) const REALM: &str = "demo-corp";
@@ -26,7 +27,8 @@ pub(super) const NEW_USER: &str = "zoe";
 pub(super) const PIN: &str = "1234";
 /// The hash of the password `demo`.
 const PASSWORD_HASH: &str = "$5$tessera$7zEXYkOjTZ43cj7Gin3YmG6lcswLeZoO9xmqIbMIf/4";
-const BANNER: &str = "Demo data: these users, tokens and initial logins were created by tessera dev.";
+const BANNER: &str = "Demo data: these users, tokens and initial logins were created by tessera dev. To make it easy to \
+    try, administrators and the portal need no second factor, which the health check reports.";
 /// Number of concurrent requests. They share commits, which speeds up the first startup.
 const CONCURRENCY: usize = 8;
 const WEEK_SECONDS: u64 = 7 * 86_400;
@@ -114,13 +116,16 @@ pub(super) async fn create(client: &Client, directory: &DevDir, seed: &str) -> a
             client.set_policy(&Policy { action, realm: REALM.to_owned(), ..policy }, false).await?;
         }
     }
+    let callers = demo_applications::create(client, directory, REALM).await?;
     let mut tasks = JoinSet::new();
     for first in 0..CONCURRENCY {
-        let (client, seed) = (client.clone(), seed.to_owned());
+        let (client, callers, seed) = (client.clone(), callers.clone(), seed.to_owned());
         let share: Vec<_> = users().skip(first).step_by(CONCURRENCY).collect();
         tasks.spawn(async move {
             for (id, login, _, scenario) in share {
-                DemoUser { client: &client, seed: &seed, id, login }.simulate(scenario).await?;
+                DemoUser { client: &client, callers: &callers, seed: &seed, id, login }
+                    .simulate(scenario)
+                    .await?;
             }
             anyhow::Ok(())
         });
@@ -151,6 +156,7 @@ async fn post(client: &Client, path: &str, parameters: &[(&str, &str)]) -> anyho
 
 struct DemoUser<'a> {
     client: &'a Client,
+    callers: &'a Callers,
     seed: &'a str,
     id: u32,
     login: String,
@@ -165,7 +171,7 @@ impl DemoUser<'_> {
             Scenario::Invited => self.post_for_user("/admin/invite", &[("description", "Demo token")]).await,
             Scenario::HasUnused(token_type) => self.enroll(token_type).await.map(drop),
             Scenario::UsesApp => self.enroll_and_log_in("totp", &[(PIN, step)]).await,
-            Scenario::UsesHardwareToken => self.enroll_and_log_in("hmac", &[(PIN, 0), (PIN, 1)]).await,
+            Scenario::UsesHardwareToken => self.enroll_and_log_in("hmac", &[(PIN, 0), ("", 1)]).await,
             Scenario::MistypedPin => self.enroll_and_log_in("totp", &[(PIN, step), ("1243", step + 1)]).await,
             Scenario::ClockIsAhead => self.enroll_and_log_in("totp", &[(PIN, step), (PIN, step + 30)]).await,
             Scenario::UsesAppAndRecoveryCodes => {
@@ -219,11 +225,13 @@ impl DemoUser<'_> {
         Ok(serial)
     }
 
-    /// Attempts a login with the OTP of this counter or time step. A rejection is not an error.
+    /// Attempts a login with the OTP of this counter or time step: at the wiki, or at SSH if `pin` is empty. A
+    /// rejection is not an error.
     async fn log_in(&self, pin: &str, counter: u64) -> anyhow::Result<()> {
         let otp = Hotp::new(&HEX.decode(self.seed.as_bytes())?, HashAlgorithm::Sha1, 6)?.code(counter);
         let request = CheckRequest::user(format!("{}@{REALM}", self.login), format!("{pin}{}", otp.as_str()));
-        self.client.check(&request).await?;
+        let caller = if pin.is_empty() { &self.callers.ssh } else { &self.callers.wiki };
+        caller.check(&request).await?;
         Ok(())
     }
 }
