@@ -45,7 +45,7 @@ pub enum LoginClient {
     InvalidKey,
     /// A client that belongs to no application.
     Other,
-    /// A phone, or an administrator who tests a token. `applications.reject_other_clients` does not apply.
+    /// A phone, or the test page of the portal. `applications.reject_other_clients` does not apply.
     Exempt,
 }
 

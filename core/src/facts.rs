@@ -60,6 +60,10 @@ pub struct Caller {
     /// The client address, as determined by the API layer.
     pub client: String,
     pub client_kind: ClientKind,
+    /// The address of an HTTP connection, or of a trusted proxy's client. Unlike `client`, no parameter changes it.
+    pub connection: Option<IpAddr>,
+    /// The hash of the application key that the request carries, valid or not.
+    pub application_key: Option<[u8; 32]>,
     /// Host name of this node.
     pub server: String,
     /// The request's label in the audit log, usually its URL path. Decision logic must not depend on it.

@@ -1,5 +1,6 @@
 //! Where a login comes from: its network, which may be familiar to the user, and its source, which may be blocked.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
@@ -161,6 +162,9 @@ pub(crate) enum Familiarity {
     NoHistory,
 }
 
+/// Encloses the application in a [scoped](LoginObservations::scoped) name. No client's name starts with it.
+pub(crate) const SCOPE_MARK: char = '|';
+
 /// What a decision has found out about a login so far.
 #[derive(Debug, Default)]
 pub struct LoginObservations {
@@ -196,6 +200,13 @@ impl LoginObservations {
             }
             Some(LoginClient::InvalidKey | LoginClient::Other | LoginClient::Exempt) | None => None,
         }
+    }
+
+    /// Extends a caller's name by its application, so that whatever is stored under it is worthless at another.
+    pub(crate) fn scoped<'n>(&self, name: &'n str) -> Cow<'n, str> {
+        self.application().map_or(name.into(), |application| {
+            format!("{SCOPE_MARK}{}{SCOPE_MARK}{name}", application.name).into()
+        })
     }
 
     /// Returns true if the login failed only because an external system gave no answer.

@@ -78,7 +78,7 @@ impl<'a> AddressSources<'a> {
         }
     }
 
-    fn behind_proxies(self) -> (IpAddr, ClientKind) {
+    pub(crate) fn behind_proxies(self) -> (IpAddr, ClientKind) {
         let peer = self.peer.to_canonical();
         let is_in = |proxies: &[Network], address| proxies.iter().any(|network| network.contains(address));
         let classify = |proxies: &[Network], forwarded: Option<IpAddr>| {

@@ -15,8 +15,9 @@ use axum::response::Response;
 use http::header::{ALLOW, HeaderMap, HeaderName};
 use http::request::Parts;
 use http::{Method, Request, StatusCode};
+use tessera_core::application::hash_key;
 use tessera_core::configuration::Configuration;
-use tessera_core::facts::Caller;
+use tessera_core::facts::{Caller, ClientKind};
 use tessera_node::telemetry::RequestLogContext;
 
 use self::body::read;
@@ -39,6 +40,7 @@ use crate::timeout::RequestTimeout;
 /// The log target for requests and their spans. Operators refer to it in filters.
 const LOG_TARGET: &str = "tessera_api::call";
 
+static APPLICATION_KEY: HeaderName = HeaderName::from_static("x-tessera-application-key");
 static IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
 /// The maximum length of an `Idempotency-Key`, in bytes.
@@ -204,6 +206,13 @@ fn idempotency_key(parts: &Parts) -> Result<Option<String>, ()> {
     if (1..=IDEMPOTENCY_KEY_MAX).contains(&key.len()) { Ok(Some(key.to_owned())) } else { Err(()) }
 }
 
+/// Hashes the application key. An unreadable or repeated header is a wrong key, not a missing one.
+fn application_key(headers: &HeaderMap) -> Option<[u8; 32]> {
+    let mut values = headers.get_all(&APPLICATION_KEY).iter();
+    let key = values.next()?.to_str().ok().filter(|_| values.next().is_none());
+    Some(key.map_or([0; 32], hash_key))
+}
+
 fn caller(
     shared: &SharedState,
     configuration: &Configuration,
@@ -212,11 +221,17 @@ fn caller(
     id: RequestId,
 ) -> Caller {
     let parameter = params.control().client.as_deref().filter(|_| shared.settings.client_from_parameter);
-    let (client, client_kind) =
-        address_sources(shared, configuration, (peer, parts), parameter).address_and_kind();
+    let sources = address_sources(shared, configuration, (peer, parts), parameter);
+    let (client, client_kind) = sources.address_and_kind();
     Caller {
         client: format_address(client),
         client_kind,
+        connection: Some(if client_kind == ClientKind::Reported {
+            sources.behind_proxies().0
+        } else {
+            client
+        }),
+        application_key: application_key(&parts.headers),
         server: shared.node.name().to_owned(),
         action: parts.uri.path().trim_start_matches('/').to_owned(),
         administrator: None,

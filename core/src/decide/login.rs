@@ -2,6 +2,7 @@
 
 pub mod admin_mfa;
 pub mod ambiguous_encoding;
+pub(crate) mod application;
 pub(crate) mod attempt;
 mod auth_cache;
 pub mod authorize;

@@ -10,13 +10,13 @@ use crate::decide::directory::user::KnownUser;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::authentication::OTPPIN;
 use crate::policy::value::OtpPinMode;
-use crate::record::{EntryPoint, Pin, TokenV1};
+use crate::record::{EntryPoint, FirstFactor, Pin, TokenV1};
 use crate::secret::{Purpose, SealError, Sealed, SecretText, constant_time_eq};
 use crate::user::{RealmName, Serial};
 use crate::user_input::unicode_forms;
 
-/// Returns the PIN mode from the policies of the user's realm. Without a user, uses the tokens' realms or the default
-/// realm.
+/// Returns the PIN mode of the login's application, or else from the policies of the user's realm. Without a user, uses
+/// the tokens' realms or the default realm.
 ///
 /// # Errors
 /// Fails if an unassigned token is in several realms, or if the realms have different PIN modes.
@@ -25,6 +25,13 @@ pub fn otp_pin_mode(
     auth: AuthContext<'_>,
     serials: &[Serial],
 ) -> Result<OtpPinMode, Stop> {
+    if let Some(application) = cx.login.application() {
+        return Ok(match application.record.first_factor {
+            FirstFactor::Password => OtpPinMode::Password,
+            FirstFactor::Pin => OtpPinMode::TokenPin,
+            FirstFactor::Application => OtpPinMode::OnlyOtp,
+        });
+    }
     if let Some(user) = auth.user {
         let target = PolicyTarget::user(user);
         // Keep the legacy behavior on upgraded clusters, where administrators may not know their token's PIN.
@@ -260,6 +267,9 @@ impl<'a> PinCheck<'a> {
         token: &TokenV1,
         pin: &str,
     ) -> Result<bool, Stop> {
+        if pin.is_empty() && cx.login.application().is_some() {
+            return Ok(false);
+        }
         for spelling in unicode_forms(pin) {
             let is_match = match &token.pin {
                 Pin::Unset => spelling.is_empty(),

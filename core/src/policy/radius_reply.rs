@@ -56,7 +56,7 @@ impl ActionValue for RadiusReply {
 
 impl RadiusReply {
     /// Parses the attribute list. On failure, returns a description of the expected input.
-    pub(super) fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         // `;;` is an escaped semicolon. A semicolon used as a list separator (`|join=;`) does not need to be escaped.
         let text = text.replace(";;", "\0").replace("|join=;", "|join=\0");
         let pairs = text.split(';').filter(|pair| !pair.trim().is_empty());

@@ -29,6 +29,7 @@ pub struct ChallengeOriginV1 {
     pub entry: EntryPoint,
     /// `None` if the login specified only a token.
     pub user: Option<(Owner, RealmName)>,
+    /// The client's address. At an application, it follows `|name|`.
     pub client: Box<str>,
     pub radius_client: Option<Box<str>>,
     /// The end user's address: Calling-Station-Id or `PAM_RHOST`.

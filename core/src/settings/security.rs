@@ -23,3 +23,6 @@ pub const STRICT_ADMIN_ACCOUNTS: &str = "security.strict_admin_accounts";
 
 /// If enabled, `/admin/init` always acts as with `reset_counter=1`, for clients that cannot send it.
 pub const INIT_RESETS_COUNTER: &str = "security.init_resets_counter";
+
+/// If enabled, logins from clients that belong to no application are rejected.
+pub const REJECT_OTHER_CLIENTS: &str = "applications.reject_other_clients";

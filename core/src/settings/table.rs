@@ -66,6 +66,7 @@ table! {
     row(security::ADMIN_TOKEN_REQUIRED, SWITCH, "False") => admins_need_token: bool;
     row(security::STRICT_ADMIN_ACCOUNTS, SWITCH, "False").if_invalid("True") => has_strict_admin_accounts: bool;
     row(security::INIT_RESETS_COUNTER, SWITCH, "False") => init_resets_counter: bool;
+    row(security::REJECT_OTHER_CLIENTS, SWITCH, "False").if_invalid("True") => rejects_other_clients: bool;
     row("security.max_push_prompts", USER_LIMIT, "10").clamped() => push_prompts_max: usize;
     row("security.max_messages", USER_LIMIT, "10").clamped() => messages_max: usize;
     row("security.max_open_challenges", USER_LIMIT, "10").clamped() => open_challenges_max: usize;

@@ -1,21 +1,24 @@
 //! Binds a transaction to the login that opened it.
 //!
-//! A response must match the original entry point, user, realm, RADIUS client and Calling-Station-Id. The client's
-//! address may differ, because login servers run in pools. This is safe because the transaction ID is a secret known
-//! only to the original caller.
+//! A response must match the original application, entry point, user, realm, RADIUS client and Calling-Station-Id. The
+//! client's address may differ, because login servers run in pools. This is safe because the transaction ID is a secret
+//! known only to the original caller.
 //!
 //! A challenge has no origin if it was created by an admin enrollment or predates `GUARDS_LEVEL`.
 
 use std::sync::Arc;
 
 use super::{ChallengeReply, StoredChallenge, unexpired_for_token};
+use crate::application::Application;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::auth_context::AuthContext;
+use crate::login_origin::SCOPE_MARK;
 use crate::record::{
     ChallengeOriginV1, EntryPoint, IndexKey, Key, Record, TokenType, TokenV1, transaction_root,
 };
+use crate::time::UnixMillis;
 use crate::token::forward;
-use crate::user::{RealmName, Serial, TransactionId};
+use crate::user::{ApplicationName, RealmName, Serial, TransactionId};
 
 /// Extra lifetime of an origin record, to ensure that it outlives its challenges.
 const MARGIN_SECONDS: u64 = 60;
@@ -42,16 +45,19 @@ pub(super) fn bind_to_origin(cx: &mut Context<'_>, reply: &ChallengeReply, auth:
         .iter()
         .filter_map(|token| cx.view.get(&Key::Challenge(token.transaction_id.clone()))?.expires_at());
     let Some(end) = expiries.max() else { return };
+    store(cx, reply.transaction_id().clone(), auth, end);
+}
+
+pub(crate) fn store(cx: &mut Context<'_>, root: TransactionId, auth: AuthContext<'_>, end: UnixMillis) {
     let origin = ChallengeOriginV1 {
         entry: auth.entry,
         user: auth.user.map(|user| (user.owner.clone(), user.realm.clone())),
-        client: auth.client.into(),
+        client: cx.login.scoped(auth.client).into(),
         radius_client: auth.radius_client.map(Box::from),
         station: auth.calling_station.map(Box::from),
         expires_at: end.plus_seconds(MARGIN_SECONDS),
     };
-    cx.view
-        .put(Key::ChallengeOrigin(reply.transaction_id().clone()), Record::ChallengeOrigin(Arc::new(origin)));
+    cx.view.put(Key::ChallengeOrigin(root), Record::ChallengeOrigin(Arc::new(origin)));
 }
 
 /// Removes a transaction's origin record after its open challenges have been removed.
@@ -83,7 +89,13 @@ pub(crate) fn eligible_challenges(
 ) -> Vec<StoredChallenge> {
     let mut found = unexpired_for_token(cx, serial, token, transaction);
     found.retain(|challenge| {
-        let Some(origin) = load(cx, &challenge.id) else { return true };
+        let Some(origin) = load(cx, &challenge.id) else { return cx.login.application().is_none() };
+        if !has_same_application(cx, Some(&origin)) {
+            // A phone has no application key.
+            return cx.login.application().is_none()
+                && (responder == Responder::Phone
+                    || (responder == Responder::ClientOrApp && is_answered_by_app(cx, token, origin.entry)));
+        }
         // A request without a transaction ID carries both the PIN and the code, so it may answer a challenge from
         // another login endpoint. Some deployments let the user request the code on a web page and enter it at the VPN
         // login.
@@ -114,7 +126,29 @@ pub(crate) fn may_poll(cx: &mut Context<'_>, id: &TransactionId, auth: AuthConte
 
 /// Returns true if the challenge was opened by the same client from the same address.
 pub(crate) fn is_opened_by(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
-    load(cx, id).is_none_or(|origin| is_same_caller(&origin, auth) && *origin.client == *auth.client)
+    load(cx, id)
+        .is_none_or(|origin| is_same_caller(&origin, auth) && *origin.client == *cx.login.scoped(auth.client))
+}
+
+/// Returns true if the challenge was opened at this login's application, or both belong to none.
+pub(crate) fn is_at_same_application(cx: &mut Context<'_>, id: &TransactionId) -> bool {
+    let origin = load(cx, id);
+    has_same_application(cx, origin.as_deref())
+}
+
+fn has_same_application(cx: &Context<'_>, origin: Option<&ChallengeOriginV1>) -> bool {
+    origin.and_then(application_name) == cx.login.application().map(|found| found.name.as_str())
+}
+
+fn application_name(origin: &ChallengeOriginV1) -> Option<&str> {
+    origin.client.strip_prefix(SCOPE_MARK)?.split(SCOPE_MARK).next()
+}
+
+/// Returns the application at which a challenge was opened.
+pub(crate) fn application(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<Application>> {
+    let origin = load(cx, id)?;
+    let name = ApplicationName::from(application_name(&origin)?);
+    cx.view.configuration().applications.get(&name).cloned()
 }
 
 /// Returns the realm of the login that opened a challenge, if that login named a user.

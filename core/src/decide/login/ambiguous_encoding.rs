@@ -3,6 +3,7 @@
 //! Both readings are decided, but only one decision is committed, so a wrong password counts once. A server that counts
 //! failures itself receives only one of them.
 
+use super::application;
 use super::authorize::LoginUser;
 use super::privacyidea::{Credential, PrivacyideaCheck, PrivacyideaVerdict};
 use crate::audit::AuditRowV1;
@@ -51,6 +52,7 @@ impl Request for EitherReading<PrivacyideaCheck> {
         else {
             return self.request.decide(cx);
         };
+        application::identify(cx, None);
         let transaction = check.transaction_id.as_deref();
         let login_user = LoginUser::find_for_transaction(cx, &check.user, &check.source, transaction)?;
         let user = login_user.as_known_user();

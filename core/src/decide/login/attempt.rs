@@ -38,6 +38,8 @@ mod wrong_otp_count;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::application;
+use super::authorize::implied_user;
 use super::expired_tokens::retire;
 use super::grant::Evidence;
 use super::verdict::{UsedToken, Verdict};
@@ -92,7 +94,11 @@ pub(crate) fn check_tokens(
     let Some(serials) = account_status::allowed_tokens(cx, login.auth.user, serials)? else {
         return Ok(Verdict::default());
     };
+    let Some(serials) = application::allowed_tokens(cx, &serials)? else { return Ok(Verdict::default()) };
     let serials = &*serials;
+    let owner = implied_user(cx, login.auth, serials)?;
+    let login =
+        LoginInput { auth: AuthContext { user: owner.as_ref().or(login.auth.user), ..login.auth }, ..login };
     let configuration = cx.view.configuration();
     let mut checker = TokenChecker {
         login,
@@ -127,12 +133,13 @@ pub(crate) fn trigger_token_challenges(
     serials: &[Serial],
     options: &BTreeMap<String, String>,
 ) -> Result<Verdict, Stop> {
-    if !protection::admit_tokens(cx, auth, serials) {
+    if !protection::admit_tokens(cx, auth, serials) || !application::may_skip_first_factor(cx) {
         return Ok(Verdict::default());
     }
     let Some(serials) = account_status::allowed_tokens(cx, None, serials)? else {
         return Ok(Verdict::default());
     };
+    let Some(serials) = application::allowed_tokens(cx, &serials)? else { return Ok(Verdict::default()) };
     let serials = &*serials;
     let mut tokens = Vec::new();
     for serial in serials {

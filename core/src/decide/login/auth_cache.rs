@@ -53,7 +53,7 @@ impl<'a> CacheSlot<'a> {
         }
         let auth = AuthContext::new(cx, &check.source, Some(user));
         let origin = [auth.radius_client, auth.calling_station].map(Option::unwrap_or_default);
-        let caller = serde_json::json!([auth.client, origin, user.owner]).to_string();
+        let caller = serde_json::json!([cx.login.scoped(auth.client), origin, user.owner]).to_string();
         let mut request = check.clone();
         // All spellings of a user name share one cache entry, and therefore one limit on how often a cached login can
         // be reused.

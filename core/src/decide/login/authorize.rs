@@ -45,16 +45,19 @@ impl LoginUser {
     }
 
     /// Returns the subject of a login that names only a token: its owner, or else its realm. `realm` chooses among the
-    /// token's realms. Returns `None` if policies restrict logins and the owner cannot be looked up.
+    /// token's realms. Returns `None` if logins are restricted and the owner cannot be looked up.
     pub(super) fn for_token(
         cx: &mut Context<'_>,
         serial: &Serial,
         realm: Option<&RealmName>,
     ) -> Result<Option<Self>, Stop> {
         let (anonymous, configuration) = (Self::anonymous(cx), cx.view.configuration());
-        let is_restricted = [AUTHORIZE.name, TOKENTYPE.name, SERIAL.name]
-            .iter()
-            .any(|action| configuration.policies.may_set(Scope::Authorization, action));
+        let application = cx.login.application().cloned();
+        let realm = realm.or(application.as_ref().map(|application| &application.record.realm));
+        let is_restricted = application.is_some()
+            || [AUTHORIZE.name, TOKENTYPE.name, SERIAL.name]
+                .iter()
+                .any(|action| configuration.policies.may_set(Scope::Authorization, action));
         let Some(token) = cx.view.token(serial).filter(|_| is_restricted) else { return Ok(Some(anonymous)) };
         let preferred = realm.or(anonymous.default_realm.as_ref()).cloned();
         let preferred = preferred.filter(|realm| token.realms.is_empty() || token.realms.contains(realm));
@@ -69,6 +72,9 @@ impl LoginUser {
         };
         if let Some(realm) = preferred.filter(|realm| realms_of(cx, &owner.owner).contains(realm)) {
             owner.realm = realm;
+        }
+        if application.is_some() {
+            owner.record_in(&mut cx.audit);
         }
         Ok(Some(Self::known(owner)))
     }
@@ -85,8 +91,14 @@ impl LoginUser {
     }
 
     /// Looks up the request's user, switching realms if a `setrealm` policy applies. The realm is switched at most
-    /// once, and never for administrators.
+    /// once, and never for administrators or at an application.
     pub(crate) fn find(cx: &mut Context<'_>, params: &UserParams) -> Result<Self, Stop> {
+        if let Some(application) = cx.login.application() {
+            // Another realm is kept, and then not admitted: the client would let in that realm's user.
+            let realm = Some(params.realm().unwrap_or(application.record.realm.as_str()).to_owned());
+            let resolution = identify_user(cx, &UserParams { realm, ..params.clone() })?;
+            return Ok(Self { resolution, default_realm: None, is_admin_login: false });
+        }
         let login_user = Self { resolution: identify_user(cx, params)?, ..Self::anonymous(cx) };
         let (submitted, canonical) = match &login_user.resolution {
             UserResolution::NoUser => return Ok(login_user),
@@ -181,6 +193,19 @@ impl LoginUser {
             | UserResolution::Unavailable(..) => None,
         }
     }
+}
+
+/// Returns the tokens' owner if a login at an application names no user, so that their password can be checked.
+pub(super) fn implied_user(
+    cx: &mut Context<'_>,
+    auth: AuthContext<'_>,
+    serials: &[Serial],
+) -> Result<Option<KnownUser>, Stop> {
+    let Some(serial) = serials.first().filter(|_| auth.user.is_none() && cx.login.application().is_some())
+    else {
+        return Ok(None);
+    };
+    Ok(LoginUser::for_token(cx, serial, None)?.and_then(|owner| owner.as_known_user().cloned()))
 }
 
 /// Returns the realm of a transaction opened by this client, if the user owns one of the challenged tokens.

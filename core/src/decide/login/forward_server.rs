@@ -1,6 +1,7 @@
 //! The `forward_server` policy: forwards logins to another server.
 
 mod local_copy;
+mod transactions;
 
 use serde_json::Value;
 
@@ -73,6 +74,10 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
         cx.record_failure_reason(FailureReason::NotForwarded);
         return Ok(Some(Verdict::default()));
     }
+    if let Some(transaction) = transactions::find_foreign(cx, user, check) {
+        cx.record_failure_with(FailureReason::UnknownTransaction, transaction);
+        return Ok(Some(Verdict::default()));
+    }
     let local = local_copy::find(cx, user, pass.expose());
     // With `auth_cache`, repeated credentials are wanted, and the server decides on them.
     if let Some(LocalCopy::Used(serial)) = &local
@@ -106,6 +111,7 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
         }
     };
     let mut verdict = verdict_from_reply(cx, reply, check.transaction_id.as_deref());
+    transactions::bind(cx, user, check, &verdict);
     if verdict.is_verified() {
         if verdict.remote_serial().is_some()
             || non_empty(check.transaction_id.as_deref()).is_some()

@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 
+use super::application;
 use super::authorize::{LoginUser, may_log_in, policy_violation};
 use super::token_ownership::Enrollment;
 use crate::audit::reason::FailureReason;
@@ -71,12 +72,18 @@ pub(crate) struct Admission<'a> {
     subject: Cow<'a, LoginUser>,
 }
 
-/// Checks the source, the account and the address. If the login must not proceed, the audit row says why.
+/// Checks the source, the application, the account and the address. If one objects, the audit row says why.
 pub(crate) fn admit<'a>(
     cx: &mut Context<'_>,
     auth: AuthContext<'_>,
     claim: Claim<'a>,
 ) -> Result<Option<Admission<'a>>, Stop> {
+    if auth.entry.is_login() {
+        application::identify(cx, auth.radius_client);
+        if !application::admits_client(cx) {
+            return Ok(None);
+        }
+    }
     let (named, authorization) = (&claim.user.resolution, auth.entry.rules().authorization);
     let mut subject = Cow::Borrowed(claim.user);
     let is_recovered = auth.entry == EntryPoint::Admin
@@ -95,6 +102,9 @@ pub(crate) fn admit<'a>(
     }
     if matches!(named, UserResolution::Unavailable(..)) {
         cx.record_failure_reason(FailureReason::ResolverUnavailable);
+        return Ok(None);
+    }
+    if !application::admits_user(cx, &subject.resolution)? {
         return Ok(None);
     }
     if authorization == Authorization::AdminRealmPolicies {
@@ -124,7 +134,8 @@ impl Admission<'_> {
             }
             (Evidence::Password, UserResolution::Known(_)) if !self.entry.is_login() => None,
             (_, UserResolution::Ambiguous(_)) => Some(FailureReason::UnknownUser),
-            (Evidence::Exemption, _) if rules.accepts_exemptions => None,
+            (Evidence::Exemption, UserResolution::Known(user)) if application::is_in_grace(cx, user)? => None,
+            (Evidence::Exemption, _) if rules.accepts_exemptions && cx.login.application().is_none() => None,
             (Evidence::Token(_) | Evidence::Upstream(_) | Evidence::Password | Evidence::Exemption, _) => {
                 Some(FailureReason::NoMatchingToken)
             }
@@ -145,6 +156,14 @@ impl Admission<'_> {
     ) -> Result<Option<FailureReason>, Stop> {
         let rules = self.entry.rules();
         let Some(token) = cx.view.token(serial) else { return Ok(Some(FailureReason::NoMatchingToken)) };
+        if let Some(application) = cx.login.application().cloned() {
+            if !self.subject.as_known_user().is_some_and(|user| user.has_token(&token)) {
+                return Ok(Some(FailureReason::TokenRealmMismatch));
+            }
+            if let Some(reason) = application::token_objection(cx, &application, serial)? {
+                return Ok(Some(reason));
+            }
+        }
         if let Some(user) = user {
             let counts_here = user.has_token(&token)
                 || (rules.accepts_trusted_tokens

@@ -10,6 +10,7 @@ use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+use super::application::client_objection;
 use super::check_request::Check;
 use super::grant::Grant;
 use super::offline::OfflineData;
@@ -75,11 +76,13 @@ pub(super) fn with_idempotency(
     kind: &str,
     decide: impl FnOnce(&mut Context<'_>) -> Result<Verdict, Stop>,
 ) -> Result<Verdict, Stop> {
-    let Some(key) = &check.idempotency_key else { return decide(cx) };
+    let Some(key) = check.idempotency_key.as_ref().filter(|_| client_objection(cx).is_none()) else {
+        return decide(cx);
+    };
     // Requests with different Calling-Station-Ids are separate logins, even if the RADIUS client and key match. Nodes
     // below this format level ignore the Calling-Station-Id.
     let station = check.source.calling_station.as_ref().filter(|_| format_level(cx) >= GUARDS_LEVEL);
-    let key = reply_key(&cx.facts.caller.client, key, station);
+    let key = reply_key(&cx.login.scoped(&cx.facts.caller.client), key, station);
     let request = fingerprint(check, kind);
     if let Some(Record::Reply(stored)) = cx.view.get(&key)
         && stored.expires_at > cx.facts.now

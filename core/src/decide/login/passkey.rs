@@ -5,6 +5,7 @@
 
 use serde_json::json;
 
+use super::application;
 use super::attempt::{LoginInput, check_tokens};
 use super::authorize::LoginUser;
 use super::detail::add_detail;
@@ -51,7 +52,11 @@ impl Request for BeginPasskey {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PasskeyChallenge, Stop> {
         let requested = self.realm.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
-        let default_realm = cx.view.configuration().settings.default_realm();
+        if cx.facts.caller.application_key.is_some() {
+            application::identify(cx, None);
+        }
+        let default_realm = cx.login.application().map(|found| found.record.realm.clone());
+        let default_realm = default_realm.or_else(|| cx.view.configuration().settings.default_realm());
         let realm = requested.map(|name| cx.view.configuration().canonical_realm(name)).or(default_realm);
         let target = PolicyTarget { user: None, realm: realm.as_ref() };
         let rp_id = value(cx, &FIDO2_RP_ID, target)?.map(|raw| domain_of(&raw)).unwrap_or_default();
@@ -165,6 +170,7 @@ impl CheckPasskey {
         cx: &mut Context<'_>,
         entry: EntryPoint,
     ) -> Result<(PasskeyVerdict, Option<KnownUser>), Stop> {
+        application::identify(cx, None);
         let transaction = self.transaction_id.as_deref().unwrap_or_default();
         let Some(ticket) = self.validate_ticket(cx, transaction)? else {
             return Ok((PasskeyVerdict::default(), None));
@@ -172,8 +178,9 @@ impl CheckPasskey {
         let Some((user, serial)) = self.find_owner(cx, entry)? else {
             return Ok((PasskeyVerdict::default(), None));
         };
-        // If the client specified a realm, the user must belong to it. Otherwise the owner's realm is used.
-        let realm = Some(self.user.realm().unwrap_or(user.realm.as_str()).to_owned());
+        // If the client specified a realm, the user must belong to it. The default is the application's or the owner's.
+        let realm = cx.login.application().map_or(&user.realm, |found| &found.record.realm);
+        let realm = Some(self.user.realm().unwrap_or(realm.as_str()).to_owned());
         let owner = UserParams { user: user.login, realm, ..self.user.clone() };
         let login_user = LoginUser::find(cx, if self.user.user.is_empty() { &owner } else { &self.user })?;
         let serial_matches = self.serial.as_ref().is_none_or(|requested| requested == serial.as_str());
@@ -234,7 +241,9 @@ impl CheckPasskey {
         user: &KnownUser,
         serial: &Serial,
     ) -> Result<Verdict, Stop> {
-        let Some(token) = cx.view.token(serial) else { return Ok(Verdict::default()) };
+        let Some(token) = cx.view.token(serial).filter(|_| application::may_skip_first_factor(cx)) else {
+            return Ok(Verdict::default());
+        };
         let text = self.transaction_id.clone().unwrap_or_default();
         let challenge = if self.signed_as_text { base64url::encode(text.as_bytes()) } else { text };
         let question = match Fido2Challenge::for_login(

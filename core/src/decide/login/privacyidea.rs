@@ -7,8 +7,9 @@ mod otp_only;
 use std::collections::BTreeMap;
 
 use self::offline_refill::OfflineCredentials;
+use super::application;
 use super::attempt::append_audit_detail;
-use super::authorize::{LoginUser, may_log_in};
+use super::authorize::{LoginUser, implied_user, may_log_in};
 use super::check_request::Check;
 use super::detail::add_detail;
 use super::passkey::CheckPasskey;
@@ -78,6 +79,7 @@ impl Request for PrivacyideaCheck {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<PrivacyideaVerdict, Stop> {
+        application::identify(cx, None);
         let (verdict, serial, user, submitted) = match &self.credential {
             Credential::UserOrSerial(check) => {
                 // Reject a request that has neither a user nor a serial, because `PassOnUserNoToken` would otherwise
@@ -85,7 +87,7 @@ impl Request for PrivacyideaCheck {
                 if check.user.user.is_empty() && non_empty(check.serial.as_deref()).is_none() {
                     return Err(Refusal::NoSelection.into());
                 }
-                check.add_source_to_audit_row(cx);
+                check.identify_source(cx);
                 let privacyidea_check = Check { source: privacyidea_source(&check.source), ..check.clone() };
                 let (verdict, login_user) = privacyidea_check.restrict_to_push(cx).check_and_authorize(cx)?;
                 let serial = verdict.token.as_ref().map(|used| used.serial.clone());
@@ -98,7 +100,7 @@ impl Request for PrivacyideaCheck {
                 )
             }
             Credential::OtpOnly(check) => {
-                check.add_source_to_audit_row(cx);
+                check.identify_source(cx);
                 let check = Check { source: privacyidea_source(&check.source), ..check.clone() };
                 let (verdict, login_user) = otp_only::check(cx, &check)?;
                 let serial = verdict.token.as_ref().map(|used| used.serial.clone());
@@ -108,7 +110,10 @@ impl Request for PrivacyideaCheck {
                 // Plugins read only the login name from the reply, so a user with the same name in another realm must
                 // be rejected.
                 let mut check = check.clone();
-                if check.user.user.is_empty() && check.user.realm().is_none() {
+                if check.user.user.is_empty()
+                    && check.user.realm().is_none()
+                    && cx.login.application().is_none()
+                {
                     check.user.realm =
                         cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
                 }
@@ -124,7 +129,9 @@ impl Request for PrivacyideaCheck {
         let Some(serial) = serial else { return Ok(reply) };
         let Some(token) = cx.view.token(&serial) else { return Ok(reply) };
         if reply.user.is_none() {
-            reply.user = resolve_owner(cx, &token)?;
+            let auth = AuthContext::direct(cx, EntryPoint::Plugin, None);
+            reply.user =
+                implied_user(cx, auth, std::slice::from_ref(&serial))?.or(resolve_owner(cx, &token)?);
         }
         if let Some(user) = reply.user.as_ref().filter(|_| self.supports_offline) {
             let submitted = submitted.map_or("", SecretText::expose);
@@ -153,6 +160,7 @@ impl Request for TriggerChallenge {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+        application::identify(cx, None);
         let params = &self.0.user;
         let login_user = LoginUser::find(cx, params)?;
         require_user(cx, &TRIGGER_CHALLENGE, params, &login_user.resolution)?;
@@ -161,12 +169,17 @@ impl Request for TriggerChallenge {
             "" => Refusal::MissingParameter("user"),
             login => Refusal::UnknownUser(login.to_owned()),
         })?;
-        if !may_log_in(cx, &login_user)? {
+        if !application::admits_client(cx)
+            || !application::admits_user(cx, &login_user.resolution)?
+            || !application::may_skip_first_factor(cx)
+            || !may_log_in(cx, &login_user)?
+        {
             return Ok(Verdict::default());
         }
         let serials = self.0.tokens(cx, Some(user))?;
+        let Some(serials) = application::allowed_tokens(cx, &serials)? else { return Ok(Verdict::default()) };
         let tokens: Vec<TokenToChallenge> =
-            serials.into_iter().filter_map(|serial| challenge_target(cx, user, serial)).collect();
+            serials.iter().filter_map(|serial| challenge_target(cx, user, serial.clone())).collect();
         if tokens.is_empty() {
             cx.record_failure_reason(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
@@ -197,7 +210,7 @@ fn challenge_target(cx: &mut Context<'_>, user: &KnownUser, serial: Serial) -> O
 }
 
 /// `validate/polltransaction`: reports whether a push was answered. Only a subsequent check with the transaction id
-/// authenticates the user.
+/// authenticates the user. Browsers poll too, so no application key is needed.
 #[derive(Clone, Debug)]
 pub struct PollTransaction(pub String);
 

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use super::application;
 use super::authorize::LoginUser;
 use super::chap;
 use super::check_request::{Check, CredentialForm};
@@ -73,10 +74,12 @@ impl Request for RadiusLogin {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
         cx.nas = self.nas_identifier.as_deref().map(NasKey::new);
         cx.login.nas_addresses = self.nas_addresses;
+        application::identify(cx, Some(&self.radius_client));
         let realm = find_radius_client(&cx.view.configuration(), &self.radius_client)?
             .record
             .realm
             .as_ref()
+            .filter(|_| cx.login.application().is_none())
             .map(ToString::to_string);
         let check = Check {
             user: UserParams { realm, ..UserParams::login(&self.user) },
@@ -93,7 +96,7 @@ impl Request for RadiusLogin {
             },
             ..Check::default()
         };
-        check.add_source_to_audit_row(cx);
+        check.identify_source(cx);
         if let Some(identifier) = &self.nas_identifier {
             cx.note(&format!("NAS-Identifier {identifier}"));
         }

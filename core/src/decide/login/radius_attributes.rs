@@ -1,27 +1,33 @@
-//! Collects the attributes of an Access-Accept from `radius_reply` policies.
+//! Collects the attributes of an Access-Accept from the application and from `radius_reply` policies.
 
 use super::authorize::LoginUser;
 use crate::algo::radius::PACKET_MAX;
 use crate::algo::radius::reply_attribute::ReplyAttribute;
+use crate::availability::Availability;
 use crate::context::Context;
+use crate::decide::directory::groups;
 use crate::decide::policy_lookup::all_values;
 use crate::decision::Stop;
 use crate::policy::catalogue::authorization::RADIUS_REPLY;
+use crate::policy::radius_reply::RadiusReply;
 
 /// Maximum size in bytes of policy-defined attributes. The rest of the packet is reserved for attributes that proxies
 /// add.
 const ATTRIBUTE_BYTES_MAX: usize = PACKET_MAX - 512;
 
-/// Returns the attributes that policies add to an Access-Accept, or the reason they cannot be sent.
+/// Returns the attributes of an Access-Accept, or the reason they cannot be sent.
 pub(super) fn attributes(
     cx: &mut Context<'_>,
     login_user: &LoginUser,
 ) -> Result<Result<Vec<(String, String)>, String>, Stop> {
     let mut all: Vec<(ReplyAttribute, String, String)> = Vec::new();
     let mut bytes = 0;
-    for template in
-        all_values(cx, &RADIUS_REPLY, login_user.policy_subject())?.into_iter().flat_map(|reply| reply.0)
-    {
+    let mut replies = match application_replies(cx, login_user)? {
+        Ok(replies) => replies,
+        Err(problem) => return Ok(Err(problem)),
+    };
+    replies.extend(all_values(cx, &RADIUS_REPLY, login_user.policy_subject())?);
+    for template in replies.into_iter().flat_map(|reply| reply.0) {
         let attribute = template.attribute;
         let expansion = template.expand(login_user.as_known_user().map(|user| &*user.entry));
         if !expansion.omitted.is_empty() {
@@ -53,4 +59,26 @@ pub(super) fn attributes(
         }
     }
     Ok(Ok(all.into_iter().map(|(_, name, value)| (name, value)).collect()))
+}
+
+fn application_replies(
+    cx: &mut Context<'_>,
+    login_user: &LoginUser,
+) -> Result<Result<Vec<RadiusReply>, String>, Stop> {
+    let (Some(application), Some(user)) = (cx.login.application().cloned(), login_user.as_known_user())
+    else {
+        return Ok(Ok(Vec::new()));
+    };
+    let mut replies = Vec::new();
+    for reply in &application.record.replies {
+        if let Some(group) = &reply.group {
+            match groups::is_member(cx, user, std::slice::from_ref(group))? {
+                Availability::Available(true) => {}
+                Availability::Available(false) => continue,
+                Availability::Unavailable(outage) => return Ok(Err(outage.0)),
+            }
+        }
+        replies.push(RadiusReply::parse(&reply.attributes));
+    }
+    Ok(replies.into_iter().collect())
 }

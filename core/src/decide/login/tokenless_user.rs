@@ -11,10 +11,12 @@ use crate::context::Context;
 use crate::decide::directory::account_status::record_password_failure;
 use crate::decide::directory::outage::record_unchecked_password;
 use crate::decide::directory::user::KnownUser;
+use crate::decide::password;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
 use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOUT_PASSWORD, AUTOENROLLMENT};
+use crate::record::FirstFactor;
 
 /// Handles a login by a user who has no token in this realm. The first matching rule wins.
 pub(crate) fn decide_login(
@@ -24,16 +26,21 @@ pub(crate) fn decide_login(
     enrollment: &Enrollment,
 ) -> Result<Verdict, Stop> {
     let ownership = enrollment.any;
-    if ownership.permits(cx, user, &AUTOASSIGNMENT)?
+    // An application has its own rule for unenrolled users.
+    let follows_policies = cx.login.application().is_none();
+    if follows_policies
+        && ownership.permits(cx, user, &AUTOASSIGNMENT)?
         && let Some(verdict) = autoassign::try_with_password(cx, user, check)?
     {
         return Ok(verdict);
     }
-    if let Some(verdict) = autoenroll::try_with_password(cx, user, check, enrollment.anywhere())? {
+    if follows_policies
+        && let Some(verdict) = autoenroll::try_with_password(cx, user, check, enrollment.anywhere())?
+    {
         return Ok(verdict);
     }
     // These rules apply to logins only. Self-service uses `mfa_passOnNoToken`.
-    let bypass = if check.source.entry.rules().accepts_exemptions {
+    let bypass = if follows_policies && check.source.entry.rules().accepts_exemptions {
         find_bypass(cx, user, enrollment.anywhere())?
     } else {
         None
@@ -71,6 +78,26 @@ pub(crate) fn decide_login(
     } else if !record_unchecked_password(cx) {
         cx.record_failure_reason(FailureReason::UserHasNoToken);
     }
+    Ok(Verdict::default())
+}
+
+/// Checks the first factor of a user whom an application's grace period covers. Without a token there is no PIN, so the
+/// password takes its place.
+pub(super) fn log_in_during_grace(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    check: &Check,
+) -> Result<Verdict, Stop> {
+    let Some(entered) = check.form.password().or(check.pass.as_ref()) else {
+        cx.record_failure_reason(FailureReason::MissingPass);
+        return Ok(Verdict::default());
+    };
+    let is_checked =
+        cx.login.application().is_some_and(|found| found.record.first_factor == FirstFactor::Application);
+    if is_checked || password::verify(cx, user, entered.expose())?.is_correct() {
+        return Ok(exempt(cx, "accepted without a second factor during the grace period"));
+    }
+    record_password_failure(cx, user);
     Ok(Verdict::default())
 }
 

@@ -3,6 +3,8 @@
 //! `validate/check_t` answers a challenge, `validate/check_status` polls one, and `validate/check_yubikey` finds the
 //! token by its OTP.
 
+use super::application;
+use crate::application::LoginClient;
 use crate::audit::detail::PUSH_CONFIRMED;
 use crate::audit::reason::FailureReason;
 use crate::decide::directory::account_status;
@@ -14,9 +16,9 @@ use crate::decision::{Refusal, Stop, required};
 use std::collections::BTreeMap;
 
 use super::attempt::{LoginInput, append_audit_detail, check_login_if_decodable};
-use super::authorize::LoginUser;
+use super::authorize::{LoginUser, implied_user};
 use super::detail::add_detail;
-use super::grant::Claim;
+use super::grant::{Claim, admit};
 use super::offline;
 use super::polled_push;
 use super::validate::filter_by_type;
@@ -79,6 +81,7 @@ impl Request for CheckTransaction {
         let requested = required(self.transaction_id.as_deref(), "transactionid")?;
         let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
         let auth = AuthContext::new(cx, &self.source, None);
+        application::identify(cx, None);
         let challenged = challenged_serials(cx, auth, requested);
         let mut serials = challenged.clone();
         filter_by_type(cx, &mut serials, self.token_type.as_deref());
@@ -105,6 +108,11 @@ impl Request for CheckTransaction {
         let is_out_of_band = serials.iter().any(|serial| {
             cx.view.token(serial).is_some_and(|token| origin::is_answered_by_app(cx, &token, auth.entry))
         });
+        // A phone has no key, so it answers under the rules of the application that opened the challenge.
+        if is_out_of_band && cx.login.client == Some(LoginClient::Other) {
+            let opener = origin::application(cx, &requested.into());
+            cx.login.client = Some(opener.map_or(LoginClient::Exempt, LoginClient::Application));
+        }
         let claim = Claim { user: &anonymous, token: Some(&last), realm: realm.as_ref(), is_out_of_band };
         let verdict = log_in(cx, auth, claim, |cx| {
             match super::autoenroll::continue_enrollment(cx, auth, &last, requested, submitted)? {
@@ -204,6 +212,10 @@ impl Request for CheckStatus {
     fn decide(&self, cx: &mut Context<'_>) -> Result<TransactionStatus, Stop> {
         let requested = required(self.transaction_id.as_deref(), "transactionid")?;
         let pin = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
+        application::identify(cx, None);
+        if !application::admits_client(cx) {
+            return Ok(TransactionStatus::default());
+        }
         let login_user = LoginUser::find(cx, &self.user)?;
         login_user.record_login(cx);
         let mut challenges = self.visible_challenges(cx, &login_user, (requested, pin))?;
@@ -269,12 +281,16 @@ impl CheckStatus {
         };
         let auth = AuthContext::direct(cx, EntryPoint::Validate, user);
         let mut challenges = challenge::find_by_transaction(cx, requested);
-        challenges.retain(|found| origin::may_poll(cx, &found.id, auth));
+        challenges.retain(|found| {
+            origin::may_poll(cx, &found.id, auth) && origin::is_at_same_application(cx, &found.id)
+        });
         let serials: Vec<Serial> = challenges.iter().map(|found| found.record.serial.clone()).collect();
         serials.iter().for_each(|serial| cx.record_login_token(serial));
         if !protection::admit_tokens(cx, auth, &serials) {
             return Ok(Vec::new());
         }
+        let owner = implied_user(cx, auth, &serials)?;
+        let user = user.or(owner.as_ref());
         // Without a user, the token's own PIN is checked regardless of the `otppin` policy.
         let mode = if user.is_some() { otp_pin_mode(cx, auth, &serials)? } else { OtpPinMode::default() };
         let mut pins = PinCheck::new(mode, user);
@@ -344,11 +360,14 @@ impl Request for CheckYubikey {
         let mut serials = candidate_serials(strip_whitespace(submitted.expose()).expose());
         serials.retain(|serial| cx.view.token(serial).is_some());
         let anonymous = LoginUser::anonymous(cx);
-        let verdict = if serials.is_empty() {
+        let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
+        application::identify(cx, None);
+        let verdict = if !application::admits_client(cx) || !keep_admitted_slots(cx, auth, &mut serials)? {
+            Verdict::default()
+        } else if serials.is_empty() {
             cx.record_failure_reason(FailureReason::NoMatchingToken);
             Verdict::default()
         } else {
-            let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
             let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
             let verdict = check_login_if_decodable(cx, login, &serials)?;
             // The slots of one key may have different owners, so only the OTP shows who is logging in.
@@ -377,9 +396,32 @@ impl Request for CheckYubikey {
             },
             None => None,
         };
-        let realm = token.and_then(|token| token.realms.first().map(ToString::to_string)).unwrap_or_default();
+        let realm = cx.login.application().map(|found| &found.record.realm);
+        let realm =
+            realm.or_else(|| token.as_ref()?.realms.first()).map(ToString::to_string).unwrap_or_default();
         Ok(YubikeyVerdict { accepted, owner: Some((owner.unwrap_or_default(), realm)), detail })
     }
+}
+
+/// At an application, keeps the slots of the first owner whom it admits. Returns false if it admits none of them.
+fn keep_admitted_slots(
+    cx: &mut Context<'_>,
+    auth: AuthContext<'_>,
+    serials: &mut Vec<Serial>,
+) -> Result<bool, Stop> {
+    if cx.login.application().is_none() || serials.is_empty() {
+        return Ok(true);
+    }
+    let anonymous = LoginUser::anonymous(cx);
+    for serial in serials.clone() {
+        (cx.audit.action_detail, cx.login.failure) = ("".into(), None);
+        if admit(cx, auth, Claim { token: Some(&serial), ..Claim::from(&anonymous) })?.is_some() {
+            let mut owner_of = |serial: &Serial| cx.view.token(serial).and_then(|token| token.owner.clone());
+            serials.retain(|other| owner_of(other) == owner_of(&serial));
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns the possible serials for a Yubikey OTP. All but its last 32 characters encode the serial number in modhex.

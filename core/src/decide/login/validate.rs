@@ -26,7 +26,8 @@ use super::idempotency::with_idempotency;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::log_in;
 pub use super::verdict::{UsedToken, Verdict};
-use super::{autoassign, credential, forward_learn, tokenless_user, unknown_user};
+use super::{application, autoassign, credential, forward_learn, tokenless_user, unknown_user};
+use crate::application::LoginClient;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, CallingStation};
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner, value};
@@ -74,6 +75,27 @@ impl Request for FixedResult {
     }
 }
 
+/// A check on the portal's test page. It lets nobody into another system, so it belongs to no application.
+#[derive(Clone, Debug)]
+pub struct TestPageCheck(pub Check);
+
+impl Request for TestPageCheck {
+    type Reply = Verdict;
+
+    fn on_delivery_failure(reply: Verdict, challenge: &TransactionId) -> Verdict {
+        reply.without_challenge(challenge)
+    }
+
+    fn queue_key(&self) -> Option<String> {
+        self.0.queue_key()
+    }
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
+        cx.login.client = Some(LoginClient::Exempt);
+        self.0.decide(cx)
+    }
+}
+
 impl Request for Check {
     type Reply = Verdict;
 
@@ -86,7 +108,7 @@ impl Request for Check {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        self.add_source_to_audit_row(cx);
+        self.identify_source(cx);
         let verdict = with_idempotency(cx, self, "check", |cx| self.log_in(cx).map(|(verdict, _)| verdict))?;
         self.with_push_wait(cx, verdict)
     }
@@ -154,8 +176,9 @@ impl Check {
         })
     }
 
-    /// Adds the RADIUS client and the Calling-Station-Id to the audit row.
-    pub(super) fn add_source_to_audit_row(&self, cx: &mut Context<'_>) {
+    /// Determines the application, and adds the RADIUS client and the Calling-Station-Id to the audit row.
+    pub(super) fn identify_source(&self, cx: &mut Context<'_>) {
+        application::identify(cx, self.source.radius_client.as_deref());
         let station = self.source.calling_station.as_ref().map(CallingStation::as_str);
         let source = SourceNote {
             radius_client: self.source.radius_client.as_deref(),
@@ -235,7 +258,12 @@ impl Check {
             forward_learn::learn(cx, user, self, &verdict)?;
             return Ok(verdict);
         }
-        if let Some(verdict) = autoassign::try_with_otp(cx, user, self)? {
+        if application::is_in_grace(cx, user)? {
+            return tokenless_user::log_in_during_grace(cx, user, self);
+        }
+        if cx.login.application().is_none()
+            && let Some(verdict) = autoassign::try_with_otp(cx, user, self)?
+        {
             return Ok(verdict);
         }
         let serials = self.tokens(cx, Some(user))?;
@@ -314,7 +342,7 @@ impl Request for CheckSaml {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<SamlVerdict, Stop> {
-        self.0.add_source_to_audit_row(cx);
+        self.0.identify_source(cx);
         let (verdict, login_user) = self.0.log_in(cx)?;
         let verdict = self.0.with_push_wait(cx, verdict)?;
         // LinOTP compares this value case-sensitively.
@@ -344,7 +372,7 @@ impl Request for CheckSerial {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        self.0.add_source_to_audit_row(cx);
+        self.0.identify_source(cx);
         let verdict = with_idempotency(cx, &self.0, "check_s", |cx| {
             let login_user = LoginUser::find(cx, &self.0.user)?;
             let serials = self.tokens(cx, &login_user.resolution)?;

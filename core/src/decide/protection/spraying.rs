@@ -24,7 +24,7 @@ const SOURCES_PER_BUCKET: usize = 8;
 const BLOCKS_MAX: usize = 10_000;
 
 /// Failures that guessing a name or a password can cause.
-const GUESSES: [FailureReason; 11] = [
+const GUESSES: [FailureReason; 15] = [
     FailureReason::WrongOtp,
     FailureReason::WrongPin,
     FailureReason::WrongPassword,
@@ -36,6 +36,10 @@ const GUESSES: [FailureReason; 11] = [
     FailureReason::AccountExpired,
     FailureReason::AccountLocked,
     FailureReason::ForwardRejected,
+    FailureReason::NotInRealm,
+    FailureReason::NotInGroup,
+    FailureReason::MethodNotAllowed,
+    FailureReason::TokenHasNoPin,
 ];
 
 /// Returns the end user's address, if this login is subject to blocking.

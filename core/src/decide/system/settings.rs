@@ -7,6 +7,7 @@ mod warnings;
 use crate::branding;
 use crate::decide::stored::settings::{mark_modified, remove_setting};
 use crate::masking::{mask, unmask};
+use crate::settings::security::REJECT_OTHER_CLIENTS;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -15,13 +16,13 @@ pub(crate) use self::flat_table::{ciphertext, flat_config, setting_syntax};
 use self::flat_table::{display_value, value};
 pub(crate) use self::warnings::write_warnings;
 use super::provider::{LegacyProviderKey, unknown_key_warnings};
-use crate::context::{Context, Request, format_level};
+use crate::context::{APPLICATIONS_LEVEL, Context, Request, format_level};
 use crate::decide::users::resolver::ResolverField;
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
-use crate::settings::{check, is_always_secret, needs_plaintext, stored_key, stored_value};
+use crate::settings::{check, is_always_secret, needs_plaintext, parse_switch, stored_key, stored_value};
 use crate::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;
 
@@ -201,6 +202,12 @@ impl Entry<'_> {
                 "time zone names can be used once all nodes run this version",
             )
             .into());
+        }
+        if key == REJECT_OTHER_CLIENTS
+            && parse_switch(&value) == Some(true)
+            && format_level(cx) < APPLICATIONS_LEVEL
+        {
+            return Err(Refusal::invalid(self.key, "can be turned on once all nodes run this version").into());
         }
         let (value, kind) = if self.is_secret() {
             let sealed = cx.seal(Purpose::Setting, key, submitted.as_bytes())?;

@@ -10,6 +10,8 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
+use crate::decide::login::application;
+use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::offline::is_allowed;
 use crate::decide::login::verdict::UsedToken;
 use crate::decide::login::without_pin::is_usable_by;
@@ -89,9 +91,11 @@ impl Request for Refill {
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<OfflineCredentials>, Stop> {
         let serial = &self.serial;
-        let Some(token) =
-            cx.view.token(serial).filter(|token| self.matches_refill_token(token, &cx.view.usage(serial)))
-        else {
+        application::identify(cx, None);
+        if !application::admits_client(cx) {
+            return Err(Refusal::Denied("this client may not log users in".to_owned()).into());
+        }
+        let Some(token) = cx.view.token(serial).filter(|token| self.matches_refill_token(cx, token)) else {
             cx.record_failure_reason(FailureReason::RefillTokenUnknown);
             return Ok(None);
         };
@@ -103,6 +107,7 @@ impl Request for Refill {
             None => return Ok(None),
         };
         owner.record_in(&mut cx.audit);
+        let Some(owner) = admitted_owner(cx, serial, owner)? else { return Ok(None) };
         if !account_status::account_status_allows(cx, &owner)? {
             return Ok(None);
         }
@@ -120,12 +125,32 @@ impl Request for Refill {
     }
 }
 
+/// Returns the owner in the application's realm, or `None` if the application no longer accepts them or the token.
+fn admitted_owner(
+    cx: &mut Context<'_>,
+    serial: &Serial,
+    owner: KnownUser,
+) -> Result<Option<KnownUser>, Stop> {
+    if cx.login.application().is_none() {
+        return Ok(Some(owner));
+    }
+    let Some(owner) = LoginUser::for_token(cx, serial, None)? else { return Ok(None) };
+    let is_admitted = application::admits_user(cx, &owner.resolution)?
+        && application::allowed_tokens(cx, std::slice::from_ref(serial))?.is_some();
+    if cx.login.is_outage() {
+        return Err(Refusal::Unavailable(FailureReason::GroupsUnavailable.sentence().to_owned()).into());
+    }
+    Ok(owner.as_known_user().filter(|_| is_admitted).cloned())
+}
+
 impl Refill {
-    fn matches_refill_token(&self, token: &TokenV1, usage: &UsageV1) -> bool {
+    fn matches_refill_token(&self, cx: &mut Context<'_>, token: &TokenV1) -> bool {
         if token.token_type == TokenType::Fido2 {
             return passkey_credentials(token).refill_token == self.refill_token;
         }
+        let usage = cx.view.usage(&self.serial);
         let expected = refill_hash(token, usage.next_counter, self.refill_token.expose());
+        let expected = cx.login.scoped(&expected);
         token_info::text(&usage.info, REFILL_HASH_KEY)
             .is_some_and(|stored| constant_time_eq(stored.as_bytes(), expected.as_bytes()))
     }
@@ -188,10 +213,8 @@ fn issue_codes(
     }
     let refill_token = SecretText::new(HEXLOWER.encode(&cx.random.bytes::<32>()));
     usage.next_counter = usage.next_counter.saturating_add(count.into());
-    usage.info.insert(
-        REFILL_HASH_KEY.into(),
-        InfoValue::Text(refill_hash(token, usage.next_counter, refill_token.expose()).into()),
-    );
+    let hash = refill_hash(token, usage.next_counter, refill_token.expose());
+    usage.info.insert(REFILL_HASH_KEY.into(), InfoValue::Text(cx.login.scoped(&hash).as_ref().into()));
     record_indirect_use(cx, &mut usage);
     cx.view.put_usage(serial, usage);
     cx.note(&format!("{count} codes issued for offline use"));

@@ -6,6 +6,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::user::UserParams;
+use crate::decide::login::application::may_skip_first_factor;
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::check_request::Check;
 use crate::decide::login::grant::admit;
@@ -42,7 +43,8 @@ pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, Log
             true => Refusal::Unavailable("the resolver is unavailable".to_owned()),
             false => Refusal::MissingParameter("user"),
         })?;
-        let realm = params.realm().unwrap_or(owner.realm.as_str()).to_owned();
+        let realm = cx.login.application().map_or(&owner.realm, |found| &found.record.realm);
+        let realm = params.realm().unwrap_or(realm.as_str()).to_owned();
         params = UserParams { user: owner.login, realm: Some(realm), ..params };
     }
     let login_user = LoginUser::find(cx, &params)?;
@@ -51,7 +53,7 @@ pub(super) fn check(cx: &mut Context<'_>, check: &Check) -> Result<(Verdict, Log
     login_user.record_login(cx);
     cx.note("otponly");
     let auth = AuthContext::new(cx, &check.source, Some(user));
-    let Some(admission) = admit(cx, auth, (&login_user).into())? else {
+    let Some(admission) = admit(cx, auth, (&login_user).into())?.filter(|_| may_skip_first_factor(cx)) else {
         return Ok((Verdict::default(), login_user));
     };
     let is_eligible = SUPPORTED_TYPES.contains(&effective_token(cx, &token).token_type)

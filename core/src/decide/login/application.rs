@@ -1,0 +1,182 @@
+//! The rules of an application: whose requests are its own, who may log in there, and with which tokens.
+//!
+//! An entry point calls [`identify`] before it looks up the user. [`super::grant`] enforces the rules.
+
+use std::borrow::Cow;
+
+use super::token_ownership::Enrollment;
+use crate::application::{Application, LoginClient, is_second_factor};
+use crate::audit::reason::FailureReason;
+use crate::availability::Availability;
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decide::directory::groups;
+use crate::decide::directory::user::{KnownUser, UserResolution};
+use crate::decision::Stop;
+use crate::facts::Caller;
+use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
+use crate::secret::{Purpose, constant_time_eq};
+use crate::token::forward;
+use crate::user::Serial;
+
+/// Determines the login's application from its connection, unless that is known already.
+pub(crate) fn identify(cx: &mut Context<'_>, radius_client: Option<&str>) {
+    if cx.login.client.is_some() {
+        return;
+    }
+    let configuration = cx.view.configuration();
+    cx.login.client = Some(match radius_client {
+        Some(name) => {
+            let application = configuration.application_of_radius_client(name);
+            application.cloned().map_or(LoginClient::Other, LoginClient::Application)
+        }
+        None => http_client(&configuration, cx.facts.caller),
+    });
+}
+
+fn http_client(configuration: &Configuration, caller: &Caller) -> LoginClient {
+    if let Some(hash) = &caller.application_key {
+        let found = configuration.applications.values().find(|application| {
+            application.record.connection.keys.iter().any(|key| constant_time_eq(&key.hash, hash))
+        });
+        return found.cloned().map_or(LoginClient::InvalidKey, LoginClient::Application);
+    }
+    let address = caller.connection.or_else(|| caller.address());
+    match address.and_then(|address| configuration.application_at(address)).cloned() {
+        Some(found) if found.record.first_factor == FirstFactor::Application => {
+            LoginClient::MissingKey(found)
+        }
+        Some(found) => LoginClient::Application(found),
+        None => LoginClient::Other,
+    }
+}
+
+/// Returns the reason if the client may not log anyone in.
+pub(super) fn client_objection(cx: &mut Context<'_>) -> Option<FailureReason> {
+    match cx.login.client.as_ref()? {
+        LoginClient::Application(found) => {
+            (!found.record.enabled).then_some(FailureReason::ApplicationDisabled)
+        }
+        LoginClient::MissingKey(_) => Some(FailureReason::ApplicationKeyRequired),
+        LoginClient::InvalidKey => Some(FailureReason::InvalidApplicationKey),
+        LoginClient::Other => {
+            cx.view.configuration().settings.rejects_other_clients().then_some(FailureReason::NoApplication)
+        }
+        LoginClient::Exempt => None,
+    }
+}
+
+/// Returns true if the client may log users in. If not, the audit row says why.
+pub(super) fn admits_client(cx: &mut Context<'_>) -> bool {
+    let objection = client_objection(cx);
+    passes(cx, objection)
+}
+
+/// Returns true if the user is in the application's realm and groups. If not, the audit row says why.
+pub(super) fn admits_user(cx: &mut Context<'_>, user: &UserResolution) -> Result<bool, Stop> {
+    let Some(record) = cx.login.application().map(|found| found.record.clone()) else { return Ok(true) };
+    let UserResolution::Known(user) = user else {
+        cx.record_failed_lookup(FailureReason::UnknownUser);
+        return Ok(false);
+    };
+    let objection = if user.realm != record.realm || user.is_administrator() {
+        Some(FailureReason::NotInRealm)
+    } else if record.groups.is_empty() {
+        None
+    } else {
+        match groups::is_member(cx, user, &record.groups)? {
+            Availability::Available(is_member) => (!is_member).then_some(FailureReason::NotInGroup),
+            Availability::Unavailable(outage) => {
+                cx.note_once(&outage.0);
+                Some(FailureReason::GroupsUnavailable)
+            }
+        }
+    };
+    Ok(passes(cx, objection))
+}
+
+/// Returns true if a request may proceed without a password or PIN. If not, the audit row says why.
+pub(super) fn may_skip_first_factor(cx: &mut Context<'_>) -> bool {
+    let is_needed =
+        cx.login.application().is_some_and(|found| found.record.first_factor != FirstFactor::Application);
+    passes(cx, is_needed.then_some(FailureReason::FirstFactorRequired))
+}
+
+fn passes(cx: &mut Context<'_>, objection: Option<FailureReason>) -> bool {
+    objection.inspect(|reason| cx.record_failure_reason(*reason)).is_none()
+}
+
+/// Returns true if the application's grace period lets this user in without a second factor.
+pub(crate) fn is_in_grace(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    let end = cx.login.application().and_then(|found| found.record.grace_until);
+    if end.is_none_or(|end| end <= cx.facts.now) {
+        return Ok(false);
+    }
+    let enrollment = Enrollment::load(cx, user)?;
+    Ok(!enrollment.needs_factor() && !enrollment.has_former_factor)
+}
+
+/// Returns the tokens that the application accepts, or `None` if it rejects them all. The audit row then says why.
+pub(super) fn allowed_tokens<'s>(
+    cx: &mut Context<'_>,
+    serials: &'s [Serial],
+) -> Result<Option<Cow<'s, [Serial]>>, Stop> {
+    let Some(application) = cx.login.application().cloned() else { return Ok(Some(serials.into())) };
+    let (mut allowed, mut objection) = (Vec::new(), None);
+    for serial in serials {
+        match token_objection(cx, &application, serial)? {
+            None => allowed.push(serial.clone()),
+            reason => objection = objection.max(reason),
+        }
+    }
+    Ok((!allowed.is_empty() || passes(cx, objection)).then_some(allowed.into()))
+}
+
+/// Returns the reason if the application does not accept this token, whatever its state.
+pub(crate) fn token_objection(
+    cx: &mut Context<'_>,
+    application: &Application,
+    serial: &Serial,
+) -> Result<Option<FailureReason>, Stop> {
+    let Some(token) = cx.view.token(serial) else { return Ok(Some(FailureReason::NoMatchingToken)) };
+    let source =
+        forward::find(cx, &token).ok().flatten().map_or_else(|| token.clone(), |target| target.token);
+    let (method, record) = (source.token_type, &application.record);
+    let is_allowed = application.allows_method(method)
+        || (application.allows_method(token.token_type)
+            && is_second_factor(method)
+            && record.kind.can_carry(method))
+        || is_replacement(serial, &token);
+    if !is_allowed {
+        return Ok(Some(FailureReason::MethodNotAllowed));
+    }
+    if record.first_factor != FirstFactor::Application && !method.rules().checks_pin(&source) {
+        return Ok(Some(FailureReason::FirstFactorRequired));
+    }
+    let needs_pin = match record.first_factor {
+        FirstFactor::Password => false,
+        FirstFactor::Pin => true,
+        // The PIN is all that such a token has.
+        FirstFactor::Application => method == TokenType::Spass,
+    };
+    Ok((needs_pin && !has_pin(cx, serial, &token)?).then_some(FailureReason::TokenHasNoPin))
+}
+
+/// Returns true for the temporary token that `admin/losttoken` issues, here or in LinOTP.
+fn is_replacement(serial: &Serial, token: &TokenV1) -> bool {
+    matches!(token.token_type, TokenType::Pw | TokenType::Sms | TokenType::Email)
+        && serial.as_str().starts_with("lost")
+        && token.info.contains_key("validity_period_end")
+}
+
+fn has_pin(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<bool, Stop> {
+    Ok(match &token.pin {
+        Pin::Unset => false,
+        Pin::Hashed(hash) => !cx.facts.keyring.verify_pin(hash, "")?,
+        Pin::Reversible(sealed) => {
+            !cx.facts.keyring.open(Purpose::UserPin, serial.as_str(), sealed)?.is_empty()
+        }
+        // The hash may be slow, so the PIN check rejects empty input instead.
+        Pin::Foreign(_) => true,
+    })
+}
