@@ -142,14 +142,15 @@ pub struct ReportRowV1 {
     pub count: u64,
 }
 
-/// Metric labels for a login. Both come from fixed sets; nothing is copied from the audit row.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Metric labels for a login. No client can choose their values.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LoginLabels {
     /// The token type. It is `none` if no token was involved, and `several` if tokens of more than one type were
     /// involved.
     pub token_type: &'static str,
     /// `accepted`, `rejected` or `challenged`.
     pub result: &'static str,
+    pub application: Option<SmolStr>,
 }
 
 impl LoginLabels {
@@ -157,7 +158,7 @@ impl LoginLabels {
     pub fn common_combinations() -> impl Iterator<Item = Self> {
         let types = TokenType::ALL.iter().map(|known| known.name()).chain([Self::no_token_type_label()]);
         let results = [LoginResult::Accepted, LoginResult::Rejected(None)].map(LoginResult::name);
-        types.flat_map(move |token_type| results.map(|result| Self { token_type, result }))
+        types.flat_map(move |token_type| results.map(|result| Self { token_type, result, application: None }))
     }
 
     const fn no_token_type_label() -> &'static str {
@@ -175,7 +176,7 @@ impl LoginLabels {
             Some(Some(first)) if types.all(|other| other == Some(first)) => first.name(),
             Some(_) => "several",
         };
-        Some(Self { token_type, result })
+        Some(Self { token_type, result, application: row.source().application.map(SmolStr::new) })
     }
 }
 

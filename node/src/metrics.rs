@@ -20,6 +20,7 @@ pub struct NodeMetrics {
     pub(crate) requests: IntCounterVec,
     pub(crate) conflicts: IntCounter,
     otp_results: IntCounterVec,
+    application_logins: IntCounterVec,
     questions: IntCounterVec,
     question_seconds: HistogramVec,
     /// The metric series that every login updates, cached to avoid label lookups.
@@ -86,14 +87,16 @@ impl NodeMetrics {
         let metrics = Self {
             hot_path_series: HotPathMetrics::new(&requests, &questions, &question_seconds),
             requests,
-            conflicts: counter(
-                "tessera_node_conflicts_total",
-                "Requests that conflicted with another transaction and were retried.",
-            )?,
+            conflicts: counter("tessera_node_conflicts_total", "Requests retried after a conflict.")?,
             otp_results: counters(
                 "tessera_otp_results_total",
                 "Logins and their challenges, by token type and result. Excludes polls and retries.",
                 &["type", "result"],
+            )?,
+            application_logins: counters(
+                "tessera_application_logins_total",
+                "Logins and their challenges, by application and result. Other clients have an empty name.",
+                &["application", "result"],
             )?,
             questions,
             question_seconds,
@@ -142,6 +145,7 @@ impl NodeMetrics {
     fn init_series(&self) {
         for login in LoginLabels::common_combinations() {
             let _ = self.otp_results.with_label_values(&[login.token_type, login.result]);
+            let _ = self.application_logins.with_label_values(&["", login.result]);
         }
         for result in ["sent", "skipped", "deferred", "failed"] {
             let _ = self.notices.with_label_values(&[result]);
@@ -163,6 +167,8 @@ impl NodeMetrics {
     pub(crate) fn count_login(&self, login: Option<LoginLabels>) {
         if let Some(login) = login {
             self.otp_results.with_label_values(&[login.token_type, login.result]).inc();
+            let application = login.application.as_deref().unwrap_or_default();
+            self.application_logins.with_label_values(&[application, login.result]).inc();
         }
     }
 
