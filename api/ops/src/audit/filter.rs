@@ -7,6 +7,7 @@ use tessera_core::audit::action::ActionClass as Class;
 use tessera_core::audit::detail::Detail;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::search::{Column, Filter, Pattern, Query};
+use tessera_core::audit::source::SourceNote;
 use tessera_core::decision::Refusal;
 use tessera_core::time::{DateTime, UnixMillis};
 use tessera_core::time_zone::{self, WallTime, Zone};
@@ -48,6 +49,7 @@ pub const PARAMS: &[Param] = &[
         Text,
         "Tessera extension: logins that were `accepted`, `rejected`, or failed with this reason code",
     ),
+    optional("application", Text, "Tessera extension: logins at this application; `*` is a wildcard"),
     optional("logins_realms", Text, "Tessera extension: comma-separated realms for `logins`"),
     optional("logins_since", Number, "Tessera extension: start time for `logins`, in Unix seconds"),
     optional("logins_before", Number, "Tessera extension: exclusive end time for `logins`, in Unix seconds"),
@@ -66,6 +68,7 @@ pub fn read(params: &Params, include_reads: bool) -> Result<Search, Refusal> {
     }
     Ok(Search {
         text: text("q"),
+        application: text("application"),
         events: EventFilter::ALL
             .into_iter()
             .find(|option| option.code() == show)
@@ -104,6 +107,10 @@ fn filter(search: &Search) -> Filter {
     let mut all = Vec::new();
     if !search.text.is_empty() {
         all.push(free_text_filter(&search.text));
+    }
+    if !search.application.is_empty() {
+        all.push(Class::filter(&[Class::Login, Class::Poll, Class::LoginSupport, Class::Accounting]));
+        all.push(SourceNote::application_filter(&search.application));
     }
     match search.events {
         EventFilter::All => {}

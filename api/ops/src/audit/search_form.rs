@@ -95,6 +95,8 @@ pub struct Search {
     pub to: String,
     /// Whether to include read-only events.
     pub include_reads: bool,
+    /// Selects the rows of this application, unless it is empty.
+    pub application: String,
     pub logins: Option<LoginFilter>,
 }
 
@@ -104,6 +106,7 @@ impl Search {
         let include_reads = if self.include_reads { "true" } else { "" };
         let all = [
             ("q", self.text.as_str()),
+            ("application", &self.application),
             ("show", show.code()),
             ("time", self.time.code()),
             ("from", &self.from),

@@ -44,8 +44,10 @@ pub(crate) fn event(call: &Call, row: AuditLogRow, user: Option<&Accounts>) -> E
 }
 
 fn client_label(row: &AuditRowV1) -> String {
-    row.source()
-        .radius_client
+    let source = row.source();
+    source
+        .application
+        .or(source.radius_client)
         .map_or_else(|| row.client.to_string(), |name| format!("{name} ({})", row.client))
 }
 

@@ -118,7 +118,7 @@ impl AuditPage<'_> {
     }
 
     fn form(&self, language: Language) -> Markup {
-        let Search { text, time, from, to, include_reads, .. } = self.search;
+        let Search { text, time, from, to, include_reads, application, .. } = self.search;
         let time_options = TimeFilter::ALL.map(|time| (time.code(), time.label(language)));
         let day = |name: &str, label: &str, value: &str| {
             html! { label { (label) input.input type="date" name=(name) value=(value); } }
@@ -143,6 +143,12 @@ impl AuditPage<'_> {
                 label.tick {
                     input type="checkbox" name="looked" value="true" checked[*include_reads];
                     span { (language.say("Include read-only events", "Lesezugriffe einbeziehen")) }
+                }
+                @if !application.is_empty() {
+                    label.tick {
+                        input type="checkbox" name="application" value=(application) checked;
+                        span { (language.say("Only logins at ", "Nur Anmeldungen bei ")) (application) }
+                    }
                 }
                 noscript { button.button { (language.say("Search", "Suchen")) } }
             }
