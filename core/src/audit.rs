@@ -3,6 +3,7 @@
 pub mod account;
 pub mod action;
 pub mod detail;
+pub mod distinct_logins;
 mod encoding;
 pub mod event_type;
 pub mod login_outcome;

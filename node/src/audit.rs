@@ -13,6 +13,7 @@ mod verify_rows;
 use std::collections::BTreeMap;
 
 use tessera_core::audit::HistoryRow;
+use tessera_core::audit::distinct_logins::DistinctLogins;
 use tessera_core::audit::search::{Column, Condition, Pattern, Query};
 use tessera_core::audit::{AuditRowV1, ReportRowV1};
 use tessera_core::facts::LongList;
@@ -139,6 +140,10 @@ impl AuditLogReader {
     /// Returns the login counts for the hours that start at or after `since`.
     pub async fn hourly_logins(&self, since: UnixMillis) -> Result<Vec<HourlyLogins>, SearchError> {
         self.read(move |audit_log| audit_log.history.hourly_logins(since)).await
+    }
+
+    pub async fn distinct_logins(&self, since: UnixMillis) -> Result<DistinctLogins, SearchError> {
+        self.read(move |audit_log| audit_log.history.distinct_logins(since)).await
     }
 
     /// Returns audit rows by number, in the given order. Omits rows that have been pruned in the meantime.

@@ -35,6 +35,7 @@ use crate::mutex::locked;
 
 mod block;
 mod database;
+mod distinct_logins;
 mod gaps;
 mod login_rollup;
 mod open;

@@ -22,7 +22,7 @@ pub async fn preview<R: Request>(call: &Call, request: R) -> Result<(R::Reply, I
 
 async fn evaluate(call: &Call, draft: Draft) -> Result<Impact, Failure> {
     let node = &call.shared.node;
-    let since = UnixMillis(node.now().0.saturating_sub(WEEK_MS));
+    let since = UnixMillis(node.store().now().0.saturating_sub(WEEK_MS));
     let logins = async { node.audit_log().await?.distinct_logins(since).await };
     match logins.await {
         Ok(logins) => call.run_as_action(AUDIT_ACTION, EvaluateImpact { draft, logins }).await,

@@ -111,7 +111,7 @@ impl HistoryReader {
 }
 
 /// Converts each distinct value of a column once. Returns a function that looks up the result by row offset.
-fn decode_column<T: Copy>(
+pub(super) fn decode_column<T: Copy>(
     segment: &Segment,
     column: Column,
     decode: fn(&str) -> T,
