@@ -1,7 +1,11 @@
 //! The impact of a configuration change on recent logins.
 
+mod callers;
 mod draft;
+mod evaluate;
+mod lookups;
 mod report;
 
 pub use self::draft::{Draft, DraftChange};
+pub use self::evaluate::EvaluateImpact;
 pub use self::report::{Effect, Impact, Omission, Person, Service, Uncertainty};

@@ -102,6 +102,10 @@ impl ClientCondition {
         Ok(condition)
     }
 
+    pub(crate) fn networks(&self) -> impl Iterator<Item = IpNet> {
+        self.entries.iter().filter_map(|entry| entry.network)
+    }
+
     pub(crate) fn nas_identifiers(&self) -> impl Iterator<Item = NasKey> {
         self.entries.iter().filter_map(|entry| entry.nas)
     }
