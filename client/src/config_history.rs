@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use crate::client::{Client, upload_body};
 use crate::error::ClientError;
+use crate::impact::Impact;
 use crate::transport::{Payload, Request};
 
 /// A page of the configuration history.
@@ -91,6 +92,9 @@ pub struct ConfigReport {
     pub items: Vec<ConfigItemDiff>,
     /// Consequences that `items` does not show.
     pub warnings: Vec<String>,
+    /// Only for a dry run of a file that changes something.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub impact: Option<Impact>,
 }
 
 /// Options for applying a file or rolling back.

@@ -55,6 +55,7 @@ const EXTENSIONS: &[&str] = &[
     "/system/doctor",
     "/system/explainPolicy",
     "/system/getPolicy/{file}",
+    "/system/previewImpact",
     "/system/previewLostRights",
     "/system/testProviderDraft",
     "/system/testResolverDraft",

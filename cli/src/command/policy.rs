@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use tessera_client::{
-    Client, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
+    Client, DraftChange, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
 };
 use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
@@ -19,6 +19,7 @@ use super::realm;
 use super::side_request;
 use super::suggested_values::SuggestedValues;
 use super::what_changed;
+use crate::impact;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -120,6 +121,9 @@ pub(crate) struct Set {
     /// admin UI also checks that the permission goes to an existing administrator.
     #[arg(long)]
     enforce: bool,
+    /// Show the impact on the last week's logins, but change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 #[derive(Args, Debug)]
@@ -136,6 +140,9 @@ pub(crate) struct Delete {
     /// Proceed even if administrators could be locked out
     #[arg(long)]
     enforce: bool,
+    /// Show the impact on the last week's logins, but change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 #[derive(Args, Debug)]
@@ -262,7 +269,7 @@ impl Set {
             self.name,
             dropped.join(" ")
         ));
-        lost_rights::ask_to_continue(self.enforce)
+        lost_rights::ask_to_continue(self.enforce || self.dry_run)
     }
 
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
@@ -282,6 +289,9 @@ impl Set {
             time: self.time.unwrap_or_default(),
             active: !self.inactive,
         };
+        if self.dry_run {
+            return impact::dry_run(client, format, DraftChange::SetPolicy(&policy), self.enforce).await;
+        }
         let warning = existing.and_then(|existing| lockout_warning::warning(client, &policy, existing));
         let realms = known_realms(client).await;
         lost_rights::confirm(client, PolicyChange::Set(&policy), self.enforce).await?;
@@ -345,6 +355,10 @@ async fn show(client: &Client, format: Format, name: String) -> anyhow::Result<(
 
 impl Delete {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        if self.dry_run {
+            return impact::dry_run(client, format, DraftChange::DeletePolicies(&self.names), self.enforce)
+                .await;
+        }
         let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
         lost_rights::confirm(client, PolicyChange::Delete(&names), self.enforce).await?;
         let deleted = client.delete_policies(&names, self.enforce).await?;

@@ -3,7 +3,9 @@
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use tessera_client::{Client, ClientError, ErrorKind, ShowRequest, TokenRow, passwd_resolver_spec};
+use tessera_client::{
+    Client, ClientError, DraftChange, ErrorKind, ShowRequest, TokenRow, passwd_resolver_spec,
+};
 
 use super::prompt::Confirmation;
 use super::resolver::format_resolvers;
@@ -11,6 +13,7 @@ use super::side_request;
 use super::what_changed;
 use super::{not_found, token_search};
 use crate::exit::UsageError;
+use crate::impact;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -54,6 +57,9 @@ pub(crate) struct Set {
     /// Resolver name or full specification; repeat the option for each resolver, in search order
     #[arg(long, required = true, value_name = "RESOLVER")]
     resolver: Vec<String>,
+    /// Show the impact on the last week's logins, but change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 #[derive(Args, Debug)]
@@ -74,6 +80,9 @@ pub(crate) struct Delete {
     name: String,
     #[command(flatten)]
     confirmation: Confirmation,
+    /// Show the impact on the last week's logins, but change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 #[derive(Args, Debug)]
@@ -84,6 +93,9 @@ pub(crate) struct DefaultRealm {
     /// Clear the default realm
     #[arg(long)]
     clear: bool,
+    /// Show the impact on the last week's logins, but change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 impl Realm {
@@ -93,6 +105,10 @@ impl Realm {
             Self::Set(set) => set.run(client, format).await,
             Self::Alias(alias) => alias.run(client, format).await,
             Self::Delete(delete) => {
+                if delete.dry_run {
+                    return impact::dry_run(client, format, DraftChange::DeleteRealm(&delete.name), false)
+                        .await;
+                }
                 if delete.confirmation.needs_prompt() {
                     delete.confirmation.confirm(&deletion_prompt(client, &delete.name).await?)?;
                 }
@@ -206,6 +222,9 @@ impl Set {
     async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         let specs = resolver_specs(client, &self.resolver).await?;
         let specs: Vec<&str> = specs.iter().map(String::as_str).collect();
+        if self.dry_run {
+            return impact::dry_run(client, format, DraftChange::SetRealm(&self.name, &specs), false).await;
+        }
         what_changed::in_config(client, &["realms.*"], client.set_realm(&self.name, &specs)).await?;
         let value = json!({ "name": self.name, "resolvers": specs });
         output::result(format, &format!("realm {} set", self.name), &value)
@@ -257,6 +276,15 @@ async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec
 impl DefaultRealm {
     async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
         const ITEM: &str = "settings.DefaultRealm";
+        if self.dry_run && (self.clear || self.name.is_some()) {
+            return impact::dry_run(
+                client,
+                format,
+                DraftChange::SetDefaultRealm(self.name.as_deref()),
+                false,
+            )
+            .await;
+        }
         if self.clear {
             what_changed::in_config(client, &[ITEM], client.clear_default_realm()).await?;
             return output::result(format, "no default realm", &json!({ "default": null }));

@@ -9,9 +9,10 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::config_params::{audit_action, change_options, rollback_target};
+use tessera_api_ops::impact::{self, ImpactReply};
 use tessera_core::decide::config::{
-    ApplyConfig, ChangeReport, ChangeSummary, DiffConfig, ExportConfig, ItemDiff, ListConfigHistory,
-    RollbackConfig,
+    ApplyConfig, ChangeOptions, ChangeReport, ChangeSummary, DiffConfig, ExportConfig, ItemDiff,
+    ListConfigHistory, RollbackConfig,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::secret::SecretText;
@@ -23,7 +24,8 @@ const CHANGE_OPTIONS: &[Param] = &[
     optional(
         "enforce",
         Flag,
-        "proceed even if administrators could be locked out or would lose all restrictions",
+        "proceed even if administrators could be locked out or would lose all restrictions, or callers would leave \
+         their application",
     ),
     optional("orphan_tokens", Flag, "remove realms and resolvers even if they have tokens"),
     optional("expected_version", Number, "fail unless this is the current version"),
@@ -107,14 +109,22 @@ struct ConfigReport {
     /// Empty if nothing changes.
     items: Vec<ConfigItemDiff>,
     warnings: Vec<String>,
+    /// Only for a dry run of a file that changes something.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    impact: Option<ImpactReply>,
 }
 
-fn report(ChangeReport { version, items, warnings }: ChangeReport, dry_run: bool) -> Reply {
+fn report(
+    ChangeReport { version, items, warnings }: ChangeReport,
+    dry_run: bool,
+    impact: Option<ImpactReply>,
+) -> Reply {
     reply::value(ConfigReport {
         dry_run,
         version,
         items: items.into_iter().map(Into::into).collect(),
         warnings,
+        impact,
     })
 }
 
@@ -168,7 +178,11 @@ pub(crate) const ROLLBACK: Doc =
 pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
     let options = change_options(&call.params)?;
     let request = RollbackConfig { target: rollback_target(&call.params)?, options };
-    Ok(report(call.run_as_action(audit_action("config/rollback", options), request).await?, options.dry_run))
+    Ok(report(
+        call.run_as_action(audit_action("config/rollback", options), request).await?,
+        options.dry_run,
+        None,
+    ))
 }
 
 pub(crate) const EXPORT: Doc =
@@ -204,5 +218,13 @@ pub(crate) async fn apply(mut call: Call) -> Result<Reply, Failure> {
     };
     let options = change_options(&call.params)?;
     let request = ApplyConfig { document, prune: call.params.flag("prune")?.unwrap_or(false), options };
-    Ok(report(call.run_as_action(audit_action("config/apply", options), request).await?, options.dry_run))
+    let draft = options
+        .dry_run
+        .then(|| ApplyConfig { options: ChangeOptions { dry_run: false, ..options }, ..request.clone() });
+    let changes = call.run_as_action(audit_action("config/apply", options), request).await?;
+    let impact = match draft.filter(|_| !changes.items.is_empty()) {
+        Some(draft) => Some(ImpactReply::new(&impact::preview(&call, draft).await?.1)),
+        None => None,
+    };
+    Ok(report(changes, options.dry_run, impact))
 }

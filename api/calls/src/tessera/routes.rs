@@ -10,6 +10,7 @@ use super::admins::{self, api_keys, roles};
 use super::blocked_sources;
 use super::cluster::{backup, join_token, remove, setup, snapshot, status, transfer_leader};
 use super::config;
+use super::impact;
 use super::migration::{self, progress};
 use super::{
     consistency, doctor, invitations, leavers, login_stats, lost_rights, self_enrollment, sinks, undo,
@@ -66,6 +67,7 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         Post "/admins/roles/add", requires_action(&access::WRITE) => admins::{add, ADD};
         Post "/admins/roles/set", requires_action(&access::WRITE) => roles::{set, SET};
         Post "/admins/roles/remove", requires_action(&access::WRITE) => roles::{remove, REMOVE};
+        Post "/system/previewImpact", requires_action(&access::WRITE) => impact::{preview, PREVIEW};
         Post "/system/previewLostRights", requires_action(&access::WRITE) => lost_rights::{preview, PREVIEW};
         Get "/admins/keys", requires_action(&access::READ) => api_keys::{list, LIST};
         Post "/admins/keys/create", requires_action(&access::WRITE) => api_keys::{create, CREATE};

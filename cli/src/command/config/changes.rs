@@ -4,6 +4,7 @@ use clap::Args;
 use tessera_client::{ConfigChangeOptions, ConfigReport};
 
 use crate::command::what_changed::diff_lines;
+use crate::impact;
 use crate::output::{self, Format};
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -14,7 +15,8 @@ pub(super) struct ChangeFlags {
     /// Proceed even if administrators could be locked out or would lose all restrictions
     ///
     /// You need this if you could no longer change the configuration, if no local Owner would remain, or if a
-    /// permission scope would lose its last policy, which opens it to all administrators.
+    /// permission scope would lose its last policy, which opens it to all administrators. You also need it to hand an
+    /// application's addresses or RADIUS clients back to the policies.
     #[arg(long)]
     enforce: bool,
     /// Remove realms and resolvers even if they have tokens
@@ -58,5 +60,6 @@ pub(super) fn summary(report: &ConfigReport) -> String {
 
 pub(super) fn print_report(format: Format, report: &ConfigReport) -> anyhow::Result<()> {
     print_warnings(report);
+    report.impact.iter().flat_map(impact::lines).for_each(|line| output::note(&line));
     output::print_results(format, diff_lines(&report.items).into_iter().chain([summary(report)]), report)
 }

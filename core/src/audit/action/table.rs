@@ -125,6 +125,7 @@ actions! {
         "system/leavers/plan", OTHER, "Leavers job viewed", "Token-Bereinigung angesehen";
         "system/leavers/status", OTHER, "Leavers job viewed", "Token-Bereinigung angesehen";
         "system/policies_flexi", OTHER, "Policies viewed", "Richtlinien angesehen";
+        "system/previewImpact", OTHER, "Configuration change previewed", "Konfigurationsänderung geprüft";
         "system/previewLostRights", OTHER, "Policy change previewed", "Richtlinienänderung geprüft";
         "undo/list", OTHER, "Recent token changes viewed", "Letzte Token-Änderungen angesehen";
         "userservice/context", OTHER, "Own account viewed", "Eigenes Konto angesehen";
