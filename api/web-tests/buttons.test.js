@@ -103,8 +103,12 @@ test("test a resolver, add it to a realm and delete it", async () => {
   await admin.expectText("staff");
   const realms = await cluster.call("/system/getRealms");
   assert.deepEqual(realms.works.useridresolver, ["useridresolver.PasswdIdResolver.IdResolver.staff"]);
+  assert.equal(await fixtures.logIn("bob", PIN + codeAt(await fixtures.enroll("hmac", "REALM1", "bob"), 0)), true);
   await openAndPress("/manage/realms/works", "Make default");
+  await admin.expectText("would be rejected");
+  await admin.press("Save anyway");
   await admin.expectText("is now the default");
+  await cluster.call("/admin/remove", { serial: "REALM1" });
   await admin.fill("New alias", REALM);
   await admin.press("Add alias");
   await admin.expectText("is already the name of a realm");
@@ -260,16 +264,23 @@ test("add, test, pause and remove an event sink", async (context) => {
 });
 
 test("disable, re-enable and delete a policy", async () => {
+  assert.equal(await fixtures.logIn("bob", PIN + codeAt(await fixtures.enroll("hmac", "POLICY1", "bob"), 0)), true);
   await openAndPress("/manage/policies", "Users enter their password, then the code$");
   await admin.fill(/^Name$/, "pin_office");
-  await admin.press("Save");
+  await admin.press("Show impact");
+  await admin.expectText("would have to type something else");
+  await admin.expectText(`bob@${REALM}`);
+  assert.deepEqual(await cluster.call("/system/getPolicy", { name: "pin_office" }), {});
+  await admin.press("Save anyway");
   await admin.expectText("saved");
   await admin.press("Disable$");
+  await admin.press("Save anyway");
   await admin.expectText("pin_office disabled");
   const active = async () => (await cluster.call("/system/getPolicy", { name: "pin_office", display_inactive: "1" })).pin_office.active;
   assert.equal(await active(), "False");
   await admin.press("Undo");
   await page.waitForLoadState();
+  await admin.press("Save anyway");
   await admin.expectText("pin_office enabled");
   assert.equal(await active(), "True");
   await openAndPress("/manage/policies/pin_office", "Delete", "Delete$");

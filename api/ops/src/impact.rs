@@ -20,6 +20,16 @@ pub async fn preview<R: Request>(call: &Call, request: R) -> Result<(R::Reply, I
     Ok((reply, Box::pin(evaluate(call, draft)).await?))
 }
 
+/// Like [`preview`], for a page that goes on to run the request. Returns `None` if that will report a refusal.
+pub async fn unless_refused<R: Request>(call: &Call, request: R) -> Result<Option<Impact>, Failure> {
+    let draft = match call.run_as_action(AUDIT_ACTION, DraftChange(request)).await {
+        Ok((_, draft)) => draft,
+        Err(Failure::Refused { .. }) => return Ok(None),
+        Err(failure) => return Err(failure),
+    };
+    Box::pin(evaluate(call, draft)).await.map(Some)
+}
+
 async fn evaluate(call: &Call, draft: Draft) -> Result<Impact, Failure> {
     let node = &call.shared.node;
     let since = UnixMillis(node.store().now().0.saturating_sub(WEEK_MS));

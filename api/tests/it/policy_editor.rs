@@ -139,7 +139,12 @@ impl<'a> Site<'a> {
             self.admin.csrf,
             choice.user()
         );
-        let reply = self.admin.post(EDITOR, &form).await;
+        let mut reply = self.admin.post(EDITOR, &form).await;
+        // A choice that affects earlier logins has to be confirmed.
+        if let Some((_, rest)) = reply.text().split_once("name=\"reviewed_impact\" value=\"") {
+            let (impact, _) = rest.split_once('"').unwrap();
+            reply = self.admin.post(EDITOR, &format!("{form}&reviewed_impact={impact}")).await;
+        }
         assert_eq!(reply.status, StatusCode::SEE_OTHER, "{choice:?}: {}", reply.text());
     }
 

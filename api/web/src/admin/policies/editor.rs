@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::decide::system::policy::PolicyField;
 use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
@@ -15,7 +16,7 @@ use super::model::{FieldError, Policy};
 use super::realm_warning::realm_warning;
 use super::view::{self, status_badge, url};
 use crate::components::form::{dropdown, text, url_encode};
-use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input};
+use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input, impact};
 
 /// The menu option that reveals a free-text input.
 pub(crate) const OTHER_OPTION: &str = "…";
@@ -65,6 +66,9 @@ pub(crate) struct Editor<'a> {
     pub(crate) scopes: &'a [&'static str],
     pub(crate) errors: &'a [FieldError],
     pub(crate) problem: Option<&'a str>,
+    pub(crate) impact: Option<&'a Impact>,
+    /// The action that confirming the impact submits.
+    pub(crate) pending_action: &'a str,
     pub(crate) conflict: Option<&'a EditConflict>,
     pub(crate) lost_rights: &'a LostRights,
     pub(crate) dry_run: &'a DryRun<'a>,
@@ -87,6 +91,11 @@ impl Editor<'_> {
                 (hidden_input("seen", self.original_policy))
                 (self.header(language))
                 @if let Some(problem) = self.problem { p.problem role="alert" { (problem) } }
+                @if let Some(found) = self.impact {
+                    (impact::confirmation(language, found, &html! { @if found.needs_review() && self.lost_rights.is_empty() {
+                        button.button.stop name="action" value=(self.pending_action) { (language.say("Save anyway", "Trotzdem speichern")) }
+                    } }))
+                }
                 (lost_rights::confirmation(language, self.lost_rights))
                 @if let Some(version) = self.conflict { (self.conflict_note(language, version)) }
                 div {
@@ -127,7 +136,8 @@ impl Editor<'_> {
                         autocomplete="off" autocapitalize="none" spellcheck="false";
                 } @else {
                     h1 { (self.policy.title(language)) " " span.code.soft { (name) } }
-                    (status_badge(language, *active))
+                    // A draft under review may have another status than the stored policy.
+                    @if self.impact.is_none() { (status_badge(language, *active)) }
                 }
             }
             (self.field_errors(&PolicyField::Name, ""))
@@ -364,6 +374,7 @@ impl Editor<'_> {
         html! {
             footer.buttons {
                 button.button.main name="action" value="save" { (language.say("Save", "Speichern")) }
+                button.button name="action" value="impact" { (language.say("Show impact", "Auswirkung zeigen")) }
                 @if !self.is_new {
                     button.button name="action" value=(switch) { (text) }
                     (button("", &format!("{}?copy={}", view::NEW_POLICY_PATH, url_encode(name)), None, language.say("Duplicate",

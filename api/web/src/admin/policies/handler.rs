@@ -8,6 +8,8 @@ use tessera_api_http::csrf::has_valid_token;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
+use tessera_api_ops::impact::{preview, unless_refused};
+use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::{
     GetPolicy, LostRights, PolicyFieldError, PolicyUpdateOutcome, PreviewLostRights, UpdatePolicy,
 };
@@ -28,6 +30,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::Tone;
 use crate::components::form::problem_text;
+use crate::components::impact::is_unreviewed;
 use crate::layout::{Notice, Section};
 
 pub(super) const WRITE: &str = "system/write";
@@ -105,7 +108,10 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         true => {
             let request = PreviewLostRights { deleted: vec![name.clone()], ..PreviewLostRights::default() };
             let lost = call.run_as_action("system/previewLostRights", request).await?;
-            confirm_removal(ctx.language, &description, &export([policy]), &ctx.csrf, &lost)
+            let version = export([policy]);
+            let removal = UpdatePolicy { name: name.clone(), expected: version.clone(), replacement: None };
+            let impact = unless_refused(&call, removal).await?;
+            confirm_removal(ctx.language, &description, &version, &ctx.csrf, &lost, impact.as_ref())
         }
         false => read_only_view(ctx.language, &description),
     };
@@ -163,6 +169,7 @@ struct SaveError {
     problem: Option<String>,
     conflict: Option<EditConflict>,
     lost_rights: LostRights,
+    impact: Option<Impact>,
 }
 
 async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
@@ -170,7 +177,7 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     match action {
         "off" => draft.policy.active = Some("False".to_owned()),
         "on" => draft.policy.active = Some("True".to_owned()),
-        "save" => {}
+        "save" | "impact" => {}
         _ => return redisplay_form(call, draft, SaveError::default()).await,
     }
     let language = call.page_request.language;
@@ -192,39 +199,54 @@ async fn submit(call: &Call, mut draft: Draft) -> Result<Reply, Failure> {
     // Skip the confirmation if no administrator could change policies afterwards, because saving will fail anyway.
     let locks_out = dry_run.writers.as_ref().is_some_and(|writers| writers.is_empty());
     let is_accepted = call.params.text(lost_rights::ACCEPTED_FIELD) == Some(&lost_rights::summary(&lost));
-    if !lost.is_empty() && !is_accepted && !locks_out {
-        return redisplay_form(call, draft, SaveError { lost_rights: lost, ..SaveError::default() }).await;
-    }
     let name = draft.name();
-    let new_policy = Some(draft.policy.clone());
-    match call
-        .run_as_action(
-            "system/setPolicy",
-            UpdatePolicy { name: name.clone(), expected: draft.original.clone(), replacement: new_policy },
-        )
-        .await
-    {
+    let update = UpdatePolicy {
+        name: name.clone(),
+        expected: draft.original.clone(),
+        replacement: Some(draft.policy.clone()),
+    };
+    let impact = match action {
+        "impact" => match preview(call, update.clone()).await {
+            Ok((PolicyUpdateOutcome::Done, impact)) => Some(impact),
+            Ok((PolicyUpdateOutcome::Conflict(current), _)) => {
+                return show_conflict(call, draft, current, &dry_run.policy).await;
+            }
+            Err(failure) => return show_refusal(call, draft, failure).await,
+        },
+        _ => unless_refused(call, update.clone()).await?.filter(Impact::needs_review),
+    };
+    let needs_review = impact.as_ref().is_some_and(|impact| is_unreviewed(impact, &call.params));
+    if action == "impact" || needs_review || (!lost.is_empty() && !is_accepted && !locks_out) {
+        return redisplay_form(call, draft, SaveError { lost_rights: lost, impact, ..SaveError::default() })
+            .await;
+    }
+    match call.run_as_action("system/setPolicy", update).await {
         Ok(PolicyUpdateOutcome::Done) => {
             Ok(Flash { action, subject: "", count: 1 }.redirect_to(call, &url(&name)))
         }
         Ok(PolicyUpdateOutcome::Conflict(current)) => {
-            let texts =
-                current.as_ref().map(|current| convert::differences(&current.fields, &dry_run.policy.fields));
-            let version =
-                EditConflict { is_deleted: current.is_none(), differences: texts.unwrap_or_default() };
-            draft.original = current.map_or_else(String::new, |current| export([current.as_ref()]));
-            redisplay_form(call, draft, SaveError { conflict: Some(version), ..SaveError::default() }).await
+            show_conflict(call, draft, current, &dry_run.policy).await
         }
-        Err(Failure::Refused { refusal, .. }) => {
-            redisplay_form(
-                call,
-                draft,
-                SaveError { problem: Some(problem_text(&refusal)), ..SaveError::default() },
-            )
-            .await
-        }
-        Err(other) => Err(other),
+        Err(failure) => show_refusal(call, draft, failure).await,
     }
+}
+
+async fn show_conflict(
+    call: &Call,
+    mut draft: Draft,
+    current: Option<Arc<Policy>>,
+    edited: &Policy,
+) -> Result<Reply, Failure> {
+    let texts = current.as_ref().map(|current| convert::differences(&current.fields, &edited.fields));
+    let version = EditConflict { is_deleted: current.is_none(), differences: texts.unwrap_or_default() };
+    draft.original = current.map_or_else(String::new, |current| export([current.as_ref()]));
+    redisplay_form(call, draft, SaveError { conflict: Some(version), ..SaveError::default() }).await
+}
+
+async fn show_refusal(call: &Call, draft: Draft, failure: Failure) -> Result<Reply, Failure> {
+    let Failure::Refused { refusal, .. } = &failure else { return Err(failure) };
+    redisplay_form(call, draft, SaveError { problem: Some(problem_text(refusal)), ..SaveError::default() })
+        .await
 }
 
 async fn redisplay_form(call: &Call, draft: Draft, save_error: SaveError) -> Result<Reply, Failure> {
@@ -271,6 +293,12 @@ async fn form(
         scopes: &Scope::ALL.map(Scope::name),
         errors: &errors,
         problem: save_error.problem.as_deref(),
+        impact: save_error.impact.as_ref(),
+        pending_action: call
+            .params
+            .text("action")
+            .filter(|action| matches!(*action, "on" | "off"))
+            .unwrap_or("save"),
         conflict: save_error.conflict.as_ref(),
         lost_rights: &save_error.lost_rights,
         dry_run: &DryRun { user: &draft.user, client: &draft.client, result: &dry_run },

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::policy::Scope;
 
@@ -15,7 +16,7 @@ use crate::admin::tokens::view::search;
 use crate::components::form::url_encode;
 use crate::components::role::role_label;
 use crate::components::status::StatusStyle;
-use crate::components::{Form, Icon, Note, Tone, button, hidden_input};
+use crate::components::{Form, Icon, Note, Tone, button, hidden_input, impact};
 
 pub(crate) const POLICIES_PATH: &str = "/manage/policies";
 pub(crate) const NEW_POLICY_PATH: &str = "/manage/policies/new";
@@ -244,6 +245,7 @@ pub(crate) fn confirm_removal(
     version: &str,
     csrf: &str,
     lost: &LostRights,
+    impact: Option<&Impact>,
 ) -> Markup {
     let address = url(&policy.name);
     let conditions = policy.conditions_summary(language);
@@ -266,7 +268,8 @@ pub(crate) fn confirm_removal(
         ),
         buttons: Some(buttons),
     };
-    html! { div.rule { (lost_rights::warning(language, lost)) (note.banner()) } }
+    let impact = impact.map(|impact| impact::render(language, impact)).unwrap_or_default();
+    html! { div.rule { (lost_rights::warning(language, lost)) (impact) (note.banner()) } }
 }
 
 /// Renders the button that undoes enabling or disabling a policy. The button has no effect if the policy no longer

@@ -3,20 +3,22 @@
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
+use tessera_api_ops::impact::unless_refused;
 use tessera_core::decide::tokens::show::ShowTokens;
-use tessera_core::decide::users::realm::{DelRealm, RealmView, SetDefaultRealm};
+use tessera_core::decide::users::realm::{DelRealm, RealmView, SetDefaultRealm, SetRealm};
 use tessera_core::decide::users::realm_aliases::ChangeRealmAliases;
 use tessera_core::decide::users::resolver_overview::{GetResolverOverview, ResolverOverview};
 use tessera_core::decision::Refusal;
 use tessera_core::resolver_name::name_of;
 use tessera_core::user::{RealmName, ResolverSpec};
 
-use super::view::{Member, RealmPage};
+use super::view::{Member, PendingChange, RealmPage};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::resolvers::fields;
 use crate::admin::resolvers::handler::{extract_refusal, other_resolvers, set_realm};
 use crate::admin::resolvers::view::{ResolverType, realm_url};
+use crate::components::impact::is_unreviewed;
 use crate::layout::Section;
 
 pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
@@ -25,7 +27,8 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let overview = call.run_as_action("system/getResolvers", GetResolverOverview::default()).await?;
     let realm = overview.realms.iter().find(|realm| realm.name == name);
     let realm = realm.ok_or_else(|| Refusal::NotFound(format!("realm {name} not found")))?;
-    let problem = match call.params.text("action") {
+    let pending = unreviewed_change(&call, realm, &overview).await?;
+    let problem = match call.params.text("action").filter(|_| pending.is_none()) {
         None => None,
         Some(action) => match run_action(&call, action, realm, &overview).await {
             Ok(reply) => return Ok(reply),
@@ -35,6 +38,10 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let removal = match call.params.text("ask") {
         Some("remove") if problem.is_none() => Some(count_tokens(&call, &ctx, &name).await?),
         _ => None,
+    };
+    let deletion_impact = match removal.is_some() && ctx.has_right("system/write") {
+        true => unless_refused(&call, DelRealm { realm: Some(name.to_string()) }).await?,
+        false => None,
     };
     let members: Vec<Member> = realm.resolvers.iter().map(|spec| to_realm_member(spec, &overview)).collect();
     let member_names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
@@ -46,12 +53,35 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         is_default: realm.default,
         is_admin_realm: realm.admin,
         delete_confirmation: removal,
+        deletion_impact,
+        pending,
         problem: problem.as_deref(),
         may_change: ctx.has_right("system/write"),
         may_list_users: ctx.has_right("admin/userlist"),
         csrf: &ctx.csrf,
     };
     Ok(ctx.page_with_flash(&call, name.as_str(), &page.render(ctx.language)))
+}
+
+async fn unreviewed_change<'a>(
+    call: &'a Call,
+    realm: &RealmView,
+    overview: &ResolverOverview,
+) -> Result<Option<PendingChange<'a>>, Failure> {
+    let [action, resolver] = ["action", "store"].map(|name| call.params.text(name).unwrap_or_default());
+    let name = Some(realm.name.to_string());
+    let impact = match action {
+        "default" => unless_refused(call, SetDefaultRealm { realm: name }).await?,
+        "no-default" => unless_refused(call, SetDefaultRealm::default()).await?,
+        "up" | "out" | "add" => {
+            let specs = edit_members(action, resolver, realm, overview);
+            let list = specs.iter().map(|spec| spec.as_str()).collect::<Vec<_>>().join(",");
+            unless_refused(call, SetRealm { realm: name, resolvers: Some(list) }).await?
+        }
+        _ => None,
+    };
+    let impact = impact.filter(|impact| is_unreviewed(impact, &call.params));
+    Ok(impact.map(|impact| PendingChange { action, resolver, impact }))
 }
 
 fn to_realm_member(spec: &ResolverSpec, overview: &ResolverOverview) -> Member {

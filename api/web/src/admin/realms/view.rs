@@ -3,19 +3,28 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::impact::Impact;
 use tessera_core::user::RealmName;
 
 use crate::admin::resolvers::view::{
     ResolverType, breadcrumb_nav, reachability_badge, realm_url, resolver_url,
 };
 use crate::components::form::{dropdown, hidden_input, url_encode};
-use crate::components::{Form, Icon, Note, Tone, button};
+use crate::components::{Form, Icon, Note, Tone, button, impact};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Member {
     pub(crate) name: String,
     pub(crate) kind: ResolverType,
     pub(crate) is_reachable: bool,
+}
+
+/// A submitted change that waits for the administrator to confirm its impact.
+#[derive(Clone, Debug)]
+pub(crate) struct PendingChange<'a> {
+    pub(crate) action: &'a str,
+    pub(crate) resolver: &'a str,
+    pub(crate) impact: Impact,
 }
 
 #[derive(Clone, Debug)]
@@ -30,6 +39,8 @@ pub(crate) struct RealmPage<'a> {
     pub(crate) is_admin_realm: bool,
     /// `Some` if the delete confirmation is shown. Holds the token count if the administrator may view it.
     pub(crate) delete_confirmation: Option<Option<u64>>,
+    pub(crate) deletion_impact: Option<Impact>,
+    pub(crate) pending: Option<PendingChange<'a>>,
     pub(crate) problem: Option<&'a str>,
     pub(crate) may_change: bool,
     pub(crate) may_list_users: bool,
@@ -56,12 +67,22 @@ impl RealmPage<'_> {
                 @if let Some(problem) = self.problem {
                     (Note { tone: Tone::Error, title: language.say("The action failed", "Aktion fehlgeschlagen"), text: problem, buttons: None }.inline())
                 }
+                @if let Some(change) = &self.pending { (self.confirmation(language, change)) }
                 @if let Some(tokens) = self.delete_confirmation { (self.render_dialog(language, tokens)) } @else {
                     (self.resolver_list(language))
                     @if !self.is_admin_realm { (self.alias_list(language)) }
                 }
             }
         }
+    }
+
+    fn confirmation(&self, language: Language, change: &PendingChange<'_>) -> Markup {
+        let buttons = html! {
+            (hidden_input("store", change.resolver))
+            button.button.stop name="action" value=(change.action) { (language.say("Save anyway", "Trotzdem speichern")) }
+            (button("", &realm_url(self.name), None, language.say("Cancel", "Abbrechen")))
+        };
+        self.form("", &impact::confirmation(language, &change.impact, &buttons))
     }
 
     const fn description(&self, language: Language) -> &'static str {
@@ -216,6 +237,7 @@ impl RealmPage<'_> {
             &html! {
                 h2 { (say!(language, "Delete the realm {name}?", "Den Realm {name} löschen?")) }
                 p { (token_note) @if tokens != Some(0) { (disabled_note) } (resolver_note) }
+                @if let Some(found) = &self.deletion_impact { (impact::render(language, found)) }
                 div.buttons {
                     button.button.stop name="action" value="remove" { (language.say("Delete", "Löschen")) }
                     (button("", &realm_url(name), None, language.say("Cancel", "Abbrechen")))
