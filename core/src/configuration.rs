@@ -11,6 +11,7 @@ use crate::facts::API_KEY_RESOLVER_SPEC;
 use crate::facts::ResolverRef;
 use crate::message::Providers;
 use crate::policy::condition::user::UserCondition;
+use crate::policy::radius_reply::RadiusReply;
 use crate::policy::unknown_realms::KnownRealms;
 use crate::policy::{PolicyChanges, PolicySet};
 use crate::radius_client::RadiusClientEntry;
@@ -98,7 +99,7 @@ impl Configuration {
         configuration.protection = ProtectionSettings::new(&configuration.settings);
         configuration.time_zone = configuration.settings.policy_time_zone();
         let max_age = configuration.settings.user_cache_seconds();
-        let attributes = configuration.policies.attributes();
+        let attributes = configuration.user_attributes();
         for source in configuration.sources.values_mut() {
             source.max_age = max_age;
             source.attributes = Arc::clone(&attributes);
@@ -106,11 +107,22 @@ impl Configuration {
         configuration
     }
 
+    /// Returns the sorted user attributes that policies and the replies of applications use.
+    fn user_attributes(&self) -> Arc<[Box<str>]> {
+        let mut names: BTreeSet<Box<str>> = self.policies.attributes().iter().cloned().collect();
+        for reply in self.applications.values().flat_map(|application| &application.record.replies) {
+            names.extend(
+                RadiusReply::parse(&reply.attributes).iter().flat_map(RadiusReply::fields).map(Box::from),
+            );
+        }
+        names.into_iter().collect()
+    }
+
     #[must_use]
     pub fn with_policy_changes(&self, changes: &PolicyChanges) -> Self {
         let mut preview = Self { policies: self.policies.with_changes(changes), ..self.clone() };
         // Resolvers fetch only the attributes that policy conditions use, so add any that the changed policies need.
-        let (now, after) = (self.policies.attributes(), preview.policies.attributes());
+        let (now, after) = (self.user_attributes(), preview.policies.attributes());
         let both: BTreeSet<&Box<str>> = now.iter().chain(after.iter()).collect();
         if both.len() > now.len() {
             let attributes: Arc<[Box<str>]> = both.into_iter().cloned().collect();

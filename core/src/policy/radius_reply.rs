@@ -75,7 +75,7 @@ impl RadiusReply {
     }
 
     /// Returns the user attributes that must be fetched from the resolver.
-    pub(super) fn fields(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn fields(&self) -> impl Iterator<Item = &str> {
         let fields = self.0.iter().filter_map(|template| Some(template.placeholder.as_ref()?.field.as_str()));
         fields.map(|field| if field == GROUPS { MEMBER_OF } else { field })
     }
