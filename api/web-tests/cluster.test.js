@@ -89,7 +89,7 @@ test("a leader failure between clicks causes no error page or duplicate action",
     await pressWithoutLeader("Sign in", "failed attempts in a row");
     await pressWithoutLeader("Unlock", `${serial} unlocked`);
     await admin.press("Report lost");
-    await pressWithoutLeader("Replace", "The lost token is disabled");
+    await pressWithoutLeader("Confirm the loss", "The lost methods are disabled");
     const { rows } = await cluster.request("/audit/search", { serial, action: "admin/%" });
     const actions = rows.map(({ cell }) => cell[ACTION]);
     assert.deepEqual(actions, ["admin/init", "admin/set", "admin/reset", "admin/losttoken"]);

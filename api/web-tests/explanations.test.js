@@ -72,7 +72,7 @@ test("a temporary password's end date names the month and the zone", async () =>
   await fixtures.enroll("hmac", "LOST", "carla");
   await open("/manage/tokens/LOST?ask=lost");
   await page.locator("select[name=type]").selectOption("password");
-  await admin.press("Replace$");
+  await admin.press("Confirm the loss");
   await admin.expectText(/until \d+ [A-Z][a-z]{2} \d{4} \d\d:\d\d \(America\/New_York\)/);
 });
 

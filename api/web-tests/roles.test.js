@@ -72,7 +72,7 @@ test("a new help desk finishes a lost-phone call", async () => {
 
   const helen = await signIn("helen", `/manage/users/${REALM}/alice`);
   await helen.press("Lost phone");
-  await helen.press("Replace");
+  await helen.press("Confirm the loss");
   const link = await helen.page.getByText("/selfservice/link").textContent();
   const alice = await open(link.slice(site.length));
   await alice.press("Get started");

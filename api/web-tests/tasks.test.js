@@ -37,7 +37,7 @@ const TASKS = [
     async run(admin, login) {
       await admin.search(login);
       await admin.press("Lost phone");
-      await admin.press("Replace");
+      await admin.press("Confirm the loss");
       await admin.expectText(/This password replaces the code/);
     },
     async then(login, serial) {

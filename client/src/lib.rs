@@ -127,7 +127,7 @@ pub use self_enrollment::SelfEnrollment;
 pub use session::Session;
 pub use sink::{Sink, SinkChange, SinkTest};
 pub use tls::tls_config;
-pub use token::{InitRequest, InitResult, LostToken, TokenSelector};
+pub use token::{InitRequest, InitResult, LostDevice, LostDeviceOptions, LostToken, TokenSelector};
 pub use token_import::{ImportLine, ImportRow};
 pub use token_list::{ShowRequest, TokenPage, TokenRow};
 pub use token_lookup::{OtpMoment, OtpOwner, TokenChallenge};

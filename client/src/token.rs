@@ -138,6 +138,18 @@ impl InitResult {
     }
 }
 
+/// Options for [`Client::replace_lost_device`].
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LostDeviceOptions {
+    /// Serials of the owner's other tokens on the same device.
+    pub also: Vec<String>,
+    /// Shortens the replacement's validity.
+    pub valid_hours: Option<u32>,
+    /// Limits the replacement's successful logins.
+    pub max_logins: Option<u32>,
+}
+
 /// The replacement for a lost token. `Debug` does not show the password.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
@@ -151,6 +163,18 @@ pub struct LostToken {
     /// When the replacement expires (inclusive), as `DD/MM/YY HH:MM`.
     #[serde(deserialize_with = "lenient::string")]
     pub end_date: String,
+}
+
+/// The result of [`Client::replace_lost_device`].
+#[derive(Debug, Clone, Deserialize)]
+#[non_exhaustive]
+pub struct LostDevice {
+    /// The temporary token.
+    #[serde(flatten)]
+    pub replacement: LostToken,
+    /// Whether the server applied any [`LostDeviceOptions`]. LinOTP and earlier versions ignore them.
+    #[serde(default)]
+    pub options_applied: bool,
 }
 
 impl fmt::Debug for LostToken {
@@ -270,7 +294,28 @@ impl Client {
         serial: &str,
         replacement: &str,
     ) -> Result<LostToken, ClientError> {
-        self.post("/admin/losttoken", &[("serial", serial), ("type", replacement)]).await?.into_value()
+        Ok(self.replace_lost_device(serial, replacement, &LostDeviceOptions::default()).await?.replacement)
+    }
+
+    /// Like [`Self::replace_lost_token`], for a device with several tokens or a limited replacement. Check
+    /// [`LostDevice::options_applied`].
+    ///
+    /// # Errors
+    /// As for [`Self::replace_lost_token`], or if the tokens have different owners.
+    pub async fn replace_lost_device(
+        &self,
+        serial: &str,
+        replacement: &str,
+        options: &LostDeviceOptions,
+    ) -> Result<LostDevice, ClientError> {
+        let extensions = [
+            ("also", (!options.also.is_empty()).then(|| options.also.join(","))),
+            ("valid_hours", options.valid_hours.map(|hours| hours.to_string())),
+            ("max_logins", options.max_logins.map(|logins| logins.to_string())),
+        ];
+        let mut parameters = vec![("serial", serial), ("type", replacement)];
+        parameters.extend(extensions.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))));
+        self.post("/admin/losttoken", &parameters).await?.into_value()
     }
 
     /// Replaces the realms of a token (`/admin/tokenrealm`).

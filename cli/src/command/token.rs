@@ -10,6 +10,7 @@ mod invite;
 mod lifecycle;
 mod list;
 mod lookup;
+mod lost;
 mod next_otps;
 mod program;
 mod properties;
@@ -25,7 +26,6 @@ use tessera_core::record::TokenType;
 use self::lifecycle::{Change, Selection};
 use super::connection::Connection;
 use super::suggested_values::SuggestedValues;
-use super::timestamp;
 use crate::exit::UsageError;
 use crate::output::{self, Format};
 
@@ -112,14 +112,7 @@ pub(crate) enum Token {
     #[command(
         after_help = "Examples:\n  tessera token lost OATH0001\n  tessera token lost OATH0001 --by sms"
     )]
-    Lost {
-        #[command(flatten)]
-        token: Serial,
-        /// Type of the replacement; falls back to a password if the owner has no email address or phone
-        /// number.
-        #[arg(long, value_name = "KIND", value_parser = ["password", "email", "sms"], default_value = "password")]
-        by: String,
-    },
+    Lost(lost::Lost),
     /// Set the PIN that is entered on the device (motp) or included in its responses (ocra2).
     #[command(name = "set-device-pin", after_help = "Example:\n  tessera token set-device-pin LSMO0001 6666")]
     SetDevicePin(properties::SetPin),
@@ -276,16 +269,7 @@ impl Token {
             Self::Unassign(selection) => selection.run(client, format, Change::Unassign).await,
             Self::Otp(otp) => otp.run(client, format).await,
             Self::Assign(assign) => assign.run(client, format).await,
-            Self::Lost { token: Serial { serial }, by } => {
-                let lost = client.replace_lost_token(&serial, &by).await?;
-                let (password, end) = (lost.password, lost.end_date);
-                let until = format!(
-                    "valid until {} UTC",
-                    timestamp::format_for_output(&end, timestamp::format_to_the_minute)
-                );
-                let value = json!({ "serial": lost.serial, "password": password, "end_date": end });
-                output::print_results(format, [lost.serial.as_str(), &password, &until], &value)
-            }
+            Self::Lost(lost) => lost.run(client, format).await,
             Self::SetDevicePin(set) => set.set_device_pin(client, format).await,
             Self::SetPin(set) => set.run_set_otp_pin(client, format).await,
             Self::Set(set) => set.run(client, format).await,

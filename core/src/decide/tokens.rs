@@ -12,7 +12,7 @@ pub(crate) mod key_counters;
 pub(crate) mod leaver_marks;
 pub mod lifecycle;
 pub mod list_challenges;
-pub(crate) mod lost_device;
+pub mod lost_device;
 pub mod losttoken;
 pub(crate) mod owner_notices;
 pub(crate) mod pending;

@@ -1,5 +1,10 @@
 //! Replacing a lost token.
 
+use std::num::NonZeroU32;
+
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::rights::token_selection::Selection;
+use tessera_core::decide::tokens::lifecycle::SetActive;
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{InfoValue, TokenType};
@@ -109,5 +114,44 @@ fn email_or_sms_token_replaces_the_lost_token() {
         let displayed = Some(replacement.password.expose()).filter(|text| text.starts_with("Please"));
         assert_eq!((replacement.token_type, displayed), expected, "{request:?}");
         assert_eq!(state.token("lostA").pin, state.token("A").pin);
+    }
+}
+
+#[test]
+fn each_new_password_works_for_the_chosen_number_of_logins() {
+    let mut state = alice_with_token();
+    let first = LostToken { max_logins: NonZeroU32::new(2), ..lost_token_request("A") };
+    let renewal = LostToken { also: vec!["lostA".into()], ..lost_token_request("A") };
+    for request in [first, renewal] {
+        let pass = format!("pin{}", state.run(&request).unwrap().password.expose());
+        assert_eq!([(); 3].map(|()| check(&mut state, "alice", &pass)), [true, true, false]);
+    }
+}
+
+#[test]
+fn validity_can_be_shortened_but_not_extended() {
+    for (hours, end) in [(8, "22/11/26 04:30"), (u32::MAX, "01/12/26 23:59")] {
+        let request = LostToken { valid_hours: NonZeroU32::new(hours), ..lost_token_request("A") };
+        assert_eq!(alice_with_token().run(&request).unwrap().end_date, end);
+    }
+}
+
+#[test]
+fn tokens_of_one_device_are_lost_together_and_enabled_only_by_serial() {
+    let mut state = alice_with_token();
+    for (serial, digit, user) in [("B", "1", "alice"), ("C", "2", "alice"), ("N", "3", "")] {
+        enroll(&mut state, &init(serial, &digit.repeat(40), "pin", user));
+    }
+    let active = |state: &TestState| ["A", "B", "C"].map(|serial| state.token(serial).active);
+    let with = |serial: &str| LostToken { also: vec![serial.into()], ..lost_token_request("A") };
+    assert!(matches!(state.run(&with("N")), Err(Refusal::Conflict(_))));
+    assert_eq!(active(&state), [true; 3]);
+    state.run(&with("B")).unwrap();
+    let by_user = Selection { user: UserParams::login("alice"), ..Selection::default() };
+    for (selection, is_enabled) in
+        [(by_user, false), (Selection::serial("*"), false), (Selection::serial("B"), true)]
+    {
+        state.run(&SetActive { selection, active: true }).unwrap();
+        assert_eq!(active(&state), [false, is_enabled, true]);
     }
 }

@@ -298,10 +298,17 @@ fn the_help_desk_replaces_a_lost_token_with_a_link_at_the_token_limit() {
     enroll(&mut state, "B", "bob").unwrap();
     add(&mut state, "helen", role("helpdesk", "corp")).unwrap();
     as_local(&mut state, "helen");
-    let invitation = state.run(&ReplaceByLink("B".into())).unwrap();
+    let invitation = state.run(&ReplaceByLink { serial: "B".into(), also: Vec::new() }).unwrap();
     let (lost, new) = (state.token("B"), state.token(invitation.serial.as_str()));
     assert!(!lost.active);
     assert_eq!((&new.owner, &new.pin), (&lost.owner, &lost.pin));
+    state.change_token(invitation.serial.as_str(), |token| {
+        token.active = true;
+        token.info.clone_from(&lost.info);
+        token.info.remove("reported_lost");
+    });
+    state.run(&ReplaceByLink { serial: invitation.serial, also: Vec::new() }).unwrap();
+    assert_eq!(state.token("B"), lost, "an earlier loss is neither counted nor changed");
 }
 
 #[test]

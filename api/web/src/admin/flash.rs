@@ -104,11 +104,12 @@ pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Opti
         "unassign" => ("unassigned", "nicht mehr zugewiesen", ""),
         "assign" => ("assigned", "zugewiesen", ""),
         // No opposite: these actions affect all of a user's tokens, whose previous states may have differed.
-        "unblock" => ("enabled", "aktiviert", ""),
+        "unblock" | "found" => ("enabled", "aktiviert", ""),
         "block" => ("no longer has a usable token", "hat kein nutzbares Token mehr", ""),
         "sign-out" => ("was signed out everywhere", "wurde überall abgemeldet", ""),
         "unblock-source" => ("is no longer blocked", "ist nicht mehr blockiert", ""),
         "remove" => ("deleted", "gelöscht", ""),
+        "lost" => ("reported lost", "als verloren gemeldet", ""),
         "purge" => ("purged", "endgültig gelöscht", ""),
         "pin" => ("has a new PIN", "hat eine neue PIN", ""),
         "edit" => ("changed", "geändert", ""),

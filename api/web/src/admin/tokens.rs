@@ -5,6 +5,7 @@ mod bulk;
 mod detail;
 pub(crate) mod handler;
 pub(crate) mod link_page;
+pub(crate) mod lost;
 pub(crate) mod row;
 mod search;
 pub(crate) mod view;

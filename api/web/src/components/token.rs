@@ -66,6 +66,7 @@ pub(crate) enum State {
     Ready,
     Locked,
     Disabled,
+    Lost,
     /// Past its validity period or usage limit.
     Expired,
     NotYetValid,
@@ -90,6 +91,7 @@ impl State {
             Self::Ready => ("Ready", "Bereit"),
             Self::Locked => ("Locked", "Gesperrt"),
             Self::Disabled => ("Disabled", "Deaktiviert"),
+            Self::Lost => ("Lost", "Verloren"),
             Self::Expired => ("Expired", "Abgelaufen"),
             Self::NotYetValid => ("Not valid yet", "Noch nicht gültig"),
             Self::Unpaired => ("Setup incomplete", "Nicht eingerichtet"),
@@ -106,7 +108,7 @@ impl State {
             Self::Ready => StatusStyle::Healthy,
             Self::Locked | Self::Corrupt | Self::Expired | Self::Forbidden => StatusStyle::Error,
             Self::Disabled | Self::Unassigned | Self::NotYetValid | Self::Unpaired => StatusStyle::Off,
-            Self::ExpiresIn(_) => StatusStyle::Warn,
+            Self::ExpiresIn(_) | Self::Lost => StatusStyle::Warn,
             Self::NeverUsed => StatusStyle::New,
         };
         style.badge(&self.text(language))

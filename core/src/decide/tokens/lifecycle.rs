@@ -9,6 +9,7 @@ use super::enrollment_policies::{
     EnrollmentScope, PinStorage, check_enable_limits, check_owner_limits, check_realm_limits, random_pin,
     stored_pin,
 };
+use super::lost_device::is_lost;
 use super::revocation::user::block;
 use super::revocation::{allow_pairing, revoke_inactive};
 use super::trust::required;
@@ -17,7 +18,9 @@ use super::verify_enrollment::activate;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, queue_key, tokens_of};
 use crate::decide::pin::store_device_pin;
-use crate::decide::rights::token_selection::{ChangeCount, ChangesTokens, Selection, audit_tokens};
+use crate::decide::rights::token_selection::{
+    ChangeCount, ChangesTokens, Selection, audit_serials, audit_tokens,
+};
 use crate::decide::rights::{
     require_permission_for_selection, require_permission_for_tokens, require_smart_card_access, require_user,
 };
@@ -39,7 +42,7 @@ pub struct Remove {
 /// `admin/enable` and `admin/disable`. The count includes tokens that were already in that state.
 ///
 /// Disabling by user also ends all of the user's sessions and invalidates their enrollment links, even if the user has
-/// no tokens.
+/// no tokens. A lost token is enabled only by its exact serial.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SetActive {
     pub selection: Selection,
@@ -174,8 +177,11 @@ impl Request for SetActive {
         {
             existing_token(cx, serial)?;
         }
-        let serials = selected.serials;
+        let mut serials = selected.serials;
         if self.active {
+            if self.selection.exact_serial().is_none() {
+                skip_lost_tokens(cx, &mut serials);
+            }
             check_enable_limits(cx, &serials)?;
         } else {
             undo_journal::record_repeated_disable(cx, &serials);
@@ -195,6 +201,15 @@ impl Request for SetActive {
             }
         }
         Ok(self.selection.count(serials.len()))
+    }
+}
+
+fn skip_lost_tokens(cx: &mut Context<'_>, serials: &mut Vec<Serial>) {
+    let selected = serials.len();
+    serials.retain(|serial| !cx.view.token(serial).is_some_and(|token| is_lost(&token)));
+    if serials.len() < selected {
+        audit_serials(cx, serials);
+        cx.note(&format!("lost tokens left disabled: {}", selected - serials.len()));
     }
 }
 

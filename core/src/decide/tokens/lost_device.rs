@@ -4,15 +4,63 @@ use std::collections::BTreeSet;
 
 use super::revocation::revoke_inactive;
 use super::undo_journal;
-use crate::context::{Context, UNDO_LEVEL, format_level};
+use crate::context::{Context, Request, UNDO_LEVEL, format_level};
 use crate::decide::rights::device_routes::{ForwardTokens, duplicates_of};
+use crate::decide::rights::require_permission_for_tokens;
+use crate::decide::rights::token_selection::audit_tokens;
 use crate::decide::stored::tokens::change_token;
-use crate::decision::Stop;
+use crate::decision::{Refusal, Stop};
 use crate::otp_key::OtpKeys;
+use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, InfoValue, Record, TokenV1};
 use crate::token_info::{self, FORWARD_SERIAL, LOST};
-use crate::user::Serial;
+use crate::user::{Serial, UNIQUE_ID_LENGTH};
 use crate::view::TokenChange;
+
+/// Disables the tokens on a lost device without replacing them.
+#[derive(Clone, Debug)]
+pub struct ReportLost {
+    pub serial: Serial,
+    /// The owner's other tokens on the same device.
+    pub also: Vec<Serial>,
+}
+
+impl Request for ReportLost {
+    type Reply = ();
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        revoke_all(cx, &self.serial, &self.also)?;
+        cx.audit.success = true;
+        Ok(())
+    }
+}
+
+/// Revokes one user's tokens on behalf of an administrator, and returns their serials.
+pub(super) fn revoke_all(cx: &mut Context<'_>, lost: &Serial, also: &[Serial]) -> Result<Vec<Serial>, Stop> {
+    let others: BTreeSet<&Serial> = also.iter().filter(|serial| *serial != lost).collect();
+    let serials: Vec<Serial> = [lost].into_iter().chain(others).cloned().collect();
+    require_permission_for_tokens(cx, &admin::LOST_TOKEN, &serials)?;
+    // The owner is named first, since tokens in different realms would leave the row without one.
+    audit_tokens(cx, std::slice::from_ref(lost))?;
+    audit_tokens(cx, &serials)?;
+    let owner = cx.existing_token(lost)?.owner.clone();
+    for serial in &serials {
+        let other = cx.existing_token(serial)?.owner.clone();
+        let is_same_person = owner.as_ref().zip(other).is_some_and(|(owner, other)| {
+            *owner == other
+                || (owner.user_id == other.user_id && other.user_id.as_str().len() >= UNIQUE_ID_LENGTH)
+        });
+        if serial != lost && !is_same_person {
+            return Err(Refusal::Conflict(format!("tokens {lost} and {serial} have different owners")).into());
+        }
+        revoke(cx, serial)?;
+    }
+    Ok(serials)
+}
+
+pub(crate) fn is_lost(token: &TokenV1) -> bool {
+    !token.active && token.info.contains_key(LOST)
+}
 
 /// Disables a lost token, its target if it forwards, the owner's tokens with the same key, and all tokens that forward
 /// to any of them. This cannot be undone, except by enabling each token.

@@ -3,6 +3,7 @@
 use crate::decide::foreign_pin;
 use crate::decide::messages::compose::{Recipient, providers};
 use crate::record::{Channel, InfoValue, Pin, TokenType, TokenV1};
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use super::enroll::store;
@@ -34,6 +35,12 @@ pub struct LostToken {
     pub email: Option<String>,
     /// Overrides the owner's mobile number.
     pub mobile: Option<String>,
+    /// The owner's other tokens on the same device.
+    pub also: Vec<Serial>,
+    /// Shortens the validity that `lostTokenValid` allows.
+    pub valid_hours: Option<NonZeroU32>,
+    /// Limits the successful logins. `None` keeps the limit of an earlier replacement.
+    pub max_logins: Option<NonZeroU32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,6 +80,7 @@ fn replacement_rules(cx: &mut Context<'_>, lost: &TokenV1) -> Result<Replacement
 
 const DEFAULT_LENGTH: u32 = 10;
 const DEFAULT_DAYS: u64 = 10;
+const HOUR: u64 = 3600;
 const DAY: u64 = 86_400;
 
 impl Request for LostToken {
@@ -105,6 +113,11 @@ impl Request for LostToken {
         }
         let end = expiry_time(validity, cx.facts.now)
             .ok_or_else(|| Refusal::Conflict("lostTokenValid is too large".to_owned()))?;
+        let end = self
+            .valid_hours
+            .map_or(end, |hours| end.min(cx.facts.now.plus_seconds(u64::from(hours.get()) * HOUR)));
+        // This comes first, because `also` may name the earlier replacement that is about to be renewed.
+        lost_device::revoke_all(cx, &lost_serial, &self.also)?;
         cx.intent = TokenIntent::Replacement(lost_serial.clone());
         let end_date = format_validity(end);
         let copies_pin = lost.token_type != TokenType::Spass;
@@ -113,9 +126,11 @@ impl Request for LostToken {
             token.description = format!("temporary replacement for {lost_serial}").into();
             token.pin = pin.unwrap_or_default();
             token.info.insert("validity_period_end".into(), InfoValue::Text(end_date.as_str().into()));
+            if let Some(logins) = self.max_logins {
+                token.info.insert("count_auth_success_max".into(), InfoValue::Integer(logins.get().into()));
+            }
         })?;
         cx.note(&format!("replaced by {serial}"));
-        lost_device::revoke(cx, &lost_serial)?;
         cx.audit.success = true;
         let token_type = token_type.stored_name();
         Ok(Replacement { serial, token_type, password: display_text, end_date, valid_until: end, copies_pin })
@@ -199,6 +214,7 @@ fn replace(
     draft.token.owner.clone_from(&lost.owner);
     draft.token.realms.clone_from(&lost.realms);
     cx.may_clear_realms = true;
+    draft.usage.count_auth_success = None;
     change(&mut draft.token);
     store(cx, draft)?;
     clear_failures(cx, serial);

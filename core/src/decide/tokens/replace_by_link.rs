@@ -12,14 +12,18 @@ use crate::decide::rights::{granted_realms, require_permission_for_tokens};
 use crate::decide::stored::tokens::change_token;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::record::{Pin, TokenType};
+use crate::record::{IndexKey, Key, Pin, TokenType};
 use crate::resolver_name::name_of;
 use crate::token::init::Init;
 use crate::user::{Serial, TransactionId};
 
 /// Disables a lost token and sends its owner a link for a new token with the same PIN.
 #[derive(Clone, Debug)]
-pub struct ReplaceByLink(pub Serial);
+pub struct ReplaceByLink {
+    pub serial: Serial,
+    /// The owner's other tokens on the same device.
+    pub also: Vec<Serial>,
+}
 
 impl Request for ReplaceByLink {
     type Reply = Invitation;
@@ -29,7 +33,7 @@ impl Request for ReplaceByLink {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Invitation, Stop> {
-        let serial = &self.0;
+        let serial = &self.serial;
         require_permission_for_tokens(cx, &admin::LOST_TOKEN, std::slice::from_ref(serial))?;
         let lost = cx.existing_token(serial)?;
         let owner = resolve_owner_for_change(cx, &lost)?
@@ -41,7 +45,7 @@ impl Request for ReplaceByLink {
             let problem = format!("token {serial} is in none of its owner's realms; set its realms first");
             return Err(Refusal::Conflict(problem).into());
         }
-        lost_device::revoke(cx, serial)?;
+        let mut serials = lost_device::revoke_all(cx, serial, &self.also)?;
 
         let keeps_type = matches!(lost.token_type, TokenType::Fido2 | TokenType::Push | TokenType::Qr);
         let user = UserParams {
@@ -54,10 +58,20 @@ impl Request for ReplaceByLink {
             token_type: keeps_type.then(|| lost.token_type.name().to_owned()),
             ..Init::default()
         };
-        // The lost token must not count towards its owner's token limit.
-        change_token(cx, serial, |token| token.owner = None);
+        // Lost tokens, including those of earlier losses, must not count towards the owner's token limit.
+        let mut uncounted = Vec::new();
+        for key in cx.view.index(&IndexKey::TokensOfOwner(owner.owner.clone())) {
+            if let Key::Token(other) = key
+                && cx.view.token(&other).is_some_and(|token| lost_device::is_lost(&token))
+            {
+                change_token(cx, &other, |token| token.owner = None);
+                uncounted.push(other);
+            }
+        }
         let invitation = Invite { token, send_email: true }.decide(cx)?;
-        change_token(cx, serial, |token| token.owner.clone_from(&lost.owner));
+        for other in &uncounted {
+            change_token(cx, other, |token| token.owner = Some(owner.owner.clone()));
+        }
         // Copy the old PIN, unless a policy has already set a random one. Never copy the PIN of a `spass` token,
         // because that PIN is the secret that was lost.
         let has_pin = cx.view.token(&invitation.serial).is_some_and(|token| token.pin != Pin::Unset);
@@ -66,7 +80,8 @@ impl Request for ReplaceByLink {
             change_token(cx, &invitation.serial, |token| token.pin = pin);
         }
         cx.intent = TokenIntent::Replacement(serial.clone());
-        audit_serials(cx, &[serial.clone(), invitation.serial.clone()]);
+        serials.push(invitation.serial.clone());
+        audit_serials(cx, &serials);
         Ok(invitation)
     }
 }

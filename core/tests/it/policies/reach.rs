@@ -90,7 +90,7 @@ fn assert_needs_r2(prepare: fn(&mut Site), request: &impl Request) {
 #[test]
 fn changing_who_logs_in_needs_the_permission_in_every_realm_of_the_token() {
     assert_needs_r2(share_with_r2, &lost("H1"));
-    assert_needs_r2(share_with_r2, &ReplaceByLink("H1".into()));
+    assert_needs_r2(share_with_r2, &ReplaceByLink { serial: "H1".into(), also: Vec::new() });
     assert_needs_r2(share_with_r2, &set_active("H1", true));
     assert_needs_r2(share_with_r2, &set("H1", TokenProperty::Pin("0".into())));
     assert_needs_r2(share_with_r2, &set("H1", TokenProperty::CountAuthSuccess(0)));
@@ -129,7 +129,7 @@ fn a_loss_revokes_every_route_to_the_device() {
         }
         site.state.run(&remove("REMOVED")).unwrap();
         if by_link {
-            site.state.run(&ReplaceByLink(serial.into())).unwrap();
+            site.state.run(&ReplaceByLink { serial: serial.into(), also: Vec::new() }).unwrap();
         } else {
             site.state.run(&lost(serial)).unwrap();
         }
@@ -181,7 +181,7 @@ cases! {
         site.state.add_realm("r12", &["res1"]);
         site.state.run(&set_active("H1", true)).unwrap_err();
         site.state.run(&lost("H1")).unwrap_err();
-        site.state.run(&ReplaceByLink("H1".into())).unwrap_err();
+        site.state.run(&ReplaceByLink { serial: "H1".into(), also: Vec::new() }).unwrap_err();
         assert!(!undo(&mut site, "H1"));
         site.check("hans", &pin_and_otp(0), false).check("hans@r12", &pin_and_otp(0), false);
         assert_eq!(site.check_s("H1", &pin_and_otp(0)), Ok(false));

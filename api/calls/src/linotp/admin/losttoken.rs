@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 use tessera_api_http::call::Call;
-use tessera_api_http::endpoint_doc::{Doc, ONE_SERIAL, OneOf, Text, optional, value};
+use tessera_api_http::endpoint_doc::{Doc, Number, ONE_SERIAL, OneOf, Text, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_core::decide::tokens::losttoken::{LostToken, Replacement};
@@ -21,6 +21,9 @@ struct LostTokenValue<'a> {
     end_date: &'a str,
     token_typ: &'static str,
     disable: u8,
+    /// Present if `also`, `valid_hours` or `max_logins` was applied. Earlier versions ignore them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    options_applied: Option<bool>,
 }
 
 pub(crate) const LOSTTOKEN: Doc =
@@ -31,6 +34,13 @@ pub(crate) const LOSTTOKEN: Doc =
                 optional("type", OneOf(&["password", "email", "sms"]), "replacement token type"),
                 optional("email", Text, "email address; defaults to the owner's"),
                 optional("mobile", Text, "phone number; defaults to the owner's"),
+                optional("also", Text, "Tessera extension: the owner's other lost serials, comma-separated"),
+                optional("valid_hours", Number, "Tessera extension: shortens the replacement's validity"),
+                optional(
+                    "max_logins",
+                    Number,
+                    "Tessera extension: limits the replacement's successful logins",
+                ),
             ],
         ])
         .differs_from_linotp(
@@ -42,12 +52,17 @@ pub(crate) const LOSTTOKEN: Doc =
 
 pub(crate) async fn losttoken(call: Call) -> Result<Reply, Failure> {
     let params = &call.params;
+    let also = params.text("also").unwrap_or_default().split(',').map(str::trim);
     let request = LostToken {
         serial: params.get_owned("serial"),
         kind: params.get_owned("type"),
         email: params.get_owned("email"),
         mobile: params.get_owned("mobile"),
+        also: also.filter(|serial| !serial.is_empty()).map(Into::into).collect(),
+        valid_hours: params.number("valid_hours")?,
+        max_logins: params.number("max_logins")?,
     };
+    let has_options = !request.also.is_empty() || request.valid_hours.or(request.max_logins).is_some();
     let Replacement { serial, token_type, password, end_date, copies_pin, .. } = call.run(request).await?;
     Ok(reply::value(LostTokenValue {
         serial: serial.as_str(),
@@ -59,5 +74,6 @@ pub(crate) async fn losttoken(call: Call) -> Result<Reply, Failure> {
         end_date: &end_date,
         token_typ: token_type,
         disable: 1,
+        options_applied: has_options.then_some(true),
     }))
 }

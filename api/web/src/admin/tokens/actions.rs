@@ -8,7 +8,6 @@ use tessera_api_http::params::{self, Params};
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, Reset, SetActive, Unassign};
-use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::resync::Resync;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
 use tessera_core::decide::tokens::set_validity::SetValidity;
@@ -89,19 +88,6 @@ pub(crate) async fn resync(call: &mut Call, serial: &str) -> Result<bool, Failur
         Resync { selection: Selection::serial(serial), otp1, otp2, challenges: None },
     )
     .await
-}
-
-pub(crate) async fn replace_lost_token(
-    call: &Call,
-    serial: &str,
-) -> Result<tessera_core::decide::tokens::losttoken::Replacement, Failure> {
-    let request = LostToken {
-        serial: Some(serial.to_owned()),
-        kind: call.params.get_owned("type"),
-        email: call.params.get_owned("email"),
-        mobile: call.params.get_owned("mobile"),
-    };
-    call.run_as_action("admin/losttoken", request).await
 }
 
 /// Saves the settings that differ from the stored ones.

@@ -8,7 +8,7 @@ use super::view::{Owner, TokenPermissions};
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::form::{checkbox, dropdown, text, url_encode};
 use crate::components::token::{State, TokenTypeLabel, last_token_notice, undo_notice};
-use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
+use crate::components::{Form, Icon, Timestamp, Tone, button, field, hidden_input};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Dialog {
@@ -16,7 +16,7 @@ pub(crate) enum Dialog {
     Closed,
     Pin,
     Edit,
-    Lost,
+    Found,
     TestCode,
     Resync,
     Assign,
@@ -27,7 +27,7 @@ impl Dialog {
     const ALL: [(Self, &'static str); 7] = [
         (Self::Pin, "pin"),
         (Self::Edit, "edit"),
-        (Self::Lost, "lost"),
+        (Self::Found, "found"),
         (Self::TestCode, "try"),
         (Self::Resync, "resync"),
         (Self::Assign, "assign"),
@@ -72,35 +72,15 @@ pub(crate) struct TokenDetail<'a> {
     pub(crate) undo_days: u32,
     pub(crate) fail_count: u32,
     pub(crate) created: Timestamp,
-    /// How many days of the audit log were searched for each key's last use, or `None` if the caller may not view the
     pub(crate) events: &'a RecentEvents,
     pub(crate) settings: &'a Settings,
     pub(crate) dialog: Dialog,
     pub(crate) problem: Option<&'a str>,
     pub(crate) realms: &'a [String],
     pub(crate) permissions: TokenPermissions,
-    pub(crate) has_public_url: bool,
     /// The return URL; empty for the token list.
     pub(crate) return_url: &'a str,
     pub(crate) csrf: &'a str,
-}
-
-fn replacement_options(language: Language, may_enroll: bool, has_public_url: bool) -> Markup {
-    let link = ("link", language.say("Send an enrollment link", "Einrichtungslink senden"));
-    let mut options = Vec::from_iter((may_enroll && has_public_url).then_some(link));
-    options.extend([
-        ("password", language.say("Temporary password", "Vorläufiges Passwort")),
-        ("sms", language.say("Temporary codes by SMS", "Vorläufig Codes per SMS")),
-        ("email", language.say("Temporary codes by email", "Vorläufig Codes per E-Mail")),
-    ]);
-    let help = match has_public_url {
-        true => "",
-        false => language.say(
-            "Enrollment links need a public URL, which an Owner sets under Self-service.",
-            "Einrichtungslinks brauchen eine öffentliche URL. Ein Inhaber legt sie unter Self-Service fest.",
-        ),
-    };
-    field("type", language.say("Replacement", "Ersatz"), help, None, &dropdown("type", &options, ""))
 }
 
 impl TokenDetail<'_> {
@@ -182,6 +162,10 @@ impl TokenDetail<'_> {
                 html! { (language.say("This token cannot be used until it is enabled.", "Dieses Token ist erst nach dem Aktivieren nutzbar.")) },
                 html! { @if enable { (self.action_button("main", "enable", language.say("Enable", "Aktivieren"))) } },
             ),
+            State::Lost => (
+                html! { (language.say("This token was reported lost and cannot be used.", "Dieses Token wurde als verloren gemeldet und ist nicht nutzbar.")) },
+                html! { @if enable { (self.dialog_link("", "found", language.say("It was found…", "Wiedergefunden…"))) } },
+            ),
             State::Unassigned => (
                 html! { (language.say("Assign this token to a user.", "Weisen Sie dieses Token einem Benutzer zu.")) },
                 html! { @if self.permissions.assign { (self.dialog_link("main", "assign", language.say("Assign…", "Zuweisen…"))) } },
@@ -198,7 +182,7 @@ impl TokenDetail<'_> {
         };
         let tone = match self.state {
             State::Locked | State::Expired | State::Corrupt => Tone::Error,
-            State::ExpiresIn(_) => Tone::Warn,
+            State::ExpiresIn(_) | State::Lost => Tone::Warn,
             State::Ready
             | State::Disabled
             | State::NotYetValid
@@ -316,14 +300,14 @@ impl TokenDetail<'_> {
                 ("main", "pin", language.say("Save", "Speichern")),
             ),
             Dialog::Edit => dialog_form(language.say("Settings", "Einstellungen"), "", &self.fields(language), ("main", "edit", language.say("Save", "Speichern"))),
-            Dialog::Lost => dialog_form(
-                language.say("Replace the lost token", "Das verlorene Token ersetzen"),
+            Dialog::Found => dialog_form(
+                language.say("Enable a lost token?", "Verlorenes Token aktivieren?"),
                 language.say(
-                    "The lost token is disabled immediately. A temporary replacement works for a few days.",
-                    "Das verlorene Token wird sofort deaktiviert. Ein vorläufiger Ersatz gilt einige Tage.",
+                    "Anyone who has the device can use it again. Continue only if its owner has it back, then delete any temporary replacement.",
+                    "Wer das Gerät hat, kann es dann wieder verwenden. Fahren Sie nur fort, wenn der Besitzer es zurückhat, und löschen Sie danach einen vorläufigen Ersatz.",
                 ),
-                &replacement_options(language, self.permissions.enroll, self.has_public_url),
-                ("main", "lost", language.say("Replace", "Ersetzen")),
+                &html! {},
+                ("stop", "found", language.say("Enable", "Aktivieren")),
             ),
             Dialog::TestCode => dialog_form(
                 language.say("Test a code", "Code testen"),
@@ -413,37 +397,3 @@ impl TokenDetail<'_> {
     }
 }
 
-/// Renders the temporary password for a lost token. It is shown only once.
-pub(crate) fn replacement_page(
-    language: Language,
-    serial: &str,
-    password: &str,
-    until: &str,
-    back: &str,
-) -> Markup {
-    let note = Note {
-        tone: Tone::Success,
-        title: language.say("The lost token is disabled", "Das verlorene Token ist deaktiviert"),
-        text: &if password.is_empty() {
-            say!(
-                language,
-                "Codes will be sent to the user until {until} (temporary token {serial}).",
-                "Bis {until} werden stattdessen Codes gesendet ({serial})."
-            )
-        } else {
-            say!(
-                language,
-                "This password replaces the code until {until} (temporary token {serial}). It will not be shown again.",
-                "Dieses Passwort ersetzt den Code bis {until}, als Token {serial}. Es wird nur einmal angezeigt."
-            )
-        },
-        buttons: None,
-    };
-    html! {
-        div.work.person {
-            (note.banner())
-            @if !password.is_empty() { p.secret.code { (password) } }
-            p { (button("main", back, None, language.say("Done", "Fertig"))) }
-        }
-    }
-}

@@ -6,25 +6,22 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
 use tessera_core::decide::admins::audit_access::VisibleTokenRows;
-use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
 use tessera_core::decide::tokens::show::{GroupCounts, ShowTokens, TokenRow};
 use tessera_core::decide::users::search::UserSearchHit;
 use tessera_core::decision::Refusal;
 use tessera_core::settings::LastAccess;
 use tessera_core::user::RealmName;
 
-use super::detail::{Dialog, TokenDetail, replacement_page};
-use super::link_page::link_page;
+use super::detail::{Dialog, TokenDetail};
 use super::row::{self, full_name, user_url};
 use super::search::Search;
 use super::view::{Filter, TokenPermissions, TokensPage, UserMatch};
-use super::{actions, bulk};
+use super::{actions, bulk, lost};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::form::problem_text;
 use crate::components::pager::{Pager, page_number};
-use crate::components::timestamp::format_absolute;
 use crate::components::token::token_url;
 use crate::layout::Section;
 
@@ -47,6 +44,10 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
 pub(crate) async fn detail_page(mut call: Call) -> Result<Reply, Failure> {
     let serial = call.path_param("serial").to_owned();
     let back = call.params.text("back").and_then(local_redirect).unwrap_or_default().to_owned();
+    if lost::handler::is_requested(&call) {
+        let back = if back.is_empty() { token_url(&serial) } else { back };
+        return Box::pin(lost::handler::page(&call, &[token(&call, &serial).await?], &back)).await;
+    }
     let Some(action) = call.params.get_owned("action") else {
         return render_page(&call, &serial, &back, None).await;
     };
@@ -74,21 +75,11 @@ async fn run_action(call: &mut Call, serial: &str, action: &str, back: &str) -> 
             }
         }
         "try" => actions::test_code(call, serial).await?,
-        "lost" if call.params.text("type") == Some("link") => {
-            let sent = call.run_as_action("admin/losttoken", ReplaceByLink(serial.into())).await?;
-            let ctx = AdminContext::open(call, Section::Tokens).await?;
-            let until = ctx.timestamp(call, sent.expires_at);
-            let page = link_page(ctx.language, sent.link.expose(), sent.sent_to.as_deref(), &until, page);
-            return Ok(ctx.page(ctx.language.say("Lost token", "Verlorenes Token"), &page, None));
+        // The button may be on a page from before the loss.
+        "enable" if token(call, serial).await.is_ok_and(|token| token.is_lost()) => {
+            return Ok(see_other(&format!("{detail_url}?ask=found")));
         }
-        "lost" => {
-            let replaced = actions::replace_lost_token(call, serial).await?;
-            let ctx = AdminContext::open(call, Section::Tokens).await?;
-            let until = format_absolute(ctx.language, &ctx.zone, replaced.valid_until);
-            let password = if replaced.token_type == "pw" { replaced.password.expose() } else { "" };
-            let page = replacement_page(ctx.language, replaced.serial.as_str(), password, &until, page);
-            return Ok(ctx.page(ctx.language.say("Lost token", "Verlorenes Token"), &page, None));
-        }
+        "found" => actions::apply(call, "enable", serial).await?,
         "edit" => {
             let stored = token(call, serial).await?;
             actions::edit(call, serial, &row::settings(&stored)).await?;
@@ -144,7 +135,6 @@ async fn render_page(
         permissions: token_permissions(&ctx, Some(&token.realms)),
         undo_days: call.shared.node.configuration().settings.undo_days(),
         return_url: back,
-        has_public_url: call.shared.node.configuration().settings.selfservice_base_url().is_some(),
         csrf: &ctx.csrf,
     }
     .pane(ctx.language);

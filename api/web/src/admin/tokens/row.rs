@@ -65,6 +65,7 @@ fn is_paired(token: &TokenRow) -> bool {
 
 pub(crate) fn state(now: UnixMillis, token: &TokenRow) -> State {
     match token.group {
+        _ if token.is_lost() => State::Lost,
         TokenGroup::Locked => State::Locked,
         TokenGroup::Pending => State::Unpaired,
         TokenGroup::Disabled if !is_paired(token) => State::Unpaired,

@@ -128,6 +128,10 @@ impl UserPage<'_> {
             }
             DiagnosisReason::Expired => ("The token has expired.", "Das Token ist abgelaufen."),
             DiagnosisReason::NotYetValid => ("The token is not valid yet.", "Das Token gilt noch nicht."),
+            DiagnosisReason::Disabled if self.has_nothing_to_enable() => (
+                "The device was reported lost, and no replacement is ready.",
+                "Das Gerät wurde als verloren gemeldet, und kein Ersatz ist bereit.",
+            ),
             DiagnosisReason::Disabled if multiple_tokens => {
                 ("All tokens are disabled.", "Alle Token sind deaktiviert.")
             }
@@ -193,6 +197,12 @@ impl UserPage<'_> {
         language.say(english, german).to_owned()
     }
 
+    /// Returns true if the only disabled tokens are lost ones.
+    fn has_nothing_to_enable(&self) -> bool {
+        let has = |state| self.tokens.iter().any(|item| item.state == state);
+        has(State::Lost) && !has(State::Disabled)
+    }
+
     fn no_token_text(&self, language: Language) -> String {
         if self.bypass_rules.is_empty() && self.has_former_factor {
             return language.say("This user has had a second factor, so a password is not enough. Enroll a new token.", "Dieser Benutzer hatte einen zweiten Faktor, daher genügt kein Passwort. Richten Sie ein neues Token ein.").to_owned();
@@ -245,10 +255,11 @@ impl UserPage<'_> {
     fn suggested_fix(&self, language: Language) -> Markup {
         let TokenPermissions { may_reset: reset, enable, edit, try_code, resync, set_pin, enroll, .. } =
             self.permissions;
-        let first_token = self.tokens.first();
+        let first_token = self.tokens.iter().find(|item| item.state != State::Lost);
         html! {
             @match self.reason {
                 DiagnosisReason::Locked => { @if reset { (self.action_button("main", "unlock", language.say("Unlock", "Entsperren"))) } }
+                DiagnosisReason::Disabled if self.has_nothing_to_enable() => {}
                 DiagnosisReason::Disabled => { @if enable { (self.action_button("main", "enable", language.say("Enable", "Aktivieren"))) } }
                 DiagnosisReason::UsedUp | DiagnosisReason::Expired | DiagnosisReason::NotYetValid | DiagnosisReason::Corrupt => {
                     @if let (true, Some(item)) = (edit, first_token) { (self.dialog_link("main", item, "edit", language.say("Edit limits…", "Limits ändern…"))) }

@@ -24,6 +24,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::policies::action_labels::action_sentence;
 use crate::admin::tokens::handler::token_permissions;
+use crate::admin::tokens::lost;
 use crate::admin::tokens::row::{self, full_name, user_url};
 use crate::components::audit_event::{EventKind, RecentEvents};
 use crate::components::token::{State, TokenTypeLabel, token_url};
@@ -34,6 +35,10 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     let realm = call.shared.node.configuration().canonical_realm(call.path_param("realm")).to_string();
     let login = call.path_param("login").to_owned();
     let user = UserParams { user: login.clone(), realm: Some(realm.clone()), res_conf: None };
+    if lost::handler::is_requested(&call) {
+        let rows = call.run_as_action("admin/show", ShowTokens { user, ..ShowTokens::default() }).await?.rows;
+        return Box::pin(lost::handler::page(&call, &rows, &user_url(&realm, &login))).await;
+    }
     if let Some(action) = call.params.get_owned("action") {
         return run_action(&call, &user, &action, &user_url(&realm, &login)).await;
     }
@@ -168,6 +173,7 @@ fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) 
         let is_forbidden =
             |reason| matches!(reason, DiagnosisReason::TokenForbidden | DiagnosisReason::OutOfScope);
         let state = match found.map(|found| found.reason) {
+            _ if token.is_lost() => State::Lost,
             Some(reason) if is_forbidden(reason) => State::Forbidden,
             Some(DiagnosisReason::Corrupt) => State::Corrupt,
             Some(DiagnosisReason::Unpaired) => State::Unpaired,

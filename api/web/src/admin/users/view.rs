@@ -148,7 +148,9 @@ impl UserPage<'_> {
                 h1 { (self.name) }
                 @if let [only] = self.tokens {
                     @if set_pin { (self.dialog_link("", only, "pin", language.say("Set PIN…", "PIN setzen…"))) }
-                    @if lost { (self.dialog_link("", only, "lost", language.say("Lost phone…", "Handy verloren…"))) }
+                }
+                @if lost && self.tokens.iter().any(|item| item.state != State::Unpaired) {
+                    (button("", &format!("{}?ask=lost", self.url()), None, language.say("Lost phone…", "Handy verloren…")))
                 }
                 // Offer this action even if the user has no active tokens, since the user may still have sessions or
                 // enrollment links.

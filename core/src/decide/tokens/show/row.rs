@@ -17,6 +17,7 @@ use crate::resolver_name::resolver_id;
 use crate::state::Slot;
 use crate::time::UnixMillis;
 use crate::token::skipped_otps;
+use crate::token_info::LOST;
 use crate::user::{Owner, RealmName, Serial};
 use crate::validity_date::parse_validity;
 
@@ -67,6 +68,13 @@ pub struct TokenRow {
     /// The `User.*` fields.
     pub user: RowUser,
     pub group: TokenGroup,
+}
+
+impl TokenRow {
+    #[must_use]
+    pub fn is_lost(&self) -> bool {
+        !self.active && self.info.0.contains_key(LOST)
+    }
 }
 
 /// The owner's attributes; all empty if unassigned.

@@ -1,0 +1,156 @@
+//! Disables the tokens that were on a lost device, and issues one replacement.
+
+use std::collections::BTreeSet;
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::tokens::lost_device::ReportLost;
+use tessera_core::decide::tokens::losttoken::LostToken;
+use tessera_core::decide::tokens::replace_by_link::ReplaceByLink;
+use tessera_core::decide::tokens::show::{ShowTokens, TokenGroup, TokenRow};
+use tessera_core::decision::Refusal;
+use tessera_core::resolver_name::name_of;
+
+use super::view::{LostForm, Method, replacement_page, title};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::admin::tokens::link_page::link_page;
+use crate::admin::tokens::row;
+use crate::components::Icon;
+use crate::components::form::problem_text;
+use crate::components::timestamp::format_absolute;
+use crate::components::token::TokenTypeLabel;
+use crate::layout::Section;
+
+const ACTION: &str = "admin/losttoken";
+
+pub(crate) fn is_requested(call: &Call) -> bool {
+    call.params.text("action").or_else(|| call.params.text("ask")) == Some("lost")
+}
+
+/// Shows or submits the form. `shown` are the tokens on the page that opened it.
+pub(crate) async fn page(call: &Call, shown: &[TokenRow], back: &str) -> Result<Reply, Failure> {
+    let ctx = AdminContext::open(call, Section::Tokens).await?;
+    ctx.require_permission(ACTION)?;
+    let tokens = tokens_of_owners(call, shown).await?;
+    let mut problem = None;
+    if call.params.has("action") {
+        match submit(call, &ctx, &tokens, back).await {
+            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+                problem = Some(problem_text(&refusal));
+            }
+            result => return result,
+        }
+    }
+    let selected = if problem.is_some() { call.params.list("lost") } else { suggestion(shown, &tokens) };
+    let method = |token| Method {
+        token,
+        kind: kind(token),
+        state: row::state(ctx.now, token),
+        is_selected: selected.contains(&token.serial.to_string()),
+    };
+    let form = LostForm {
+        owner: &tokens
+            .first()
+            .and_then(|token| row::owner(ctx.language, token))
+            .map(|owner| owner.name)
+            .unwrap_or_default(),
+        methods: tokens.iter().map(method).collect(),
+        params: &call.params,
+        problem,
+        may_enroll: ctx.may_enroll(),
+        has_public_url: call.shared.node.configuration().settings.selfservice_base_url().is_some(),
+        back,
+        csrf: &ctx.csrf,
+    };
+    Ok(ctx.page(title(ctx.language), &form.render(ctx.language), None))
+}
+
+fn kind(token: &TokenRow) -> TokenTypeLabel {
+    TokenTypeLabel::new(token.token_type, token.serial.as_str())
+}
+
+/// Returns the owners' tokens in all of the caller's realms, in the order in which they qualify for being replaced.
+async fn tokens_of_owners(call: &Call, shown: &[TokenRow]) -> Result<Vec<TokenRow>, Failure> {
+    let owners: BTreeSet<_> = shown.iter().filter_map(|token| token.owner.clone()).collect();
+    let mut tokens = Vec::new();
+    for owner in owners {
+        let show = ShowTokens {
+            owner_id: Some(owner.user_id.to_string()),
+            resolver_name: Some(name_of(&owner.resolver).to_owned()),
+            user_fields: row::OWNER_FIELDS.map(str::to_owned).to_vec(),
+            ..ShowTokens::default()
+        };
+        let rows = call.run_as_action("admin/show", show).await?.rows;
+        tokens.extend(rows.into_iter().filter(|token| token.owner.as_ref() == Some(&owner)));
+    }
+    // The replacement inherits one token's realms and PIN, and passkeys have no PIN.
+    tokens.sort_by_key(|token| {
+        let is_elsewhere = shown.iter().all(|other| other.realms != token.realms);
+        let is_passkey = kind(token).icon == Icon::Fingerprint;
+        (
+            token.group == TokenGroup::Pending,
+            is_elsewhere,
+            is_passkey,
+            !kind(token).shows_codes,
+            !token.active,
+        )
+    });
+    Ok(tokens)
+}
+
+/// Selects the only token shown and, unless that is another kind of device, everything that a phone can hold.
+fn suggestion(shown: &[TokenRow], tokens: &[TokenRow]) -> Vec<String> {
+    let fits_phone = |token: &&TokenRow| {
+        matches!(kind(token).icon, Icon::Phone | Icon::Message | Icon::Fingerprint)
+            && !token.is_lost()
+            && token.group != TokenGroup::Pending
+    };
+    let only = shown.first().filter(|_| shown.len() == 1);
+    let is_phone = only.as_ref().is_none_or(fits_phone);
+    tokens
+        .iter()
+        .filter(|token| is_phone && fits_phone(token))
+        .chain(only)
+        .map(|token| token.serial.to_string())
+        .collect()
+}
+
+async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str) -> Result<Reply, Failure> {
+    let (params, language) = (&call.params, ctx.language);
+    let selected = params.list("lost");
+    let Some(first) = tokens.iter().find(|token| selected.contains(&token.serial.to_string())) else {
+        let problem = language.say("Select at least one method.", "Wählen Sie mindestens eine Methode aus.");
+        return Err(Refusal::Invalid(problem.to_owned()).into());
+    };
+    let (serial, also) =
+        (first.serial.clone(), selected.iter().map(|serial| serial.as_str().into()).collect());
+    let content = match params.text("type") {
+        Some("none") => {
+            call.run_as_action(ACTION, ReportLost { serial, also }).await?;
+            return Ok(Flash { action: "lost", subject: first.serial.as_str(), count: selected.len() }
+                .redirect_to(call, back));
+        }
+        Some("link") => {
+            let sent = call.run_as_action(ACTION, ReplaceByLink { serial, also }).await?;
+            let until = ctx.timestamp(call, sent.expires_at);
+            link_page(language, sent.link.expose(), sent.sent_to.as_deref(), &until, back)
+        }
+        kind => {
+            let max_logins = params.number("max_logins")?;
+            let request = LostToken {
+                serial: Some(serial.to_string()),
+                kind: kind.map(str::to_owned),
+                also,
+                valid_hours: params.number("valid_hours")?,
+                max_logins,
+                ..LostToken::default()
+            };
+            let replacement = call.run_as_action(ACTION, request).await?;
+            let until = format_absolute(language, &ctx.zone, replacement.valid_until);
+            replacement_page(language, &replacement, &until, max_logins, back)
+        }
+    };
+    Ok(ctx.page(title(language), &content, None))
+}

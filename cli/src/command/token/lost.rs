@@ -1,0 +1,47 @@
+//! `tessera token lost`.
+
+use clap::{Args, value_parser};
+use serde_json::json;
+use tessera_client::{Client, LostDevice, LostDeviceOptions};
+
+use crate::command::timestamp::{format_for_output, format_to_the_minute};
+use crate::output::{self, Format};
+
+#[derive(Args, Debug)]
+pub(crate) struct Lost {
+    /// Serial number
+    serial: String,
+    /// Type of the replacement; falls back to a password if the owner has no email address or phone
+    /// number.
+    #[arg(long, value_name = "KIND", value_parser = ["password", "email", "sms"], default_value = "password")]
+    by: String,
+    /// Also disable this token of the same owner, such as a passkey on the lost phone; may be repeated
+    #[arg(long, value_name = "SERIAL")]
+    also: Vec<String>,
+    /// Let the replacement expire after this many hours, unless the policy's limit is shorter
+    #[arg(long, value_name = "HOURS", value_parser = value_parser!(u32).range(1..))]
+    valid_hours: Option<u32>,
+    /// Accept the replacement for only this many logins
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    max_logins: Option<u32>,
+}
+
+impl Lost {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
+        let mut options = LostDeviceOptions::default();
+        (options.also, options.valid_hours, options.max_logins) =
+            (self.also, self.valid_hours, self.max_logins);
+        let LostDevice { replacement: lost, options_applied, .. } =
+            client.replace_lost_device(&self.serial, &self.by, &options).await?;
+        anyhow::ensure!(
+            options_applied || options == LostDeviceOptions::default(),
+            "the server does not support --also, --valid-hours or --max-logins: it disabled only {}, and created {} \
+             without these limits",
+            self.serial,
+            lost.serial
+        );
+        let until = format!("valid until {} UTC", format_for_output(&lost.end_date, format_to_the_minute));
+        let value = json!({ "serial": lost.serial, "password": lost.password, "end_date": lost.end_date });
+        output::print_results(format, [lost.serial.as_str(), &lost.password, &until], &value)
+    }
+}
