@@ -48,7 +48,7 @@ pub(crate) enum Undo {
     /// (`resolver_unavailable`), its realm or resolver was deleted (`realm_missing`), or another token has the same
     /// passkey (`duplicate_passkey`).
     ///
-    /// Sessions, enrollment links and invited users' unfinished tokens are not restored. A locked token comes back
+    /// Sessions are not restored, nor are open invitations (`invitation_revoked`). A locked token comes back
     /// locked, but deleting it or changing its owner resets its count of failures from unfamiliar networks. Tokens
     /// that users have enrolled in the meantime stay.
     #[command(after_help = RESTORE_EXAMPLES)]

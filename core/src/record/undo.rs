@@ -74,7 +74,7 @@ pub struct UndoEntryV1 {
     pub status: UndoStatus,
     pub at: UnixMillis,
     pub expires_at: UnixMillis,
-    /// The token before the change. Only a removal keeps the seed, description and info.
+    /// The token before the change. Only a removal keeps the seed, description and info. An invitation keeps its info.
     pub token: TokenV1,
     /// The usage before a removal, or just the failures before a change of owner.
     pub usage: UsageV1,

@@ -109,7 +109,7 @@ impl Request for Remove {
             remove_token(cx, serial);
         }
         cx.intent = TokenIntent::Removal;
-        undo_journal::record(cx, UndoAction::Remove);
+        undo_journal::record_with_invitations(cx, UndoAction::Remove, &serials);
         cx.audit.success = !serials.is_empty();
         if let Some(user) = &user {
             cx.audit.success |= required::reset(cx, user)?;
@@ -190,7 +190,9 @@ impl Request for SetActive {
         for serial in &serials {
             change_token(cx, serial, if self.active { enable } else { disable });
         }
-        undo_journal::record(cx, UndoAction::Disable);
+        if !self.active {
+            undo_journal::record_with_invitations(cx, UndoAction::Disable, &serials);
+        }
         cx.audit.success = !serials.is_empty();
         if let UserResolution::Known(user) = &selected.user
             && self.selection.serial_pattern().is_none()
@@ -310,7 +312,7 @@ impl Request for Unassign {
         });
         clear_failures(cx, &serial);
         cx.intent = TokenIntent::Removal;
-        undo_journal::record(cx, UndoAction::Unassign);
+        undo_journal::record_with_invitations(cx, UndoAction::Unassign, &[serial]);
         cx.audit.success = true;
         Ok(())
     }

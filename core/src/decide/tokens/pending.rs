@@ -4,6 +4,7 @@
 //! new enrollment replaces an abandoned one, and the finished token may replace an older token.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::verify_enrollment;
 use crate::context::Context;
@@ -13,7 +14,7 @@ use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decision::{Refusal, Stop};
-use crate::record::{InfoValue, TokenType, TokenV1};
+use crate::record::{IndexKey, InfoValue, Key, Record, TokenType, TokenV1};
 use crate::token::init::Init;
 use crate::token::seed_text;
 use crate::user::Serial;
@@ -54,6 +55,19 @@ impl EnrollmentOrigin {
 /// Returns true if the token's owner has yet to finish setting it up.
 pub(crate) fn is_pending(token: &TokenV1) -> bool {
     verify_enrollment::is_unverified(&token.info) && token.info.contains_key(ORIGIN_KEY)
+}
+
+/// Returns the committed token if it belongs to an invitation that can still be accepted. Records no reads.
+pub(crate) fn open_invitation(cx: &Context<'_>, serial: &Serial) -> Option<Arc<TokenV1>> {
+    let state = cx.view.untracked_state();
+    let Record::Token(token) = state.record(&Key::Token(serial.clone()))?.record else { return None };
+    let owner = token.owner.as_ref().filter(|_| EnrollmentOrigin::Administrator.is_origin_of(&token))?;
+    let (_, keys) = state.index(&IndexKey::SessionsOfOwner(owner.clone()));
+    let is_open = keys.iter().filter_map(|key| state.record(key)).any(|slot| {
+        matches!(slot.record, Record::Session(link)
+            if link.enrolling_token.as_ref() == Some(serial) && cx.facts.now < link.expires_at)
+    });
+    is_open.then_some(token)
 }
 
 /// Removes a user's unfinished enrollments with the given origins, along with their enrollment links.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::pending::is_pending;
+use super::pending::{is_pending, open_invitation};
 use crate::context::{Context, UNDO_LEVEL, format_level};
 use crate::decide::usage::lockout::is_lock_state_key;
 use crate::record::{
@@ -33,12 +33,27 @@ pub(crate) fn record(cx: &mut Context<'_>, action: UndoAction) {
 
 /// Like [`record`], for a background job. Transactions that pass the same `operation` are undone together.
 pub(crate) fn record_as(cx: &mut Context<'_>, operation: &OperationV1, action: UndoAction) {
+    let changes = changed_tokens(cx, action);
+    push_all(cx, operation, action, changes);
+}
+
+/// Like [`record`], for a change that revokes the open invitations among `serials`. Their entries cannot be undone, but
+/// let a restore say what it leaves out.
+pub(crate) fn record_with_invitations(cx: &mut Context<'_>, action: UndoAction, serials: &[Serial]) {
+    let (operation, mut tokens) = (current_operation(cx), changed_tokens(cx, action));
+    for serial in BTreeSet::from_iter(serials) {
+        tokens.extend(open_invitation(cx, serial).map(|token| (serial.clone(), token)));
+    }
+    push_all(cx, &operation, action, tokens);
+}
+
+fn changed_tokens(cx: &Context<'_>, action: UndoAction) -> Vec<(Serial, Arc<TokenV1>)> {
     let changes = cx.view.token_changes().into_iter().filter_map(|TokenChange { serial, before, after }| {
         // The links of a pending enrollment are revoked for good, so the token would be useless.
         let before = before.filter(|before| !is_pending(before))?;
         is_change_of_kind(action, &before, after.as_deref()).then_some((serial, before))
     });
-    push_all(cx, operation, action, changes.collect());
+    changes.collect()
 }
 
 /// Keeps a token that its owner has just deleted.
@@ -205,7 +220,7 @@ fn push_all(
             sequence: 0,
             operation: operation.clone(),
             action,
-            status: UndoStatus::Restorable,
+            status: if is_pending(&token) { UndoStatus::Superseded } else { UndoStatus::Restorable },
             at: cx.facts.now,
             expires_at: cx.facts.now.plus_seconds(days * DAY),
             token,
@@ -254,8 +269,9 @@ fn kept_token(action: UndoAction, token: TokenV1) -> TokenV1 {
     if action == UndoAction::Remove {
         return token;
     }
+    let info = if is_pending(&token) { token.info } else { TokenInfo::new() };
     let pin = if action.changes_owner() { token.pin } else { Pin::Unset };
-    TokenV1 { seed: None, pin, user_pin: None, description: "".into(), info: TokenInfo::new(), ..token }
+    TokenV1 { seed: None, pin, user_pin: None, description: "".into(), info, ..token }
 }
 
 fn kept_usage(cx: &mut Context<'_>, action: UndoAction, serial: &Serial) -> UsageV1 {

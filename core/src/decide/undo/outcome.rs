@@ -34,6 +34,8 @@ pub enum SkipReason {
     OwnerBlocked,
     #[error("the token was already disabled before this change")]
     AlreadyDisabled,
+    #[error("the invitation link was revoked and cannot be restored; invite the user again")]
+    InvitationRevoked,
 }
 
 impl SkipReason {
@@ -51,6 +53,7 @@ impl SkipReason {
             Self::DuplicatePasskey => "duplicate_passkey",
             Self::OwnerBlocked => "owner_blocked",
             Self::AlreadyDisabled => "already_disabled",
+            Self::InvitationRevoked => "invitation_revoked",
         }
     }
 }

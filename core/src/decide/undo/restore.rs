@@ -14,6 +14,7 @@ use crate::availability::Availability;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::users_by_id;
 use crate::decide::rights::token_selection::audit_realms;
+use crate::decide::tokens::pending::is_pending;
 use crate::decide::tokens::revocation::{allow_pairing, has_new_credential, is_enrolled};
 use crate::decide::tokens::undo_journal::{
     BYTES_PER_TRANSACTION_MAX, entries_of, estimated_bytes, key_of, put_with_current_key,
@@ -124,7 +125,9 @@ impl RestoreTokens {
                 obstacle = obstacle.or(Some(SkipReason::LaterChange));
                 continue;
             }
-            if obstacle.is_none() {
+            if is_pending(&entry.token) {
+                obstacle = Some(SkipReason::InvitationRevoked);
+            } else if obstacle.is_none() {
                 obstacle = undo(cx, eligibility, &entry, &entries)?;
             }
             is_blocked |= entry.status == UndoStatus::OwnerBlocked;

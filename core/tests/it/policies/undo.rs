@@ -7,6 +7,7 @@ use tessera_core::context::Request;
 use tessera_core::decide::directory::user::UserParams;
 use tessera_core::decide::rights::token_selection::Selection;
 use tessera_core::decide::selfservice::change_token::{Change, ChangeToken};
+use tessera_core::decide::tokens::enrollment_link::Invite;
 use tessera_core::decide::tokens::lifecycle::{Assign, Remove, SetActive, Unassign};
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::decide::tokens::set_properties::{SetProperties, TokenProperty};
@@ -17,6 +18,7 @@ use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::decision::Refusal;
 use tessera_core::record::{IndexKey, Key};
 use tessera_core::state::StateRead as _;
+use tessera_core::token::init::Init;
 use tessera_core::txn::Outcome;
 
 use super::cases;
@@ -249,5 +251,23 @@ cases! {
         site.state.set("undo.retention_days", "0");
         site.run_in("a", &remove("H1"));
         assert_eq!(site.undo_keys(), []);
+    }
+}
+
+#[test]
+fn revoked_invitations_are_reported() {
+    let mistakes: [fn(&mut Site, &str); 3] = [
+        |site, serial| site.run_in("a", &remove(serial)),
+        |site, serial| site.run_in("a", &disable(serial)),
+        |site, serial| site.run_in("a", &unassign(serial)),
+    ];
+    for mistake in mistakes {
+        let mut site = Site::new();
+        site.state.set("selfservice.url", "https://otp.example.com");
+        let token = Init { user: UserParams::login("eva"), ..Init::default() };
+        let invited = site.state.run(&Invite { token, send_email: false }).unwrap().serial;
+        mistake(&mut site, "H1");
+        mistake(&mut site, invited.as_str());
+        assert_eq!(site.undo("a"), ["restored", "invitation_revoked"]);
     }
 }

@@ -48,8 +48,8 @@ impl PreviewPage<'_> {
                 Some(only) => { (describe(language, only)) }
                 None => { p { strong { (say!(language, "{total} changes", "{total} Änderungen")) } } }
             }
-            p { (language.say("The tokens return to their earlier state. Used codes stay used. Tokens that have changed since are skipped.",
-                "Die Token erhalten ihren früheren Zustand. Verwendete Codes bleiben ungültig. Seither geänderte Token werden übersprungen.")) }
+            p { (language.say("The tokens return to their earlier state. Used codes, ended sessions and revoked invitations stay invalid. Tokens that have changed since are skipped.",
+                "Die Token erhalten ihren früheren Zustand. Verwendete Codes, beendete Sitzungen und widerrufene Einladungen bleiben ungültig. Seither geänderte Token werden übersprungen.")) }
             @for (name, value) in parameters(self.filter) { (hidden_input(name, &value)) }
             div.buttons {
                 button.button.main name="action" value="restore" { (language.say("Restore", "Wiederherstellen")) }
@@ -69,6 +69,7 @@ impl PreviewPage<'_> {
 pub(super) struct Report {
     restored: u64,
     skipped: u64,
+    revoked_invitations: u64,
     first_skipped: Vec<TokenOutcome>,
 }
 
@@ -79,6 +80,7 @@ impl Report {
                 self.restored += 1;
             } else {
                 self.skipped += 1;
+                self.revoked_invitations += u64::from(token.skipped == Some(SkipReason::InvitationRevoked));
                 self.first_skipped.push(token);
             }
         }
@@ -95,6 +97,7 @@ impl Report {
         };
         let content = html! {
             (note.inline())
+            @if self.revoked_invitations > 0 { (invitations_note(language, self.revoked_invitations)) }
             @if self.skipped > 0 {
                 h2 { (say!(language, "{skipped} skipped", "{skipped} übersprungen")) }
                 (token_list(language, &self.first_skipped))
@@ -103,6 +106,29 @@ impl Report {
         };
         page(language, heading, &content)
     }
+}
+
+fn invitations_note(language: Language, count: u64) -> Markup {
+    let count = language.number(count);
+    Note {
+        tone: Tone::Warn,
+        title: &say!(
+            language,
+            "Invitations not restored: {count}",
+            "Nicht wiederhergestellte Einladungen: {count}"
+        ),
+        text: language.say(
+            "Their links no longer work, so these users need new ones.",
+            "Die Links funktionieren nicht mehr. Diese Benutzer brauchen neue.",
+        ),
+        buttons: Some(button(
+            "main",
+            "/manage/invitations/new",
+            None,
+            language.say("Invite again…", "Erneut einladen…"),
+        )),
+    }
+    .inline()
 }
 
 pub(super) fn purge_dialog(language: Language, serial: &str, csrf: &str) -> Markup {
@@ -159,6 +185,9 @@ fn reason_text(language: Language, reason: SkipReason) -> &'static str {
             "Comes back disabled: the owner was blocked",
             "Kommt deaktiviert zurück: Der Besitzer wurde gesperrt",
         ),
+        SkipReason::InvitationRevoked => {
+            ("The invitation cannot be restored", "Die Einladung ist nicht wiederherstellbar")
+        }
         SkipReason::AlreadyDisabled => ("Was already disabled", "War bereits deaktiviert"),
     };
     language.say(english, german)
