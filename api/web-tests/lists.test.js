@@ -54,7 +54,7 @@ test("keyboard shortcuts move, select and navigate, and can be disabled", async 
 
 test("a bulk action applies to the selected tokens", async () => {
   await page.getByLabel("Select all on this page").check();
-  await admin.press("Disable$");
+  for (const label of ["Disable…", "Disable$"]) await admin.press(label);
   await admin.expectText("15 tokens disabled");
   assert.deepEqual(await counts(), [TOKENS, TOKENS - 15]);
 });
@@ -62,7 +62,7 @@ test("a bulk action applies to the selected tokens", async () => {
 test("a bulk action can apply to all search results", async () => {
   await page.locator("tbody input").first().check();
   await page.getByLabel(`All ${TOKENS} matching tokens`).check();
-  await admin.press("Disable$");
+  for (const label of ["Disable…", "Disable$"]) await admin.press(label);
   await admin.expectText(`${TOKENS} tokens disabled`);
   assert.deepEqual(await counts(), [TOKENS, 0]);
 });

@@ -37,6 +37,7 @@ const PAGES = {
   "invitation-job": "/manage/invitations/1",
   "invitation-revoke": "/manage/invitations/1?ask=revoke",
   user: `/manage/users/${REALM}/alice`,
+  "user-block": `/manage/users/${REALM}/alice?ask=block`,
   policies: "/manage/policies",
   "policy-new": "/manage/policies/new?scope=authentication&do=otppin%3D1",
   audit: "/manage/audit?q=alice",

@@ -100,12 +100,13 @@ const TASKS = [
   },
   {
     name: "disable all tokens of a departed user",
-    clicks: 2,
+    clicks: 3,
     worksWithoutScripts: true,
     given: (login, serial) => fixtures.enroll("totp", serial, login).then(() => fixtures.enroll("hmac", `${serial}B`, login)),
     async run(admin, login) {
       await admin.search(login);
       await admin.press("Disable all tokens");
+      await admin.press("Disable$");
       await admin.expectText(/cannot log in/);
     },
     then: async (login) => assert.deepEqual((await fixtures.tokensOf(login)).map((token) => token["LinOtp.Isactive"]), [false, false]),

@@ -1,5 +1,6 @@
 //! Token administration: enrolling, finding, changing, importing and removing tokens.
 
+pub mod consequences;
 pub mod copy_pin_or_owner;
 pub mod enroll;
 pub mod enrollment_link;

@@ -136,6 +136,9 @@ pub(crate) fn message(language: Language, csrf: &str, flash: &Flash<'_>) -> Opti
     };
     let label = language.say(english, german);
     let text = match count {
+        1 if subject.is_empty() && !opposite.is_empty() => {
+            say!(language, "1 token {label}", "1 Token {label}")
+        }
         1 => format!("{subject} {label}"),
         _ => say!(language, "{count} tokens {label}", "{count} Token {label}"),
     };

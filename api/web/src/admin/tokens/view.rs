@@ -337,9 +337,9 @@ impl TokensPage<'_> {
                 }
                 div.stack {
                     (action_button(reset, "unlock", language.say("Unlock", "Entsperren")))
-                    (action_button(disable, "disable", language.say("Disable", "Deaktivieren")))
-                    (action_button(enable, "enable", language.say("Enable", "Aktivieren")))
-                    (action_button(unassign, "unassign", language.say("Unassign", "Zuweisung aufheben")))
+                    (action_button(disable, "ask-disable", language.say("Disable…", "Deaktivieren…")))
+                    (action_button(enable, "ask-enable", language.say("Enable…", "Aktivieren…")))
+                    (action_button(unassign, "ask-unassign", language.say("Unassign…", "Zuweisung aufheben…")))
                 }
                 @if remove { div { button.button.stop form="list" name="action" value="ask-remove" { (language.say("Delete…", "Löschen…")) } } }
             }

@@ -101,7 +101,13 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         permissions,
         csrf: &ctx.csrf,
     };
-    Ok(ctx.page_with_flash(&call, &name, &content.render(ctx.language)))
+    let content = match call.params.text("ask") {
+        Some("block") => {
+            content.block_dialog(ctx.language, call.shared.node.configuration().settings.undo_days())
+        }
+        _ => content.render(ctx.language),
+    };
+    Ok(ctx.page_with_flash(&call, &name, &content))
 }
 
 fn rule(language: Language, rule: &policy::EffectiveRule) -> Rule {

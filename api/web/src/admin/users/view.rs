@@ -12,7 +12,7 @@ use crate::admin::tokens::view::TokenPermissions;
 use crate::components::audit_event::{self, RecentEvents};
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::url_encode;
-use crate::components::token::{State, TokenTypeLabel};
+use crate::components::token::{State, TokenTypeLabel, undo_notice};
 use crate::components::{Form, Icon, Timestamp, button, hidden_input};
 use crate::layout::Section;
 
@@ -139,6 +139,30 @@ impl UserPage<'_> {
         }
     }
 
+    /// Asks before disabling all of the user's tokens.
+    pub(crate) fn block_dialog(&self, language: Language, undo_days: u32) -> Markup {
+        let content = html! {
+            p {
+                (say!(language, "{0} can no longer log in with a token, and is signed out. ",
+                    "{0} kann sich danach mit keinem Token mehr anmelden und wird abgemeldet. ", self.short_name))
+                (undo_notice(language, undo_days))
+            }
+            p { (language.say("Open invitations are revoked for good. Existing VPN or SSH connections stay open. If the user has left, also disable the directory account.",
+                "Offene Einladungen werden endgültig widerrufen. Bestehende VPN- oder SSH-Verbindungen bleiben offen. Deaktivieren Sie bei einem Austritt auch das Verzeichniskonto.")) }
+            ul { @for item in self.tokens { li { (item.kind.name(language)) " " span.soft { (item.serial) } } } }
+            div.buttons {
+                button.button.stop name="action" value="block" { (language.say("Disable", "Deaktivieren")) }
+                (button("", &self.url(), None, language.say("Cancel", "Abbrechen")))
+            }
+        };
+        html! {
+            div.work.undo {
+                h1 { (say!(language, "Disable all tokens of {0}?", "Alle Token von {0} deaktivieren?", self.name)) }
+                (self.form().wrap("card stack", &content))
+            }
+        }
+    }
+
     fn header(&self, language: Language) -> Markup {
         let TokenPermissions { enroll, disable, report_lost: lost, set_pin, .. } = self.permissions;
         let show_enroll = self.reason != DiagnosisReason::NoToken;
@@ -156,7 +180,7 @@ impl UserPage<'_> {
                 // enrollment links.
                 @if disable && is_known {
                     (self.action_button("", "sign-out", language.say("End sessions", "Sitzungen beenden")))
-                    (self.action_button("", "block", language.say("Disable all tokens", "Alle Token deaktivieren")))
+                    (button("", &format!("{}?ask=block", self.url()), None, language.say("Disable all tokens…", "Alle Token deaktivieren…")))
                 }
                 @if enroll && show_enroll { (self.new_token_button(if self.reason == DiagnosisReason::Ready { "main" } else { "" }, language)) }
             }

@@ -7,12 +7,14 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::page_request::local_redirect;
 use tessera_api_http::reply::{Reply, see_other};
+use tessera_core::decide::tokens::consequences::{Consequences, FindConsequences};
 use tessera_core::decision::Refusal;
+use tessera_core::user::Serial;
 use tessera_node::RunError;
 use tessera_node::telemetry::request_span;
 use tracing::Instrument as _;
 
-use super::view::{CONFIRM_COUNT_THRESHOLD, DeleteDialog};
+use super::view::{BulkAction, CONFIRM_COUNT_THRESHOLD, Confirmation};
 use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::admin::tokens::actions;
@@ -28,15 +30,19 @@ const PAGE_SIZE: u64 = 1000;
 pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
     let back = call.params.text("back").and_then(local_redirect).unwrap_or("/manage/tokens").to_owned();
     let all = call.params.is_set("all");
-    let serials = if all { matching_serials(&call).await? } else { call.params.list("serial") };
+    let mut serials = if all { matching_serials(&call).await? } else { call.params.list("serial") };
     if serials.is_empty() {
         return Ok(see_other(&back));
     }
     let submitted = call.params.text("number").unwrap_or_default().trim().replace(['.', ','], "");
     let is_confirmed = serials.len() < CONFIRM_COUNT_THRESHOLD || submitted == serials.len().to_string();
-    if action == "ask-remove" || (action == "remove" && !is_confirmed) {
+    let unconfirmed =
+        action.strip_prefix("ask-").or_else(|| (action == "remove" && !is_confirmed).then_some(action));
+    if let Some(asked) = unconfirmed.and_then(BulkAction::parse) {
         let ctx = AdminContext::open(&call, Section::Tokens).await?;
-        let dialog = DeleteDialog {
+        let dialog = Confirmation {
+            action: asked,
+            consequences: &consequences(&call, &serials).await?,
             serials: &serials,
             search: all.then(|| ["q", "show"].map(|name| call.params.text(name).unwrap_or_default())),
             count_mismatch: action == "remove",
@@ -44,8 +50,11 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
             return_url: &back,
             csrf: &ctx.csrf,
         };
-        let title = ctx.language.say("Delete tokens", "Token löschen");
-        return Ok(ctx.page(title, &dialog.render(ctx.language), None));
+        return Ok(ctx.page(&dialog.title(ctx.language), &dialog.render(ctx.language), None));
+    }
+    if action == "enable" {
+        let kept_disabled = consequences(&call, &serials).await?.kept_disabled;
+        serials.retain(|serial| !kept_disabled.contains(&Serial::from(serial.as_str())));
     }
     let count = serials.len();
     let (call, action) = (Arc::new(call), Arc::<str>::from(action));
@@ -62,6 +71,11 @@ pub(crate) async fn handle(call: Call, action: &str) -> Result<Reply, Failure> {
         .await
         .map_err(|_| Failure::Run(RunError::Unavailable))??;
     Ok(redirect)
+}
+
+async fn consequences(call: &Call, serials: &[String]) -> Result<Consequences, Failure> {
+    let request = FindConsequences(serials.iter().map(|serial| serial.as_str().into()).collect());
+    call.run_as_action("admin/show", request).await
 }
 
 async fn matching_serials(call: &Call) -> Result<Vec<String>, Failure> {

@@ -1,0 +1,63 @@
+//! Whom a change to many tokens affects.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::lost_device::is_lost;
+use super::pending::{is_pending, open_invitation};
+use crate::context::{Context, Request};
+use crate::decide::directory::known_logins::recorded_login;
+use crate::decide::rights::granted_realms;
+use crate::decision::Stop;
+use crate::record::{IndexKey, Key, Record, TokenV1};
+use crate::user::{Owner, Serial};
+
+/// Ignores tokens outside the caller's realms. Asks no resolver, so that it works for thousands of owners.
+#[derive(Clone, Debug)]
+pub struct FindConsequences(pub BTreeSet<Serial>);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Consequences {
+    /// The users who have no other enabled token in one of the realms, with their last known logins.
+    pub dependent_users: BTreeMap<Owner, Option<Box<str>>>,
+    pub open_invitations: usize,
+    /// Lost tokens and unfinished enrollments, which must not be enabled in bulk.
+    pub kept_disabled: BTreeSet<Serial>,
+}
+
+impl Request for FindConsequences {
+    type Reply = Consequences;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Consequences, Stop> {
+        let (granted, state) = (granted_realms(cx, &[])?, cx.view.untracked_state());
+        let read = |key: &Key| {
+            let Record::Token(token) = state.record(key)?.record else { return None };
+            granted.covers_token(&token).then_some(token)
+        };
+        let (mut found, mut remaining) = (Consequences::default(), BTreeMap::new());
+        for serial in &self.0 {
+            let Some(token) = read(&Key::Token(serial.clone())) else { continue };
+            found.open_invitations += usize::from(open_invitation(cx, serial).is_some());
+            if is_lost(&token) || is_pending(&token) {
+                found.kept_disabled.insert(serial.clone());
+            }
+            let Some(owner) = token.owner.as_ref().filter(|_| token.active) else { continue };
+            let others: &Vec<_> = remaining.entry(owner.clone()).or_insert_with(|| {
+                let (_, mut keys) = state.index(&IndexKey::TokensOfOwner(owner.clone()));
+                keys.retain(|key| !matches!(key, Key::Token(other) if self.0.contains(other)));
+                keys.iter().filter_map(read).collect::<Vec<_>>()
+            });
+            if !others.iter().any(|other| can_replace(other, &token)) {
+                found
+                    .dependent_users
+                    .insert(owner.clone(), recorded_login(cx, serial).filter(|login| !login.is_empty()));
+            }
+        }
+        Ok(found)
+    }
+}
+
+fn can_replace(other: &TokenV1, token: &TokenV1) -> bool {
+    other.active && (other.realms.is_empty() || token.realms.iter().all(|realm| other.realms.contains(realm)))
+}
