@@ -31,6 +31,7 @@ const PAGES = {
   undo: "/manage/undo?administrator=admin&since=0",
   "undo-review": "/manage/undo/review?serial=GONE1",
   "undo-purge": "/manage/undo/purge?serial=GONE1",
+  leavers: "/manage/leavers",
   users: "/manage/users",
   invitations: "/manage/invitations",
   "invitations-new": "/manage/invitations/new",

@@ -8,7 +8,7 @@ import { after, test } from "node:test";
 
 import { Administrator } from "./harness/administrator.js";
 import { createContext, openBrowser, openPage } from "./harness/browser.js";
-import { Cluster } from "./harness/cluster.js";
+import { Cluster, waitUntil } from "./harness/cluster.js";
 import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
 import { startMailbox } from "./harness/mailbox.js";
 
@@ -120,4 +120,15 @@ test("the token list finds the tokens of a user who has left", async () => {
   await page.waitForURL(/orphaned/);
   await admin.expectText("T-leaves");
   assert.equal(await page.getByText("T-stays").count(), 0);
+  await admin.expectText("leaves (former user)");
+
+  await admin.press("Review leavers");
+  await admin.expectText("This needs approval");
+  await admin.expectText("leaves (former user)");
+  await admin.press("Approve and run");
+  await waitUntil("the job has run", async () => (await cluster.call("/system/leavers/status")).last_run);
+  await page.goto(`${site}/manage/leavers`);
+  await admin.expectText("1 disabled, 0 deleted");
+  const { data } = await cluster.call("/admin/show", { serial: "T-*" });
+  assert.deepEqual(data.filter((token) => token["LinOtp.Isactive"]).map((token) => token["User.username"]), ["stays"]);
 });

@@ -81,6 +81,8 @@ pub struct LeaverChange {
     pub user_id: String,
     /// `None` if the owner has left.
     pub username: Option<String>,
+    /// The last known name of an owner who has left.
+    pub former_username: Option<String>,
 }
 
 impl Client {

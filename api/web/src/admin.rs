@@ -18,6 +18,7 @@ mod field_translations;
 mod flash;
 mod health_cache;
 pub(crate) mod invitations;
+pub(crate) mod leavers;
 pub(crate) mod login;
 pub(crate) mod policies;
 pub(crate) mod protection;

@@ -193,6 +193,12 @@ fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
 fn add_undo_routes(table: RouteTable) -> RouteTable {
     use admin::undo::handler;
     table
+        .add_page(
+            "/manage/leavers",
+            Methods::Any,
+            requires_action(&access::READ),
+            admin::leavers::handler::page,
+        )
         .add_page("/manage/undo", Methods::Get, ADMIN_CHECKED_IN_HANDLER, handler::list)
         .add_page("/manage/undo/review", Methods::Any, ADMIN_CHECKED_IN_HANDLER, handler::review)
         .add_page("/manage/undo/purge", Methods::Any, ADMIN_CHECKED_IN_HANDLER, handler::purge)

@@ -93,9 +93,16 @@ async fn print_plan(client: &Client, format: Format) -> anyhow::Result<()> {
     let summary = format!("{} of {} assigned tokens would change.", plan.changes.len(), plan.assigned_tokens);
     let rows = plan.changes.into_iter().map(|change| {
         let owner = change.username.unwrap_or_else(|| format!("ID {}", change.user_id));
-        vec![change.serial, change.action, change.reason, change.resolver, owner]
+        vec![
+            change.serial,
+            change.action,
+            change.reason,
+            change.resolver,
+            owner,
+            change.former_username.unwrap_or_default(),
+        ]
     });
-    output::table(&["SERIAL", "ACTION", "REASON", "RESOLVER", "OWNER"], rows);
+    output::table(&["SERIAL", "ACTION", "REASON", "RESOLVER", "OWNER", "FORMER NAME"], rows);
     print_skipped(&plan.skipped_resolvers);
     output::note(&summary);
     if plan.needs_approval {

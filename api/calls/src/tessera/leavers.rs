@@ -66,6 +66,8 @@ struct LeaverChange<'a> {
     resolver: &'a str,
     user_id: &'a str,
     username: Option<&'a str>,
+    /// The last known name of an owner who has left.
+    former_username: Option<&'a str>,
 }
 
 pub(crate) const STATUS: Doc =
@@ -110,6 +112,7 @@ pub(crate) async fn plan(call: Call) -> Result<Reply, Failure> {
         resolver: name_of(&change.token.owner.resolver),
         user_id: change.token.owner.user_id.as_str(),
         username: change.login.as_deref(),
+        former_username: change.former_login.as_deref(),
     });
     Ok(reply::value(LeaversPlan {
         id: plan.id().to_string(),

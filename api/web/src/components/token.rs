@@ -67,6 +67,8 @@ pub(crate) enum State {
     Locked,
     Disabled,
     Lost,
+    /// Enabled, but its owner no longer exists.
+    Orphaned,
     /// Past its validity period or usage limit.
     Expired,
     NotYetValid,
@@ -92,6 +94,7 @@ impl State {
             Self::Locked => ("Locked", "Gesperrt"),
             Self::Disabled => ("Disabled", "Deaktiviert"),
             Self::Lost => ("Lost", "Verloren"),
+            Self::Orphaned => ("Orphaned", "Verwaist"),
             Self::Expired => ("Expired", "Abgelaufen"),
             Self::NotYetValid => ("Not valid yet", "Noch nicht gültig"),
             Self::Unpaired => ("Setup incomplete", "Nicht eingerichtet"),
@@ -108,7 +111,7 @@ impl State {
             Self::Ready => StatusStyle::Healthy,
             Self::Locked | Self::Corrupt | Self::Expired | Self::Forbidden => StatusStyle::Error,
             Self::Disabled | Self::Unassigned | Self::NotYetValid | Self::Unpaired => StatusStyle::Off,
-            Self::ExpiresIn(_) | Self::Lost => StatusStyle::Warn,
+            Self::ExpiresIn(_) | Self::Lost | Self::Orphaned => StatusStyle::Warn,
             Self::NeverUsed => StatusStyle::New,
         };
         style.badge(&self.text(language))

@@ -7,7 +7,7 @@ use std::io::IsTerminal as _;
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
-use tessera_client::{Client, ClientError, Method, ShowRequest, TokenSelector, UserRef};
+use tessera_client::{Client, ClientError, Method, ShowRequest, TokenRow, TokenSelector, UserRef};
 
 use super::batch_runner::{self, LISTED_ITEMS_MAX, format_count, print_changed};
 use super::{OwnerOptions, TYPES};
@@ -215,11 +215,22 @@ impl Selection {
 
     /// Returns the serials of the matching tokens.
     async fn list(&self, client: &Client, change: Change) -> anyhow::Result<BTreeSet<String>> {
+        let is_eligible = |row: &TokenRow| {
+            let is_skipped =
+                change == Change::Enable && self.serial.as_ref() != Some(&row.serial) && is_lost(row);
+            if is_skipped {
+                output::note(&format!(
+                    "{} was reported lost; enable it by its serial if it was found",
+                    row.serial
+                ));
+            }
+            !is_skipped
+        };
         if !self.is_filter(change) {
             // List exactly the tokens that the change request would select.
             let selection = TokenSelector { serial: self.serial.clone(), user: self.owner.user() };
             let found = client.selected_tokens(&selection).await?;
-            return Ok(found.into_iter().map(|row| row.serial).collect());
+            return Ok(found.into_iter().filter(is_eligible).map(|row| row.serial).collect());
         }
         let has_type =
             |found: &str| self.token_type.as_deref().is_none_or(|kind| kind.eq_ignore_ascii_case(found));
@@ -238,20 +249,25 @@ impl Selection {
             }
             return Ok(tokens
                 .into_iter()
-                .filter(|row| has_type(&row.token_type))
+                .filter(|row| has_type(&row.token_type) && is_eligible(row))
                 .map(|row| row.serial)
                 .collect());
         }
         let request = ShowRequest { filter: self.filter.clone(), ..request };
         let mut serials = BTreeSet::new();
         token_search::for_each(client, &request, |row| {
-            if has_type(&row.token_type) {
+            if has_type(&row.token_type) && is_eligible(&row) {
                 serials.insert(row.serial);
             }
         })
         .await?;
         Ok(serials)
     }
+}
+
+fn is_lost(token: &TokenRow) -> bool {
+    let parsed = token.info.as_str().and_then(|text| serde_json::from_str::<serde_json::Value>(text).ok());
+    !token.active && parsed.as_ref().unwrap_or(&token.info).get("reported_lost").is_some()
 }
 
 /// What a command can change for a user who has no token. The reply to the change counts only tokens.

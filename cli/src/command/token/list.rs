@@ -133,7 +133,7 @@ async fn search_page(client: &Client, request: ShowRequest, text: &str) -> anyho
     })
 }
 
-/// Builds the token table. The `LOCKED UNTIL` column appears only if a token has a timed lock. It comes last because
+/// Builds the token table. `LOCKED UNTIL` and `FORMER OWNER` appear only if a token has one. They come last because
 /// scripts select columns by position.
 fn columns(tokens: &[TokenRow]) -> (Vec<&'static str>, Vec<Vec<String>>) {
     let mut head = vec!["SERIAL", "TYPE", "OWNER", "REALMS", "ACTIVE", "FAILS", "COUNT", "DESCRIPTION"];
@@ -144,7 +144,17 @@ fn columns(tokens: &[TokenRow]) -> (Vec<&'static str>, Vec<Vec<String>>) {
             cells.push(token.locked_until().map(format_to_the_minute).unwrap_or_default());
         }
     }
+    if tokens.iter().any(|token| former_owner(token).is_some()) {
+        head.push("FORMER OWNER");
+        for (cells, token) in rows.iter_mut().zip(tokens) {
+            cells.push(former_owner(token).unwrap_or_default().to_owned());
+        }
+    }
     (head, rows)
+}
+
+fn former_owner(token: &TokenRow) -> Option<&str> {
+    token.extra.get("User.former_username")?.as_str()
 }
 
 fn row(token: &TokenRow) -> Vec<String> {
@@ -184,6 +194,9 @@ fn as_json(token: &TokenRow) -> Value {
     });
     if let (Some(fields), Some(end)) = (value.as_object_mut(), token.locked_until()) {
         fields.insert("locked_until".to_owned(), end.into());
+    }
+    if let (Some(fields), Some(name)) = (value.as_object_mut(), former_owner(token)) {
+        fields.insert("former_owner".to_owned(), name.into());
     }
     value
 }

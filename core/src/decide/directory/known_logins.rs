@@ -64,3 +64,8 @@ pub(crate) fn looked_up_users(cx: &Context<'_>) -> BTreeMap<Owner, Arc<UserEntry
 pub(crate) fn recorded_login(cx: &Context<'_>, serial: &Serial) -> Option<Box<str>> {
     cx.view.stored_trust(serial)?.login.as_deref().map(Into::into)
 }
+
+/// Like [`recorded_login`], for display: `None` if the owner had already left when it was recorded.
+pub(crate) fn last_known_login(cx: &Context<'_>, serial: &Serial) -> Option<String> {
+    recorded_login(cx, serial).filter(|login| !login.is_empty()).map(String::from)
+}

@@ -65,7 +65,7 @@ fn audit(cx: &mut Context<'_>, change: &Change) {
         success: true,
         serial: serial.as_str().into(),
         token_type: token.token_type.stored_name().into(),
-        user: change.login.as_deref().unwrap_or_default().into(),
+        user: change.login.as_deref().or(change.former_login.as_deref()).unwrap_or_default().into(),
         account: account_of(owner),
         realm: realm.as_ref().map_or("", RealmName::as_str).into(),
         action_detail: if change.step == Step::Keep { "the owner is back" } else { change.reason.name() }

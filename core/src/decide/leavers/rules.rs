@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::availability::Availability;
 use crate::context::Context;
 use crate::decide::directory::departed::Logins;
+use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::rights::protected_owners;
 use crate::decide::tokens::revocation::is_enrolled;
 use crate::decide::usage::idle::{IdlePeriod, stored_mark};
@@ -64,6 +65,8 @@ pub struct Change {
     pub reason: LeaverReason,
     /// `None` if the owner has left.
     pub login: Option<String>,
+    /// The last known login of an owner who has left.
+    pub former_login: Option<String>,
 }
 
 pub(super) struct Rules {
@@ -170,6 +173,7 @@ fn change_for(
         step,
         reason,
         login: login.map(str::to_owned),
+        former_login: last_known_login(cx, serial).filter(|_| login.is_none()),
     })
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::lost_device::is_lost;
 use super::pending::{is_pending, open_invitation};
 use crate::context::{Context, Request};
-use crate::decide::directory::known_logins::recorded_login;
+use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;
 use crate::record::{IndexKey, Key, Record, TokenV1};
@@ -18,7 +18,7 @@ pub struct FindConsequences(pub BTreeSet<Serial>);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Consequences {
     /// The users who have no other enabled token in one of the realms, with their last known logins.
-    pub dependent_users: BTreeMap<Owner, Option<Box<str>>>,
+    pub dependent_users: BTreeMap<Owner, Option<String>>,
     pub open_invitations: usize,
     /// Lost tokens and unfinished enrollments, which must not be enabled in bulk.
     pub kept_disabled: BTreeSet<Serial>,
@@ -49,9 +49,7 @@ impl Request for FindConsequences {
                 keys.iter().filter_map(read).collect::<Vec<_>>()
             });
             if !others.iter().any(|other| can_replace(other, &token)) {
-                found
-                    .dependent_users
-                    .insert(owner.clone(), recorded_login(cx, serial).filter(|login| !login.is_empty()));
+                found.dependent_users.insert(owner.clone(), last_known_login(cx, serial));
             }
         }
         Ok(found)

@@ -63,6 +63,7 @@ cases! {
         site.enroll("E1", "1", "eva", "");
         site.leave_directory("hans");
         assert_eq!(site.filtered_serials(ORPHANED).unwrap(), "H1");
+        assert_eq!(site.leavers_plan().changes[0].former_login.as_deref(), Some("hans"));
         assert_eq!(site.retire_after(0), "disable H1");
         assert!(!site.state.token("H1").active);
         assert_eq!([site.retire_after(29), site.retire_after(1)], ["", "remove H1"]);

@@ -113,7 +113,8 @@ pub(crate) const SHOW: Doc =
         .listing()
     .notes(
         "A token has `LinOtp.LockedUntil` if its lock expires automatically. `User.username` is `/:no user info:/` \
-         if the owner no longer exists, and `/:resolver unavailable:/` if that is unknown. `detail.warnings` then says why.",
+         if the owner no longer exists, and `/:resolver unavailable:/` if that is unknown. `detail.warnings` then says why. \
+         `User.former_username` is the last known name of an owner who no longer exists.",
     )
     .differs_from_linotp(
         "A page beyond the last one gets a clear error message. CSV output doubles apostrophes within a \
@@ -166,7 +167,9 @@ fn csv_reply(page: TokenPage<TokenRows>) -> Reply {
 /// on the column count.
 fn json_fields(row: TokenRow, structured: bool) -> Vec<(String, Cell)> {
     let locked_until = row.locked_until.map(http_date);
+    let former_username = row.user.former_username.clone();
     let mut members = record(row, structured);
+    members.extend(former_username.map(|name| ("User.former_username".to_owned(), Cell::Text(name))));
     members.extend(locked_until.map(|end| ("LinOtp.LockedUntil".to_owned(), Cell::Text(end))));
     members
 }
@@ -267,6 +270,7 @@ mod tests {
             realms: vec![RealmName::from("myrealm")],
             user: RowUser {
                 is_unavailable: false,
+                former_username: None,
                 username: "alice".to_owned(),
                 user_id: "1001".to_owned(),
                 description: String::new(),

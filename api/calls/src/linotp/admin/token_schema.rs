@@ -37,6 +37,7 @@ impl JsonSchema for TokenRecord {
             "LinOtp.RealmNames": { "type": "array", "items": text },
             "LinOtp.TokenInfo": { "anyOf": [generator.subschema_for::<JsonObject>(), text] },
             "User.username": text,
+            "User.former_username": text,
             "User.userid": text,
             "User.description": text,
         });

@@ -166,6 +166,10 @@ impl TokenDetail<'_> {
                 html! { (language.say("This token was reported lost and cannot be used.", "Dieses Token wurde als verloren gemeldet und ist nicht nutzbar.")) },
                 html! { @if enable { (self.dialog_link("", "found", language.say("It was found…", "Wiedergefunden…"))) } },
             ),
+            State::Orphaned => (
+                html! { (language.say("The owner is no longer in the directory.", "Der Besitzer ist nicht mehr im Verzeichnis.")) },
+                html! {},
+            ),
             State::Unassigned => (
                 html! { (language.say("Assign this token to a user.", "Weisen Sie dieses Token einem Benutzer zu.")) },
                 html! { @if self.permissions.assign { (self.dialog_link("main", "assign", language.say("Assign…", "Zuweisen…"))) } },
@@ -182,7 +186,7 @@ impl TokenDetail<'_> {
         };
         let tone = match self.state {
             State::Locked | State::Expired | State::Corrupt => Tone::Error,
-            State::ExpiresIn(_) | State::Lost => Tone::Warn,
+            State::ExpiresIn(_) | State::Lost | State::Orphaned => Tone::Warn,
             State::Ready
             | State::Disabled
             | State::NotYetValid
@@ -396,4 +400,3 @@ impl TokenDetail<'_> {
         }
     }
 }
-

@@ -216,6 +216,8 @@ impl Search {
             open_serial: open,
             records_last_login: call.shared.node.configuration().settings.last_access() != LastAccess::Off,
             needs_resolver: needs_resolver(ctx),
+            may_review_leavers: ctx.has_right("system/read")
+                && ctx.rights.permissions_in_all_realms.contains("admin/show"),
             permissions: token_permissions(ctx, None),
             csrf: &ctx.csrf,
         };

@@ -2,6 +2,7 @@
 
 use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
+use tessera_api_http::say;
 use tessera_core::decide::tokens::show::{TokenGroup, TokenRow};
 use tessera_core::record::{InfoValue, TokenType};
 use tessera_core::resolver_name::ADMIN_REALM;
@@ -51,12 +52,23 @@ pub(crate) fn owner(language: Language, token: &TokenRow) -> Option<Owner> {
         let name = language.say("Resolver unavailable", "Resolver nicht verfügbar").to_owned();
         return Some(Owner { name, realm: realms.join(", "), address: String::new() });
     }
+    if token.is_orphaned() {
+        let name = former_user(language, token.user.former_username.as_deref());
+        return Some(Owner { name, realm: realms.join(", "), address: String::new() });
+    }
     let owner_realm = realms.iter().find(|realm| **realm != ADMIN_REALM).or(realms.first());
     Some(Owner {
         name: full_name(field("givenname"), field("surname"), login),
         realm: realms.join(", "),
         address: owner_realm.map(|realm| user_url(realm, login)).unwrap_or_default(),
     })
+}
+
+pub(crate) fn former_user(language: Language, login: Option<&str>) -> String {
+    match login {
+        Some(login) => say!(language, "{login} (former user)", "{login} (ehemaliger Benutzer)"),
+        None => language.say("Former user", "Ehemaliger Benutzer").to_owned(),
+    }
 }
 
 fn is_paired(token: &TokenRow) -> bool {
@@ -66,6 +78,7 @@ fn is_paired(token: &TokenRow) -> bool {
 pub(crate) fn state(now: UnixMillis, token: &TokenRow) -> State {
     match token.group {
         _ if token.is_lost() => State::Lost,
+        _ if token.active && token.is_orphaned() => State::Orphaned,
         TokenGroup::Locked => State::Locked,
         TokenGroup::Pending => State::Unpaired,
         TokenGroup::Disabled if !is_paired(token) => State::Unpaired,

@@ -106,6 +106,7 @@ pub(crate) struct TokensPage<'a> {
     pub(crate) open_serial: &'a str,
     pub(crate) records_last_login: bool,
     pub(crate) needs_resolver: bool,
+    pub(crate) may_review_leavers: bool,
     pub(crate) permissions: TokenPermissions,
     pub(crate) csrf: &'a str,
 }
@@ -236,6 +237,7 @@ impl TokensPage<'_> {
                         " · "
                         a href="/manage/tokens?q=/:unused+180d:/" { (language.say("Find unused tokens", "Ungenutzte Token suchen")) }
                     }
+                    @if self.may_review_leavers { " · " a href="/manage/leavers" { (language.say("Review leavers", "Token-Bereinigung prüfen")) } }
                 }
             }
         }

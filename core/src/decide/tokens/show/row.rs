@@ -7,6 +7,7 @@ use super::owner_names::{OwnerIds, OwnerName, OwnerNames};
 use super::status::TokenGroup;
 use crate::ascii_json::quoted;
 use crate::context::Context;
+use crate::decide::directory::known_logins::last_known_login;
 use crate::decide::reports::enrollment::awaits_setup;
 use crate::decide::usage::lockout;
 use crate::decide::usage::lockout::Lock;
@@ -72,6 +73,11 @@ pub struct TokenRow {
 
 impl TokenRow {
     #[must_use]
+    pub fn is_orphaned(&self) -> bool {
+        self.user.user_id == NO_USER_INFO
+    }
+
+    #[must_use]
     pub fn is_lost(&self) -> bool {
         !self.active && self.info.0.contains_key(LOST)
     }
@@ -89,6 +95,8 @@ pub struct RowUser {
     pub fields: Vec<(String, String)>,
     /// Whether the owner could not be looked up.
     pub is_unavailable: bool,
+    /// The last known login of an owner who no longer exists.
+    pub former_username: Option<String>,
 }
 
 /// The token info as one JSON object. Combines the token's settings with the values that change on login.
@@ -237,17 +245,17 @@ pub(super) fn row(
         last_success_at: usage.last_success_at,
         last_match_at: usage.last_match_at,
         realms: token.realms.clone(),
-        user: row_user(token.owner.as_ref(), name, user_fields),
+        user: row_user(cx, page_token, name, user_fields),
         group: TokenGroup::from_token(&TokenHead::from(&**token), &usage, cx.facts.now)
             .or_pending(|| awaits_setup(token)),
     }
 }
 
-fn row_user(owner: Option<&Owner>, name: OwnerName<'_>, user_fields: &[String]) -> RowUser {
+fn row_user(cx: &Context<'_>, listed: &PageToken, name: OwnerName<'_>, user_fields: &[String]) -> RowUser {
     let mut values = if let OwnerName::Found(name) = name { name.fields.iter() } else { [].iter() };
     let mut next = || values.next().map(ToString::to_string).unwrap_or_default();
     let fields = user_fields.iter().map(|field| (field.clone(), next())).collect();
-    match (owner, name) {
+    match (&listed.token.owner, name) {
         (None, _) => RowUser { fields, ..RowUser::default() },
         (Some(owner), OwnerName::Unknown(_)) => RowUser {
             username: OWNER_UNAVAILABLE.to_owned(),
@@ -255,9 +263,11 @@ fn row_user(owner: Option<&Owner>, name: OwnerName<'_>, user_fields: &[String]) 
             description: String::new(),
             fields,
             is_unavailable: true,
+            former_username: None,
         },
         (Some(_), OwnerName::Gone) => RowUser {
             is_unavailable: false,
+            former_username: last_known_login(cx, &listed.serial),
             username: NO_USER_INFO.to_owned(),
             user_id: NO_USER_INFO.to_owned(),
             description: String::new(),
@@ -265,6 +275,7 @@ fn row_user(owner: Option<&Owner>, name: OwnerName<'_>, user_fields: &[String]) 
         },
         (Some(owner), OwnerName::Found(name)) => RowUser {
             is_unavailable: false,
+            former_username: None,
             username: name.login.to_string(),
             user_id: owner.user_id.to_string(),
             description: name.description.to_string(),
