@@ -10,6 +10,7 @@ pub(crate) mod enroll;
 pub(crate) mod enrollment_link;
 pub(crate) mod history;
 pub(crate) mod home;
+mod instructions;
 mod layout;
 pub(crate) mod linotp_app;
 pub(crate) mod login;

@@ -7,6 +7,7 @@ pub mod account;
 pub mod change_token;
 pub mod claim_token;
 pub mod enroll;
+pub mod instructions;
 pub mod login_page;
 pub mod pin_rule;
 mod rights;

@@ -1,5 +1,6 @@
 //! `/selfservice/link`: the landing page for one-time enrollment links.
 
+use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
@@ -8,8 +9,9 @@ use tessera_core::decide::selfservice::enroll::FollowLink;
 use tessera_core::decide::selfservice::session::{InSession, SessionCredential};
 use tessera_core::decide::stored::sessions::SessionKind;
 use tessera_core::decision::Refusal;
+use tessera_core::record::SessionStage;
 
-use super::context::{self, public_page};
+use super::context::{self, PortalContext, public_page};
 use super::login;
 use super::verify_token::setup_page;
 
@@ -53,7 +55,17 @@ async fn redeem(call: &mut Call, credential: SessionCredential) -> Result<Reply,
     Ok(call.with_portal_cookie(reply, Some(&issued)))
 }
 
-/// `GET /selfservice/ready`.
+/// `GET /selfservice/ready`: the last page of an invitation.
 pub(crate) async fn ready_page(call: Call) -> Result<Reply, Failure> {
-    public_page(&call, &|viewer, _| login::view::ready_page(viewer)).await
+    let portal = match call.user_session() {
+        Some(_) => PortalContext::open_at_stage(&call, SessionStage::Invited).await,
+        None => Err(context::refusal_to_failure(Refusal::NoSession)),
+    };
+    if let Err(Failure::Refused { refusal: Refusal::NoSession, .. }) = portal {
+        return public_page(&call, &|viewer, _| login::view::ready_page(viewer, html! {})).await;
+    }
+    let portal = portal?;
+    let instructions = portal.instructions(&call).await?;
+    let next_steps = html! { (instructions) (portal.recovery_code_offer()) };
+    Ok(portal.page(&call, &login::view::ready_page(portal.viewer(), next_steps)))
 }

@@ -13,11 +13,13 @@ use tessera_core::token::init::EnrollmentDetail;
 
 use super::context::{PortalContext, form_action, form_error, redirect_home};
 use super::enroll::view::{ScanPage, recovery_codes};
-use super::layout::FormError;
+use super::layout::{FormError, HOME};
 use super::second_factor::handler::Step;
 use super::second_factor::view::FactorInput;
 use super::{second_factor, troubleshooting};
 use crate::components::token;
+
+const READY: &str = "/selfservice/ready";
 
 /// `ANY /selfservice/try/{serial}`.
 pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
@@ -36,7 +38,7 @@ pub(crate) async fn verify(mut call: Call) -> Result<Reply, Failure> {
                 )
                 .await
             {
-                Ok(_) => return Ok(success_redirect(&call, &portal, token)),
+                Ok(_) => return Ok(success_redirect(&portal, token)),
                 Err(failure) => Some(form_error(failure)?),
             }
         }
@@ -59,7 +61,7 @@ pub(crate) async fn continue_setup(
         "ask" if second_factor::handler::is_unpaired(token) => Step::Prompt(None, Some(FormError::Pending)),
         _ => second_factor::handler::run_step(call, VerifyPurpose::Test, action, Some(token)).await?,
     };
-    let Step::Prompt(open, problem) = step else { return Ok(success_redirect(call, portal, token)) };
+    let Step::Prompt(open, problem) = step else { return Ok(success_redirect(portal, token)) };
     let outcome = if call.page_request.is_post { ReplyOutcome::Rejected } else { ReplyOutcome::Ok };
     // Reload the account for a pending token, because the verification step may have set the token's PIN.
     let portal = if token.is_pending {
@@ -78,9 +80,9 @@ pub(crate) async fn continue_setup(
     Ok(portal.page(call, &content).outcome(outcome))
 }
 
-fn success_redirect(call: &Call, portal: &PortalContext, token: &OwnToken) -> Reply {
+fn success_redirect(portal: &PortalContext, token: &OwnToken) -> Reply {
     if portal.account.stage == SessionStage::Invited {
-        return call.with_portal_cookie(see_other("/selfservice/ready"), None);
+        return see_other(READY);
     }
     redirect_home(if token.is_finished() { "try" } else { "add" })
 }
@@ -92,6 +94,12 @@ pub(crate) async fn setup_page(
     problem: Option<FormError>,
 ) -> Result<Reply, Failure> {
     let portal = PortalContext::open_at_stage(call, SessionStage::Invited).await?;
+    if let Some((_, EnrollmentDetail::Json(list))) = enrolled.detail.iter().find(|(name, _)| *name == "codes")
+    {
+        let codes: Vec<String> = serde_json::from_str(list).unwrap_or_default();
+        let next = if portal.account.stage == SessionStage::Invited { READY } else { HOME };
+        return Ok(portal.page(call, &recovery_codes(portal.viewer(), &codes, next)));
+    }
     let (token, viewer) = (portal.token(enrolled.serial.as_str())?, portal.viewer());
     let mut prompt = portal.factor_form(call, token, None, problem);
     let mut url = enrolled
@@ -102,10 +110,6 @@ pub(crate) async fn setup_page(
     for (name, detail) in &enrolled.detail {
         match (*name, detail) {
             ("lse_qr_url", EnrollmentDetail::Pairing(_, _, text)) => url = Some(text),
-            ("codes", EnrollmentDetail::Json(list)) => {
-                let codes: Vec<String> = serde_json::from_str(list).unwrap_or_default();
-                return Ok(portal.page(call, &recovery_codes(viewer, &codes)));
-            }
             ("registerrequest", EnrollmentDetail::Json(options)) => {
                 prompt.input = FactorInput::NewPasskey(options.clone());
                 return Ok(

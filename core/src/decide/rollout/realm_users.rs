@@ -85,6 +85,7 @@ pub(super) fn load(
     state.scan(&Key::Session("".into()), &mut |_, slot| {
         let Record::Session(session) = &slot.record else { return ControlFlow::Break(()) };
         if session.stage == SessionStage::Invited
+            && session.confirmed_at.is_none()
             && now < session.expires_at
             && let Some(users) = all.iter_mut().find(|users| users.realm == session.realm)
         {

@@ -109,7 +109,11 @@ fn link_secret(cx: &Context<'_>, job: &InvitationJobV1, owner: &Owner) -> Result
 
 fn has_link(cx: &mut Context<'_>, user: &KnownUser) -> bool {
     let mut all = user.owners().flat_map(|owner| sessions::list_by_owner(cx, owner));
-    all.any(|(_, session)| session.stage == SessionStage::Invited && session.realm == user.realm)
+    all.any(|(_, session)| {
+        session.stage == SessionStage::Invited
+            && session.confirmed_at.is_none()
+            && session.realm == user.realm
+    })
 }
 
 pub(super) fn token_request(method: TokenType) -> Init {

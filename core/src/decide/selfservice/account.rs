@@ -153,6 +153,10 @@ impl SelfServiceAction for ShowAccount {
         true
     }
 
+    fn is_allowed_after_invitation(&self) -> bool {
+        true
+    }
+
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<Box<Account>, Stop> {
         let target = session.policy_subject();
         let (mut actions, mut values) = (BTreeSet::new(), BTreeMap::new());
@@ -180,10 +184,12 @@ impl SelfServiceAction for ShowAccount {
             type_limits.extend(limit.filter(|limit| *limit >= 0).map(|limit| (*token_type, limit)));
         }
         let has_rp_id = value(cx, &FIDO2_RP_ID, target)?.is_some();
+        let may_add_codes = session.may_add_recovery_codes(cx);
         let is_offered = |token_type: &TokenType| {
             actions.contains(rights::enroll_action(*token_type).as_str())
                 && rights::activate_action(*token_type).is_none_or(|right| actions.contains(right))
                 && (has_rp_id || *token_type != TokenType::Fido2)
+                && (may_add_codes || *token_type != TokenType::Tan)
         };
         let most_specific = rights::most_specific_actions(cx, target)?;
         Ok(Box::new(Account {

@@ -62,6 +62,10 @@ impl SelfServiceAction for EnrollmentStep {
         stage == SessionStage::Invited && matches!(self, Self::Renew(_) | Self::Register { .. })
     }
 
+    fn is_allowed_after_invitation(&self) -> bool {
+        matches!(self, Self::Begin { params, .. } if params.requested_type() == Ok(TokenType::Tan))
+    }
+
     fn run(&self, cx: &mut Context<'_>, session: &mut Session) -> Result<EnrolledToken, Stop> {
         let enrolled = match self {
             Self::Enroll(params) => enroll(cx, session, params)?,
@@ -186,6 +190,9 @@ fn begin(
     }
     let mut others = session.tokens(cx)?;
     let is_recovery_codes = token_type == TokenType::Tan;
+    if is_recovery_codes && !session.may_add_recovery_codes(cx) {
+        return Err(Refusal::NoSession.into());
+    }
     let old = match replaces {
         _ if is_recovery_codes => {
             others.iter().find(|(_, token)| token.token_type == TokenType::Tan).cloned()

@@ -20,7 +20,7 @@ use crate::decision::{LoginSubject, Refusal, Stop, required};
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::selfservice::{FRESH_FACTOR, MFA_PASS_ON_NO_TOKEN};
 use crate::policy::value::IntOrDuration;
-use crate::record::{Key, Record, SessionStage, SessionV1, TokenV1, TrustLevel};
+use crate::record::{Key, Record, SessionStage, SessionV1, TokenType, TokenV1, TrustLevel};
 use crate::secret::SecretText;
 use crate::user::{Serial, TransactionId};
 
@@ -42,6 +42,11 @@ pub trait SelfServiceAction: Send + Sync {
     /// Returns true if the action is allowed at this stage of an incomplete sign-in.
     fn is_allowed_at(&self, stage: SessionStage) -> bool {
         let _ = stage;
+        false
+    }
+
+    /// Returns true if a session from an enrollment link may run the action once its token is set up.
+    fn is_allowed_after_invitation(&self) -> bool {
         false
     }
 
@@ -71,7 +76,12 @@ impl<E: SelfServiceAction> Request for InSession<E> {
     fn decide(&self, cx: &mut Context<'_>) -> Result<E::Reply, Stop> {
         let Self(credential, action) = self;
         let mut session = Session::resume(cx, credential)?;
-        if session.record.stage != SessionStage::Complete && !action.is_allowed_at(session.record.stage) {
+        let is_allowed = if session.is_finished_invitation() {
+            action.is_allowed_after_invitation()
+        } else {
+            session.record.stage == SessionStage::Complete || action.is_allowed_at(session.record.stage)
+        };
+        if !is_allowed {
             return Err(Refusal::NoSession.into());
         }
         let reply = action.run(cx, &mut session)?;
@@ -208,6 +218,7 @@ impl Session {
         for serial in tokens_of(cx, &self.user) {
             let Some(token) = cx.view.token(&serial) else { continue };
             if self.is_enrolling(&serial, &token)
+                || (self.is_finished_invitation() && self.record.enrolling_token.as_ref() == Some(&serial))
                 || !(is_pending(&token) || self.record.stage == SessionStage::Invited)
             {
                 tokens.push((serial, token));
@@ -235,12 +246,24 @@ impl Session {
         select_token(cx, tokens, serial)
     }
 
-    /// Records that a second factor was verified. A session opened from an enrollment link ends at this point.
-    pub(super) fn confirm(&mut self, cx: &mut Context<'_>) {
+    /// Records that a second factor was verified. A session from an enrollment link then lasts only for its last page.
+    pub(super) fn confirm(&mut self, cx: &Context<'_>) {
         (self.record.confirmed_at, self.record.pending_challenge) = (Some(cx.facts.now), None);
         if self.record.stage == SessionStage::Invited {
-            self.end(cx);
+            self.record.expires_at = cx.facts.now.plus_seconds(STEP_UP_GRACE_SECONDS);
         }
+    }
+
+    pub(super) fn is_finished_invitation(&self) -> bool {
+        self.record.stage == SessionStage::Invited && self.record.confirmed_at.is_some()
+    }
+
+    /// Returns true if this session may add recovery codes. A link must not replace or duplicate existing ones.
+    pub(super) fn may_add_recovery_codes(&self, cx: &mut Context<'_>) -> bool {
+        self.record.stage != SessionStage::Invited
+            || !tokens_of(cx, &self.user)
+                .iter()
+                .any(|serial| cx.view.token(serial).is_some_and(|token| token.token_type == TokenType::Tan))
     }
 
     /// Returns true if the user must verify a second factor before changing login methods.

@@ -11,7 +11,7 @@ use tessera_core::decide::tokens::enrollment_link::{Invitation, Invite};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{Key, Record};
 use tessera_core::token::challenge::Attribute;
-use tessera_core::token::init::Init;
+use tessera_core::token::init::{EnrollmentDetail, Init};
 
 use super::cases;
 use super::site::{Site, answer, policy_with_action, request};
@@ -126,6 +126,22 @@ cases! {
         let code = site.code(new.otpauth_url.unwrap().expose());
         site.check("hans", &format!("4711{code}"), true);
         assert!(site.token_exists("H1") && !format!("{:?}", site.state.audit).contains("key="));
+    }
+
+    a_link_ends_with_one_set_of_recovery_codes_that_keep_the_pin(site) {
+        prepare(&mut site, "maxtoken=9");
+        site.allow("history, enrollTOTP, enrollTAN");
+        let created = invite(&mut site);
+        let (session, new) = follow_link(&mut site, created.link.expose()).unwrap();
+        assert_eq!(site.begin(&session, "tan", None), Err(Refusal::NoSession));
+        assert_eq!(site.finish(&session, &new, None), Ok(true));
+        assert_eq!(site.run_action(&session, AuthorizeHistoryView), Err(Refusal::NoSession));
+        assert_eq!(site.begin(&session, "totp", None), Err(Refusal::NoSession));
+        let codes = site.begin(&session, "tan", None).unwrap();
+        assert_eq!(site.begin(&session, "tan", None), Err(Refusal::NoSession));
+        let [(_, EnrollmentDetail::Json(list))] = codes.detail.as_slice() else { panic!("{codes:?}") };
+        let codes: Vec<String> = serde_json::from_str(list).unwrap();
+        site.check("hans", &codes[0], false).check("hans", &format!("4711{}", codes[0]), true);
     }
 
     link_is_invalid_after_expiry_or_token_deletion(site) {

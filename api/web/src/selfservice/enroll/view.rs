@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tessera_core::decide::selfservice::pin_rule::PinRule;
 
 use crate::components::{Icon, authenticator, field, token};
-use crate::selfservice::layout::{FormError, HOME, Layout, PortalPage, Viewer, error_note};
+use crate::selfservice::layout::{FormError, Layout, PortalPage, Viewer, error_note};
 use crate::selfservice::pin;
 use crate::selfservice::second_factor::view::FactorForm;
 
@@ -236,15 +236,15 @@ impl ScanPage<'_> {
     }
 }
 
-pub(crate) fn recovery_codes(viewer: Viewer<'_>, codes: &[String]) -> PortalPage {
+pub(crate) fn recovery_codes(viewer: Viewer<'_>, codes: &[String], next: &str) -> PortalPage {
     let lead = viewer.say(
         "Print these codes or write them down, and store them separately from your phone. Each works once. They \
          will not be shown again.",
         "Drucken oder notieren Sie diese Codes und bewahren Sie sie getrennt vom Handy auf. Jeder Code gilt einmal. Die Codes werden nur jetzt angezeigt.",
     );
     let body = html! {
-        div.block data-address=(HOME) { (token::code_list(viewer.language, codes)) }
-        p.after { a.button.main href=(HOME) { (Icon::Check) (viewer.say("I have saved them", "Ich habe sie notiert")) } }
+        div.block data-address=(next) { (token::code_list(viewer.language, codes)) }
+        p.after { a.button.main href=(next) { (Icon::Check) (viewer.say("I have saved them", "Ich habe sie notiert")) } }
     };
     PortalPage::new(Layout::Task, viewer.say("Your recovery codes", "Ihre Notfallcodes"), lead, body)
 }

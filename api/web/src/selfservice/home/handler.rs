@@ -1,5 +1,6 @@
 //! `GET /selfservice/`.
 
+use maud::html;
 use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
@@ -10,10 +11,14 @@ use crate::selfservice::context::PortalContext;
 
 pub(crate) async fn home(call: Call) -> Result<Reply, Failure> {
     let portal = PortalContext::open(&call).await?;
+    let instructions = portal.instructions(&call).await?;
+    let has_enrolled = call.params.text("did") == Some("add");
+    let next_steps = html! { (instructions) @if has_enrolled { (portal.recovery_code_offer()) } };
     let (account, methods) = (&portal.account, portal.token_cards(&call, &|_| true));
     let page = Home {
         name: portal.name(),
         methods: &methods,
+        next_steps: &next_steps,
         enrollable_types: &portal.enrollable_types(),
         may_block: account.is_permitted(&DISABLE) && account.tokens.iter().any(|token| token.row.active),
         phones: &portal.replaceable_app_tokens(&call),

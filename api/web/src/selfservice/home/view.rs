@@ -16,6 +16,7 @@ const LOW_CODES_THRESHOLD: usize = 2;
 pub(crate) struct Home<'a> {
     pub(crate) name: &'a str,
     pub(crate) methods: &'a [TokenCard],
+    pub(crate) next_steps: &'a Markup,
     pub(crate) enrollable_types: &'a [&'a str],
     pub(crate) may_block: bool,
     /// The user's phone tokens, which can be replaced when switching to a new phone.
@@ -40,6 +41,7 @@ impl Home<'_> {
                     ul.card { @for method in self.methods { (method.list_item(viewer, &buttons(viewer, method))) } }
                 }
             }
+            (self.next_steps)
             @if !links.0.is_empty() { section.block { h2 { (viewer.say("Need help?", "Brauchen Sie Hilfe?")) } ul.offers { (links) } } }
         };
         PortalPage::new(Layout::Home, &title, lead, body)

@@ -1,6 +1,6 @@
 //! Renders the sign-in steps, the enrollment link pages and the help page.
 
-use maud::html;
+use maud::{Markup, html};
 use tessera_api_http::say;
 
 use crate::components::form::dropdown;
@@ -180,8 +180,7 @@ pub(crate) fn invalid_link_page(viewer: Viewer<'_>, contact: Option<&str>) -> Po
     )
 }
 
-pub(crate) fn ready_page(viewer: Viewer<'_>) -> PortalPage {
-    let lead = viewer
-        .say("You can close this page and sign in.", "Sie können diese Seite schließen und sich anmelden.");
-    PortalPage::new(Layout::Narrow, viewer.say("You are all set", "Alles ist eingerichtet"), lead, html! {})
+pub(crate) fn ready_page(viewer: Viewer<'_>, next_steps: Markup) -> PortalPage {
+    let lead = viewer.say("Your sign-in method is ready to use.", "Ihre Anmeldemethode ist einsatzbereit.");
+    PortalPage::new(Layout::Narrow, viewer.say("You are all set", "Alles ist eingerichtet"), lead, next_steps)
 }

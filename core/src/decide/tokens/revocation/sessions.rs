@@ -48,7 +48,7 @@ pub(super) fn end_sessions_of_users(
         .and_then(|session| session.enrolling_token.clone());
     for owner in users {
         for (key, session) in sessions_of(cx, owner, users.len() <= PRECONDITIONS_MAX) {
-            let is_link = session.stage == SessionStage::Invited;
+            let is_link = session.stage == SessionStage::Invited && session.confirmed_at.is_none();
             let is_exempt = |serial: &Serial| {
                 own_token.as_ref() == Some(serial)
                     || cx
