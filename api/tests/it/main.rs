@@ -20,6 +20,7 @@ mod floods;
 mod gettoken;
 mod health;
 mod https;
+mod impact;
 mod limits;
 mod login_counts;
 mod long_lists;

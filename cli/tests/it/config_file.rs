@@ -57,6 +57,9 @@ fn a_file_is_applied_exported_and_rolled_back() {
     assert!(run("config diff").contains("+ action = otppin=1"));
     run(&format!("config rollback {version}"));
     env.run_ok(&["token", "check", "--owner", "hans", OTPS[1]]);
+    let draft = run("policy set mistake --scope authentication --action otppin=1 --dry-run");
+    assert!(draft.contains("type something else\n    hans@office"), "{draft}");
+    assert!(run("realm delete office --dry-run").contains("would be rejected"));
     assert!(run(&format!("config diff --since {version}")).contains("no differences"));
 
     let history = env.run_for_json(&["config", "history"]);
