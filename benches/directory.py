@@ -21,13 +21,15 @@ modulepath /usr/lib/ldap
 moduleload back_mdb
 moduleload memberof
 loglevel 0
+sizelimit unlimited
+sortvals member
 TLSCertificateFile {directory}/tls.crt
 TLSCertificateKeyFile {directory}/tls.key
 database mdb
 maxsize 4294967296
 suffix {base}
 directory {directory}
-index objectClass,uid,entryUUID eq
+index objectClass,uid,entryUUID,member,uniqueMember eq
 access to attrs=userPassword by anonymous auth
 access to * by dn.exact="{account}" read
 """
@@ -53,14 +55,27 @@ class User:
     def seed(self) -> str:
         return hashlib.sha1(self.login.encode()).hexdigest()
 
+    @property
+    def groups(self) -> tuple[str, ...]:
+        return ("staff", "wiki", f"team-{self.number % 50}", "vpn-users", f"vpn-site-{self.number % 4}")
+
     def ldif(self) -> str:
         salt = self.number.to_bytes(8)
         hashed = base64.b64encode(hashlib.sha1(self.password.encode() + salt).digest() + salt).decode()
-        groups = ("staff", "wiki", f"team-{self.number % 50}", "vpn-users", f"vpn-site-{self.number % 4}")
         return (
             f"dn: uid={self.login},{BASE}\nobjectClass: inetOrgPerson\nuid: {self.login}\ncn: User {self.number}\n"
             f"givenName: User\nsn: {self.number}\nmail: {self.login}@example.com\nuserPassword: {{SSHA}}{hashed}\n"
-        ) + "".join(f"memberOf: {group(name)}\n" for name in groups)
+        ) + "".join(f"memberOf: {group(name)}\n" for name in self.groups)
+
+
+def group_entries(users: list[User]) -> Iterator[str]:
+    members: dict[str, list[str]] = {}
+    for user in users:
+        for name in user.groups:
+            members.setdefault(name, []).append(f"member: uid={user.login},{BASE}\n")
+    yield f"dn: ou=groups,{BASE}\nobjectClass: organizationalUnit\n"
+    for name, lines in members.items():
+        yield f"dn: {group(name)}\nobjectClass: groupOfNames\n" + "".join(lines)
 
 
 def is_listening(port: int) -> bool:
@@ -82,6 +97,7 @@ def openldap(directory: Path, port: int, users: list[User]) -> Iterator[list[str
         f"dn: {BASE}\nobjectClass: dcObject\nobjectClass: organization\no: Example\n",
         f"dn: {SERVICE_ACCOUNT}\nobjectClass: person\nsn: otp\nuserPassword: {PASSWORD}\n",
         *(user.ldif() for user in users),
+        *group_entries(users),
     ]
     subprocess.run(["/usr/sbin/slapadd", "-q", "-f", configuration], input="\n".join(entries), text=True, check=True)
     url = f"ldaps://127.0.0.1:{port}"

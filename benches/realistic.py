@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Compare a realistic login (RADIUS, OpenLDAP over TLS, directory password plus TOTP, 20 policies) with the bare one.
 
+With --application, compare it with the same login at an application that replaces the policies.
 Each kind has its own three-node cluster, and the runs alternate. Requires an idle machine, `slapd`, `openssl` and
 `cargo build --release -p tessera -p tessera-benches`.
 """
@@ -17,7 +18,7 @@ from pathlib import Path
 
 from compare import table_row
 from directory import User, group, openldap
-from servers import RELEASE, Cluster, cluster
+from servers import PASSWORD, RELEASE, Cluster, cluster
 
 # Scope, action and conditions. All of them are in the two scopes that a login evaluates.
 POLICIES = [
@@ -47,6 +48,7 @@ POLICIES = [
 def parse_args() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
+    parser.add_argument("--application", action="store_true", help="compare with an application, not the bare login")
     parser.add_argument("--users", type=int, default=90_000, help="each user logs in at most once")
     parser.add_argument("--clients", type=int, default=64)
     parser.add_argument("--rounds", type=int, default=3)
@@ -56,7 +58,7 @@ def parse_args() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def configure(nodes: Cluster, resolver_options: list[str], users: list[User]) -> None:
+def add_users(nodes: Cluster, resolver_options: list[str], users: list[User]) -> None:
     nodes.run("resolver", "add", "directory", *resolver_options, "--no-test")
     nodes.run("realm", "set", "bench", "--resolver=directory")
     tokens = nodes.directory / "tokens.csv"
@@ -64,6 +66,19 @@ def configure(nodes: Cluster, resolver_options: list[str], users: list[User]) ->
         "serial,key,type,user\n" + "".join(f"T{user.number:07},{user.seed},totp,{user.login}\n" for user in users)
     )
     nodes.run("token", "import", tokens, "--format=oathcsv", "--realm=bench")
+
+
+def add_application(nodes: Cluster) -> None:
+    """Add a VPN with the access rules and reply attributes that the policies give these users."""
+    secret = nodes.directory / "secret"
+    secret.write_text(PASSWORD)
+    options = ["--type=radius", "--address=127.0.0.1", f"--secret-file={secret}", "--realm=bench"]
+    options += ["--group=vpn-users", "--methods=totp,push", "--reply=*: Session-Timeout=28800; Class={groups:vpn-*}"]
+    options += [f"--reply=vpn-site-{site}: Filter-Id=site-{site}" for site in range(4)]
+    nodes.run("app", "add", "vpn", *options)
+
+
+def add_policies(nodes: Cluster) -> None:
     for number, (scope, action, *conditions) in enumerate(POLICIES):
         nodes.run("policy", "set", f"policy{number}", f"--scope={scope}", f"--action={action}", "--realm=bench", *conditions)
 
@@ -85,28 +100,38 @@ def check_both_factors(nodes: Cluster, user: User) -> None:
                 raise RuntimeError(f"unexpected result for a login with {name}")
 
 
+def radius_options(port: int) -> list[str]:
+    return [f"--radius=127.0.0.1:{port + node}" for node in range(3)]
+
+
 def main() -> None:
     args = parse_args()
     users = [User(number) for number in range(args.users)]
-    radius_port, ldap_port = args.port + 40, args.port + 45
-    radius = [f"--radius=127.0.0.1:{radius_port + node}" for node in range(3)]
+    site_port, other_port, ldap_port = args.port + 40, args.port + 46, args.port + 45
     pace = [f"--rate={args.rate}", "--latency-from-due"] if args.rate else []
+    name = "application" if args.application else "bare"
     with ExitStack() as servers:
         directory = Path(servers.enter_context(tempfile.TemporaryDirectory()))
-        resolver_options = servers.enter_context(openldap(directory / "ldap", ldap_port, users))
-        site = servers.enter_context(cluster(args.program, directory / "site", args.port, 3, f"--radius-port={radius_port}"))
-        configure(site, resolver_options, users)
-        check_both_factors(site, users.pop())
-        bare = servers.enter_context(cluster(args.program, directory / "bare", args.port + 20))
-        bare_runs, site_runs = [], []
         accounts = directory / "accounts.csv"
+        resolver_options = servers.enter_context(openldap(directory / "ldap", ldap_port, users))
+        site = servers.enter_context(cluster(args.program, directory / "site", args.port, 3, f"--radius-port={site_port}"))
+        add_users(site, resolver_options, users)
+        add_policies(site)
+        check_both_factors(site, users.pop())
+        other = servers.enter_context(cluster(args.program, directory / name, args.port + 20, 3, f"--radius-port={other_port}"))
+        other_options = []
+        if args.application:
+            add_users(other, resolver_options, users)
+            add_application(other)
+            other_options = [*radius_options(other_port), f"--radius-secret={PASSWORD}", f"--accounts={accounts}"]
+        other_runs, site_runs = [], []
         for number in range(args.rounds):
             accounts.write_text("".join(f"{user.login},{user.seed},{user.password}\n" for user in users[number :: args.rounds]))
-            bare_runs.append(bare.load(args.clients, args.seconds, *pace))
-            site_runs.append(site.load(args.clients, args.seconds, *pace, *radius, f"--accounts={accounts}"))
-    print("| clients | login | per second | p50 | p99 | bare / this row |\n|---|---|---|---|---|---|")
-    print(table_row("bare", args.clients, bare_runs, bare_runs))
-    print(table_row("realistic", args.clients, site_runs, bare_runs))
+            other_runs.append(other.load(args.clients, args.seconds, *pace, *other_options))
+            site_runs.append(site.load(args.clients, args.seconds, *pace, *radius_options(site_port), f"--accounts={accounts}"))
+    print(f"| clients | login | per second | p50 | p99 | {name} / this row |\n|---|---|---|---|---|---|")
+    print(table_row(name, args.clients, other_runs, other_runs))
+    print(table_row("realistic", args.clients, site_runs, other_runs))
 
 
 if __name__ == "__main__":

@@ -58,6 +58,9 @@ pub(crate) struct Args {
     /// Send logins over RADIUS to this address; give one per --url.
     #[arg(long, value_name = "IP:PORT")]
     pub(crate) radius: Vec<SocketAddr>,
+    /// Use an existing RADIUS client with this secret instead of adding one.
+    #[arg(long, value_name = "SECRET", requires = "radius")]
+    pub(crate) radius_secret: Option<Password>,
     /// Treat the URLs as baseline servers of this kind instead of Tessera nodes.
     #[arg(long, value_enum, conflicts_with_all = ["radius", "mode", "cleanup"])]
     pub(crate) yardstick: Option<Baseline>,

@@ -87,14 +87,15 @@ async fn run(args: &Args) -> anyhow::Result<bool> {
         Some(path) => TokenPool { tokens: accounts::read(path)?, window: 0, enrollment_time: Duration::ZERO },
         None => setup::prepare(args, &admin).await?,
     };
-    let secret = match args.radius.first() {
+    let register_at = args.radius.first().filter(|_| args.radius_secret.is_none());
+    let secret = match register_at {
         Some(node) => {
             radius_client::register(&admin, *node).await.context("failed to add the RADIUS client")?
         }
-        None => Secret::new(""),
+        None => Secret::new(args.radius_secret.as_ref().map_or("", |secret| secret.0.as_str())),
     };
     let all_expected = run_clients(args, targets.into(), prepared, &secret).await?;
-    if !args.radius.is_empty() {
+    if register_at.is_some() {
         admin.remove_radius_client(radius_client::CLIENT_NAME).await?;
     }
     if args.cleanup {

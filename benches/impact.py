@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+"""Measure how long the impact of a draft takes, and fail if it exceeds two seconds.
+
+The audit rows come from real logins of all users, who are in a passwd file. The times include starting the CLI and signing in.
+Requires `cargo build --release -p tessera -p tessera-benches`.
+"""
+
+import argparse
+import json
+import sys
+import tempfile
+import time
+from pathlib import Path
+from statistics import median
+
+from servers import RELEASE, Cluster, cluster
+
+ROUNDS = 5
+LIMIT_MS = 2000
+# Each draft affects every user.
+DRAFTS = {
+    "policy": "policy set draft --scope=authentication --action=otppin=password --realm=bench",
+    "application": "app add wiki --type=api --address=127.0.0.1 --realm=bench --methods=totp",
+    "realm": "realm delete bench",
+}
+
+
+def milliseconds(node: Cluster, command: str, users: int) -> float:
+    start = time.monotonic()
+    impact = json.loads(node.run(*command.split(), "--dry-run", "--json"))["impact"]
+    elapsed = time.monotonic() - start
+    if not impact["complete"] or sum(len(group["users"]) for group in impact["groups"]) != users:
+        raise RuntimeError(f"`{command}` did not name all users: {impact['summary']} {impact['notes']}")
+    return elapsed * 1000
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--users", type=int, default=5000)
+    parser.add_argument("--audit-rows", type=int, default=1_000_000)
+    parser.add_argument("--program", type=Path, default=RELEASE / "tessera")
+    parser.add_argument("--port", type=int, default=28900, help="first port of a range of 20")
+    args = parser.parse_args()
+    with tempfile.TemporaryDirectory() as directory, cluster(args.program, Path(directory), args.port, 1) as node:
+        logins = 0
+        while logins < args.audit_rows:
+            report = node.load(min(256, args.users), 20, "--warmup=0", f"--users={args.users}")
+            if not report["good"]:
+                raise RuntimeError(f"no login was answered: {report}")
+            logins += report["good"]
+        samples = {name: [milliseconds(node, command, args.users) for _ in range(ROUNDS)] for name, command in DRAFTS.items()}
+    print(f"{args.users:,} users, {logins:,} logins\n\n| draft | first | median | slowest |\n|---|---|---|---|")
+    for name, times in samples.items():
+        print(f"| {name} | {times[0]:.0f} ms | {median(times):.0f} ms | {max(times):.0f} ms |")
+    if any(max(times) > LIMIT_MS for times in samples.values()):
+        sys.exit(f"a draft took more than {LIMIT_MS} ms")
+
+
+if __name__ == "__main__":
+    main()
