@@ -6,4 +6,5 @@ pub mod resolver;
 pub mod resolver_overview;
 pub mod resolver_users;
 pub mod search;
+pub mod user_groups;
 pub mod userlist;

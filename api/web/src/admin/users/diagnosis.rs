@@ -36,9 +36,9 @@ impl UserPage<'_> {
         .banner()
     }
 
-    fn reason_banner(&self, language: Language) -> Markup {
+    fn headline(&self, language: Language) -> (Tone, String) {
         let user_name = self.short_name;
-        let (tone, title) = match self.reason {
+        match self.reason {
             DiagnosisReason::Ready => {
                 let tone = match (self.last_login, self.password_problem) {
                     (LastLogin::Accepted | LastLogin::NotRecorded, None) => Tone::Success,
@@ -87,14 +87,26 @@ impl UserPage<'_> {
                 Tone::Error,
                 say!(language, "{user_name} cannot log in", "{user_name} kann sich nicht anmelden"),
             ),
-        };
-        Note {
-            tone,
-            title: &title,
-            text: &self.banner_text(language),
-            buttons: Some(self.suggested_fix(language)),
         }
-        .banner()
+    }
+
+    fn reason_banner(&self, language: Language) -> Markup {
+        let (tone, title) = self.headline(language);
+        let headline = self.access.headline(language, self.short_name, tone != Tone::Error);
+        let text = match headline {
+            Some(_) if tone == Tone::Success => language
+                .say(
+                    "The token works. See the applications below.",
+                    "Das Token funktioniert. Einzelheiten stehen unten bei den Anwendungen.",
+                )
+                .to_owned(),
+            _ => self.banner_text(language),
+        };
+        let (tone, title) = match headline {
+            Some((Tone::Info, title)) if tone == Tone::Warn => (tone, title),
+            other => other.unwrap_or((tone, title)),
+        };
+        Note { tone, title: &title, text: &text, buttons: Some(self.suggested_fix(language)) }.banner()
     }
 
     fn banner_text(&self, language: Language) -> String {
@@ -159,8 +171,8 @@ impl UserPage<'_> {
             ),
             DiagnosisReason::NoToken => return self.no_token_text(language),
             DiagnosisReason::UserForbidden => (
-                "No policy with the “authorize” action applies to this user.",
-                "Für diesen Benutzer gilt keine Richtlinie mit der Aktion „authorize“.",
+                "The policies do not allow this user to log in.",
+                "Die Richtlinien erlauben diesem Benutzer keine Anmeldung.",
             ),
             DiagnosisReason::Forwarded => (
                 "The credentials are checked by the server specified in a policy.",

@@ -18,6 +18,7 @@ use tessera_core::decision::Refusal;
 use tessera_core::facts::SearchTerm;
 use tessera_core::user::{RealmName, UserEntry};
 
+use super::access::Access;
 use super::view::{LastLogin, Rule, UserPage, UserToken};
 use crate::admin::audit::recent_events;
 use crate::admin::context::AdminContext;
@@ -42,6 +43,10 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
     if let Some(action) = call.params.get_owned("action") {
         return run_action(&call, &user, &action, &user_url(&realm, &login)).await;
     }
+    Box::pin(render_page(call, user, realm)).await
+}
+
+async fn render_page(call: Call, user: UserParams, realm: String) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Users).await?;
     let diagnosis = call.run_as_action("admin/why", Diagnose { user: user.clone(), client: None }).await?;
     // Without the resolver, the other reads would fail or find nothing.
@@ -65,6 +70,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         ),
         false => None,
     };
+    let access = Access::load(&call, &ctx, &user, is_resolved).await?;
     let field =
         |name: &str| entry.as_ref().and_then(|entry| entry.attributes.get(name)).map_or("", String::as_str);
     let name = full_name(field("givenname"), field("surname"), login);
@@ -97,6 +103,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         tokens: &to_user_tokens(&ctx, rows.as_deref().unwrap_or_default(), &diagnosis),
         are_tokens_unknown: rows.is_none(),
         rules: rules.as_deref(),
+        access,
         events: &recent_events,
         permissions,
         csrf: &ctx.csrf,
@@ -193,7 +200,9 @@ fn to_user_tokens(ctx: &AdminContext, rows: &[TokenRow], diagnosis: &Diagnosis) 
             state,
         }
     };
-    rows.iter().map(item).collect()
+    let mut items: Vec<UserToken> = rows.iter().map(item).collect();
+    items.sort_by_key(|item| item.state == State::Lost);
+    items
 }
 
 fn last_login(recent: &RecentEvents) -> LastLogin {

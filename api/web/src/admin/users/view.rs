@@ -7,6 +7,7 @@ use tessera_core::decide::login::diagnosis::DiagnosisReason;
 use tessera_core::decide::protection::status::ProtectionStatus;
 use tessera_core::import::DEFAULT_DESCRIPTION;
 
+use super::access::Access;
 use super::networks;
 use crate::admin::tokens::view::TokenPermissions;
 use crate::components::audit_event::{self, RecentEvents};
@@ -68,6 +69,7 @@ pub(crate) struct UserPage<'a> {
     pub(crate) are_tokens_unknown: bool,
     /// The effective policies; `None` if the caller may not view policies.
     pub(crate) rules: Option<&'a [Rule]>,
+    pub(super) access: Access,
     pub(crate) events: &'a RecentEvents,
     pub(crate) permissions: TokenPermissions,
     pub(crate) csrf: &'a str,
@@ -125,9 +127,9 @@ impl UserPage<'_> {
                 (self.diagnosis(language))
                 div.halves {
                     (self.tokens(language))
-                    (self.render_rules(language))
+                    (self.access.render_applications(language))
                 }
-                (networks::render(language, self.protection, &self.lock_ends))
+                (self.access.render_groups(language))
                 section {
                     div.head {
                         h2 { (language.say("Recent logins", "Letzte Anmeldungen")) }
@@ -135,6 +137,8 @@ impl UserPage<'_> {
                     }
                     (self.events.render(language, audit_event::table))
                 }
+                (networks::render(language, self.protection, &self.lock_ends))
+                (self.render_rules(language))
             }
         }
     }
@@ -233,7 +237,7 @@ impl UserPage<'_> {
                     a.small href="/manage/policies" { (language.say("Policies", "Richtlinien")) }
                 }
                 @if rules.is_empty() {
-                    p.soft { (language.say("No policies apply. The user enters the token PIN, then the code.", "Keine Richtlinie gilt. Der Benutzer gibt die Token-PIN und dann den Code ein.")) }
+                    p.soft { (language.say("No policies apply. Outside applications, the user enters the token PIN, then the code.", "Keine Richtlinie gilt. Außerhalb von Anwendungen gibt der Benutzer die Token-PIN und dann den Code ein.")) }
                 } @else {
                     ul.card.lines {
                         @for rule in rules {

@@ -1,0 +1,185 @@
+//! The part of a user's page about groups and applications.
+
+use maud::{Markup, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_api_ops::login_outcome::describe;
+use tessera_core::availability::Availability;
+use tessera_core::decide::directory::user::UserParams;
+use tessera_core::decide::login::dry_run::Outcome;
+use tessera_core::decide::login::dry_run::overview::{ApplicationAccess, UserApplications};
+use tessera_core::decide::users::user_groups::ShowUserGroups;
+use tessera_core::decision::Refusal;
+use tessera_core::record::GroupV1;
+
+use crate::admin::context::AdminContext;
+use crate::components::Tone;
+use crate::components::form::url_encode;
+use crate::components::status::StatusStyle;
+
+#[derive(Clone, Debug)]
+enum Lookup<T> {
+    /// There is nothing to look up, or the caller may not see it.
+    Omitted,
+    Unknown,
+    Found(Vec<T>),
+}
+
+impl<T> Lookup<T> {
+    fn new(result: Result<Availability<Vec<T>>, Failure>) -> Result<Self, Failure> {
+        match result {
+            Ok(Availability::Available(found)) => Ok(Self::Found(found)),
+            Ok(Availability::Unavailable(_)) => Ok(Self::Unknown),
+            Err(Failure::Refused { refusal, .. } | Failure::Unaudited(refusal)) => {
+                let is_omitted = matches!(
+                    refusal,
+                    Refusal::NotAllowed(_) | Refusal::UnknownUser(_) | Refusal::AmbiguousUser(_)
+                );
+                Ok(if is_omitted { Self::Omitted } else { Self::Unknown })
+            }
+            Err(other) => Err(other),
+        }
+    }
+
+    fn section(&self, language: Language, heading: &str, list: impl FnOnce(&[T]) -> Markup) -> Markup {
+        let content = match self {
+            Self::Omitted => return html! {},
+            Self::Unknown => {
+                html! { p.problem { (language.say("Unknown, because the directory could not be read.", "Unbekannt, weil das Verzeichnis nicht gelesen werden konnte.")) } }
+            }
+            Self::Found(found) if found.is_empty() => html! { p.soft { (language.say("None.", "Keine.")) } },
+            Self::Found(found) => list(found),
+        };
+        html! { section { div.head { h2 { (heading) } } (content) } }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Access {
+    groups: Lookup<GroupV1>,
+    applications: Lookup<ApplicationAccess>,
+    rejects_other_clients: bool,
+    may_open_applications: bool,
+}
+
+impl Access {
+    /// `is_resolved` is false if the user's resolver has already failed to answer.
+    pub(super) async fn load(
+        call: &Call,
+        ctx: &AdminContext,
+        user: &UserParams,
+        is_resolved: bool,
+    ) -> Result<Self, Failure> {
+        let configuration = call.shared.node.configuration();
+        let groups = match (ctx.has_right("admin/userlist"), is_resolved) {
+            (false, _) => Lookup::Omitted,
+            (true, false) => Lookup::Unknown,
+            (true, true) => {
+                Lookup::new(call.run_as_action("admin/userlist", ShowUserGroups(user.clone())).await)?
+            }
+        };
+        let applications = match (configuration.applications.is_empty(), is_resolved) {
+            (true, _) => Lookup::Omitted,
+            (false, false) => Lookup::Unknown,
+            (false, true) => {
+                let found = call.run_as_action("admin/why", UserApplications { user: user.clone() }).await;
+                Lookup::new(found.map(Availability::Available))?
+            }
+        };
+        Ok(Self {
+            groups,
+            applications,
+            rejects_other_clients: configuration.settings.rejects_other_clients(),
+            may_open_applications: ctx.has_right("system/read"),
+        })
+    }
+
+    /// Returns the page's headline if the applications contradict the diagnosis, which is about other clients.
+    pub(super) fn headline(
+        &self,
+        language: Language,
+        name: &str,
+        passes_diagnosis: bool,
+    ) -> Option<(Tone, String)> {
+        let applications = if let Lookup::Found(found) = &self.applications { found.as_slice() } else { &[] };
+        let is_unknown = matches!(self.applications, Lookup::Unknown)
+            || applications.iter().any(|access| matches!(access.outcome, Outcome::Unknown(_)));
+        let total = applications.len();
+        let usable = applications
+            .iter()
+            .filter(|access| matches!(access.outcome, Outcome::Accepted(_) | Outcome::Forwarded))
+            .count();
+        Some(match (passes_diagnosis, usable) {
+            (false, 0) => return None,
+            _ if is_unknown => (
+                Tone::Warn,
+                say!(
+                    language,
+                    "Not every application could be checked for {name}",
+                    "Nicht alle Anwendungen konnten für {name} geprüft werden"
+                ),
+            ),
+            (true, 0) if total > 0 || self.rejects_other_clients => (
+                Tone::Error,
+                say!(
+                    language,
+                    "{name} cannot log in to any application",
+                    "{name} kann sich bei keiner Anwendung anmelden"
+                ),
+            ),
+            (true, _) if usable == total => return None,
+            _ if usable == total => (
+                Tone::Info,
+                say!(
+                    language,
+                    "{name} can log in only to the applications below",
+                    "{name} kann sich nur bei den folgenden Anwendungen anmelden"
+                ),
+            ),
+            _ => (
+                Tone::Info,
+                say!(
+                    language,
+                    "{name} can log in to {usable} of {total} applications",
+                    "{name} kann sich bei {usable} von {total} Anwendungen anmelden"
+                ),
+            ),
+        })
+    }
+
+    pub(super) fn render_groups(&self, language: Language) -> Markup {
+        self.groups.section(language, language.say("Groups", "Gruppen"), |groups| {
+            html! { p { (groups.iter().map(|group| &*group.name).collect::<Vec<_>>().join(", ")) } }
+        })
+    }
+
+    pub(super) fn render_applications(&self, language: Language) -> Markup {
+        self.applications.section(language, language.say("Applications", "Anwendungen"), |applications| {
+            html! { ul.card.lines { @for access in applications { (self.application(language, access)) } } }
+        })
+    }
+
+    fn application(&self, language: Language, access: &ApplicationAccess) -> Markup {
+        let (style, english, german) = match &access.outcome {
+            Outcome::Accepted(acceptance) if acceptance.factors < 2 => {
+                (StatusStyle::Warn, "Allowed", "Erlaubt")
+            }
+            Outcome::Accepted(_) => (StatusStyle::Healthy, "Allowed", "Erlaubt"),
+            Outcome::Forwarded => (StatusStyle::New, "Forwarded", "Weitergeleitet"),
+            Outcome::Rejected(_) => (StatusStyle::Off, "No access", "Kein Zugang"),
+            Outcome::Unknown(_) => (StatusStyle::Warn, "Unknown", "Unbekannt"),
+        };
+        let name = access.name.as_str();
+        html! {
+            li {
+                div.toolbar {
+                    h3 { @if self.may_open_applications { a href={ "/manage/applications/" (url_encode(name)) } { (name) } } @else { (name) } }
+                    (style.badge(&language.say(english, german)))
+                }
+                p.soft { (describe(&access.outcome, language)) }
+            }
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! The groups of one user.
+
+use crate::availability::Availability;
+use crate::context::{Context, Request};
+use crate::decide::directory::groups::groups_of;
+use crate::decide::directory::user::{UserParams, identify_user};
+use crate::decide::rights::require_user;
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::admin;
+use crate::record::GroupV1;
+
+#[derive(Clone, Debug)]
+pub struct ShowUserGroups(pub UserParams);
+
+impl Request for ShowUserGroups {
+    type Reply = Availability<Vec<GroupV1>>;
+    /// The user's page already audits its lookup.
+    const AUDITED: bool = false;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let resolution = identify_user(cx, &self.0)?;
+        require_user(cx, &admin::USERLIST, &self.0, &resolution)?;
+        let user = resolution.into_known_user()?.ok_or_else(|| Refusal::UnknownUser(self.0.user.clone()))?;
+        groups_of(cx, &user)
+    }
+}
