@@ -1,3 +1,4 @@
+mod applications;
 mod check;
 mod check_s;
 mod check_t;

@@ -2,6 +2,7 @@
 //! but none of that user's devices.
 
 mod administrators;
+mod applications;
 mod challenges;
 mod chap;
 mod directory_lockout;

@@ -13,7 +13,7 @@ use crate::tokens::pairing_url_of;
 
 const DEFAULT_URL: &str = "https://here.example/validate/pair";
 const OTHER_URL: &str = "https://there.example/validate/pair";
-const PHONE: QrPhone = QrPhone([1; 32]);
+pub(super) const PHONE: QrPhone = QrPhone([1; 32]);
 
 fn phone_init_request(token_type: &str, serial: &str, user: &str, realm: &str) -> Init {
     let token_type = Some(token_type.to_owned());
@@ -35,7 +35,7 @@ fn pairing_data_contains_url(site: &mut Site, request: &Init, url: &str) -> bool
 
 /// Enrolls and pairs a QR token. An empty `user` leaves it unassigned.
 #[track_caller]
-fn pair(site: &mut Site, serial: &str, user: &str) {
+pub(super) fn pair(site: &mut Site, serial: &str, user: &str) {
     url(site, "qrtoken_pairing", DEFAULT_URL);
     url(site, "qrtoken_challenge", DEFAULT_URL);
     let code = pairing_url_of(&mut site.state, &phone_init_request("qr", serial, user, ""));

@@ -1,0 +1,294 @@
+//! No policy, parameter or other client weakens an application's rules.
+
+use std::sync::Arc;
+
+use tessera_core::application::hash_key;
+use tessera_core::audit::reason::FailureReason as Reason;
+use tessera_core::decide::login::privacyidea::TriggerChallenge;
+use tessera_core::decide::login::privacyidea::offline_refill::Refill;
+use tessera_core::decide::login::transaction::CheckYubikey;
+use tessera_core::decide::login::validate::TestPageCheck;
+use tessera_core::decide::system::settings::SetConfig;
+use tessera_core::decide::tokens::losttoken::LostToken;
+use tessera_core::facts::RemoteReply;
+use tessera_core::record::{
+    ApplicationKeyV1, ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1,
+    TokenType,
+};
+
+use super::forwarding::FORWARD;
+use super::*;
+use crate::policies::phones::{PHONE, pair};
+use crate::policies::site::{
+    HOTP_CODES, answer, enrollment_policy, init_request_with_type, pin_and_otp, request, with_option,
+};
+use crate::tokens::{answer_is_accepted, status_request};
+
+/// Stores an application whose key and RADIUS client have its name, and sends that key from now on.
+fn application(site: &mut Site, name: &str, change: impl FnOnce(&mut ApplicationV1)) {
+    let keys = vec![ApplicationKeyV1 { hash: hash_key(name), created_at: site.state.now }];
+    let mut record = ApplicationV1 {
+        kind: ApplicationKind::Api,
+        enabled: true,
+        connection: ConnectionV1 { radius_clients: vec![name.into()], keys, networks: Vec::new() },
+        realm: "r1".into(),
+        groups: Vec::new(),
+        first_factor: FirstFactor::Password,
+        methods: None,
+        grace_until: None,
+        replies: Vec::new(),
+    };
+    change(&mut record);
+    site.state.put(Key::Application(name.into()), Record::Application(Arc::new(record)));
+    send_key(site, Some(name));
+}
+
+fn send_key<'s>(site: &'s mut Site, key: Option<&str>) -> &'s mut Site {
+    site.state.caller.application_key = key.map(hash_key);
+    site
+}
+
+fn group(name: &str) -> GroupV1 {
+    GroupV1 { resolver: "res1".into(), id: name.into(), name: name.into() }
+}
+
+fn both(counter: usize) -> String {
+    [PASSWORD, HOTP_CODES[counter]].concat()
+}
+
+#[track_caller]
+fn assert_reason(site: &Site, reason: Reason) {
+    assert_eq!(site.state.last_audit().failure_reason(), Some(reason), "{:?}", site.state.last_audit());
+}
+
+#[test]
+fn policies_and_exemptions_do_not_weaken_an_application() {
+    for entry in LOGIN_ENTRY_POINTS {
+        let mut site = site();
+        site.enroll("FREE", "", "", "r1");
+        site.policy(policy_with_action("otppin=3, passthru, passOnNoToken"))
+            .policy(enrollment_policy("autoassignment, autoassignment_without_password, autoenrollment=totp"))
+            .policy(policy_with_action("setrealm=r2").name("S").scope("authorization"));
+        site.state.set("PassOnUserNoToken", "True");
+        site.state.set("PassOnUserNotFound", "True");
+        application(&mut site, "vpn", |_| ());
+        for user in ["hans", "eva", "nobody", "max", "max@r2", ""] {
+            for pass in [HOTP_CODES[0], "1234755224", PASSWORD, "pw-eva", "pw-eva755224", ""] {
+                let verdict = site.log_in_at(entry, request(user, pass));
+                assert!(!verdict.accepted() && verdict.challenge.is_none(), "{entry:?} {user} {pass}");
+            }
+        }
+        assert!(site.log_in_at(entry, request("hans", &both(0))).accepted(), "{entry:?}");
+        assert_eq!(site.state.last_audit().source().application, Some("vpn"));
+    }
+}
+
+#[test]
+fn outsiders_use_up_no_otp_and_trigger_no_message() {
+    let mut site = site();
+    site.init(&device_init_request("sms", "S1", "r1")).unwrap();
+    application(&mut site, "vpn", |vpn| vpn.groups = vec![group("vpn")]);
+    for entry in LOGIN_ENTRY_POINTS {
+        for pass in [PASSWORD, &both(0)] {
+            assert_eq!(site.log_in_at(entry, request("hans", pass)), Verdict::default());
+            assert_reason(&site, Reason::NotInGroup);
+        }
+    }
+    assert_eq!(site.check_s("H1", &both(0)), Ok(false));
+    assert_eq!((site.state.messages.len(), site.failures("H1"), site.password_checks()), (0, 0, 0));
+    application(&mut site, "vpn", |_| ());
+    let mut elsewhere = request("hans", &both(0));
+    elsewhere.user.realm = Some("r12".to_owned());
+    assert_reason(site.assert_no_challenge(&elsewhere), Reason::NotInRealm);
+    assert_eq!(site.check_s("H1", &both(0)), Ok(true));
+}
+
+#[test]
+fn members_get_the_reply_attributes_of_their_groups() {
+    let mut site = site();
+    site.add_user("res1", "ida", &[("groups", "vpn")]);
+    site.enroll("I1", "", "ida", "");
+    let reply =
+        |name: &str| GroupReplyV1 { group: Some(group(name)), attributes: format!("Class={name}").into() };
+    application(&mut site, "vpn", |vpn| {
+        (vpn.groups, vpn.replies) = (vec![group("vpn")], vec![reply("admins"), reply("vpn")]);
+    });
+    let verdict = site.log_in_at(EntryPoint::Radius, request("ida", "pw-ida755224"));
+    assert_eq!(verdict.attributes, [("Class".to_owned(), "vpn".to_owned())]);
+}
+
+#[test]
+fn rejected_clients_do_not_fall_back_to_the_policies() {
+    let mut site = site();
+    application(&mut site, "vpn", |vpn| vpn.enabled = false);
+    application(&mut site, "ssh", |ssh| {
+        (ssh.first_factor, ssh.connection.networks) = (FirstFactor::Application, vec!["127.0.0.0/8".into()]);
+    });
+    for (key, reason) in [
+        (Some("vpn"), Reason::ApplicationDisabled),
+        (Some("wrong"), Reason::InvalidApplicationKey),
+        (None, Reason::ApplicationKeyRequired),
+    ] {
+        assert_reason(send_key(&mut site, key).check("hans", &pin_and_otp(0), false), reason);
+    }
+    site.with_client("192.0.2.9").check("hans", &pin_and_otp(0), true);
+    let switch = SetConfig::Bulk([(security::REJECT_OTHER_CLIENTS.to_owned(), "True".to_owned())].into());
+    site.state.run(&switch).unwrap();
+    assert_reason(site.check("hans", &pin_and_otp(1), false), Reason::NoApplication);
+    assert!(site.state.run(&TestPageCheck(request("hans", &pin_and_otp(1)))).unwrap().accepted());
+    assert!(site.start_sign_in(SessionKind::Userservice, "hans", "", false).is_some());
+    assert!(TestState::with_users().run(&switch).is_err(), "older nodes would ignore the switch");
+}
+
+#[test]
+fn tokens_must_have_both_factors() {
+    let mut site = site();
+    site.enroll("E1", "", "eva", "");
+    site.init(&init_request_with_type("spass", "SP", "static", "hans")).unwrap();
+    application(&mut site, "vpn", |vpn| vpn.first_factor = FirstFactor::Pin);
+    assert_reason(site.check("eva", HOTP_CODES[0], false), Reason::TokenHasNoPin);
+    site.check("hans", "static", false).check("hans", &pin_and_otp(0), true);
+    application(&mut site, "vpn", |vpn| vpn.methods = Some(vec![TokenType::Totp]));
+    assert_reason(site.check("hans", &both(1), false), Reason::MethodNotAllowed);
+    let lost = site.state.run(&LostToken { serial: Some("H1".to_owned()), ..LostToken::default() }).unwrap();
+    site.check("hans", lost.password.expose(), false).check(
+        "hans",
+        &[PASSWORD, lost.password.expose()].concat(),
+        true,
+    );
+}
+
+#[test]
+fn service_accounts_skip_the_first_factor_only_if_the_application_checks_it() {
+    for (first_factor, is_allowed) in [(FirstFactor::Password, false), (FirstFactor::Application, true)] {
+        let mut site = site();
+        application(site.as_admin("superadmin"), "vpn", |vpn| vpn.first_factor = first_factor);
+        let verdict = site.state.run(&TriggerChallenge(request("hans", ""))).unwrap();
+        assert_eq!(verdict.challenge.is_some(), is_allowed);
+        let credential =
+            Credential::OtpOnly(Check { serial: Some("H1".to_owned()), ..request("", HOTP_CODES[0]) });
+        let reply = site.state.run(&PrivacyideaCheck { credential, supports_offline: false }).unwrap();
+        assert_eq!(reply.verdict.accepted(), is_allowed);
+    }
+}
+
+#[test]
+fn grace_period_ends_and_covers_only_the_unenrolled() {
+    let mut site = site();
+    let end = site.state.now.plus_seconds(60);
+    application(&mut site, "vpn", |vpn| vpn.grace_until = Some(end));
+    site.state.change_token("H1", |token| token.active = false);
+    site.check("eva", "pw-eva", true)
+        .check("eva", "wrong", false)
+        .check("eva", "", false)
+        .check("hans", PASSWORD, false);
+    site.state.now = end;
+    assert_reason(site.check("eva", "pw-eva", false), Reason::UserHasNoToken);
+}
+
+#[test]
+fn push_is_collected_only_at_its_application() {
+    let mut site = site();
+    site.add_phone("r1");
+    application(&mut site, "vpn", |_| ());
+    application(&mut site, "ssh", |ssh| ssh.first_factor = FirstFactor::Application);
+    let verdict = site.verdict("hans", "");
+    let id = transaction(&verdict);
+    assert!(send_key(&mut site, None).approve_push(verdict.challenges()));
+    for (key, pin, is_own) in [(Some("vpn"), PASSWORD, false), (None, PIN, false), (Some("ssh"), "", true)] {
+        let status = send_key(&mut site, key).state.run(&status_request(&id, pin)).unwrap();
+        assert_eq!(status.challenges.is_empty(), !is_own, "{key:?}");
+        assert_eq!(site.state.run(&answer("hans", "", &id)).unwrap().accepted(), is_own, "{key:?}");
+    }
+}
+
+#[test]
+fn phone_answers_a_qr_code_without_the_key() {
+    let mut site = site();
+    pair(&mut site, "Q1", "hans");
+    site.state.set(security::REJECT_OTHER_CLIENTS, "True");
+    application(&mut site, "ssh", |_| ());
+    application(&mut site, "vpn", |_| ());
+    let verdict = site.verdict("hans", PASSWORD);
+    let (id, code) = (transaction(&verdict), PHONE.read(&verdict.challenges()[0].message, 8).2);
+    assert!(!answer_is_accepted(&mut send_key(&mut site, Some("ssh")).state, &id, &code));
+    assert!(answer_is_accepted(&mut send_key(&mut site, None).state, &id, &code));
+    assert!(
+        send_key(&mut site, Some("vpn")).state.run(&status_request(&id, PASSWORD)).unwrap().challenges[0]
+            .valid
+    );
+}
+
+#[test]
+fn cached_logins_and_stored_replies_stay_at_their_application() {
+    for idempotency_key in [None, Some("retry".to_owned())] {
+        let mut site = site();
+        site.policy(policy_with_action("auth_cache=1h"));
+        application(&mut site, "ssh", |ssh| ssh.first_factor = FirstFactor::Pin);
+        application(&mut site, "vpn", |vpn| vpn.first_factor = FirstFactor::Pin);
+        let check = Check { idempotency_key, ..request("hans", &pin_and_otp(0)) };
+        for key in [Some("vpn"), Some("ssh"), None, Some("wrong"), Some("vpn")] {
+            assert_eq!(
+                send_key(&mut site, key).state.run(&check).unwrap().accepted(),
+                key == Some("vpn"),
+                "{key:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn forwarded_logins_pass_the_groups_and_keep_their_application() {
+    let mut site = site();
+    site.policy(policy_with_action(FORWARD));
+    site.mock_old_server(
+        ("hans", "r1"),
+        PIN,
+        RemoteReply::Challenged { state: "77".to_owned(), message: "Code".to_owned() },
+    );
+    application(&mut site, "ssh", |ssh| ssh.groups = vec![group("admins")]);
+    assert_reason(site.check("hans", PIN, false), Reason::NotInGroup);
+    application(&mut site, "ssh", |_| ());
+    application(&mut site, "vpn", |_| ());
+    site.check("hans", PIN, false);
+    for check in [answer("hans", "1", "77.01"), with_option(request("hans", "1"), "transaction_id", "77")] {
+        for (key, reason) in [
+            (Some("ssh"), Reason::UnknownTransaction),
+            (None, Reason::UnknownTransaction),
+            (Some("vpn"), Reason::ForwardUnavailable),
+        ] {
+            assert_reason(send_key(&mut site, key).assert_no_challenge(&check), reason);
+        }
+    }
+}
+
+#[test]
+fn offline_codes_are_refilled_only_for_members_at_the_same_application() {
+    let mut site = site();
+    application(site.policy(policy_with_action("support_offline=hmac")), "vpn", |_| ());
+    let credential = Credential::UserOrSerial(request("hans", &both(0)));
+    let offline =
+        site.state.run(&PrivacyideaCheck { credential, supports_offline: true }).unwrap().offline.unwrap();
+    let refill =
+        Refill { serial: "H1".into(), refill_token: offline.refill_token, pass: both(1).as_str().into() };
+    for (name, groups, is_refilled) in
+        [("ssh", vec![], false), ("vpn", vec![group("vpn")], false), ("vpn", vec![], true)]
+    {
+        application(&mut site, name, |record| record.groups = groups);
+        assert_eq!(site.state.run(&refill).unwrap().is_some(), is_refilled);
+    }
+}
+
+/// See `types/yubikey.rs` for the source of this OTP.
+#[test]
+fn yubikey_of_an_outsider_keeps_its_otp() {
+    let mut site = site();
+    let seed = SeedSource { provided: Some("9163508031b20d2fbb1868954e041729".into()), generate: false };
+    site.init(&Init { seed, ..init_request_with_type("yubikey", "UBAM01382015", PIN, "hans") }).unwrap();
+    let pass = Some("pw-hansecebeeejedecebegfcniufvgvjturjgvinhebbbertjnihit".into());
+    let check = CheckYubikey { pass, ..CheckYubikey::default() };
+    for (groups, is_accepted) in [(vec![group("vpn")], false), (vec![], true)] {
+        application(&mut site, "vpn", |vpn| vpn.groups = groups);
+        assert_eq!(site.state.run(&check).unwrap().accepted, is_accepted);
+    }
+}
