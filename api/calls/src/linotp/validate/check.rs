@@ -59,6 +59,7 @@ pub(crate) const CHECK: Doc = Doc::new("Checks a user's OTP.", CHECK_REPLIES)
          `detail_on_fail` policy, `detail.error` explains a failure and `detail.reason` is its stable \
          code. An unreadable resolver also gives `false`, and an error in the node's log. The `detail` \
          of a forwarded login is passed on unchanged.\n\n\
+         An application identifies itself with the header `X-Tessera-Application-Key`.\n\n\
          Spaces are ignored around the username, in and after the OTP, and between PIN and OTP. They \
          count in PINs, in passwords and in anything that another server checks. With `otppin=1`, a \
          space before the OTP belongs to the password.\n\n\
