@@ -133,6 +133,7 @@ pub fn decide_dyn(
     let result = result.and_then(|()| check_sizes(&cx));
     let result = result.map(|()| system::sinks::cursor::follow_sink_writes(&mut cx));
     let result = result.and_then(|()| rights::escalation::check_writes(&mut cx, meta.right));
+    let result = result.and_then(|()| system::applications::consistency::check_writes(&mut cx));
     let result = result.and_then(|()| rights::reach::check_widening(&cx));
     let result = result.map(|()| tokens::lost_device::unmark_enabled_tokens(&mut cx));
     let result = result.and_then(|()| tokens::key_counters::follow_writes(&mut cx));

@@ -46,11 +46,7 @@ impl RadiusClientEntry {
     /// Formats the client's networks, omitting the prefix length for single addresses.
     #[must_use]
     pub fn addresses(&self) -> Vec<String> {
-        let is_host = |network: &IpNet| network.prefix_len() == network.max_prefix_len();
-        let text = |network: &IpNet| {
-            if is_host(network) { network.addr().to_string() } else { network.to_string() }
-        };
-        self.networks.iter().map(text).collect()
+        self.networks.iter().map(format_network).collect()
     }
 
     /// Returns the expected certificate name if the client connects over TLS.
@@ -71,6 +67,11 @@ impl RadiusClientEntry {
             RadiusCredential::Certificate(_) => Ok(Zeroizing::new(b"radsec".to_vec())),
         }
     }
+}
+
+pub(crate) fn format_network(network: &IpNet) -> String {
+    let is_host = network.prefix_len() == network.max_prefix_len();
+    if is_host { network.addr().to_string() } else { network.to_string() }
 }
 
 /// Returns the eligible clients at `address`, most specific first. Smaller networks come first; for networks of equal

@@ -3,6 +3,7 @@
 //! All three work on *items*: one record each, in the form that it has in a file. Items are written only through the
 //! requests of the single calls, so validation and side effects exist once.
 
+mod application;
 mod describe;
 mod diff;
 mod document;

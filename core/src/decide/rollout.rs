@@ -1,5 +1,6 @@
 //! Rolls out tokens to many users: lists who is enrolled, and invites those who are not.
 
+pub mod application_users;
 pub mod group_list;
 pub mod invitations;
 mod job_store;

@@ -1,5 +1,6 @@
 //! Cluster configuration: settings, policies, message providers, RADIUS clients and the license.
 
+pub mod applications;
 pub mod blocked_sources;
 pub mod doctor;
 pub mod maintenance;

@@ -23,6 +23,21 @@ pub struct ApplicationV1 {
     pub replies: Vec<GroupReplyV1>,
 }
 
+impl ApplicationV1 {
+    /// Returns true if some caller can log users in. An address is not enough to be trusted with the first factor.
+    #[must_use]
+    pub fn is_reachable(&self) -> bool {
+        let ConnectionV1 { radius_clients, keys, networks } = &self.connection;
+        let accepts_address = !networks.is_empty() && self.first_factor != FirstFactor::Application;
+        accepts_address || !radius_clients.is_empty() || !keys.is_empty()
+    }
+
+    /// Returns the groups that may log in, and those that select reply attributes.
+    pub fn all_groups(&self) -> impl Iterator<Item = &GroupV1> {
+        self.groups.iter().chain(self.replies.iter().filter_map(|reply| reply.group.as_ref()))
+    }
+}
+
 /// Variants are stored by position, so only append new ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ApplicationKind {

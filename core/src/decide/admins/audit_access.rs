@@ -16,7 +16,7 @@ use crate::facts::is_api_key;
 use crate::policy::catalogue::access::VIEW;
 use crate::policy::catalogue::admin::CHECK_STATUS;
 use crate::resolver_name::ADMIN_REALM;
-use crate::user::Serial;
+use crate::user::{RealmName, Serial};
 use crate::user_input::unicode_forms;
 
 /// Authorizes and audits a read of the audit log. The node reads the rows itself, since they are not part of the state.
@@ -66,6 +66,36 @@ impl Request for VisibleTokenRows {
             all.push(Filter::negate(lists_any(Column::Realm, [ADMIN_REALM])));
         }
         Ok(Some(Filter::All(all)))
+    }
+}
+
+/// Selects all logins that the caller may see. Replies with `None` if there are none, as for an API key.
+#[derive(Clone, Debug)]
+pub struct VisibleLogins {
+    /// A realm whose logins must be among them.
+    pub realm: Option<RealmName>,
+}
+
+impl Request for VisibleLogins {
+    type Reply = Option<Filter>;
+    const AUDITED: bool = false;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Option<Filter>, Stop> {
+        if cx.facts.caller.administrator.as_ref().is_some_and(is_api_key) {
+            return Ok(None);
+        }
+        if is_permitted(require(cx, &VIEW))? {
+            return Ok(Some(logins()));
+        }
+        let granted = granted_realms(cx, &[CHECK_STATUS.name])?;
+        let configuration = cx.view.configuration();
+        let realms = configuration.realms.keys().filter(|realm| granted.has_realm(realm));
+        let realms: Vec<&str> =
+            realms.map(|realm| realm.as_str()).filter(|realm| *realm != ADMIN_REALM).collect();
+        let is_allowed =
+            self.realm.as_ref().map_or(!realms.is_empty(), |realm| realms.contains(&realm.as_str()));
+        Ok(is_allowed.then(|| Filter::All(vec![lists_any(Column::Realm, realms), logins()])))
     }
 }
 

@@ -7,8 +7,10 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
+use super::application;
 use super::item::{Item, ItemChange, ItemId, Kind};
-use crate::context::Context;
+use crate::application::Application;
+use crate::context::{APPLICATIONS_LEVEL, Context, format_level};
 use crate::managed_users::USERS;
 use crate::policy::PolicyFields;
 use crate::policy::forward_server::{SEAL_CONTEXT, unseal_secrets};
@@ -30,6 +32,10 @@ pub(super) const USER_DIGEST: &str = "users";
 
 /// Returns an item, taking pending writes into account.
 pub(super) fn current(cx: &mut Context<'_>, id: &ItemId) -> Option<Item> {
+    // Reads are logged, and older nodes could not decode this key.
+    if id.kind == Kind::Application && format_level(cx) < APPLICATIONS_LEVEL {
+        return None;
+    }
     describe(cx.facts.keyring, id, &cx.view.get(&id.key())?)
 }
 
@@ -61,6 +67,9 @@ fn describe(keyring: &Keyring, id: &ItemId, record: &Record) -> Option<Item> {
         (_, Record::RadiusClient(client)) => reader.radius_client(client, &RadiusOptionsV1::default()),
         (_, Record::RadiusClientV2(client)) => reader.radius_client(&client.base, &client.options),
         (_, Record::Sink(sink)) => reader.sink(sink),
+        (_, Record::Application(record)) => {
+            application::describe(&Application::new(id.name.as_str().into(), record.clone()))
+        }
         _ => return None,
     })
 }

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::application::take_keys;
 use super::describe::{USER_COUNT, USER_DIGEST, current, is_imported};
 use super::document;
 use super::item::{Item, ItemId, Kind};
@@ -32,6 +33,7 @@ impl Request for ExportConfig {
         cx.audit.success = true;
         Ok(document::render(all_items(cx).into_iter().map(|(id, item)| {
             let mut item = masked(&id, &item);
+            take_keys(&id, &mut item);
             if is_imported(&id, &item) {
                 item.0.remove(USER_COUNT);
                 item.0.remove(USER_DIGEST);

@@ -23,6 +23,7 @@ pub(super) enum Kind {
     Policy,
     RadiusClient,
     Sink,
+    Application,
 }
 
 impl Kind {
@@ -35,6 +36,7 @@ impl Kind {
             Self::Policy,
             Self::RadiusClient,
             Self::Sink,
+            Self::Application,
         ];
         others.into_iter().chain(Channel::ALL.map(Self::Provider))
     }
@@ -53,6 +55,7 @@ impl Kind {
             Self::Policy => "policies",
             Self::RadiusClient => "radius_clients",
             Self::Sink => "sinks",
+            Self::Application => "applications",
         }
     }
 }
@@ -83,6 +86,7 @@ impl ItemId {
             Key::Policy(name) => Self::new(Kind::Policy, name.as_str()),
             Key::RadiusClient(name) => Self::new(Kind::RadiusClient, name.as_str()),
             Key::Sink(name) => Self::new(Kind::Sink, name.as_str()),
+            Key::Application(name) => Self::new(Kind::Application, name.as_str()),
             _ => return None,
         })
     }
@@ -98,6 +102,7 @@ impl ItemId {
             Kind::Policy => Key::Policy(name.into()),
             Kind::RadiusClient => Key::RadiusClient(name.into()),
             Kind::Sink => Key::Sink(name.into()),
+            Kind::Application => Key::Application(name.into()),
         }
     }
 

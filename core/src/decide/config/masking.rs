@@ -43,7 +43,7 @@ pub(super) fn masked_as(id: &ItemId, item: &Item, is_confidential: bool) -> Item
         Kind::Provider(_) => is_confidential && matches!(field, "config" | "managed"),
         Kind::RadiusClient => field == "secret",
         Kind::Sink => SinkSecret::ALL.iter().any(|secret| secret.name() == field),
-        Kind::Realm | Kind::Alias | Kind::Policy => false,
+        Kind::Realm | Kind::Alias | Kind::Policy | Kind::Application => false,
     };
     let mut masked = item.clone();
     for (field, value) in &mut masked.0 {

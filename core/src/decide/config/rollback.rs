@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::application::take_keys;
 use super::describe::current;
 use super::history::{self, Details};
 use super::item::{Item, ItemChange, Kind};
@@ -65,7 +66,12 @@ impl Request for RollbackConfig {
             {
                 follow_renames(policy, &later_renames);
             }
-            let now = current(cx, &id);
+            let mut now = current(cx, &id);
+            let [old_keys, new_keys, _] =
+                [&mut before, &mut after, &mut now].map(|item| take_keys(&id, item.as_mut()?));
+            if before.is_some() && old_keys != new_keys {
+                plan.warnings.push(format!("the keys of {id} are not rolled back"));
+            }
             if id.is_internal() {
                 plan.warnings.push(format!("{id} is kept, because Tessera maintains it"));
                 continue;

@@ -8,6 +8,7 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::rights::escalation::pending_policies;
 use crate::decide::rights::grants::local_admins;
+use crate::decide::system::applications::consistency::released_caller;
 use crate::decide::system::policy::{check_sign_in, writers};
 use crate::decision::{Refusal, Stop};
 use crate::policy::Scope;
@@ -72,6 +73,20 @@ fn lockout(cx: &mut Context<'_>, after: &Arc<Configuration>) -> Result<Option<St
     let remaining = writers(cx);
     cx.view.override_configuration(before);
     Ok((!remaining?.includes_caller).then(|| "you could no longer change the configuration".to_owned()))
+}
+
+/// Fails if a caller would leave its application for the policies. If that is enforced, returns a warning instead.
+pub(super) fn check_released(
+    before: &Configuration,
+    after: &Configuration,
+    enforce: bool,
+) -> Result<Option<String>, Refusal> {
+    match released_caller(before, after) {
+        Some(problem) if !enforce => {
+            Err(Refusal::Conflict(format!("{problem}; use --enforce to apply the change anyway")))
+        }
+        warning => Ok(warning),
+    }
 }
 
 /// Fails if tokens would lose their realm or their owners' resolver. If that is allowed, returns warnings instead.

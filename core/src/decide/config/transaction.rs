@@ -10,21 +10,20 @@ use super::describe::{current, is_imported, pending_writes};
 use super::diff::{ItemDiff, diff};
 use super::item::{Item, ItemChange, ItemId, Kind, Targets};
 use super::masking::masked;
-use super::{history, safety, write};
+use super::{application, history, safety, write};
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::admins::roles::holder_status::ended_role_warnings;
 use crate::decide::admins::token_lockout;
 use crate::decide::rights::{escalation, has_all_rights};
+use crate::decide::system::applications::consistency;
 use crate::decide::system::policy::{SIGN_IN_WARNING, loses_sign_in};
 use crate::decide::system::provider::unknown_key_warnings;
 use crate::decide::system::settings::{Origin, write_warnings};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{LongList, Question};
 use crate::masking::{Syntax, mask};
-use crate::policy::PolicySet;
 use crate::policy::catalogue::access::SystemRight;
-use crate::record::{IndexKey, Key};
 use crate::size_limits;
 use crate::user::ResolverName;
 
@@ -39,7 +38,8 @@ pub(super) const QUESTIONS_MAX: usize = 1024;
 pub struct ChangeOptions {
     /// Runs every check and reports the changes, but stores nothing.
     pub dry_run: bool,
-    /// Skips the checks that protect administrators' access, as in `system/setPolicy`.
+    /// Skips the checks that protect administrators' access, as in `system/setPolicy`, and lets callers leave
+    /// their application.
     pub enforce: bool,
     /// Allows removing realms and resolvers that still have tokens.
     pub orphan_tokens: bool,
@@ -71,6 +71,7 @@ enum Phase {
     Providers,
     Defaults,
     RadiusClients,
+    Applications,
     Sinks,
     Policies,
     RemoveProviders,
@@ -131,12 +132,17 @@ impl Plan {
         // These also run after every request, but by then a dry run has no writes left.
         size_limits::check_writes(&cx.view)?;
         escalation::check_writes(cx, Some(SystemRight::Write))?;
+        consistency::check_writes(cx)?;
         token_lockout::check_writes(cx)?;
         if !changes.is_empty() {
-            let after = Arc::new(load_pending(cx, None));
+            let after = Arc::new(cx.view.pending_configuration(None));
             safety::check_administrators(cx, &after, options.enforce)?;
             self.warnings.extend(safety::check_orphans(cx, &after, options.orphan_tokens)?);
             let before = cx.view.configuration();
+            self.warnings.extend(safety::check_released(&before, &after, options.enforce)?);
+            self.warnings.extend(
+                changes.iter().filter_map(|change| application::connection_warning(&after, &change.id)),
+            );
             if loses_sign_in(cx, &before.policies, &after.policies)? {
                 self.warnings.push(SIGN_IN_WARNING.to_owned());
             }
@@ -149,8 +155,10 @@ impl Plan {
             }));
         }
         if self.is_rollback {
-            let incomplete =
-                self.targets.iter().filter(|(id, target)| target.is_some() && current(cx, id) != **target);
+            let incomplete = self
+                .targets
+                .iter()
+                .filter(|(id, target)| target.is_some() && writable_fields(cx, id) != **target);
             self.warnings
                 .extend(incomplete.map(|(id, _)| format!("{id} still differs from the earlier version")));
         }
@@ -192,7 +200,7 @@ impl Plan {
         let audit = cx.audit.clone();
         let mut last_phase = None;
         for &(phase, id, target) in &steps {
-            let stored = current(cx, id);
+            let stored = writable_fields(cx, id);
             if phase != Phase::RenameResolvers
                 && is_up_to_date(id, target, stored.as_ref(), may_compare_secrets)
             {
@@ -207,7 +215,7 @@ impl Plan {
             }
             if last_phase != Some(phase) || phase.depends_on_itself(cx) {
                 let policies = (phase < Phase::Policies).then(|| before.policies.clone());
-                let configuration = load_pending(cx, policies);
+                let configuration = cx.view.pending_configuration(policies);
                 cx.view.override_configuration(Arc::new(configuration));
                 if phase == Phase::RadiusClients {
                     self.release_addresses(cx, may_compare_secrets);
@@ -242,11 +250,12 @@ impl Plan {
             (Kind::Realm, true) => Phase::Realms,
             (Kind::Realm, false) => Phase::RemoveRealms,
             (Kind::Alias, true) => Phase::Aliases,
-            (Kind::Alias | Kind::RadiusClient | Kind::Sink, false) => Phase::RemoveLeaves,
+            (Kind::Alias | Kind::RadiusClient | Kind::Sink | Kind::Application, false) => Phase::RemoveLeaves,
             (Kind::Provider(_), true) => Phase::Providers,
             (Kind::Provider(channel), false) if is_default(channel) => Phase::RemoveDefaultProviders,
             (Kind::Provider(_), false) => Phase::RemoveProviders,
             (Kind::RadiusClient, true) => Phase::RadiusClients,
+            (Kind::Application, true) => Phase::Applications,
             (Kind::Sink, true) => Phase::Sinks,
             (Kind::Policy, _) => Phase::Policies,
         }
@@ -264,6 +273,12 @@ impl Plan {
             .filter(|client| names.contains(client.name.as_str()))
             .for_each(|client| client.networks.clear());
     }
+}
+
+fn writable_fields(cx: &mut Context<'_>, id: &ItemId) -> Option<Item> {
+    let mut item = current(cx, id)?;
+    application::take_keys(id, &mut item);
+    Some(item)
 }
 
 /// Such items are not validated, so an export applies even if it has items that today's rules would reject.
@@ -285,16 +300,6 @@ fn imported_users_warning(id: &ItemId, target: Option<&Item>, stored: Option<&It
         _ => return None,
     };
     Some(format!("{id} {consequence}"))
-}
-
-/// Compiles the configuration with the pending writes. `policies` replaces the stored and pending policies.
-fn load_pending(cx: &mut Context<'_>, policies: Option<PolicySet>) -> Configuration {
-    let mut keys = BTreeSet::from_iter(cx.view.index(&IndexKey::Configuration));
-    keys.extend(cx.view.written_keys().filter(|key| ItemId::from_key(key).is_some()).cloned());
-    keys.retain(|key| policies.is_none() || !matches!(key, Key::Policy(_)));
-    let revision = cx.view.configuration().revision;
-    let records = keys.into_iter().filter_map(|key| cx.view.get(&key).map(|record| (key, record)));
-    Configuration::compile(revision, records, policies)
 }
 
 /// Also masks the message, which may quote a value from the history.

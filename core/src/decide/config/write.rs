@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::application;
 use super::describe::{IMPORTED, USER_COUNT, USER_DIGEST, current, is_imported};
 use super::item::{Item, ItemId, Kind};
 use super::masking::{is_confidential, resolver_kind};
@@ -58,6 +59,7 @@ pub(super) fn set(
         Kind::Policy => set_policy(cx, id, item),
         Kind::RadiusClient => set_radius_client(cx, id, item),
         Kind::Sink => set_sink(cx, id, item),
+        Kind::Application => application::set(cx, id, item),
     }
 }
 
@@ -84,6 +86,11 @@ pub(super) fn remove(cx: &mut Context<'_>, id: &ItemId) -> Result<(), Stop> {
         Kind::Policy => DelPolicy { name, enforce: true }.decide(cx).map(drop),
         Kind::RadiusClient => RemoveRadiusClient(id.name.clone()).decide(cx),
         Kind::Sink => RemoveSink(id.name.as_str().into()).decide(cx),
+        // Its RADIUS clients are items of their own. What happens to its callers is checked once, at the end.
+        Kind::Application => {
+            cx.view.delete(id.key());
+            Ok(())
+        }
     }
 }
 

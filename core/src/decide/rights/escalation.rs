@@ -61,6 +61,8 @@ pub(crate) fn check_writes(cx: &mut Context<'_>, right: Option<SystemRight>) -> 
             (Key::Setting(_) | Key::Provider(..) | Key::RadiusClient(_), _) => {
                 require_all_rights(cx, "change settings, message providers or RADIUS clients")?;
             }
+            // An application can take over any caller, whichever realm that caller served before.
+            (Key::Application(_), _) => require_all_rights(cx, "change applications")?,
             (key, after) if defines_administrators(&configuration, &key, after.as_ref()) => {
                 require_all_rights(cx, "change a resolver or realm that contains administrators")?;
             }

@@ -194,6 +194,10 @@ impl RealmUsers {
         self.sources.iter().flat_map(|source| source.roster.groups.keys())
     }
 
+    pub(super) fn lacks_groups(&self) -> bool {
+        self.sources.iter().any(|source| source.roster.lacks_groups)
+    }
+
     pub(super) fn truncated_resolvers(&self) -> impl Iterator<Item = &str> {
         self.sources.iter().filter(|source| source.roster.is_truncated).map(|source| name_of(&source.spec))
     }

@@ -13,14 +13,14 @@ use crate::nas_identifier::{NasKey, is_valid_nas_identifier};
 use crate::policy::catalogue::access::SystemRight;
 use crate::radius_client::RadiusClientEntry;
 use crate::random_text;
-use crate::record::{Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1};
+use crate::record::{Key, RadiusClientV1, RadiusCredential, RadiusOptionsV1, Record};
 use crate::secret::{Purpose, SecretText};
 use crate::user::{RadiusClientName, TransactionId};
 
 /// Maximum number of RADIUS clients. This bounds the cost of matching each packet against every client's networks.
 const CLIENTS_MAX: usize = 1000;
 const NETWORKS_MAX: usize = 32;
-const NAME_MAX: usize = 64;
+pub(super) const NAME_MAX: usize = 64;
 const HOST_NAME_MAX: usize = 253;
 /// Allowed secret length. Short secrets can be cracked from one packet, so RFC 2865 section 3 recommends 16 bytes.
 const SECRET_BYTES: std::ops::RangeInclusive<usize> = 16..=128;
@@ -48,7 +48,7 @@ pub struct SetRadiusClient {
     pub records_accounting: Option<bool>,
 }
 
-fn is_valid_name(text: &str, max_len: usize) -> bool {
+pub(super) fn is_valid_name(text: &str, max_len: usize) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     (1..=max_len).contains(&text.len()) && text.bytes().all(is_plain)
 }
@@ -208,7 +208,7 @@ impl SetRadiusClient {
     }
 }
 
-fn parse_networks(text: &str) -> Result<Vec<Box<str>>, Refusal> {
+pub(super) fn parse_networks(text: &str) -> Result<Vec<Box<str>>, Refusal> {
     let words: Vec<&str> = text.split([',', ';']).flat_map(str::split_whitespace).collect();
     if !(1..=NETWORKS_MAX).contains(&words.len()) {
         let problem = format!("expected 1 to {NETWORKS_MAX} addresses or networks");
@@ -251,6 +251,14 @@ impl Request for RemoveRadiusClient {
         let name = find_radius_client(&cx.view.configuration(), &self.0)?.name.clone();
         cx.audit.success = true;
         cx.note(name.as_str());
+        for key in cx.view.configuration().applications.keys().cloned().map(Key::Application) {
+            if let Some(Record::Application(mut record)) = cx.view.get(&key)
+                && record.connection.radius_clients.contains(&name)
+            {
+                Arc::make_mut(&mut record).connection.radius_clients.retain(|client| *client != name);
+                cx.view.put(key, Record::Application(record));
+            }
+        }
         cx.view.delete(Key::RadiusClient(name));
         Ok(())
     }

@@ -1,0 +1,119 @@
+//! Applications as items.
+//!
+//! The history lists the IDs of keys, but no file or rollback changes a key, so neither can revive a revoked one.
+
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::item::{Item, ItemChange, ItemId, Kind};
+use crate::application::Application;
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decide::system::applications::{
+    ApplicationWarning, SetApplication, format_last_day, key_id, parse_last_day, parse_methods, status,
+};
+use crate::decision::{Refusal, Stop, required};
+use crate::radius_client::format_network;
+use crate::record::{ApplicationKind, FirstFactor, GroupReplyV1, Key};
+use crate::resolver_name::name_of;
+
+const KEYS: &str = "keys";
+const FIELDS: [&str; 10] = [
+    "type",
+    "enabled",
+    "realm",
+    "groups",
+    "first_factor",
+    "methods",
+    "grace_until",
+    "replies",
+    "radius_clients",
+    "addresses",
+];
+
+pub(super) fn describe(Application { record, networks, .. }: &Application) -> Item {
+    let reply = |reply: &GroupReplyV1| {
+        Item::default().with("group", json!(reply.group)).with("attributes", &*reply.attributes).0
+    };
+    Item::default()
+        .with("type", record.kind.name())
+        .with("enabled", record.enabled)
+        .with("realm", record.realm.as_str())
+        .with("groups", json!(record.groups))
+        .with("first_factor", record.first_factor.name())
+        .with("methods", Value::from_iter(record.methods.iter().flatten().map(|method| method.name())))
+        .with("grace_until", record.grace_until.map(format_last_day))
+        .with("replies", Value::from_iter(record.replies.iter().map(reply)))
+        .with("radius_clients", json!(record.connection.radius_clients))
+        .with("addresses", Value::from_iter(networks.iter().map(format_network)))
+        .with(KEYS, Value::from_iter(record.connection.keys.iter().map(key_id)))
+}
+
+pub(super) fn set(cx: &mut Context<'_>, id: &ItemId, item: &Item) -> Result<(), Stop> {
+    item.allow_only(&FIELDS)?;
+    let kind = item.parse("type", "radius, pam or api", ApplicationKind::find)?;
+    let first_factor = item.parse("first_factor", "password, pin or application", FirstFactor::find)?;
+    let request = SetApplication {
+        name: id.name.clone(),
+        kind: Some(kind.ok_or(Refusal::MissingParameter("type"))?),
+        enabled: Some(item.flag("enabled", true)?),
+        realm: Some(required(Some(&item.text("realm")), "realm")?.to_owned()),
+        groups: Some(list(item, "groups", "names, or tables with name, resolver and id")?),
+        first_factor: Some(first_factor.unwrap_or_default()),
+        methods: Some(parse_methods(&item.text("methods"))?),
+        grace_until: Some(parse_last_day(&item.text("grace_until"))?),
+        replies: Some(list(item, "replies", "tables with attributes and an optional group")?),
+        radius_clients: Some(list(item, "radius_clients", "names")?),
+        addresses: Some(item.text("addresses")),
+        ..SetApplication::default()
+    };
+    request.store(cx)
+}
+
+fn list<T: DeserializeOwned>(item: &Item, field: &str, expected: &str) -> Result<Vec<T>, Refusal> {
+    let Some(value) = item.0.get(field) else { return Ok(Vec::new()) };
+    serde_json::from_value(value.clone())
+        .map_err(|_| Refusal::invalid(field, format!("expected a list of {expected}")))
+}
+
+/// Removes the key IDs if the item is an application, and returns them.
+pub(super) fn take_keys(id: &ItemId, item: &mut Item) -> Option<Value> {
+    if id.kind == Kind::Application { item.0.remove(KEYS) } else { None }
+}
+
+/// Warns about changed applications that users cannot reach, such as one with the group IDs of another directory.
+pub(super) fn warnings(
+    cx: &mut Context<'_>,
+    after: &Arc<Configuration>,
+    changes: &[ItemChange],
+) -> Result<Vec<String>, Stop> {
+    let before = cx.view.configuration();
+    let mut texts = Vec::new();
+    for ItemChange { id, .. } in changes {
+        let Key::Application(name) = id.key() else { continue };
+        let Some(application) = after.applications.get(&name) else { continue };
+        cx.view.override_configuration(after.clone());
+        let found = status::warnings(cx, application);
+        cx.view.override_configuration(before.clone());
+        texts.extend(found?.iter().filter_map(|warning| warning_text(id, application.record.kind, warning)));
+    }
+    Ok(texts)
+}
+
+fn warning_text(id: &ItemId, kind: ApplicationKind, warning: &ApplicationWarning) -> Option<String> {
+    use ApplicationWarning as Warning;
+    Some(match warning {
+        Warning::NoConnection if kind == ApplicationKind::Radius => format!("{id} has no RADIUS client"),
+        Warning::NoConnection => {
+            format!("{id} has no key; add one separately, because files and rollbacks never set keys")
+        }
+        Warning::EmptyGroup(group) => format!("{id}: group {} has no members", group.name),
+        Warning::MissingGroup(group) => format!("{id}: group {} not found by its ID", group.name),
+        Warning::UncheckedGroup(group) => format!("{id}: group {} could not be checked", group.name),
+        Warning::NoProvider(method) => format!("{id}: method {} has no message provider", method.name()),
+        Warning::NoPasswordCheck(spec) => format!("{id}: resolver {} cannot check passwords", name_of(spec)),
+        Warning::RotationUnfinished | Warning::GracePeriod(_) | Warning::NoSecondFactor(_) => return None,
+    })
+}

@@ -1,0 +1,274 @@
+//! Management of applications.
+
+mod connection;
+pub(crate) mod consistency;
+mod keys;
+mod rules;
+mod status;
+mod test_login;
+
+use std::sync::Arc;
+
+pub use crate::decide::rollout::application_users::Enrollment;
+pub use keys::{AddApplicationKey, AddedKey, RevokeApplicationKey, key_id};
+pub use rules::{GroupChoice, ReplyChoice, format_last_day, parse_last_day, parse_methods};
+pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications};
+pub use test_login::TestApplication;
+
+use super::radius_clients::{NAME_MAX, is_valid_name};
+use crate::application::Application;
+use crate::configuration::Configuration;
+use crate::context::{APPLICATIONS_LEVEL, Context, Request, format_level};
+use crate::decide::rights::escalation;
+use crate::decision::{ErrorKind, Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::radius_client::{RadiusClientEntry, format_network};
+use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key, Record, TokenType};
+use crate::secret::SecretText;
+use crate::time::UnixMillis;
+use crate::user::{ApplicationName, RadiusClientName};
+
+/// Bounds the cost of matching a request against every application.
+const APPLICATIONS_MAX: usize = 200;
+
+/// Adds or updates an application. Fields that are `None` are left unchanged.
+#[derive(Clone, Debug, Default)]
+pub struct SetApplication {
+    pub name: String,
+    /// If `Some(true)`, the application must not exist yet. If `Some(false)`, it must exist.
+    pub is_new: Option<bool>,
+    /// Fails unless this is the current [`ApplicationEntry::version`].
+    pub expected_version: Option<u64>,
+    pub kind: Option<ApplicationKind>,
+    pub enabled: Option<bool>,
+    pub realm: Option<String>,
+    /// Empty admits everyone in the realm.
+    pub groups: Option<Vec<GroupChoice>>,
+    pub first_factor: Option<FirstFactor>,
+    /// Empty allows every second factor that the connection can carry.
+    pub methods: Option<Vec<TokenType>>,
+    /// `Some(None)` ends the grace period.
+    pub grace_until: Option<Option<UnixMillis>>,
+    pub replies: Option<Vec<ReplyChoice>>,
+    /// Existing RADIUS clients. A client that is dropped from the list is deleted, unless `release` is set.
+    pub radius_clients: Option<Vec<RadiusClientName>>,
+    /// Separated by commas or spaces. For RADIUS, this and the next five fields describe the only client.
+    pub addresses: Option<String>,
+    /// The shared secret, or the key of a new application.
+    pub secret: Option<SecretText>,
+    pub certificate: Option<String>,
+    pub nas_identifier: Option<String>,
+    pub allows_unsigned: Option<bool>,
+    pub records_accounting: Option<bool>,
+    /// Lets dropped addresses and RADIUS clients log in under the policies alone.
+    pub release: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ApplicationEntry {
+    pub application: Arc<Application>,
+    pub radius_clients: Vec<RadiusClientEntry>,
+    /// The revision at which the application was last committed, or 0.
+    pub version: u64,
+}
+
+impl ApplicationEntry {
+    fn new(cx: &mut Context<'_>, configuration: &Configuration, application: Arc<Application>) -> Self {
+        let names = &application.record.connection.radius_clients;
+        let clients = configuration.radius_clients.iter().filter(|client| names.contains(&client.name));
+        Self {
+            radius_clients: clients.cloned().collect(),
+            version: version(cx, &application.name),
+            application,
+        }
+    }
+
+    /// Returns the application's own addresses, or those of its RADIUS clients.
+    #[must_use]
+    pub fn addresses(&self) -> Vec<String> {
+        let of_clients = self.radius_clients.iter().flat_map(|client| &client.networks);
+        self.application.networks.iter().chain(of_clients).map(format_network).collect()
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct SavedApplication {
+    pub entry: ApplicationEntry,
+    pub is_new: bool,
+    /// The generated shared secret or key. It cannot be retrieved later.
+    pub secret: Option<SecretText>,
+    pub warnings: Vec<ApplicationWarning>,
+}
+
+impl Request for SetApplication {
+    type Reply = SavedApplication;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+    const NEEDS_LONG_TIMEOUT: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<SavedApplication, Stop> {
+        let name = ApplicationName::from(self.name.trim());
+        let is_new = !cx.view.configuration().applications.contains_key(&name);
+        cx.note(name.as_str());
+        let mut record = self.updated_record(cx, &name)?;
+        cx.audit.realm = record.realm.as_str().into();
+        let secret = self.connect(cx, &name, &mut record, is_new)?;
+        put(cx, &name, record);
+        let after = check_change(cx, self.release)?;
+        let application = find_application(&after, name.as_str())?;
+        let warnings = status::warnings(cx, &application)?;
+        Ok(SavedApplication {
+            entry: ApplicationEntry::new(cx, &after, application),
+            is_new,
+            secret,
+            warnings,
+        })
+    }
+}
+
+impl SetApplication {
+    /// Writes the application as one step of a larger change, whose result the caller checks. Keys and RADIUS clients
+    /// are left alone.
+    pub(crate) fn store(&self, cx: &mut Context<'_>) -> Result<(), Stop> {
+        let name = ApplicationName::from(self.name.trim());
+        let mut record = self.updated_record(cx, &name)?;
+        self.set_networks(&mut record)?;
+        self.set_radius_clients(&mut record)?;
+        put(cx, &name, record);
+        Ok(())
+    }
+
+    /// Returns the record with the requested rules and the stored connection.
+    fn updated_record(&self, cx: &mut Context<'_>, name: &ApplicationName) -> Result<ApplicationV1, Stop> {
+        if format_level(cx) < APPLICATIONS_LEVEL {
+            let problem = "applications can be added once all nodes run this version";
+            return Err(Refusal::UpgradePending(problem.to_owned()).into());
+        }
+        // The name is also a segment of the page's URL, where `..` would mean something else.
+        if !is_valid_name(name.as_str(), NAME_MAX) || name.as_str().starts_with(['.', '-']) {
+            let problem = format!(
+                "must be 1 to {NAME_MAX} letters, digits, '-', '_' or '.', and not start with '-' or '.'"
+            );
+            return Err(Refusal::invalid("name", problem).into());
+        }
+        let stored = match (find_application(&cx.view.configuration(), name.as_str()), self.is_new) {
+            (Ok(_), Some(true)) => {
+                return Err(conflict("name", format!("application {name} already exists")).into());
+            }
+            (Err(unknown), Some(false)) => return Err(unknown.into()),
+            (found, _) => found.ok(),
+        };
+        if self.expected_version.is_some_and(|expected| expected != version(cx, name)) {
+            return Err(
+                Refusal::Conflict(format!("application {name} has changed since you loaded it")).into()
+            );
+        }
+        self.apply_rules(cx, stored.as_ref().map(|stored| &*stored.record))
+    }
+}
+
+pub(crate) fn find_application(
+    configuration: &Configuration,
+    name: &str,
+) -> Result<Arc<Application>, Refusal> {
+    let found = configuration.applications.get(&ApplicationName::from(name.trim())).cloned();
+    found.ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))
+}
+
+/// Returns the named application, or all of them.
+fn select(configuration: &Configuration, name: Option<&str>) -> Result<Vec<Arc<Application>>, Refusal> {
+    match name {
+        Some(name) => Ok(vec![find_application(configuration, name)?]),
+        None => Ok(configuration.applications.values().cloned().collect()),
+    }
+}
+
+fn owner_of<'c>(configuration: &'c Configuration, client: &RadiusClientName) -> Option<&'c ApplicationName> {
+    let mut all = configuration.applications.values();
+    all.find(|one| one.record.connection.radius_clients.contains(client)).map(|one| &one.name)
+}
+
+fn version(cx: &mut Context<'_>, name: &ApplicationName) -> u64 {
+    cx.view.read(&Key::Application(name.clone())).map_or(0, |slot| slot.revision.0)
+}
+
+fn put(cx: &mut Context<'_>, name: &ApplicationName, record: ApplicationV1) {
+    cx.view.put(Key::Application(name.clone()), Record::Application(Arc::new(record)));
+}
+
+fn conflict(parameter: &str, problem: String) -> Refusal {
+    Refusal::unusable(ErrorKind::Conflict, parameter, problem)
+}
+
+/// Runs the guards before any warning is computed, and returns the resulting configuration.
+fn check_change(cx: &mut Context<'_>, release: bool) -> Result<Configuration, Stop> {
+    escalation::check_writes(cx, Some(SystemRight::Write))?;
+    consistency::check_writes(cx)?;
+    let after = consistency::pending_configuration(cx);
+    if let Some(problem) = consistency::released_caller(&cx.view.configuration(), &after) {
+        if !release {
+            let advice = "disable the application instead, reject other clients, or confirm with 'release'";
+            return Err(Refusal::Conflict(format!("{problem}; {advice}")).about("release").into());
+        }
+        cx.note("callers released to the policies");
+    }
+    cx.audit.success = true;
+    Ok(after)
+}
+
+/// Removes an application with its keys and RADIUS clients.
+#[derive(Clone, Debug, Default)]
+pub struct RemoveApplication {
+    pub name: String,
+    /// Keeps the RADIUS clients, and lets them and the addresses log in under the policies alone.
+    pub release: bool,
+}
+
+impl Request for RemoveApplication {
+    /// The deleted RADIUS clients.
+    type Reply = Vec<RadiusClientName>;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let application = find_application(&cx.view.configuration(), &self.name)?;
+        cx.note(application.name.as_str());
+        cx.audit.realm = application.record.realm.as_str().into();
+        let clients =
+            if self.release { Vec::new() } else { application.record.connection.radius_clients.clone() };
+        connection::delete_radius_clients(cx, &clients);
+        cx.view.delete(Key::Application(application.name.clone()));
+        check_change(cx, self.release)?;
+        Ok(clients)
+    }
+}
+
+/// Lists all applications, or the named one, without asking a directory.
+#[derive(Clone, Debug, Default)]
+pub struct ListApplications {
+    pub name: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ApplicationList {
+    pub applications: Vec<ApplicationEntry>,
+    /// The RADIUS clients that belong to no application.
+    pub other_radius_clients: Vec<RadiusClientEntry>,
+    pub rejects_other_clients: bool,
+}
+
+impl Request for ListApplications {
+    type Reply = ApplicationList;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Read);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<ApplicationList, Stop> {
+        let configuration = cx.view.configuration();
+        let selected = select(&configuration, self.name.as_deref())?.into_iter();
+        let mut other_radius_clients = configuration.radius_clients.clone();
+        other_radius_clients.retain(|client| owner_of(&configuration, &client.name).is_none());
+        cx.audit.success = true;
+        Ok(ApplicationList {
+            applications: selected.map(|one| ApplicationEntry::new(cx, &configuration, one)).collect(),
+            other_radius_clients,
+            rejects_other_clients: configuration.settings.rejects_other_clients(),
+        })
+    }
+}

@@ -1,0 +1,139 @@
+//! Changes to an application's connection: its RADIUS clients, addresses and first key.
+
+use super::{SetApplication, conflict, keys};
+use crate::context::{Context, Request as _};
+use crate::decide::login::radius::find_radius_client;
+use crate::decide::system::radius_clients::{SetRadiusClient, parse_networks};
+use crate::decision::{Refusal, Stop};
+use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key};
+use crate::secret::SecretText;
+use crate::user::{ApplicationName, RadiusClientName};
+
+pub(super) const RADIUS_ONLY: &str = "applies only to applications of type radius";
+
+impl SetApplication {
+    /// Updates the connection, and returns the secret or key if one was generated.
+    pub(super) fn connect(
+        &self,
+        cx: &mut Context<'_>,
+        name: &ApplicationName,
+        record: &mut ApplicationV1,
+        is_new: bool,
+    ) -> Result<Option<SecretText>, Stop> {
+        let mut dropped = record.connection.radius_clients.clone();
+        self.set_radius_clients(record)?;
+        if record.kind == ApplicationKind::Radius {
+            dropped.retain(|client| !self.release && !record.connection.radius_clients.contains(client));
+            delete_radius_clients(cx, &dropped);
+            return self.write_radius_client(cx, name, &mut record.connection.radius_clients, is_new);
+        }
+        if let Some(option) = self.radius_option() {
+            return Err(Refusal::invalid(option, RADIUS_ONLY).into());
+        }
+        self.set_networks(record)?;
+        match (&self.secret, is_new) {
+            (Some(key), false) if !keys::contains(&record.connection, key) => {
+                Err(Refusal::invalid("secret", "cannot replace a key; add a key, then revoke the old one")
+                    .into())
+            }
+            (_, false)
+                if self.first_factor == Some(FirstFactor::Application)
+                    && record.connection.keys.is_empty() =>
+            {
+                let problem = "an application that checks the first factor itself needs a key; add one first";
+                Err(conflict("first_factor", problem.to_owned()).into())
+            }
+            (_, false) => Ok(None),
+            (None, true) if record.is_reachable() => Ok(None),
+            (key, true) => Ok(keys::add(cx, &mut record.connection, key.as_ref())?.key),
+        }
+    }
+
+    pub(super) fn set_networks(&self, record: &mut ApplicationV1) -> Result<(), Refusal> {
+        match self.addresses.as_deref().map(str::trim) {
+            None => {}
+            Some("") => record.connection.networks.clear(),
+            Some(_) if record.kind == ApplicationKind::Radius => {
+                return Err(Refusal::invalid("addresses", "belong to the application's RADIUS clients"));
+            }
+            Some(text) => record.connection.networks = parse_networks(text)?,
+        }
+        Ok(())
+    }
+
+    pub(super) fn set_radius_clients(&self, record: &mut ApplicationV1) -> Result<(), Refusal> {
+        let Some(mut clients) = self.radius_clients.clone() else { return Ok(()) };
+        if record.kind != ApplicationKind::Radius && !clients.is_empty() {
+            return Err(Refusal::invalid("radius_clients", RADIUS_ONLY));
+        }
+        clients.sort();
+        clients.dedup();
+        record.connection.radius_clients = clients;
+        Ok(())
+    }
+
+    /// Returns the name of a RADIUS option that the request turns on.
+    fn radius_option(&self) -> Option<&'static str> {
+        let options = [
+            ("certificate", has_text(self.certificate.as_deref())),
+            ("nas_identifier", has_text(self.nas_identifier.as_deref())),
+            ("allow_unsigned", self.allows_unsigned == Some(true)),
+            ("record_accounting", self.records_accounting == Some(true)),
+        ];
+        options.into_iter().find(|(_, is_set)| *is_set).map(|(name, _)| name)
+    }
+
+    /// Changes the only RADIUS client, or creates one under the application's name.
+    fn write_radius_client(
+        &self,
+        cx: &mut Context<'_>,
+        name: &ApplicationName,
+        clients: &mut Vec<RadiusClientName>,
+        is_new: bool,
+    ) -> Result<Option<SecretText>, Stop> {
+        let addresses = self.addresses.clone().filter(|text| has_text(Some(text)));
+        let changes_client = addresses.is_some()
+            || self.secret.is_some()
+            || self.certificate.is_some()
+            || self.nas_identifier.is_some()
+            || self.allows_unsigned.or(self.records_accounting).is_some();
+        let client = match clients.as_slice() {
+            [] if is_new || changes_client => RadiusClientName::from(name.as_str()),
+            _ if !changes_client => return Ok(None),
+            [only] => only.clone(),
+            _ => {
+                let problem =
+                    format!("application {name} has several RADIUS clients; change them one by one");
+                return Err(conflict("address", problem).into());
+            }
+        };
+        if clients.is_empty() && find_radius_client(&cx.view.configuration(), name.as_str()).is_ok() {
+            let problem = format!("RADIUS client {name} already exists; adopt it, or choose another name");
+            return Err(conflict("name", problem).into());
+        }
+        let request = SetRadiusClient {
+            name: client.to_string(),
+            is_new: Some(clients.is_empty()),
+            addresses,
+            secret: self.secret.clone(),
+            certificate: self.certificate.clone(),
+            realm: None,
+            allows_unsigned: self.allows_unsigned,
+            nas_identifier: self.nas_identifier.clone(),
+            records_accounting: self.records_accounting,
+        };
+        *clients = vec![client];
+        request.decide(cx)
+    }
+}
+
+fn has_text(text: Option<&str>) -> bool {
+    text.is_some_and(|text| !text.trim().is_empty())
+}
+
+pub(super) fn delete_radius_clients(cx: &mut Context<'_>, clients: &[RadiusClientName]) {
+    for client in clients {
+        cx.note(&format!("RADIUS client {client} removed"));
+        cx.view.delete(Key::RadiusClient(client.clone()));
+    }
+}

@@ -1,0 +1,141 @@
+//! Checks that every caller belongs to at most one application, and that applications refer to nothing missing.
+//!
+//! The checks look at the result of a decision's writes, so they also cover changes to realms, resolvers and RADIUS
+//! clients, and let a file move a connection from one application to another.
+
+use ipnet::IpNet;
+
+use super::{APPLICATIONS_MAX, conflict, owner_of};
+use crate::application::Application;
+use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decide::login::radius::find_radius_client;
+use crate::decision::{Refusal, Stop};
+use crate::radius_client::{RadiusClientEntry, format_network};
+use crate::record::{FirstFactor, Key};
+use crate::secret::Keyring;
+
+/// Must run after the escalation guard, because an error can confirm a guessed secret.
+pub(crate) fn check_writes(cx: &mut Context<'_>) -> Result<(), Stop> {
+    let is_referenced = |key: &Key| matches!(key, Key::RadiusClient(_) | Key::Realm(_) | Key::Resolver(_));
+    let is_affected = cx.view.written_keys().any(|key| matches!(key, Key::Application(_)))
+        || (cx.view.written_keys().any(is_referenced) && !cx.view.configuration().applications.is_empty());
+    if !is_affected {
+        return Ok(());
+    }
+    let after = pending_configuration(cx);
+    if after.applications.len() > APPLICATIONS_MAX {
+        return Err(Refusal::Conflict(format!("at most {APPLICATIONS_MAX} applications are allowed")).into());
+    }
+    for application in after.applications.values() {
+        check_references(&after, application)?;
+        let is_written = cx.view.is_written(&Key::Application(application.name.clone()));
+        for other in after.applications.values().filter(|other| is_written && other.name != application.name)
+        {
+            check_distinct(application, other)?;
+        }
+        check_callers(cx.facts.keyring, &after, application)?;
+    }
+    Ok(())
+}
+
+/// Compiles the configuration with the pending writes, except those of policies.
+pub(super) fn pending_configuration(cx: &mut Context<'_>) -> Configuration {
+    let policies = cx.view.configuration().policies.clone();
+    cx.view.pending_configuration(Some(policies))
+}
+
+fn check_references(
+    after: &Configuration,
+    Application { name, record, .. }: &Application,
+) -> Result<(), Refusal> {
+    if !after.realms.contains_key(&record.realm) {
+        return Err(Refusal::Conflict(format!("realm {} is still used by application {name}", record.realm)));
+    }
+    match record.all_groups().find(|group| !after.resolvers.contains_key(&group.resolver)) {
+        Some(group) => Err(Refusal::Conflict(format!(
+            "application {name} needs resolver {} for its group {}",
+            group.resolver, group.name
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn check_distinct(application: &Application, other: &Application) -> Result<(), Refusal> {
+    let (ours, theirs, name) = (&application.record.connection, &other.record.connection, &other.name);
+    if application.name.as_str().eq_ignore_ascii_case(name.as_str()) {
+        return Err(conflict("name", format!("application {name} already exists")));
+    }
+    if let Some(client) = ours.radius_clients.iter().find(|client| theirs.radius_clients.contains(client)) {
+        return Err(conflict(
+            "radius_clients",
+            format!("RADIUS client {client} belongs to application {name}"),
+        ));
+    }
+    if ours.keys.iter().any(|key| theirs.keys.iter().any(|other| other.hash == key.hash)) {
+        return Err(conflict("secret", format!("application {name} already has this key")));
+    }
+    match overlap(&application.networks, &other.networks).map(format_network) {
+        Some(network) => {
+            Err(conflict("address", format!("{network} overlaps an address of application {name}")))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Fails if a caller could choose other rules, or is trusted with the first factor without proving who it is.
+fn check_callers(keyring: &Keyring, after: &Configuration, application: &Application) -> Result<(), Refusal> {
+    let (name, own) = (&application.name, &application.record.connection.radius_clients);
+    let is_trusted = application.record.first_factor == FirstFactor::Application;
+    for client in own {
+        let client =
+            find_radius_client(after, client.as_str()).map_err(|error| error.about("radius_clients"))?;
+        if is_trusted && client.record.allows_unsigned && client.certificate().is_none() {
+            let problem = format!(
+                "application {name} checks the first factor itself, so its RADIUS clients must send a \
+                 Message-Authenticator"
+            );
+            return Err(conflict("first_factor", problem));
+        }
+        // The sender chooses the NAS-Identifier, so it does not keep two clients apart.
+        let is_twin = |other: &&RadiusClientEntry| {
+            overlap(&client.networks, &other.networks).is_some()
+                && !own.contains(&other.name)
+                && client.certificate() == other.certificate()
+                && matches!((client.secret(keyring), other.secret(keyring)), (Ok(a), Ok(b)) if a == b)
+        };
+        if let Some(twin) = after.radius_clients.iter().find(is_twin) {
+            return Err(Refusal::Conflict(format!(
+                "RADIUS client {} of application {name} could pose as client {}; give them different \
+                 addresses, secrets or certificates",
+                client.name, twin.name
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn overlap<'n>(ours: &'n [IpNet], theirs: &[IpNet]) -> Option<&'n IpNet> {
+    ours.iter().find(|&network| theirs.iter().any(|other| other.contains(network) || network.contains(other)))
+}
+
+/// Describes a caller that leaves its application and could still log in.
+pub(crate) fn released_caller(before: &Configuration, after: &Configuration) -> Option<String> {
+    if after.settings.rejects_other_clients() {
+        return None;
+    }
+    let networks: Vec<IpNet> = after.applications.values().flat_map(|one| one.networks.clone()).collect();
+    let covered = IpNet::aggregate(&networks);
+    before.applications.values().find_map(|application| {
+        let network =
+            application.networks.iter().find(|&ours| !covered.iter().any(|other| other.contains(ours)));
+        let client = application.record.connection.radius_clients.iter().find(|client| {
+            find_radius_client(after, client.as_str()).is_ok() && owner_of(after, client).is_none()
+        });
+        let caller = network.map(format_network).or_else(|| Some(format!("RADIUS client {}", client?)))?;
+        Some(format!(
+            "{caller} would leave application {} and log in under the policies alone, which may be weaker",
+            application.name
+        ))
+    })
+}

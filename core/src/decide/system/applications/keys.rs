@@ -1,0 +1,125 @@
+//! Application keys. A rotation adds a second key, and revokes the first once every caller has the new one.
+
+use data_encoding::HEXLOWER;
+
+use super::{conflict, find_application, put};
+use crate::application::{generate_key, hash_key};
+use crate::context::{Context, Request};
+use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::access::SystemRight;
+use crate::record::{ApplicationKeyV1, ApplicationKind, ApplicationV1, ConnectionV1};
+use crate::secret::SecretText;
+
+const KEYS_MAX: usize = 2;
+/// A supplied key must be long, because its hash is fast and unsalted.
+const KEY_BYTES: std::ops::RangeInclusive<usize> = 32..=128;
+
+/// Returns the first eight hex digits of the key's SHA-256.
+#[must_use]
+pub fn key_id(key: &ApplicationKeyV1) -> String {
+    HEXLOWER.encode(&key.hash[..4])
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct AddApplicationKey {
+    pub name: String,
+    /// Generated if `None`.
+    pub key: Option<SecretText>,
+}
+
+#[derive(Clone, Debug)]
+pub struct AddedKey {
+    pub id: String,
+    /// The key, if it was generated. It cannot be retrieved later.
+    pub key: Option<SecretText>,
+}
+
+impl Request for AddApplicationKey {
+    type Reply = AddedKey;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<AddedKey, Stop> {
+        change_keys(cx, &self.name, |cx, connection| add(cx, connection, self.key.as_ref()))
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct RevokeApplicationKey {
+    pub name: String,
+    /// Defaults to the older of two keys. The last key must be named, so that a repeated request cannot revoke it.
+    pub id: Option<String>,
+}
+
+impl Request for RevokeApplicationKey {
+    /// The ID of the revoked key.
+    type Reply = String;
+    const REQUIRED_RIGHT: Option<SystemRight> = Some(SystemRight::Write);
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<String, Stop> {
+        change_keys(cx, &self.name, |cx, ConnectionV1 { keys, .. }| {
+            if let (None, [only]) = (&self.id, keys.as_slice()) {
+                let problem = format!("key {} is the only one; give its ID to revoke it", key_id(only));
+                return Err(Refusal::Conflict(problem).about("id"));
+            }
+            let position = keys.iter().position(|key| self.id.as_ref().is_none_or(|id| *id == key_id(key)));
+            let position =
+                position.ok_or_else(|| Refusal::NotFound("key not found".to_owned()).about("id"))?;
+            let id = key_id(&keys.remove(position));
+            cx.note(&format!("key {id} revoked"));
+            Ok(id)
+        })
+    }
+}
+
+fn change_keys<T>(
+    cx: &mut Context<'_>,
+    name: &str,
+    change: impl FnOnce(&mut Context<'_>, &mut ConnectionV1) -> Result<T, Refusal>,
+) -> Result<T, Stop> {
+    let application = find_application(&cx.view.configuration(), name)?;
+    let mut record = ApplicationV1::clone(&application.record);
+    if record.kind == ApplicationKind::Radius {
+        let problem = format!("application {name} has no keys; change its shared secret instead");
+        return Err(Refusal::Conflict(problem).into());
+    }
+    cx.note(application.name.as_str());
+    cx.audit.realm = record.realm.as_str().into();
+    let reply = change(cx, &mut record.connection)?;
+    put(cx, &application.name, record);
+    cx.audit.success = true;
+    Ok(reply)
+}
+
+pub(super) fn contains(connection: &ConnectionV1, key: &SecretText) -> bool {
+    let hash = hash_key(key.expose());
+    connection.keys.iter().any(|stored| stored.hash == hash)
+}
+
+pub(super) fn add(
+    cx: &mut Context<'_>,
+    connection: &mut ConnectionV1,
+    supplied: Option<&SecretText>,
+) -> Result<AddedKey, Refusal> {
+    if connection.keys.len() >= KEYS_MAX {
+        return Err(Refusal::Conflict(format!(
+            "the application already has {KEYS_MAX} keys; revoke one first"
+        )));
+    }
+    let key = supplied.cloned().unwrap_or_else(|| generate_key(&cx.random.bytes()));
+    let text = key.expose();
+    if !KEY_BYTES.contains(&text.len()) || !text.bytes().all(|byte| byte.is_ascii_graphic()) {
+        let (min, max) = KEY_BYTES.into_inner();
+        return Err(Refusal::invalid(
+            "secret",
+            format!("must be {min} to {max} ASCII characters, without spaces"),
+        ));
+    }
+    if contains(connection, &key) {
+        return Err(conflict("secret", "the application already has this key".to_owned()));
+    }
+    let stored = ApplicationKeyV1 { hash: hash_key(text), created_at: cx.facts.now };
+    let id = key_id(&stored);
+    connection.keys.push(stored);
+    cx.note(&format!("key {id} added"));
+    Ok(AddedKey { id, key: supplied.is_none().then_some(key) })
+}
