@@ -5,6 +5,7 @@
     reason = "requests and uploads hold secrets, which must not reach `Debug` output"
 )]
 
+pub mod applications;
 pub mod audit;
 pub mod cluster;
 pub mod config_params;

@@ -6,6 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_core::decide::login::radius::{ACTION, RadiusAnswer, RadiusLogin};
+use tessera_core::decide::login::validate::Verdict;
 use tessera_core::decide::system::radius_clients::{SetRadiusClient, TestRadiusClient};
 use tessera_core::decision::Refusal;
 
@@ -43,7 +44,10 @@ pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
         nas_identifier: call.params.get_owned("nas_identifier"),
         ..RadiusLogin::default()
     };
-    let (verdict, reason) = call.run_as_action(ACTION, TestRadiusClient(login)).await?;
+    call.run_as_action(ACTION, TestRadiusClient(login)).await.map(test_result)
+}
+
+pub(crate) fn test_result((verdict, reason): (Verdict, String)) -> RadiusTestResult {
     let (reply, attributes) = match verdict.into() {
         RadiusAnswer::Accept(attributes) | RadiusAnswer::AcceptMsChap(attributes, _) => {
             ("Access-Accept", attributes.into_iter().map(Into::into).collect())
@@ -53,5 +57,5 @@ pub async fn run_test(call: &mut Call) -> Result<RadiusTestResult, Failure> {
             ("Access-Challenge", vec![["State".to_owned(), state], ["Reply-Message".to_owned(), prompt]])
         }
     };
-    Ok(RadiusTestResult { reply, attributes, reason })
+    RadiusTestResult { reply, attributes, reason }
 }

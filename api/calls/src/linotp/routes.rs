@@ -16,6 +16,7 @@ use super::audit::{auditlog, export, key, search, status as audit_status};
 use super::gettoken::{getmultiotp, getotp};
 use super::manage::{self, context, users};
 use super::reporting::{self, list};
+use super::system::applications::{self, listing};
 use super::system::{config, policy, provider, radius_clients, realm, resolver, security_module, support};
 use super::tools::{import_users, migrate_resolver, set_password};
 use super::validate::{
@@ -43,6 +44,12 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
 
 fn add_radius_client_routes(table: RouteTable) -> RouteTable {
     routes! { table;
+        Any "/system/getApplications", requires_action(&access::READ) => listing::{list, LIST};
+        Post "/system/setApplication", requires_action(&access::WRITE) => applications::{set, SET};
+        Post "/system/setApplicationKey", requires_action(&access::WRITE) => applications::{add_key, ADD_KEY};
+        Post "/system/delApplicationKey", requires_action(&access::WRITE) => applications::{revoke_key, REVOKE_KEY};
+        Post "/system/testApplication", requires_action(&access::WRITE) => applications::{test_application, TEST};
+        Post "/system/delApplication", requires_action(&access::WRITE) => applications::{remove, REMOVE};
         Any "/system/getRadiusClients", requires_action(&access::READ) => radius_clients::{list, LIST};
         Post "/system/setRadiusClient", requires_action(&access::WRITE) => radius_clients::{set, SET_RADIUS_CLIENT};
         Post "/system/delRadiusClient", requires_action(&access::WRITE) => radius_clients::{remove, REMOVE};

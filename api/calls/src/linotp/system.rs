@@ -1,5 +1,6 @@
 //! `/system`: configuration, realms, resolvers, policies and providers.
 
+pub(crate) mod applications;
 pub(crate) mod config;
 pub(crate) mod policy;
 pub(crate) mod provider;

@@ -108,6 +108,7 @@ actions! {
         "system/doctor", OTHER, "Security check run", "Auf Schwachstellen geprüft";
         "system/explainPolicy", OTHER, "Policies tested", "Richtlinien getestet";
         "system/getBlockedSources", OTHER, "Blocked addresses viewed", "Blockierte Adressen angesehen";
+        "system/getApplications", OTHER, "Applications viewed", "Anwendungen angesehen";
         "system/getConfig", OTHER, "Settings viewed", "Einstellungen angesehen";
         "system/getDefaultRealm", OTHER, "Realms viewed", "Realms angesehen";
         "system/getPolicy", OTHER, "Policies viewed", "Richtlinien angesehen";
@@ -261,6 +262,10 @@ actions! {
         "system/config/apply", CONFIG_APPLY, "Configuration file applied", "Konfigurationsdatei angewendet";
         "system/config/export", OTHER, "Configuration exported", "Konfiguration exportiert";
         "system/config/rollback", CONFIG_ROLLBACK, "Configuration rolled back", "Konfiguration zurückgesetzt";
+        "system/delApplication", CONFIG_APPLICATION,
+            "Application removed", "Anwendung entfernt", CONFIGURATION_NOT_CHANGED;
+        "system/delApplicationKey", CONFIG_APPLICATION,
+            "Application key revoked", "Anwendungsschlüssel widerrufen", CONFIGURATION_NOT_CHANGED;
         "system/delConfig", CONFIG_SETTING, "Setting removed", "Einstellung entfernt", CONFIGURATION_NOT_CHANGED;
         "system/delPolicy", CONFIG_POLICY, "Policy deleted", "Richtlinie gelöscht", POLICY_NOT_DELETED;
         "system/delProvider", CONFIG_PROVIDER,
@@ -272,6 +277,10 @@ actions! {
         "system/delSink", CONFIG_SINK, "Event sink removed", "Ereignisziel entfernt", CONFIGURATION_NOT_CHANGED;
         "system/importPolicy", CONFIG_POLICY, "Policies imported", "Richtlinien importiert", IMPORT_FAILED;
         "system/leavers/run", OTHER, "Leavers job started", "Token-Bereinigung gestartet";
+        "system/setApplication", CONFIG_APPLICATION,
+            "Application saved", "Anwendung gespeichert", CONFIGURATION_NOT_CHANGED;
+        "system/setApplicationKey", CONFIG_APPLICATION,
+            "Application key added", "Anwendungsschlüssel hinzugefügt", CONFIGURATION_NOT_CHANGED;
         "system/setConfig", CONFIG_SETTING, "Settings changed", "Einstellungen geändert", CONFIGURATION_NOT_CHANGED;
         "system/setDefault", CONFIG_SETTING, "Settings changed", "Einstellungen geändert", CONFIGURATION_NOT_CHANGED;
         "system/setDefaultProvider", CONFIG_PROVIDER,
@@ -292,6 +301,7 @@ actions! {
             "Subscription installed", "Subskription eingespielt", CONFIGURATION_NOT_CHANGED;
         "system/setupSecurityModule", OTHER,
             "Security module set up", "Sicherheitsmodul eingerichtet", CONFIGURATION_NOT_CHANGED;
+        "system/testApplication", OTHER, "Application tested", "Anwendung getestet", TEST_FAILED;
         "system/testProvider", OTHER, "Message provider tested", "Nachrichtenanbieter getestet", TEST_FAILED;
         "system/testProviderDraft", OTHER, "Message provider tested", "Nachrichtenanbieter getestet", TEST_FAILED;
         "system/testRadiusClient", OTHER, "RADIUS client tested", "RADIUS-Client getestet", TEST_FAILED;

@@ -1,0 +1,222 @@
+//! `/system/getApplications`. Tessera extension.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tessera_api_http::call::Call;
+use tessera_api_http::endpoint_doc::{Doc, Text, optional, value};
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_api_http::reply::{self, Reply};
+use tessera_api_ops::applications::{OtherCaller, other_callers, recent_logins, warning_text};
+use tessera_api_ops::audit::recent::Unread;
+use tessera_core::audit::login_outcome::LoginResult;
+use tessera_core::audit::reason::FailureReason;
+use tessera_core::decide::system::applications::{
+    ApplicationEntry, ApplicationWarning, CheckApplications, ListApplications, format_last_day, key_id,
+};
+use tessera_node::audit::AuditLogRow;
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Application {
+    name: String,
+    /// `radius`, `pam` or `api`.
+    #[serde(rename = "type")]
+    kind: &'static str,
+    enabled: bool,
+    realm: String,
+    /// Empty if everyone in the realm may log in.
+    groups: Vec<ApplicationGroup>,
+    /// `password`, `pin` or `application`.
+    first_factor: &'static str,
+    /// `null` for every second factor that the connection can carry.
+    methods: Option<Vec<&'static str>>,
+    /// The last day of the grace period, as `YYYY-MM-DD` in UTC.
+    grace_until: Option<String>,
+    replies: Vec<ApplicationAttributes>,
+    radius_clients: Vec<String>,
+    /// For RADIUS, the addresses of the clients.
+    addresses: Vec<String>,
+    /// Oldest first.
+    keys: Vec<ApplicationKey>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ApplicationGroup {
+    name: String,
+    resolver: String,
+    id: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ApplicationAttributes {
+    /// `null` for every user.
+    group: Option<String>,
+    attributes: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ApplicationKey {
+    /// The first eight hex digits of the key's SHA-256.
+    id: String,
+    /// Unix timestamp in seconds.
+    created: u64,
+}
+
+impl Application {
+    pub(super) fn new(entry: &ApplicationEntry) -> Self {
+        let record = &entry.application.record;
+        let groups = record.groups.iter().map(|group| ApplicationGroup {
+            name: group.name.to_string(),
+            resolver: group.resolver.to_string(),
+            id: group.id.to_string(),
+        });
+        let replies = record.replies.iter().map(|reply| ApplicationAttributes {
+            group: reply.group.as_ref().map(|group| group.name.to_string()),
+            attributes: reply.attributes.to_string(),
+        });
+        let keys = record.connection.keys.iter();
+        Self {
+            name: entry.application.name.to_string(),
+            kind: record.kind.name(),
+            enabled: record.enabled,
+            realm: record.realm.to_string(),
+            groups: groups.collect(),
+            first_factor: record.first_factor.name(),
+            methods: record.methods.as_ref().map(|all| all.iter().map(|method| method.name()).collect()),
+            grace_until: record.grace_until.map(format_last_day),
+            replies: replies.collect(),
+            radius_clients: record.connection.radius_clients.iter().map(ToString::to_string).collect(),
+            addresses: entry.addresses(),
+            keys: keys
+                .map(|key| ApplicationKey { id: key_id(key), created: key.created_at.seconds() })
+                .collect(),
+        }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ListedApplication {
+    #[serde(flatten)]
+    application: Application,
+    /// Changes whenever the application is saved.
+    version: u64,
+    /// `null` if you may not see the realm's users and tokens.
+    enrollment: Option<ApplicationEnrollment>,
+    warnings: Vec<String>,
+    /// Only with `name`. Newest first.
+    recent_logins: Option<Vec<ApplicationLogin>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ApplicationEnrollment {
+    members: u64,
+    /// The members who have an enabled token of one of the application's methods.
+    enrolled: u64,
+    /// False if a resolver is unavailable, or listed only some users or groups.
+    complete: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ApplicationLogin {
+    /// Unix timestamp in seconds.
+    time: u64,
+    user: String,
+    realm: String,
+    client: String,
+    /// `accepted`, `rejected` or `challenged`.
+    result: &'static str,
+    /// The reason code of a rejection.
+    reason: Option<&'static str>,
+}
+
+impl From<AuditLogRow> for ApplicationLogin {
+    fn from(AuditLogRow { row, .. }: AuditLogRow) -> Self {
+        Self {
+            time: row.at.seconds(),
+            user: row.user.to_string(),
+            realm: row.realm.to_string(),
+            client: row.client.to_string(),
+            result: row.login_result().map_or("", LoginResult::name),
+            reason: row.failure_reason().map(FailureReason::code),
+        }
+    }
+}
+
+/// The clients that belong to no application.
+#[derive(Serialize, JsonSchema)]
+struct OtherClients {
+    /// The setting `applications.reject_other_clients`.
+    rejected: bool,
+    radius_clients: Vec<String>,
+    /// Whether `recent_callers` leaves some out.
+    more_callers: bool,
+    /// Only without `name`. The last week's callers, most recent first.
+    recent_callers: Option<Vec<RecentCaller>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RecentCaller {
+    address: String,
+    radius_client: Option<String>,
+    logins: u64,
+    /// Unix timestamp in seconds.
+    last_login: u64,
+}
+
+impl From<OtherCaller> for RecentCaller {
+    fn from(OtherCaller { address, radius_client, logins, last_login }: OtherCaller) -> Self {
+        Self { address, radius_client, logins, last_login: last_login.seconds() }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Applications {
+    applications: Vec<ListedApplication>,
+    other_clients: OtherClients,
+    /// Why the recent logins or callers are missing.
+    logins_unavailable: Option<String>,
+}
+
+pub(super) fn warning_texts(warnings: &[ApplicationWarning]) -> Vec<String> {
+    warnings.iter().map(|warning| warning_text(warning, Language::English)).collect()
+}
+
+pub(crate) const LIST: Doc =
+    Doc::new("Lists the applications, without their secrets.", &[value::<Applications>()])
+        .with_params(&[&[optional("name", Text, "return only this application, with its recent logins")]]);
+
+pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
+    let name = call.params.get_owned("name");
+    let list = call.run(ListApplications { name: name.clone() }).await?;
+    let mut statuses = call.run(CheckApplications { name: name.clone() }).await?;
+    let history = match name.and(list.applications.first()) {
+        Some(entry) => recent_logins(&call, &entry.application.name).await?.map(|rows| (Some(rows), None)),
+        None => other_callers(&call).await?.map(|callers| (None, Some(callers))),
+    };
+    let logins_unavailable = history.as_ref().err().map(|unread| match unread {
+        Unread::Denied => "you do not have permission to view logins".to_owned(),
+        Unread::Unavailable(cause) => cause.clone(),
+    });
+    let (mut rows, others) = history.unwrap_or_default();
+    let applications = list.applications.iter().map(|entry| {
+        let status = statuses.remove(&entry.application.name).unwrap_or_default();
+        ListedApplication {
+            application: Application::new(entry),
+            version: entry.version,
+            enrollment: status.enrollment.map(|counts| ApplicationEnrollment {
+                members: counts.members,
+                enrolled: counts.enrolled,
+                complete: counts.is_complete,
+            }),
+            warnings: warning_texts(&status.warnings),
+            recent_logins: rows.take().map(|rows| rows.into_iter().map(Into::into).collect()),
+        }
+    });
+    let other_clients = OtherClients {
+        rejected: list.rejects_other_clients,
+        radius_clients: list.other_radius_clients.iter().map(|client| client.name.to_string()).collect(),
+        more_callers: others.as_ref().is_some_and(|others| others.is_truncated),
+        recent_callers: others.map(|others| others.callers.into_iter().map(Into::into).collect()),
+    };
+    Ok(reply::value(Applications { applications: applications.collect(), other_clients, logins_unavailable }))
+}

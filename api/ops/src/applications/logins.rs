@@ -1,0 +1,88 @@
+//! The recent logins of applications and of other clients, as far as the administrator may see them.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_core::audit::search::{Column, Filter, Pattern, Query};
+use tessera_core::audit::source::SourceNote;
+use tessera_core::decide::admins::audit_access::VisibleLogins;
+use tessera_core::time::UnixMillis;
+use tessera_core::user::ApplicationName;
+use tessera_node::Node;
+use tessera_node::audit::{AuditLogRow, SearchError};
+
+use crate::audit::recent::{Unread, newest_rows};
+
+const LOGINS_MAX: u64 = 10;
+/// Each caller costs one search.
+const CALLERS_MAX: usize = 20;
+const WEEK_MS: u64 = 7 * 24 * 3_600_000;
+
+/// Returns an application's newest logins, newest first.
+pub async fn recent_logins(
+    call: &Call,
+    name: &ApplicationName,
+) -> Result<Result<Vec<AuditLogRow>, Unread>, Failure> {
+    let realm = call.shared.node.configuration().applications.get(name).map(|one| one.record.realm.clone());
+    let visible = call.run(VisibleLogins { realm }).await?;
+    let filter =
+        visible.map(|visible| Filter::All(vec![visible, SourceNote::application_filter(name.as_str())]));
+    Ok(newest_rows(&call.shared.node, filter, LOGINS_MAX).await)
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OtherCaller {
+    pub address: String,
+    /// The RADIUS client of the last login.
+    pub radius_client: Option<String>,
+    /// The number of login requests.
+    pub logins: u64,
+    pub last_login: UnixMillis,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct OtherCallers {
+    /// Most recent first.
+    pub callers: Vec<OtherCaller>,
+    /// Whether there were further callers.
+    pub is_truncated: bool,
+}
+
+/// Returns the addresses whose logins in the last week belonged to no application.
+pub async fn other_callers(call: &Call) -> Result<Result<OtherCallers, Unread>, Failure> {
+    let Some(visible) = call.run(VisibleLogins { realm: None }).await? else {
+        return Ok(Err(Unread::Denied));
+    };
+    Ok(find_callers(&call.shared.node, visible).await.map_err(|error| Unread::Unavailable(error.to_string())))
+}
+
+/// Each search excludes the callers found so far, so a busy one cannot hide the others.
+async fn find_callers(node: &Node, visible: Filter) -> Result<OtherCallers, SearchError> {
+    let audit_log = node.audit_log().await?;
+    let since = UnixMillis(node.store().now().0.saturating_sub(WEEK_MS));
+    let mut filters = vec![visible, Filter::negate(SourceNote::application_filter("*"))];
+    let mut callers: Vec<OtherCaller> = Vec::new();
+    loop {
+        let query = Query {
+            filter: Filter::All(filters.clone()),
+            time_range: since..UnixMillis(u64::MAX),
+            descending: true,
+            take: 1,
+            ..Query::default()
+        };
+        let rest = audit_log.search(query).await?;
+        if let Some(previous) = callers.last_mut() {
+            previous.logins = previous.logins.saturating_sub(rest.total);
+        }
+        let newest = audit_log.rows(rest.row_numbers).await?.pop().filter(|_| callers.len() < CALLERS_MAX);
+        let Some(AuditLogRow { row, .. }) = newest else {
+            return Ok(OtherCallers { callers, is_truncated: rest.total > 0 });
+        };
+        filters.push(Filter::negate(Filter::matching(Column::Client, vec![Pattern::verbatim(&row.client)])));
+        callers.push(OtherCaller {
+            address: row.client.to_string(),
+            radius_client: row.source().radius_client.map(str::to_owned),
+            logins: rest.total,
+            last_login: row.at,
+        });
+    }
+}
