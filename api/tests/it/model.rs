@@ -7,6 +7,7 @@
 //!
 //! `TESSERA_MODEL_WORLDS` sets the number of worlds, and `TESSERA_MODEL_SEED` the seed of the first.
 
+mod applications;
 mod changes;
 mod entry_points;
 mod keys;

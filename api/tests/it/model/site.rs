@@ -19,12 +19,12 @@ use super::state::{
 use crate::server::{ClusterSecrets, Server, TEST_TIMEOUT, TestResponse, form_request};
 
 /// The DES hash of [`PASSWORD`] from crypt(3), which is the cheapest to verify.
-const PASSWORD_HASH: &str = "ab0zLCrnwq.LQ";
-const RADIUS_SECRET: &str = "sixteen-letters!";
+pub(super) const PASSWORD_HASH: &str = "ab0zLCrnwq.LQ";
+pub(super) const RADIUS_SECRET: &str = "sixteen-letters!";
 pub(super) const RESOLVER_CLASS: &str = "useridresolver.SQLIdResolver.IdResolver";
 
 /// Locks and blocks would hide holes, because most attempts are meant to fail.
-const SETTINGS: &str = "DefaultMaxFailCount=10000&protection.familiar_networks=False&protection.block_spraying=False\
+pub(super) const SETTINGS: &str = "DefaultMaxFailCount=10000&protection.familiar_networks=False&protection.block_spraying=False\
     &user_lookup_cache.enabled=False";
 const FIXED_POLICIES: [&str; 3] = [
     "name=admins&scope=authentication&realm=linotp_admins&action=mfa_login",
@@ -132,7 +132,7 @@ impl Site {
         self.server.node.shutdown().await;
     }
 
-    async fn configure(&self, path: &str, form: &str) {
+    pub(super) async fn configure(&self, path: &str, form: &str) {
         assert_ne!(self.post_as(Staff::OWNER, path, form).await.value(), Value::Bool(false), "{path} {form}");
     }
 
