@@ -5,6 +5,7 @@
 //! changed: add a new variant instead.
 
 mod admin_grants;
+mod applications;
 mod audit_gaps;
 mod commands;
 mod config_history;
@@ -298,6 +299,7 @@ fn keys_match_golden_bytes() {
             ("setting", Key::Setting("DefaultRealm".into())),
             ("admin", Key::Admin("admin".into())),
             ("role_bindings", Key::RoleBindings),
+            ("application", Key::Application("vpn".into())),
             ("setup_tokens", Key::SetupTokens),
             ("revocation", Key::Revocation("jti".into())),
             ("cluster_secret", Key::ClusterSecret("jwt".into())),
@@ -430,6 +432,7 @@ fn records_match_golden_bytes() {
             ("gateway_with_options", level_5::radius_client_with_options()),
             ("password_hint", level_5::password_hint()),
             ("role_bindings", admin_grants::role_bindings()),
+            ("application", applications::record()),
             ("setup_tokens", admin_grants::setup_tokens()),
             ("last_backup", Record::LastBackup(UnixMillis(300))),
             ("migrated_token", level_5::migrated_token()),
