@@ -5,10 +5,12 @@
 
 mod small_map;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use self::small_map::SmallMap;
 use crate::configuration::Configuration;
+use crate::policy::PolicySet;
 use crate::record::{IndexKey, Key, Record, TokenTrustV1, TokenV1, UsageV1};
 use crate::state::{Slot, StateRead};
 use crate::txn::{Dependency, Expectation, Revision};
@@ -68,6 +70,16 @@ impl<'a> View<'a> {
     /// Like [`Self::override_configuration`], for a small change. Other decisions are not affected.
     pub(crate) fn configuration_mut(&mut self) -> &mut Configuration {
         Arc::make_mut(&mut self.configuration)
+    }
+
+    /// Compiles the configuration with the pending writes. `policies` replaces the stored and pending policies.
+    pub(crate) fn pending_configuration(&mut self, policies: Option<PolicySet>) -> Configuration {
+        let mut keys = BTreeSet::from_iter(self.index(&IndexKey::Configuration));
+        keys.extend(self.written_keys().cloned());
+        keys.retain(|key| policies.is_none() || !matches!(key, Key::Policy(_)));
+        let revision = self.configuration().revision;
+        let records = keys.into_iter().filter_map(|key| self.get(&key).map(|record| (key, record)));
+        Configuration::compile(revision, records, policies)
     }
 
     /// Returns a record, taking pending writes into account.

@@ -1,5 +1,6 @@
 //! Tests for the `/system` endpoints.
 
+mod applications;
 pub(crate) mod policy;
 mod provider;
 pub(crate) mod support;

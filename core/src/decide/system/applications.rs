@@ -4,8 +4,10 @@ mod connection;
 pub(crate) mod consistency;
 mod keys;
 mod rules;
-mod status;
+pub(crate) mod status;
 mod test_login;
+#[cfg(test)]
+mod tests;
 
 use std::sync::Arc;
 

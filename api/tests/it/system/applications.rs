@@ -1,0 +1,59 @@
+//! Managing applications over HTTP.
+
+use std::net::Ipv4Addr;
+
+use http::Method;
+use serde_json::json;
+
+use crate::server::{OTPS, PASSWORD, Server, request};
+
+const SSH: &str = "name=ssh&type=pam&first_factor=application";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn applications_are_previewed_tested_and_listed_with_their_logins() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    admin.enroll("H1", "user=alice").await;
+    let preview = admin.post("/system/setApplication", &format!("{SSH}&dry_run=true")).await.value();
+    assert!(preview["secret"].is_null() && preview["impact"].is_object(), "{preview}");
+    assert!(
+        admin.post("/system/setApplication", &format!("{SSH}&group=a")).await.error().1.contains("groups")
+    );
+    assert_eq!(admin.post("/system/setApplication", SSH).await.value()["created"], true);
+    for expected in ["Access-Accept", "Access-Reject"] {
+        let form = format!("name=ssh&user=alice&pass={}", OTPS[0]);
+        assert_eq!(admin.post("/system/testApplication", &form).await.value()["reply"], expected);
+    }
+    for host in [1, 2, 1] {
+        let login = request(Method::GET, "/validate/check?user=alice&pass=x");
+        server.send_from(Ipv4Addr::new(192, 0, 2, host), login).await;
+    }
+
+    let all = admin.get("/system/getApplications").await.value();
+    let callers = all["other_clients"]["recent_callers"].as_array().unwrap().iter();
+    let callers: Vec<_> = callers.map(|caller| json!([caller["address"], caller["logins"]])).collect();
+    assert_eq!(callers, [json!(["192.0.2.1", 2]), json!(["192.0.2.2", 1])]);
+    let one = admin.get("/system/getApplications?name=ssh").await.value();
+    let logins = one["applications"][0]["recent_logins"].as_array().unwrap().iter();
+    assert_eq!(logins.map(|login| login["result"].clone()).collect::<Vec<_>>(), ["rejected", "accepted"]);
+    assert_eq!(one["applications"][0]["enrollment"]["enrolled"], 1);
+
+    // Access to the configuration is not enough to see another realm's users, or to change applications.
+    admin
+        .post("/system/setRealm", &format!("realm=lab&resolvers={}", super::PASSWD_RESOLVER_SPEC))
+        .await
+        .value();
+    admin
+        .post("/admins/roles/add", &format!("username=eve&password={PASSWORD}&role=helpdesk&realms=lab"))
+        .await
+        .value();
+    admin.post("/system/setPolicy", "name=eve&scope=system&action=read,write&user=eve&realm=*").await.value();
+    let eve = server.login("eve", PASSWORD).await;
+    let seen = eve.get("/system/getApplications?name=ssh").await.value();
+    assert!(
+        seen["applications"][0]["enrollment"].is_null() && seen["applications"][0]["recent_logins"].is_null()
+    );
+    for path in ["/system/setApplication", "/system/setApplicationKey", "/system/delApplication"] {
+        assert!(eve.post(path, "name=ssh").await.error().1.contains("Owner"), "{path}");
+    }
+}

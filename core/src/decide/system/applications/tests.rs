@@ -1,0 +1,279 @@
+use serde_json::{Value, json};
+
+use super::*;
+use crate::decide::config::{
+    ApplyConfig, ChangeOptions, ChangeReport, ExportConfig, RollbackConfig, RollbackTarget,
+};
+use crate::decide::fixtures::{add_policy, add_token, as_root};
+use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient};
+use crate::decide::users::realm::DelRealm;
+use crate::decide::users::resolver::SetResolver;
+use crate::test_state::TestState;
+
+const SECRET: &str = "0123456789abcdef0123456789abcdef";
+
+/// Alice is in the group `vpn`, and Bob is in none.
+fn site() -> TestState {
+    let mut state = as_root();
+    state.set_format_level(APPLICATIONS_LEVEL);
+    set_alices_groups(&mut state, "vpn");
+    state
+}
+
+fn set_alices_groups(state: &mut TestState, groups: &str) {
+    Arc::make_mut(&mut state.directory[0].entry).attributes.insert("groups".into(), groups.into());
+}
+
+fn named(name: &str) -> SetApplication {
+    SetApplication { name: name.into(), ..SetApplication::default() }
+}
+
+fn groups(name: &str) -> Option<Vec<GroupChoice>> {
+    Some(vec![GroupChoice::Named(name.into())])
+}
+
+fn ssh() -> SetApplication {
+    SetApplication { kind: Some(ApplicationKind::Pam), groups: groups("vpn"), ..named("ssh") }
+}
+
+fn api(name: &str, addresses: &str) -> SetApplication {
+    SetApplication { kind: Some(ApplicationKind::Api), addresses: Some(addresses.into()), ..named(name) }
+}
+
+fn radius(name: &str, addresses: &str) -> SetApplication {
+    SetApplication {
+        kind: Some(ApplicationKind::Radius),
+        secret: Some(SECRET.into()),
+        ..api(name, addresses)
+    }
+}
+
+fn client(name: &str, addresses: &str) -> SetRadiusClient {
+    let (addresses, secret) = (Some(addresses.into()), Some(SECRET.into()));
+    SetRadiusClient { name: name.into(), addresses, secret, ..SetRadiusClient::default() }
+}
+
+fn remove(name: &str, release: bool) -> RemoveApplication {
+    RemoveApplication { name: name.into(), release }
+}
+
+fn stored(state: &TestState, name: &str) -> Arc<ApplicationV1> {
+    find_application(&Configuration::load(state), name).unwrap().record.clone()
+}
+
+fn file(document: &Value) -> ApplyConfig {
+    ApplyConfig { document: SecretText::new(document.to_string()), ..ApplyConfig::default() }
+}
+
+fn roll_back(state: &mut TestState, version: u64) -> Result<ChangeReport, Refusal> {
+    state.run(&RollbackConfig { target: RollbackTarget::Version(version), options: ChangeOptions::default() })
+}
+
+fn ssh_status(state: &mut TestState) -> ApplicationStatus {
+    state.run(&CheckApplications { name: Some("ssh".into()) }).unwrap().pop_first().unwrap().1
+}
+
+#[track_caller]
+fn assert_fails<T: std::fmt::Debug>(result: Result<T, Refusal>, expected: &str) {
+    let message = result.unwrap_err().to_string();
+    assert!(message.contains(expected), "{message}");
+}
+
+#[test]
+fn defaults_are_strict_and_omitted_values_are_kept() {
+    let mut state = site();
+    let key = state.run(&ssh()).unwrap().secret.unwrap();
+    let first = stored(&state, "ssh");
+    assert_eq!(
+        (first.realm.as_str(), first.first_factor, first.grace_until),
+        ("corp", FirstFactor::Password, None)
+    );
+    assert!(!format!("{first:?} {:?}", state.audit).contains(key.expose()));
+
+    let version = state.run(&ListApplications::default()).unwrap().applications[0].version;
+    let disable = SetApplication { enabled: Some(false), expected_version: Some(version), ..named("ssh") };
+    assert!(state.run(&disable).unwrap().secret.is_none());
+    assert_eq!(*stored(&state, "ssh"), ApplicationV1 { enabled: false, ..ApplicationV1::clone(&first) });
+    assert_fails(state.run(&disable), "has changed");
+}
+
+#[test]
+fn invalid_and_ambiguous_applications_are_refused() {
+    let mut state = site();
+    for request in [
+        radius("vpn", "192.0.2.1"),
+        api("wiki", "10.0.0.0/24"),
+        SetApplication { secret: Some(SECRET.into()), ..ssh() },
+    ] {
+        state.run(&request).unwrap();
+    }
+    let trusted = Some(FirstFactor::Application);
+    let same_device = SetApplication { nas_identifier: Some("lax".into()), ..radius("x", "192.0.2.1") };
+    let replies = Some(vec![ReplyChoice { group: None, attributes: "Nonsense=1".into() }]);
+    for (request, parameter) in [
+        (api("..", ""), "name"),
+        (api("WIKI", ""), "name"),
+        (named("x"), "type"),
+        (api("ssh", ""), "type"),
+        (api("x", "10.0.0.7"), "address"),
+        (radius("x", ""), "address"),
+        (SetApplication { realm: Some("linotp_admins".into()), ..api("x", "") }, "realm"),
+        (SetApplication { realm: Some("lab".into()), ..named("ssh") }, "groups"),
+        (SetApplication { groups: groups("typo"), ..ssh() }, "groups"),
+        (SetApplication { methods: Some(vec![TokenType::Fido2]), ..ssh() }, "methods"),
+        (SetApplication { grace_until: parse_last_day("2099-01-01").ok(), ..ssh() }, "grace_until"),
+        (SetApplication { replies, ..named("vpn") }, "replies"),
+        (SetApplication { secret: Some("short".into()), ..api("x", "") }, "secret"),
+        (SetApplication { secret: Some(SECRET.into()), ..api("x", "") }, "secret"),
+        (SetApplication { radius_clients: Some(vec!["vpn".into()]), ..named("x") }, "radius_clients"),
+        (SetApplication { radius_clients: Some(vec!["typo".into()]), ..named("x") }, "radius_clients"),
+        (SetApplication { first_factor: trusted, ..named("wiki") }, "first_factor"),
+        (
+            SetApplication { first_factor: trusted, allows_unsigned: Some(true), ..named("vpn") },
+            "first_factor",
+        ),
+    ] {
+        assert_eq!(state.run(&request).unwrap_err().parameter(), Some(parameter), "{request:?}");
+    }
+    assert_fails(state.run(&same_device), "could pose as");
+    assert_fails(state.run(&client("site", "192.0.2.0/24")), "could pose as");
+    state.run(&SetApplication { secret: None, ..same_device }).unwrap();
+    state.run(&radius("elsewhere", "192.0.2.2")).unwrap();
+}
+
+#[test]
+fn callers_fall_back_to_the_policies_only_on_request() {
+    let mut state = site();
+    state.run(&api("wiki", "10.0.0.0/24")).unwrap();
+    assert_fails(state.run(&remove("wiki", false)), "10.0.0.0/24 would leave");
+    assert_fails(state.run(&api("wiki", "10.0.0.0/25")), "would leave");
+    assert_fails(roll_back(&mut state, 0), "would leave");
+    state.run(&api("wiki", "10.0.0.0/25, 10.0.0.128/25")).unwrap();
+
+    state.run(&SetRadiusClient { realm: Some("lab".into()), ..client("gw", "192.0.2.1") }).unwrap();
+    let clients = Configuration::load(&state).radius_clients;
+    let adopt = SetApplication { radius_clients: Some(vec!["gw".into()]), ..named("vpn") };
+    assert_eq!(state.run(&adopt).unwrap().entry.radius_clients, clients);
+    assert_eq!(stored(&state, "vpn").realm.as_str(), "lab");
+    assert_fails(roll_back(&mut state, 3), "RADIUS client gw would leave");
+    state.run(&remove("vpn", true)).unwrap();
+    state.run(&adopt).unwrap();
+    state.run(&remove("vpn", false)).unwrap();
+    assert!(Configuration::load(&state).radius_clients.is_empty());
+
+    state.set("applications.reject_other_clients", "True");
+    state.run(&remove("wiki", false)).unwrap();
+}
+
+#[test]
+fn a_revoked_key_never_comes_back() {
+    let mut state = site();
+    state.run(&ssh()).unwrap();
+    let stale = file(&state.run(&ExportConfig).unwrap());
+    let add = AddApplicationKey { name: "ssh".into(), key: None };
+    let revoke = RevokeApplicationKey { name: "ssh".into(), id: None };
+    let new = state.run(&add).unwrap().id;
+    assert_fails(state.run(&add), "revoke one first");
+    state.run(&revoke).unwrap();
+    assert_fails(state.run(&revoke), "the only one");
+    state.run(&SetApplication { groups: Some(Vec::new()), ..ssh() }).unwrap();
+
+    assert_eq!(
+        roll_back(&mut state, 1).unwrap().warnings,
+        ["the keys of applications.ssh are not rolled back"]
+    );
+    assert!(state.run(&stale).unwrap().items.is_empty());
+    assert_eq!(Vec::from_iter(stored(&state, "ssh").connection.keys.iter().map(key_id)), [new]);
+    state.run(&remove("ssh", false)).unwrap();
+    assert!(roll_back(&mut state, 1).unwrap().warnings.concat().contains("has no key"));
+    assert_eq!(ssh_status(&mut state).warnings, [ApplicationWarning::NoConnection]);
+}
+
+#[test]
+fn files_and_rollbacks_keep_every_field() {
+    let mut state = site();
+    let mut document = json!({
+        "radius_clients": { "gw": { "addresses": ["192.0.2.1"], "secret": SECRET } },
+        "applications": { "vpn": {
+            "type": "radius", "realm": "corp", "radius_clients": ["gw"], "groups": ["vpn"], "enabled": false,
+            "first_factor": "pin", "methods": ["totp", "push"], "grace_until": "2027-01-31",
+            "replies": [{ "attributes": "Class=a" }, { "group": "vpn", "attributes": "Class=b" }],
+        } },
+    });
+    state.run(&file(&document)).unwrap();
+    let first = stored(&state, "vpn");
+    assert_eq!(first.grace_until, Some(UnixMillis::from_seconds(1_801_439_999)));
+    assert_eq!(
+        (first.all_groups().count(), first.replies.len(), first.first_factor),
+        (2, 2, FirstFactor::Pin)
+    );
+
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
+    assert!(state.run(&file(&document)).unwrap().items.is_empty());
+    state.run(&remove("vpn", false)).unwrap();
+    assert_eq!(state.run(&file(&document)).unwrap_err().kind(), ErrorKind::Unavailable);
+    assert!(roll_back(&mut state, 1).unwrap().warnings.is_empty());
+    assert_eq!(stored(&state, "vpn"), first);
+
+    state.unavailable_resolvers.clear();
+    document["applications"]["vpn"]["enabled"] = json!(true);
+    document["applications"]["vpn"]["groups"] = json!([{ "name": "ops", "resolver": "staff", "id": "42" }]);
+    assert_eq!(
+        state.run(&file(&document)).unwrap().warnings,
+        ["applications.vpn: group ops not found by its ID"]
+    );
+    document["applications"]["vpn"]["group"] = json!("vpn");
+    assert_fails(state.run(&file(&document)), "unknown field 'group'");
+}
+
+#[test]
+fn references_follow_renames_and_deletions() {
+    let mut state = site();
+    state.run(&SetApplication { groups: groups("vpn"), ..radius("vpn", "192.0.2.1") }).unwrap();
+    assert_fails(state.run(&DelRealm { realm: Some("corp".into()) }), "used by application vpn");
+    let rename = SetResolver {
+        name: Some("people".into()),
+        previous_name: Some("staff".into()),
+        kind: Some("passwdresolver".into()),
+        parameters: [("fileName".to_owned(), "/etc/users".to_owned())].into(),
+        ..SetResolver::default()
+    };
+    state.run(&rename).unwrap();
+    state.run(&RemoveRadiusClient("vpn".into())).unwrap();
+    let record = stored(&state, "vpn");
+    assert_eq!((record.groups[0].resolver.as_str(), record.is_reachable()), ("people", false));
+}
+
+#[test]
+fn counts_and_warnings_tell_an_outage_from_a_missing_group() {
+    let mut state = site();
+    add_token(&mut state, "A", Some(("staff", "u1")), &["corp"]);
+    add_token(&mut state, "B", Some(("staff", "u2")), &["corp"]);
+    for (methods, enrolled) in [("", 1), ("totp", 0)] {
+        let saved = state.run(&SetApplication { methods: parse_methods(methods).ok(), ..ssh() }).unwrap();
+        assert!(saved.warnings.is_empty());
+        assert_eq!(
+            ssh_status(&mut state).enrollment,
+            Some(Enrollment { members: 1, enrolled, is_complete: true })
+        );
+    }
+    let group = stored(&state, "ssh").groups[0].clone();
+    set_alices_groups(&mut state, "");
+    assert_eq!(ssh_status(&mut state).warnings, [ApplicationWarning::MissingGroup(group.clone())]);
+    state.unavailable_resolvers.insert(TestState::spec("staff"));
+    assert_eq!(state.run(&ssh()).unwrap().warnings, [ApplicationWarning::UncheckedGroup(group)]);
+    assert!(!ssh_status(&mut state).enrollment.unwrap().is_complete);
+
+    add_policy(&mut state, "lab_only", "admin", "*", "lab");
+    assert_eq!(ssh_status(&mut state), ApplicationStatus::default());
+}
+
+#[test]
+fn older_clusters_never_log_the_new_key() {
+    let mut state = as_root();
+    let document = json!({ "applications": { "ssh": { "type": "pam", "realm": "corp" } } });
+    let (single, whole) = (state.decide(&ssh()), state.decide(&file(&document)));
+    assert_fails(single.reply, "once all nodes");
+    assert_fails(whole.reply, "once all nodes");
+    assert!(!format!("{:?} {:?}", single.txn, whole.txn).contains("Application("));
+}
