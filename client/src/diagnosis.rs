@@ -72,6 +72,23 @@ pub struct LastLogin {
     pub uncertain: bool,
 }
 
+/// What a login with correct credentials would lead to.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ExpectedLogin {
+    /// `None` for a client that belongs to no application.
+    pub application: Option<String>,
+    /// `accepted`, `rejected`, `forwarded` or `unknown`.
+    pub result: String,
+    /// The reason code that the audit log would show.
+    pub reason: Option<String>,
+    /// The fewest factors with which the user is accepted.
+    pub factors: Option<u8>,
+    /// The outcome in English.
+    pub message: String,
+}
+
 impl Client {
     /// Diagnoses why a user cannot log in (`/admin/why`, Tessera only). `client` is the user's source
     /// address, for policies that depend on it.

@@ -99,7 +99,7 @@ pub use config_history::{
     ConfigReport, RollbackTarget,
 };
 pub use consistency::{ChainFault, ChainPlace, ComparedState, HistoryCheck, StateComparison};
-pub use diagnosis::{DiagnosedToken, Diagnosis, LastLogin};
+pub use diagnosis::{DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin};
 pub use doctor::{DoctorReport, Finding, Severity};
 pub use end_sessions::EndedSessions;
 pub use error::ClientError;

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::client::Client;
+use crate::diagnosis::ExpectedLogin;
 use crate::error::ClientError;
 use crate::lenient;
 use crate::reply::{ErrorBody, Reply};
@@ -177,6 +178,9 @@ impl Client {
             rest.split_once(&format!("</{name}>")).map(|(inner, _)| unescape_xml(inner.trim()))
         };
         if let Some(count) = element("value").and_then(|value| value.parse().ok()) {
+            if let Some((report, warning)) = self.transport().reporting.on_warning.zip(element("warning")) {
+                report(&warning);
+            }
             return Ok(count);
         }
         if let (Some(code), Some(message)) = (element("code"), element("message")) {
@@ -224,10 +228,25 @@ impl Client {
         &self,
         question: &PolicyQuestion,
     ) -> Result<Vec<ExplainedPolicy>, ClientError> {
+        Ok(self.explain_logins(question).await?.0)
+    }
+
+    /// Like [`Self::explain_policy`], and also returns what the user's logins would lead to, if the scope affects
+    /// logins and the caller may see the user's tokens.
+    pub async fn explain_logins(
+        &self,
+        question: &PolicyQuestion,
+    ) -> Result<(Vec<ExplainedPolicy>, Vec<ExpectedLogin>), ClientError> {
         let PolicyQuestion { scope, action, user, realm, client } = question;
         let parameters: [(&str, &str); 5] =
             [("scope", scope), ("action", action), ("user", user), ("realm", realm), ("client", client)];
-        self.get("/system/explainPolicy", &parameters).await?.into_value()
+        let path = "/system/explainPolicy";
+        let reply = self.get(path, &parameters).await?;
+        let logins = reply.detail.as_ref().and_then(|detail| detail.get("logins"));
+        let logins = logins
+            .map_or(Ok(Vec::new()), Vec::<ExpectedLogin>::deserialize)
+            .map_err(|_| ClientError::bad_reply(path, "unexpected `detail.logins`"))?;
+        Ok((reply.into_value()?, logins))
     }
 }
 

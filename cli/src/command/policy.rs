@@ -437,7 +437,7 @@ impl Check {
     }
 
     async fn explain(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let explanations = client.explain_policy(&self.into_query()).await?;
+        let (explanations, logins) = client.explain_logins(&self.into_query()).await?;
         if format == Format::Json {
             let rows = explanations.iter().map(|entry| {
                 json!({ "policy": value(&entry.policy), "counts": entry.counts, "reason": entry.reason })
@@ -448,6 +448,9 @@ impl Check {
             .iter()
             .map(|entry| vec![entry.policy.name.clone(), entry.policy.action.clone(), entry.reason.clone()]);
         output::table(&["NAME", "ACTION", "VERDICT"], rows);
+        for login in &logins {
+            output::note(&format!("{}: {}", login.application.as_deref().unwrap_or("login"), login.message));
+        }
         Ok(())
     }
 

@@ -18,8 +18,10 @@ use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Answer, Question};
 use crate::nas_identifier::NasKey;
+use crate::policy::condition::client::RequestClient;
+use crate::radius_client::clients_for_address;
 use crate::record::{FirstFactor, TokenType};
-use crate::user::{ApplicationName, RadiusClientName, Serial};
+use crate::user::{ApplicationName, RadiusClientName, RealmName, Serial};
 
 /// A login to evaluate. The caller checks that the administrator may see the user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -41,6 +43,23 @@ pub struct Client {
     pub nas: Option<NasKey>,
 }
 
+impl Client {
+    /// Interprets an address that an administrator has entered. That of an application's gateway means a RADIUS login.
+    pub(crate) fn at(configuration: &Configuration, RequestClient { address, nas }: RequestClient) -> Self {
+        let clients = &configuration.radius_clients;
+        let gateway = match address {
+            Some(address) => {
+                clients_for_address(clients, address, |client| client.accepts_nas(nas)).first().copied()
+            }
+            None => clients.iter().find(|client| nas.is_some() && client.nas == nas),
+        };
+        let radius_client = gateway.map(|client| client.name.clone()).filter(|name| {
+            configuration.applications.values().any(|one| one.record.connection.radius_clients.contains(name))
+        });
+        Self { application: None, radius_client, address, nas }
+    }
+}
+
 impl From<ApplicationName> for Client {
     fn from(name: ApplicationName) -> Self {
         Self { application: Some(name), ..Self::default() }
@@ -53,7 +72,7 @@ pub enum Outcome {
     Rejected(Rejection),
     /// The login passes the checks here, and another server checks the factors.
     Forwarded,
-    /// The reason is an outage.
+    /// An outage, or `ClientNotAuthorized` if the outcome at an application depends on an address that is not known.
     Unknown(FailureReason),
 }
 
@@ -86,6 +105,19 @@ pub struct Report {
     pub tokens: Vec<(Serial, Outcome)>,
     /// The rules that the login tries for lack of a token, in order.
     pub rules: Vec<TokenlessRule>,
+}
+
+impl Report {
+    /// Returns the realm in which the user was looked up.
+    pub(crate) const fn realm(&self) -> Option<&RealmName> {
+        match &self.user {
+            UserResolution::Known(user) => Some(&user.realm),
+            UserResolution::Unknown(user)
+            | UserResolution::Ambiguous(user)
+            | UserResolution::Unavailable(user, _) => user.realm.as_ref(),
+            UserResolution::NoUser => None,
+        }
+    }
 }
 
 impl DryRun {

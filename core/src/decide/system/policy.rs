@@ -34,10 +34,10 @@ use crate::user::PolicyName;
 
 pub use conditional_update::{PolicyUpdateOutcome, UpdatePolicy};
 pub use effective::{EffectiveRule, GetEffectiveRules};
-pub use explain::{ExplainPolicy, PolicyExplanation};
+pub use explain::{ExplainLogins, ExplainPolicy, PolicyExplanation};
 pub use field_errors::{PolicyField, PolicyFieldError};
 pub use lost_rights::{LostRights, PreviewLostRights};
-pub use preview::{ActionEffect, PolicyImpact, PolicyPreview, PreviewPolicy};
+pub use preview::{ActionEffect, LoginEffect, PolicyImpact, PolicyPreview, PreviewPolicy};
 pub use query::{CheckPolicy, GetPolicy, GetPolicyDef, ListPolicies, PolicyCheckResult, SortBy};
 pub use sign_in_lockout::SIGN_IN_WARNING;
 pub(crate) use sign_in_lockout::{check_sign_in, loses_sign_in};

@@ -16,9 +16,10 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
+use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::decide::system::policy::{
-    CheckPolicy, DelPolicy, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy, ImportedPolicies,
-    ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
+    CheckPolicy, DelPolicy, ExplainLogins, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy,
+    ImportedPolicies, ListPolicies, PolicyCheckResult, PreviewLostRights, SIGN_IN_WARNING, SetPolicy, SortBy,
 };
 use tessera_core::decision::Refusal;
 use tessera_core::policy::catalogue::{AllowedValues, Definition};
@@ -357,25 +358,34 @@ fn describe_verdict(verdict: &Applicability) -> String {
     }
 }
 
-pub(crate) const EXPLAIN_POLICY: Doc =
-    Doc::new("Explains why each policy does or does not apply.", &[value::<Vec<ExplanationEntry<'_>>>()])
-        .with_params(&[&[
-            required("scope", Text, "scope"),
-            required("action", Text, "action"),
-            optional("user", Text, "username"),
-            optional("realm", Text, "the user's realm"),
-            optional("client", Text, "the client's address, `nas:IDENTIFIER`, or both"),
-            optional(
-                "draft",
-                Text,
-                "draft policies in `getPolicy` export format, evaluated without being stored; requires write \
+#[derive(Serialize, JsonSchema)]
+struct ExpectedLogins {
+    /// The user's login from `client`, or without it, at each application and from other clients. Needs the scope
+    /// `authentication` or `authorization`, and a permission on the realm's tokens.
+    logins: Vec<ExpectedLogin>,
+}
+
+pub(crate) const EXPLAIN_POLICY: Doc = Doc::new(
+    "Explains why each policy does or does not apply.",
+    &[value_with_detail::<Vec<ExplanationEntry<'_>>, ExpectedLogins>()],
+)
+.with_params(&[&[
+    required("scope", Text, "scope"),
+    required("action", Text, "action"),
+    optional("user", Text, "username"),
+    optional("realm", Text, "the user's realm"),
+    optional("client", Text, "the client's address, `nas:IDENTIFIER`, or both"),
+    optional(
+        "draft",
+        Text,
+        "draft policies in `getPolicy` export format, evaluated without being stored; requires write \
                  permission",
-            ),
-        ]])
-        .notes(
-            "A draft takes the place of the stored policy with the same name. Drafts require write \
+    ),
+]])
+.notes(
+    "A draft takes the place of the stored policy with the same name. Drafts require write \
              permission because their conditions can query any user attribute. Tessera extension.",
-        );
+);
 
 /// This endpoint is a Tessera extension; LinOTP does not have it.
 pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
@@ -389,7 +399,7 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
         client: raw_param(params, "client"),
         draft: params.get_owned("draft"),
     };
-    let explanations = call.run(request).await?;
+    let (explanations, reports) = call.run(ExplainLogins(request)).await?;
     let rows: Vec<ExplanationEntry<'_>> = explanations
         .iter()
         .map(|found| ExplanationEntry {
@@ -398,7 +408,9 @@ pub(crate) async fn explain_policy(mut call: Call) -> Result<Reply, Failure> {
             reason: describe_verdict(&found.applicability),
         })
         .collect();
-    Ok(reply::value(rows))
+    let logins =
+        reports.iter().map(|one| ExpectedLogin::new(one.application.as_ref(), &one.outcome)).collect();
+    Ok(reply::success(rows, 1, (!reports.is_empty()).then_some(ExpectedLogins { logins })))
 }
 
 /// Renders an action's type, description and allowed values.

@@ -3,9 +3,11 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_api_ops::login_outcome::describe;
 use tessera_core::decide::directory::user::UserResolution;
+use tessera_core::decide::login::dry_run::Outcome;
 use tessera_core::decide::system::policy::{
-    ActionEffect, PolicyExplanation, PolicyField, PolicyImpact, PolicyPreview, PolicyWriters,
+    ActionEffect, LoginEffect, PolicyExplanation, PolicyField, PolicyImpact, PolicyPreview, PolicyWriters,
 };
 use tessera_core::policy::PolicyFields;
 use tessera_core::policy::form::value;
@@ -38,6 +40,9 @@ impl DryRun<'_> {
             } @else {
                 (self.user_note(language))
                 @for (index, effect) in self.result.effects.iter().enumerate() { (self.render_effect(language, policy, index, effect)) }
+                @if !self.result.logins.is_empty() {
+                    ul.why #logins { @for login in &self.result.logins { (self.render_login(language, login)) } }
+                }
             }
             @if let Some(writers) = &self.result.writers { (policy_editors_note(language, writers)) }
             @if let Some(impact) = self.result.impact { (impact_note(language, impact, policy)) }
@@ -65,6 +70,36 @@ impl DryRun<'_> {
             UserResolution::Known(_) | UserResolution::NoUser => return html! {},
         };
         html! { p.soft { (text) } }
+    }
+
+    fn render_login(&self, language: Language, login: &LoginEffect) -> Markup {
+        let LoginEffect { application, before, after } = login;
+        let style = match after {
+            Outcome::Accepted(acceptance) if acceptance.factors > 1 => StatusStyle::Healthy,
+            Outcome::Rejected(_) => StatusStyle::Error,
+            Outcome::Accepted(_) | Outcome::Forwarded | Outcome::Unknown(_) => StatusStyle::Off,
+        };
+        let place = match (application, self.client.trim()) {
+            (Some(name), _) => name.as_str(),
+            (None, "") if self.result.logins.len() > 1 => language.say("Other clients", "Andere Clients"),
+            (None, client) => client,
+        };
+        let (old, new) = (describe(before, language), describe(after, language));
+        html! {
+            li {
+                div { (style.badge(&language.say("Login", "Anmeldung"))) }
+                b { (place) }
+                span.soft {
+                    (new) ". "
+                    @if old != new { (language.say("Currently: ", "Bisher: ")) (old) ". " }
+                    @else if before != after { (language.say("The accepted methods change. ", "Die erlaubten Methoden ändern sich. ")) }
+                    @if application.is_none() && self.client.trim().is_empty() && !is_wildcard(&self.result.policy.fields.client) {
+                        (language.say("Other addresses may differ: enter one to test it.",
+                            "Andere Adressen können abweichen: Geben Sie eine zum Testen ein."))
+                    }
+                }
+            }
+        }
     }
 
     fn render_effect(
@@ -100,8 +135,8 @@ impl DryRun<'_> {
                 @if after.as_deref().is_some_and(|value| value != "false") { (Icon::Check) } @else { (Icon::Cross) }
                 span {
                     b { (say(after)) "." } " "
-                    @if before == after { (language.say("No change.", "Keine Änderung.")) }
-                    @else { (language.say("Currently: ", "Bisher: ")) (say(before)) "." }
+                    @if before != after { (language.say("Currently: ", "Bisher: ")) (say(before)) "." }
+                    @else if self.result.logins.iter().all(is_unchanged) { (language.say("No change.", "Keine Änderung.")) }
                 }
             }
             @if index == 0 { (reasons) } @else {
@@ -156,6 +191,10 @@ impl DryRun<'_> {
             Applicability::Overridden(column) => precedence_reason(language, *column).to_owned(),
         }
     }
+}
+
+fn is_unchanged(login: &LoginEffect) -> bool {
+    login.before == login.after && !matches!(login.after, Outcome::Unknown(_))
 }
 
 const fn precedence_reason(language: Language, column: Column) -> &'static str {

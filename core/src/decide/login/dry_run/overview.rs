@@ -1,6 +1,8 @@
 //! Which applications a user can log in to, and which policies narrow an application.
 
-use super::{DryRun, Outcome};
+use std::sync::Arc;
+
+use super::{Client, DryRun, Outcome};
 use crate::application::Application;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
@@ -10,6 +12,7 @@ use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
+use crate::policy::condition::client::RequestClient;
 use crate::record::ApplicationKind;
 use crate::user::{ApplicationName, PolicyName, RealmName};
 
@@ -39,14 +42,65 @@ impl Request for UserApplications {
         }
         let user =
             resolution.into_known_user()?.ok_or_else(|| Refusal::UnknownUser(self.user.user.clone()))?;
-        let mut found = applications_of(cx, &user)?;
-        found.retain(|access| {
-            let there = UserResolution::Known(KnownUser { realm: access.realm.clone(), ..user.clone() });
-            granted.covers_user(cx, &self.user, &there)
-        });
+        let found = visible_applications(cx, &user)?;
         cx.audit.success = true;
         Ok(found)
     }
+}
+
+/// Like [`applications_of`], for the realms that the calling administrator may see.
+pub(crate) fn visible_applications(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+) -> Result<Vec<ApplicationAccess>, Stop> {
+    let mut found = Vec::new();
+    for access in applications_of(cx, user)? {
+        if may_see_realm(cx, &access.realm)? {
+            found.push(access);
+        }
+    }
+    Ok(found)
+}
+
+/// An outcome reveals the state of tokens, so it needs a permission on those of the realm.
+pub(crate) fn may_see_realm(cx: &mut Context<'_>, realm: &RealmName) -> Result<bool, Stop> {
+    let params = UserParams { realm: Some(realm.to_string()), ..UserParams::default() };
+    match granted_realms(cx, &[]) {
+        Ok(granted) => Ok(granted.covers_user(cx, &params, &UserResolution::NoUser)),
+        Err(Stop::Refuse(Refusal::NotAllowed(_))) => Ok(false),
+        Err(stop) => Err(stop),
+    }
+}
+
+/// Returns the logins that a test of policies is about: the one from `client`, or without it, one at each of the user's
+/// applications and one from another client.
+pub(crate) fn logins_to_test(
+    cx: &mut Context<'_>,
+    user: &UserParams,
+    client: RequestClient,
+) -> Result<Vec<DryRun>, Stop> {
+    let mut logins = Vec::new();
+    if client == RequestClient::default()
+        && let UserResolution::Known(user) = identify_user(cx, user)?
+    {
+        logins.extend(in_realms_of(cx, &user).iter().map(|application| login_at(application, &user)));
+    }
+    logins.push(DryRun {
+        user: user.clone(),
+        client: Client::at(&cx.view.configuration(), client),
+        method: None,
+    });
+    Ok(logins)
+}
+
+fn in_realms_of(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Arc<Application>> {
+    let realms: Vec<RealmName> = user.owners().flat_map(|owner| realms_of(cx, owner)).collect();
+    let configuration = cx.view.configuration();
+    configuration.applications.values().filter(|one| realms.contains(&one.record.realm)).cloned().collect()
+}
+
+fn login_at(application: &Application, user: &KnownUser) -> DryRun {
+    DryRun { user: UserParams::login(&user.login), client: application.name.clone().into(), method: None }
 }
 
 /// Evaluates the user's login at each application whose realm includes them, ordered by name. Checks no permission.
@@ -54,14 +108,10 @@ pub(crate) fn applications_of(
     cx: &mut Context<'_>,
     user: &KnownUser,
 ) -> Result<Vec<ApplicationAccess>, Stop> {
-    let configuration = cx.view.configuration();
-    let realms: Vec<RealmName> = user.owners().flat_map(|owner| realms_of(cx, owner)).collect();
     let mut found = Vec::new();
-    for application in configuration.applications.values().filter(|one| realms.contains(&one.record.realm)) {
+    for application in in_realms_of(cx, user) {
         let (name, record) = (application.name.clone(), &application.record);
-        let login =
-            DryRun { user: UserParams::login(&user.login), client: name.clone().into(), method: None };
-        let outcome = login.run(cx)?.outcome;
+        let outcome = login_at(&application, user).run(cx)?.outcome;
         found.push(ApplicationAccess { name, kind: record.kind, realm: record.realm.clone(), outcome });
     }
     Ok(found)

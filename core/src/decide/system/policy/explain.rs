@@ -7,10 +7,14 @@ use super::query::{SubjectUser, identity};
 use super::rename_legacy_actions;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution, identify_user, non_empty};
+use crate::decide::login::dry_run::overview::{logins_to_test, may_see_realm};
+use crate::decide::login::dry_run::{Client, DryRun, Report};
 use crate::decide::policy_lookup::{local_time, parse_simulated_client};
 use crate::decide::rights::require;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::access::{SystemRight, WRITE};
+use crate::policy::catalogue::authorization::SETREALM;
+use crate::policy::condition::client::RequestClient;
 use crate::policy::masking::masked;
 use crate::policy::query::{Applicability, Lookup};
 use crate::policy::validate::normalize_policy;
@@ -52,6 +56,30 @@ fn parse_drafts(file: &str) -> Result<PolicyChanges, Refusal> {
     policies.into_iter().map(compile).collect()
 }
 
+pub(super) const fn decides_logins(scope: Scope) -> bool {
+    matches!(scope, Scope::Authentication | Scope::Authorization)
+}
+
+/// Returns the user whom these actions are matched against. An application or `setrealm` can change a login's realm.
+pub(super) fn find_subject(
+    cx: &mut Context<'_>,
+    scope: Scope,
+    actions: &[Box<str>],
+    user: &UserParams,
+    client: RequestClient,
+) -> Result<UserResolution, Stop> {
+    let named = identify_user(cx, user)?;
+    if named == UserResolution::NoUser
+        || !decides_logins(scope)
+        || actions.iter().any(|action| **action == *SETREALM.name)
+    {
+        return Ok(named);
+    }
+    let client = Client::at(&cx.view.configuration(), client);
+    let found = DryRun { user: user.clone(), client, method: None }.run(cx)?.user;
+    Ok(if matches!(found, UserResolution::Known(_)) { found } else { named })
+}
+
 /// Evaluates each policy that sets `action`.
 pub(super) fn explain_action(
     cx: &mut Context<'_>,
@@ -90,7 +118,11 @@ impl Request for ExplainPolicy {
         let user = to_nfc(self.user.as_deref().unwrap_or_default().trim()).into_owned();
         let params = UserParams { user, realm: realm.clone(), res_conf: None };
         let is_user_scope = !scope.applies_to_administrators();
-        let known = if is_user_scope { identify_user(cx, &params)? } else { UserResolution::NoUser };
+        let known = if is_user_scope {
+            find_subject(cx, scope, &[action.into()], &params, client)?
+        } else {
+            UserResolution::NoUser
+        };
         known.require_available()?;
         let known = SubjectUser::new(cx, &known, &params.user);
         let subject = Subject {
@@ -103,6 +135,38 @@ impl Request for ExplainPolicy {
         let explained = explain_action(cx, scope, action, &subject)?;
         cx.audit.success = true;
         Ok(explained)
+    }
+}
+
+/// Like [`ExplainPolicy`], and also evaluates the user's logins in the realms whose tokens the caller may see.
+#[derive(Clone, Debug)]
+pub struct ExplainLogins(pub ExplainPolicy);
+
+impl Request for ExplainLogins {
+    type Reply = (Vec<PolicyExplanation>, Vec<Report>);
+    const NEEDS_READ_BARRIER: bool = true;
+    const REQUIRED_RIGHT: Option<SystemRight> = ExplainPolicy::REQUIRED_RIGHT;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let ExplainPolicy { scope, user, realm, client, .. } = &self.0;
+        let stored = cx.view.configuration();
+        let (explained, mut reports) = (self.0.decide(cx)?, Vec::new());
+        let user = user.as_deref().unwrap_or_default().trim();
+        if user.is_empty() || !scope.as_deref().and_then(Scope::find).is_some_and(decides_logins) {
+            return Ok((explained, reports));
+        }
+        // A draft must not grant its sender any permission.
+        let draft = cx.view.configuration();
+        cx.view.override_configuration(stored);
+        let user = UserParams { realm: realm.clone(), ..UserParams::login(user) };
+        let client = parse_simulated_client(client.as_deref().unwrap_or_default())?;
+        for login in logins_to_test(cx, &user, client)? {
+            let report = login.run_with(cx, &draft, cx.facts.answers)?;
+            if report.realm().map_or(Ok(true), |realm| may_see_realm(cx, realm))? {
+                reports.push(report);
+            }
+        }
+        Ok((explained, reports))
     }
 }
 

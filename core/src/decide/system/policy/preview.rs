@@ -5,13 +5,16 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::explain::{PolicyExplanation, explain_action};
+use super::explain::{PolicyExplanation, decides_logins, explain_action, find_subject};
 use super::field_errors::{PolicyFieldError, validate_policy};
 use super::write_access::{PolicyWriters, writers};
 use super::{SetPolicy, seal};
 use crate::audit::AuditRowV1;
+use crate::configuration::Configuration;
 use crate::context::{Context, Request};
-use crate::decide::directory::user::{UserParams, UserResolution, identify_user};
+use crate::decide::directory::user::{UserParams, UserResolution};
+use crate::decide::login::dry_run::Outcome;
+use crate::decide::login::dry_run::overview::logins_to_test;
 use crate::decide::policy_lookup::local_time;
 use crate::decision::Stop;
 use crate::masking::mask;
@@ -26,7 +29,7 @@ use crate::policy::query::Authorization;
 use crate::policy::{Identity, Policy, Scope, Subject};
 use crate::record::PolicyV1;
 use crate::resolver_name::ADMIN_REALM;
-use crate::user::PolicyName;
+use crate::user::{ApplicationName, PolicyName};
 
 /// Evaluates a policy as if it were stored, without saving it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,6 +50,8 @@ pub struct PolicyPreview {
     /// Validation errors. If there are any, the remaining fields are empty.
     pub problems: Vec<PolicyFieldError>,
     pub user: UserResolution,
+    /// The user's logins, if the policy can affect them.
+    pub logins: Vec<LoginEffect>,
     /// The effect of each action, in policy order.
     pub effects: Vec<ActionEffect>,
     /// `None` for administrator scopes.
@@ -54,6 +59,13 @@ pub struct PolicyPreview {
     /// The administrators who could still edit policies after this policy is saved. `None` if the policy does not
     /// affect who may edit policies.
     pub writers: Option<PolicyWriters>,
+}
+
+#[derive(Clone, Debug)]
+pub struct LoginEffect {
+    pub application: Option<ApplicationName>,
+    pub before: Outcome,
+    pub after: Outcome,
 }
 
 #[derive(Clone, Debug)]
@@ -99,6 +111,7 @@ impl Request for PreviewPolicy {
             policy: policy.clone(),
             problems,
             user: UserResolution::NoUser,
+            logins: Vec::new(),
             effects: Vec::new(),
             impact: None,
             writers: None,
@@ -108,13 +121,18 @@ impl Request for PreviewPolicy {
         }
         preview.impact =
             policy.scope.filter(|scope| is_user_scope(*scope)).map(|_| estimate_impact(cx, &policy));
-        let draft_config = configuration.with_policy_changes(&[(name, Some(policy.clone()))].into());
+        let draft_config =
+            Arc::new(configuration.with_policy_changes(&[(name, Some(policy.clone()))].into()));
         let is_system = |policy: &Arc<Policy>| policy.scope == Some(Scope::System);
         let affects_writers = is_system(&policy) || stored.as_ref().is_some_and(is_system);
-        let preview_user = PreviewUser::find(cx, self, &policy)?;
+        if stored.iter().chain([&policy]).any(|policy| policy.scope.is_some_and(decides_logins)) {
+            preview.logins = self.compare_logins(cx, &draft_config)?;
+        }
         let actions = actions(&policy);
-        let before = preview_user.values(cx, &policy, &actions)?;
-        cx.view.override_configuration(Arc::new(draft_config));
+        let before = PreviewUser::find(cx, self, &policy)?.values(cx, &policy, &actions)?;
+        cx.view.override_configuration(draft_config);
+        // The draft may need attributes that no stored policy uses.
+        let preview_user = PreviewUser::find(cx, self, &policy)?;
         let after = preview_user.values(cx, &policy, &actions)?;
         for ((action, before), after) in actions.into_iter().zip(before).zip(after) {
             let reasons = preview_user.explain(cx, &policy, &action)?;
@@ -131,6 +149,26 @@ impl Request for PreviewPolicy {
         }
         preview.user = preview_user.resolution;
         Ok(preview)
+    }
+}
+
+impl PreviewPolicy {
+    fn compare_logins(
+        &self,
+        cx: &mut Context<'_>,
+        draft: &Arc<Configuration>,
+    ) -> Result<Vec<LoginEffect>, Stop> {
+        let user = self.user.trim();
+        if user.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut effects = Vec::new();
+        for login in logins_to_test(cx, &UserParams::login(user), self.client)? {
+            let before = login.run(cx)?.outcome;
+            let after = login.run_with(cx, draft, cx.facts.answers)?;
+            effects.push(LoginEffect { application: after.application, before, after: after.outcome });
+        }
+        Ok(effects)
     }
 }
 
@@ -163,8 +201,10 @@ impl PreviewUser {
         let is_admin_scope = policy.scope.is_some_and(Scope::applies_to_administrators);
         let realm = is_admin_scope.then(|| ADMIN_REALM.to_owned());
         let params = UserParams { user: submitted.to_owned(), realm, res_conf: None };
-        let identified =
-            if submitted.is_empty() { UserResolution::NoUser } else { identify_user(cx, &params)? };
+        let identified = match policy.scope.filter(|_| !submitted.is_empty()) {
+            Some(scope) => find_subject(cx, scope, &actions(policy), &params, request.client)?,
+            None => UserResolution::NoUser,
+        };
         let (login, realm) = match &identified {
             UserResolution::NoUser => (String::new(), None),
             UserResolution::Known(user) => (user.login.clone(), Some(user.realm.to_string())),
@@ -175,7 +215,7 @@ impl PreviewUser {
             }
         };
         if identified != UserResolution::NoUser {
-            cx.note(&format!("previewed policy {}", policy.name));
+            cx.note_once(&format!("previewed policy {}", policy.name));
             let row = AuditRowV1 { success: true, ..cx.audit.clone() };
             cx.rows = vec![row];
         }
