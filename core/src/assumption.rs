@@ -7,7 +7,7 @@ use crate::user::Serial;
 
 #[derive(Debug, Default)]
 pub(crate) struct Assumption {
-    /// The token in the user's hand. `None` stands for any of their own.
+    /// The token in the user's hand.
     pub(crate) token: Option<Serial>,
     /// The secret that the login has checked besides the token.
     pub(crate) first_factor: Option<FirstFactor>,
@@ -16,6 +16,14 @@ pub(crate) struct Assumption {
     pub(crate) rules: Vec<TokenlessRule>,
     /// One token of each type that the login could have assigned to the user.
     pub(crate) assignable: BTreeMap<TokenType, Serial>,
+}
+
+impl Assumption {
+    /// Records a token that the login could assign, and returns true if the user is holding it.
+    pub(crate) fn offer(&mut self, serial: &Serial, token_type: TokenType) -> bool {
+        self.assignable.entry(token_type).or_insert_with(|| serial.clone());
+        self.token.as_ref() == Some(serial)
+    }
 }
 
 /// A rule that lets in someone who has no token.

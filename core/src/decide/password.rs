@@ -19,7 +19,7 @@ use crate::decide::directory::user::{KnownUser, resolver_ref};
 use crate::decision::{LoginSubject, Stop};
 use crate::facts::{Answer, Question};
 use crate::fields::resolver::CHECK_PASSWORDS;
-use crate::record::Parameter;
+use crate::record::{FirstFactor, Parameter};
 use crate::secret::SecretText;
 use crate::user::Owner;
 use crate::user_input::is_garbled;
@@ -85,6 +85,14 @@ pub(crate) fn check(cx: &mut Context<'_>, question: Question) -> Result<Password
 /// Verifies the user's password, for cases where the input is known to be a password.
 pub(crate) fn verify(cx: &mut Context<'_>, user: &KnownUser, password: &str) -> Result<PasswordResult, Stop> {
     let Some(question) = question(cx, &user.owner, password) else { return Ok(PasswordResult::NotAccepted) };
+    if let Some(assumption) = cx.assumption() {
+        assumption.first_factor = Some(FirstFactor::Password);
+        return Ok(user
+            .entry
+            .account
+            .restriction
+            .map_or(PasswordResult::Correct, |_| PasswordResult::NotAccepted));
+    }
     let result = check(cx, question)?;
     if !result.is_correct() {
         return Ok(result);
@@ -110,7 +118,7 @@ pub(crate) fn verify_whole_input(
     let text = input.text;
     let hints = load_hints(cx, user);
     let is_known = hints.as_ref().map_or(Ok(false), |hints| hints.is_accepted(text))?;
-    if is_known || !resolver_may_lock_accounts(cx, &user.owner) {
+    if is_known || cx.is_dry_run() || !resolver_may_lock_accounts(cx, &user.owner) {
         return verify(cx, user, text);
     }
     if input.is_challenge_response {
@@ -257,7 +265,11 @@ pub(crate) fn resolver_may_lock_accounts(cx: &mut Context<'_>, owner: &Owner) ->
 }
 
 fn load_hints<'a>(cx: &mut Context<'a>, user: &KnownUser) -> Option<Hints<'a>> {
-    if resolver_may_lock_accounts(cx, &user.owner) { Hints::load(cx, &user.owner) } else { None }
+    if !cx.is_dry_run() && resolver_may_lock_accounts(cx, &user.owner) {
+        Hints::load(cx, &user.owner)
+    } else {
+        None
+    }
 }
 
 /// Finds the last accepted password at the start of `text`, or at its end if the OTP comes first.

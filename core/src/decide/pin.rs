@@ -245,17 +245,23 @@ impl<'a> PinCheck<'a> {
         pin: &str,
     ) -> Result<bool, Stop> {
         self.last_hash_failed = false;
+        if self.uses_token_pin(token) {
+            self.is_token_pin(cx, serial, token, pin)
+        } else if self.mode == OtpPinMode::Password {
+            self.verify_password(cx, pin)
+        } else {
+            Ok(pin.is_empty() || self.mode == OtpPinMode::IgnorePin)
+        }
+    }
+
+    pub(crate) fn uses_token_pin(&self, token: &TokenV1) -> bool {
         match self.mode {
-            OtpPinMode::TokenPin => self.is_token_pin(cx, serial, token, pin),
-            OtpPinMode::Password => self.verify_password(cx, pin),
+            OtpPinMode::TokenPin => true,
+            OtpPinMode::Password => false,
             // Always check the PIN of a PIN-only token, or it would accept any input.
-            OtpPinMode::OnlyOtp | OtpPinMode::IgnorePin
-                if token.token_type.rules().profile().always_checks_pin =>
-            {
-                self.is_token_pin(cx, serial, token, pin)
+            OtpPinMode::OnlyOtp | OtpPinMode::IgnorePin => {
+                token.token_type.rules().profile().always_checks_pin
             }
-            OtpPinMode::OnlyOtp => Ok(pin.is_empty()),
-            OtpPinMode::IgnorePin => Ok(true),
         }
     }
 

@@ -134,6 +134,15 @@ impl Policy {
         self.errors().next()
     }
 
+    /// Returns the networks that the policy includes or excludes.
+    pub(crate) fn networks(&self) -> impl Iterator<Item = ipnet::IpNet> {
+        self.client.iter().flat_map(ClientCondition::networks)
+    }
+
+    pub(crate) fn may_match_network(&self, network: &ipnet::IpNet) -> bool {
+        self.client.iter().all(|condition| condition.may_match(network))
+    }
+
     pub fn errors(&self) -> impl Iterator<Item = &ColumnError> {
         let errors = [
             self.items.as_ref().err(),

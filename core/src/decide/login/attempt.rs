@@ -22,6 +22,7 @@
 //! If the PIN is the resolver password, [`password`] determines the order of the checks.
 //! A wrong OTP also counts if the request triggers a challenge or polls for a push; see [`guesses`].
 
+mod assumed;
 mod challenge_types;
 mod forward_target;
 mod input;
@@ -267,6 +268,7 @@ impl<'a> TokenChecker<'a> {
         candidate: &mut CandidateToken<'_>,
     ) -> Result<CheckResult, Interruption> {
         let result = match candidate.rules().profile().modes {
+            _ if cx.is_dry_run() => return self.assume_correct(cx, candidate),
             _ if !self.login.form.allows_challenges() => return self.authenticate(cx, candidate),
             LoginModes::Authenticate => return self.authenticate(cx, candidate),
             LoginModes::Both

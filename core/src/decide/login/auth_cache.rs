@@ -44,7 +44,7 @@ impl<'a> CacheSlot<'a> {
         let (Some(user), Some(pass)) = (user, non_empty(check.pass.as_ref().map(SecretText::expose))) else {
             return Ok(None);
         };
-        if non_empty(check.transaction_id.as_deref()).is_some() {
+        if non_empty(check.transaction_id.as_deref()).is_some() || cx.is_dry_run() {
             return Ok(None);
         }
         let Some(rule) = value(cx, &AUTH_CACHE, PolicyTarget::user(user))? else { return Ok(None) };

@@ -4,6 +4,7 @@
 //! that the user still has no tokens, and that the realm's token index and the chosen token are unchanged. This is
 //! enough to prevent two users from getting the same token.
 
+use crate::assumption::TokenlessRule;
 use crate::availability::Availability;
 use crate::decide::login::verdict::UsedToken;
 use std::collections::{BTreeMap, BTreeSet};
@@ -66,6 +67,7 @@ pub(crate) fn try_with_otp(
     if !Enrollment::load(cx, user)?.any.is_tokenless(user) {
         return Ok(None);
     }
+    cx.record_rule(TokenlessRule::AssignmentByCode);
     let from = value(cx, &AUTOASSIGNMENT_FROM_REALM, target)?;
     let from = from.as_deref().map(str::trim).filter(|realm| !realm.is_empty());
     let realm = from.map_or_else(|| user.realm.clone(), RealmName::normalized);
@@ -87,6 +89,7 @@ pub(crate) fn try_with_password(
     if !is_on(cx, &AUTOASSIGNMENT, target)? {
         return Ok(None);
     }
+    cx.record_rule(TokenlessRule::Assignment);
     let hit = match unique_match(cx, &user.realm, check, OtpPinMode::TokenPin) {
         Some(hit) if !check.form.allows_password(hit.pin.expose()) => None,
         Some(hit) => match password::verify(cx, user, hit.pin.expose())? {
@@ -188,6 +191,9 @@ fn unique_match(
     check: &Check,
     mode: OtpPinMode,
 ) -> Option<TokenMatch> {
+    if cx.is_dry_run() {
+        return assumed_match(cx, realm, check, is_identifiable_by_otp);
+    }
     let submitted = check.pass.as_ref()?;
     let configuration = cx.view.configuration();
     let settings = &configuration.settings;
@@ -205,6 +211,20 @@ fn unique_match(
     require_unchanged(cx, found?)
 }
 
+/// Returns the unassigned token that the user of a dry run is holding.
+fn assumed_match(
+    cx: &mut Context<'_>,
+    realm: &RealmName,
+    check: &Check,
+    is_eligible: fn(TokenType) -> bool,
+) -> Option<TokenMatch> {
+    unassigned_tokens(cx, realm, check, is_eligible).into_iter().find_map(|(serial, token)| {
+        let (usage, pin) = (usage_if_usable(cx, (&serial, &token))?, check.pass.clone()?);
+        let is_held = cx.assumption()?.offer(&serial, token.token_type);
+        is_held.then_some(TokenMatch { serial, token, usage, proof: Proof::NO_COUNTER, pin })
+    })
+}
+
 /// Makes the transaction conditional on the matched token being unchanged. Returns `None` if the token has already
 /// changed.
 fn require_unchanged(cx: &mut Context<'_>, hit: TokenMatch) -> Option<TokenMatch> {
@@ -220,6 +240,12 @@ fn remote_match(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Result
     let Some(submitted) = &check.pass else { return Ok(None) };
     if !is_on(cx, &AUTOASSIGNMENT_FORWARD, PolicyTarget::user(user))? {
         return Ok(None);
+    }
+    if cx.is_dry_run() {
+        let Some(hit) = assumed_match(cx, &user.realm, check, |kind| kind == TokenType::Remote) else {
+            return Ok(None);
+        };
+        return Ok(password::verify(cx, user, hit.pin.expose())?.is_correct().then_some(hit));
     }
     let configuration = cx.view.configuration();
     let settings = &configuration.settings;
@@ -331,7 +357,7 @@ fn assign(
     token.pin = pin.unwrap_or(token.pin);
     let mut usage = Arc::unwrap_or_clone(usage);
     rules.advance(&mut usage, proof);
-    if was_used_by_owner(cx, &serial, &token, &usage)? {
+    if !cx.is_dry_run() && was_used_by_owner(cx, &serial, &token, &usage)? {
         cx.note("not assigned: the user has already used this OTP with another token");
         return Ok(None);
     }

@@ -9,6 +9,7 @@ use super::autoassign::verified_password;
 use super::check_request::Check;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::{UsedToken, Verdict};
+use crate::assumption::TokenlessRule;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::AuthContext;
@@ -43,6 +44,7 @@ pub(crate) fn try_with_password(
     ownership: TokenOwnership,
 ) -> Result<Option<Verdict>, Stop> {
     let Some(types) = offered_types(cx, user, ownership)? else { return Ok(None) };
+    cx.record_rule(TokenlessRule::Enrollment);
     let auth = AuthContext::new(cx, &check.source, Some(user));
     let Some(init) = types.into_iter().find_map(|token_type| enrollment_params(user, token_type)) else {
         cx.record_failure_reason(FailureReason::NoEnrollmentAddress);
@@ -58,6 +60,10 @@ pub(crate) fn try_with_password(
         account_status::record_password_failure(cx, user);
         return Ok(Some(Verdict::default()));
     };
+    if cx.is_dry_run() {
+        let TokenToChallenge { serial, token, .. } = enroll(cx, user, &init, password)?;
+        return Ok(Some(Verdict::verified_by(UsedToken { serial, token_type: token.token_type })));
+    }
     if needs_device_setup(init.requested_type()?) {
         return device::begin(cx, user, &check.source, &init, password).map(Some);
     }
@@ -100,15 +106,6 @@ fn challenge_new_token(
     let used = UsedToken::record(cx, &token.serial, token.token.token_type);
     append_audit_detail(cx, "enrolled automatically, challenge created");
     Ok(Verdict { challenge: Some(challenge), token: Some(used), ..Verdict::default() })
-}
-
-/// Returns true if auto-enrollment applies to the user.
-pub(super) fn is_enabled(
-    cx: &mut Context<'_>,
-    user: &KnownUser,
-    ownership: TokenOwnership,
-) -> Result<bool, Stop> {
-    Ok(offered_types(cx, user, ownership)?.is_some())
 }
 
 fn offered_types(

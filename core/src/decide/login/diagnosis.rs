@@ -1,23 +1,23 @@
 //! `admin/why`: explains why a user cannot log in.
 //!
-//! Follows the login path as far as possible without a PIN or OTP, and changes nothing.
+//! A [dry run](super::dry_run) decides. This module names its outcome and adds the state of each token.
+
+mod reason;
 
 use std::net::IpAddr;
 
-use super::authorize::{LoginUser, may_log_in, policy_violation};
-use super::forward_server::is_forwarded;
+pub use self::reason::DiagnosisReason;
+use super::dry_run::overview::visible_applications;
+use super::dry_run::{Client, DryRun, Outcome, Rejection, Report};
 use super::token_ownership::Enrollment;
-use super::tokenless_user::tokenless_rules;
-use super::unknown_user;
-use super::verdict::UsedToken;
 use crate::account::AccountRestriction;
 use crate::audit::account::Accounts;
+use crate::audit::reason::FailureReason;
 use crate::audit::search::Filter;
 use crate::context::{Context, Request};
 use crate::decide::admins::audit_access::visible_logins;
 use crate::decide::auth_context::AuthContext;
-use crate::decide::directory::account_status::BlockReason;
-use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, tokens_of};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user, tokens_of};
 use crate::decide::pin::otp_pin_mode;
 use crate::decide::policy_lookup::parse_simulated_client;
 use crate::decide::protection::{self, status::ProtectionStatus};
@@ -28,126 +28,17 @@ use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_r
 use crate::decide::usage::lockout::Lock;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
-use crate::policy::catalogue::authentication::PASSTHRU;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
 use crate::time::UnixMillis;
 use crate::token::forward;
-use crate::user::{RealmName, Serial};
+use crate::user::{ApplicationName, RealmName, Serial};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Diagnose {
     pub user: UserParams,
     /// `client`: the address the user logs in from. If absent, policies restricted by address are assumed to match.
     pub client: Option<String>,
-}
-
-/// The reason a user or token cannot log in.
-///
-/// Variants are ordered from least to most severe. If the user has several tokens, the least severe reason is reported.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum DiagnosisReason {
-    /// No problem: the correct PIN and OTP will be accepted.
-    Ready,
-    /// Locked after too many wrong PINs or OTPs.
-    Locked,
-    /// The usage limit has been reached.
-    UsedUp,
-    Expired,
-    NotYetValid,
-    Disabled,
-    /// The user has not yet confirmed enrollment by entering a code.
-    Unconfirmed,
-    /// The phone or security key was never paired.
-    Unpaired,
-    /// A policy does not let the user log in with this token.
-    TokenForbidden,
-    /// The token is restricted to a different entry point.
-    OutOfScope,
-    /// The token's limits cannot be parsed, or its forward target no longer exists.
-    Corrupt,
-    NoToken,
-    /// A policy does not let the user log in.
-    UserForbidden,
-    /// The given address is blocked for password spraying.
-    SourceBlocked,
-    Forwarded,
-    UnknownUser,
-    AmbiguousUser,
-    /// A resolver is unavailable, so the result may be incomplete.
-    ResolverUnavailable,
-    AccountDisabled,
-    AccountExpired,
-    /// The account is locked. This variant and the ones below apply only if logins require the directory password.
-    AccountLocked,
-    PasswordExpired,
-    PasswordMustChange,
-}
-
-macro_rules! reason_names {
-    ($($variant:ident = $name:literal,)*) => {
-        impl DiagnosisReason {
-            #[must_use]
-            pub const fn name(self) -> &'static str {
-                match self { $(Self::$variant => $name,)* }
-            }
-
-            #[must_use]
-            pub fn from_name(name: &str) -> Option<Self> {
-                match name { $($name => Some(Self::$variant),)* _ => None }
-            }
-        }
-    };
-}
-
-reason_names! {
-    Ready = "ready",
-    Locked = "locked",
-    UsedUp = "used_up",
-    Expired = "expired",
-    NotYetValid = "not_yet_valid",
-    Disabled = "disabled",
-    Unconfirmed = "unconfirmed",
-    Unpaired = "unconnected",
-    TokenForbidden = "token_forbidden",
-    OutOfScope = "out_of_scope",
-    Corrupt = "damaged",
-    NoToken = "no_token",
-    UserForbidden = "user_forbidden",
-    SourceBlocked = "source_blocked",
-    Forwarded = "forwarded",
-    UnknownUser = "unknown_user",
-    AmbiguousUser = "ambiguous_user",
-    ResolverUnavailable = "silent_store",
-    AccountDisabled = "account_disabled",
-    AccountExpired = "account_expired",
-    AccountLocked = "account_locked",
-    PasswordExpired = "password_expired",
-    PasswordMustChange = "password_must_change",
-}
-
-impl From<UnusableReason> for DiagnosisReason {
-    fn from(reason: UnusableReason) -> Self {
-        match reason {
-            UnusableReason::Inactive => Self::Disabled,
-            UnusableReason::Locked => Self::Locked,
-            UnusableReason::RealmMismatch | UnusableReason::OutOfScope => Self::OutOfScope,
-            UnusableReason::NotYetValid => Self::NotYetValid,
-            UnusableReason::CountExceeded | UnusableReason::SuccessCountExceeded => Self::UsedUp,
-            UnusableReason::Expired => Self::Expired,
-        }
-    }
-}
-
-impl From<BlockReason> for DiagnosisReason {
-    fn from(block_reason: BlockReason) -> Self {
-        match block_reason {
-            BlockReason::Disabled => Self::AccountDisabled,
-            BlockReason::Expired => Self::AccountExpired,
-            BlockReason::Deleted => Self::UnknownUser,
-            BlockReason::Unverified => Self::ResolverUnavailable,
-        }
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -187,45 +78,96 @@ pub struct Diagnosis {
 
 impl Request for Diagnose {
     type Reply = Diagnosis;
+    const NEEDS_READ_BARRIER: bool = true;
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Diagnosis, Stop> {
-        let address = self.client.as_deref().unwrap_or_default().trim();
-        let client = parse_simulated_client(address)?;
-        // Any permission on a realm's tokens implies permission to list them.
-        let granted = granted_realms(cx, &[])?;
-        cx.simulated_client = Some(client.address.map(|address| address.to_string()).unwrap_or_default());
-        cx.nas = client.nas;
-        let login_user = LoginUser::find(cx, &self.user)?;
-        if login_user.resolution == UserResolution::NoUser {
-            return Err(Refusal::MissingParameter("user").into());
-        }
-        if !granted.covers_user(cx, &self.user, &login_user.resolution) {
-            return Err(user_access_denied(&admin::SHOW, &self.user));
-        }
-        let mut diagnosis = diagnose(cx, &self.user, &login_user, client.address)?;
-        if let Some(user) = login_user.as_known_user() {
-            diagnosis.has_former_factor = Enrollment::load(cx, user)?.has_former_factor;
-            diagnosis.accounts = Accounts::new(user.owners());
-        }
-        // The caller's permissions depend on the caller's own address.
-        (cx.simulated_client, cx.nas) = (None, None);
-        let serials: Vec<&Serial> = diagnosis.tokens.iter().map(|token| &token.serial).collect();
-        diagnosis.logins = visible_logins(cx, (&self.user, &login_user.resolution), &serials)?;
-        cx.audit.action_detail = diagnosis.reason.name().into();
-        cx.audit.success = true;
-        Ok(diagnosis)
+        Ok(self.run(cx, None)?.0)
     }
 }
 
-fn protection_status(
-    cx: &mut Context<'_>,
-    login_user: &LoginUser,
-    client: Option<IpAddr>,
-) -> ProtectionStatus {
-    let is_enabled = cx.view.configuration().protection.is_enabled() && protection::is_supported(cx);
-    let Some(user) = login_user.as_known_user().filter(|_| is_enabled) else {
+/// Like [`Diagnose`], at one application or with the outcome at each.
+#[derive(Clone, Debug, Default)]
+pub struct DiagnoseApplications {
+    pub login: Diagnose,
+    pub application: Option<ApplicationName>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ApplicationDiagnosis {
+    pub diagnosis: Diagnosis,
+    /// The application that the request names, or that its address belongs to.
+    pub application: Option<ApplicationName>,
+    /// Why the login is rejected, as the audit log would say.
+    pub failure: Option<FailureReason>,
+    /// The outcome at that application, or else at each of the user's applications.
+    pub outcomes: Vec<(ApplicationName, Outcome)>,
+}
+
+impl Request for DiagnoseApplications {
+    type Reply = ApplicationDiagnosis;
+    const NEEDS_READ_BARRIER: bool = true;
+
+    fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+        let (diagnosis, report) = self.login.run(cx, self.application.as_ref())?;
+        let failure = if let Outcome::Rejected(Rejection::Reason(reason)) = report.outcome {
+            Some(reason)
+        } else {
+            None
+        };
+        let outcomes = match (&report.application, report.outcome, &report.user) {
+            (Some(name), outcome, _) => vec![(name.clone(), outcome)],
+            (None, Outcome::Rejected(Rejection::Error(refusal)), _) if report.rules.is_empty() => {
+                return Err(refusal.into());
+            }
+            (None, _, UserResolution::Known(user)) => visible_applications(cx, user)?
+                .into_iter()
+                .map(|access| (access.name, access.outcome))
+                .collect(),
+            (None, ..) => Vec::new(),
+        };
+        Ok(ApplicationDiagnosis { diagnosis, application: report.application, failure, outcomes })
+    }
+}
+
+impl Diagnose {
+    fn run(
+        &self,
+        cx: &mut Context<'_>,
+        application: Option<&ApplicationName>,
+    ) -> Result<(Diagnosis, Report), Stop> {
+        let entered = parse_simulated_client(self.client.as_deref().unwrap_or_default())?;
+        // Any permission on a realm's tokens implies permission to list them.
+        let granted = granted_realms(cx, &[])?;
+        let configuration = cx.view.configuration();
+        let (mut user, mut client) = (self.user.clone(), Client::at(&configuration, entered));
+        if let Some(name) = application {
+            let missing = || Refusal::NotFound(format!("application {name} not found"));
+            let record = &configuration.applications.get(name).ok_or_else(missing)?.record;
+            client.radius_client.take_if(|gateway| !record.connection.radius_clients.contains(gateway));
+            client.application = Some(name.clone());
+            user.realm.get_or_insert_with(|| record.realm.to_string());
+        }
+        if cx.uncached(|cx| identify_user(cx, &user))? == UserResolution::NoUser {
+            return Err(Refusal::MissingParameter("user").into());
+        }
+        let report = DryRun { user: user.clone(), client, method: None }.diagnose(cx)?;
+        if !granted.covers_user(cx, &user, &report.user) {
+            return Err(user_access_denied(&admin::SHOW, &self.user));
+        }
+        let address = entered.address.map(|address| address.to_string()).unwrap_or_default();
+        let mut diagnosis = cx.as_login_from(&address, |cx| describe(cx, &report, entered.address))?;
+        let serials: Vec<&Serial> = diagnosis.tokens.iter().map(|token| &token.serial).collect();
+        diagnosis.logins = visible_logins(cx, (&user, &report.user), &serials)?;
+        cx.audit.action_detail = diagnosis.reason.name().into();
+        cx.audit.success = true;
+        Ok((diagnosis, report))
+    }
+}
+
+fn protection_status(cx: &mut Context<'_>, user: &KnownUser, client: Option<IpAddr>) -> ProtectionStatus {
+    if !cx.view.configuration().protection.is_enabled() || !protection::is_supported(cx) {
         return ProtectionStatus::default();
-    };
+    }
     let serials = tokens_of(cx, user);
     // Networks are learned for a token's owner, who may be the user's entry in another resolver.
     let owner = serials.first().and_then(|serial| cx.view.token(serial)?.owner.clone());
@@ -242,83 +184,52 @@ fn login_and_realm(resolution: &UserResolution) -> (String, Option<RealmName>) {
     }
 }
 
-fn diagnose(
-    cx: &mut Context<'_>,
-    params: &UserParams,
-    login_user: &LoginUser,
-    client: Option<IpAddr>,
-) -> Result<Diagnosis, Stop> {
-    let (login, realm) = login_and_realm(&login_user.resolution);
-    let protection = protection_status(cx, login_user, client);
-    let (mut rules, mut tokens) = (Vec::new(), Vec::new());
-    let (mut password_problem, mut pin_mode) = (None, OtpPinMode::TokenPin);
-    let reason = match &login_user.resolution {
-        UserResolution::Known(user) => {
-            password_problem = find_password_problem(user);
-            pin_mode = find_pin_mode(cx, user)?;
-            tokens = diagnose_tokens(cx, login_user, user, &protection)?;
-            let best_reason = tokens.iter().map(|token| token.reason).min();
-            if let Some(block_reason) = BlockReason::check_user(cx, user)? {
-                block_reason.into()
-            } else if protection.client_blocked_until.is_some() {
-                DiagnosisReason::SourceBlocked
-            } else if !may_log_in(cx, login_user)? {
-                match cx.login.is_outage() {
-                    true => DiagnosisReason::ResolverUnavailable,
-                    false => DiagnosisReason::UserForbidden,
-                }
-            } else if (is_forwarded(cx, user)? || tokens.is_empty()) && is_blocked(cx, user)? {
-                DiagnosisReason::Disabled
-            } else if is_forwarded(cx, user)? {
-                DiagnosisReason::Forwarded
-            } else if let Some(best_reason) = best_reason {
-                // Logins ignore an unconfirmed token, so an invited user may still count as having none.
-                if tokens.iter().all(|token| token.reason == DiagnosisReason::Unconfirmed) {
-                    let owned = Enrollment::load(cx, user)?;
-                    rules = tokenless_rules(cx, user, &owned)?;
-                }
-                match password_problem {
-                    Some(problem) if pin_mode == OtpPinMode::Password => problem,
-                    Some(_) | None => best_reason,
-                }
-            } else if cx.resolver_unavailable {
-                DiagnosisReason::ResolverUnavailable
-            } else {
-                let owned = Enrollment::load(cx, user)?;
-                rules = tokenless_rules(cx, user, &owned)?;
-                password_problem
-                    .filter(|_| rules.contains(&PASSTHRU.name))
-                    .unwrap_or(DiagnosisReason::NoToken)
-            }
-        }
-        UserResolution::Unavailable(..) => DiagnosisReason::ResolverUnavailable,
-        UserResolution::Ambiguous(_) => DiagnosisReason::AmbiguousUser,
-        UserResolution::Unknown(_) | UserResolution::NoUser if cx.resolver_unavailable => {
-            DiagnosisReason::ResolverUnavailable
-        }
-        UserResolution::Unknown(_) | UserResolution::NoUser => {
-            if let UserResolution::Unknown(user) = &login_user.resolution
-                && unknown_user::is_accepted(cx, params, user)?
-                && may_log_in(cx, login_user)?
-            {
-                rules.push("PassOnUserNotFound");
-            }
-            DiagnosisReason::UnknownUser
-        }
-    };
-    Ok(Diagnosis {
+fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Result<Diagnosis, Stop> {
+    let (login, realm) = login_and_realm(&report.user);
+    let mut found = Diagnosis {
         login,
         realm,
-        reason,
-        password_problem,
-        rules,
-        tokens,
+        reason: match (&report.user, &report.outcome) {
+            (UserResolution::Ambiguous(_), _) => DiagnosisReason::AmbiguousUser,
+            (UserResolution::Unavailable(..), _) => DiagnosisReason::ResolverUnavailable,
+            (_, Outcome::Unknown(cause)) if cause.is_outage() => DiagnosisReason::ResolverUnavailable,
+            _ => DiagnosisReason::UnknownUser,
+        },
+        password_problem: None,
+        rules: report.rules.iter().map(|rule| rule.name()).collect(),
+        tokens: Vec::new(),
         has_former_factor: false,
         logins: None,
         accounts: Accounts::default(),
-        uses_token_pin: pin_mode == OtpPinMode::TokenPin,
-        protection,
-    })
+        uses_token_pin: true,
+        protection: ProtectionStatus::default(),
+    };
+    let UserResolution::Known(user) = &report.user else { return Ok(found) };
+    user.record_in(&mut cx.audit);
+    found.protection = protection_status(cx, user, client);
+    found.tokens = diagnose_tokens(cx, report, user, &found.protection);
+    found.password_problem = find_password_problem(user);
+    found.uses_token_pin = find_pin_mode(cx, user)? == OtpPinMode::TokenPin;
+    found.has_former_factor = Enrollment::load(cx, user)?.has_former_factor;
+    found.accounts = Accounts::new(user.owners());
+    let of_tokens = match found.tokens.iter().map(|token| token.reason).min() {
+        Some(best) => best,
+        None if is_blocked(cx, user)? => DiagnosisReason::Disabled,
+        None => DiagnosisReason::NoToken,
+    };
+    found.reason = match &report.outcome {
+        Outcome::Forwarded if report.rules.is_empty() => DiagnosisReason::Forwarded,
+        Outcome::Accepted(_) | Outcome::Forwarded => of_tokens,
+        Outcome::Unknown(cause) if cause.is_outage() => DiagnosisReason::ResolverUnavailable,
+        Outcome::Rejected(Rejection::Error(_)) if !report.rules.is_empty() => of_tokens,
+        Outcome::Unknown(_) | Outcome::Rejected(Rejection::Error(_)) => DiagnosisReason::UserForbidden,
+        Outcome::Rejected(Rejection::Reason(reason)) => match DiagnosisReason::for_failure(*reason) {
+            Some(named) if named > DiagnosisReason::NoToken || of_tokens == DiagnosisReason::Ready => named,
+            None if of_tokens == DiagnosisReason::Ready => DiagnosisReason::UserForbidden,
+            Some(_) | None => of_tokens,
+        },
+    };
+    Ok(found)
 }
 
 fn find_password_problem(user: &KnownUser) -> Option<DiagnosisReason> {
@@ -345,17 +256,20 @@ fn find_pin_mode(cx: &mut Context<'_>, user: &KnownUser) -> Result<OtpPinMode, S
 
 fn diagnose_tokens(
     cx: &mut Context<'_>,
-    login_user: &LoginUser,
+    report: &Report,
     user: &KnownUser,
     protection: &ProtectionStatus,
-) -> Result<Vec<DiagnosedToken>, Stop> {
+) -> Vec<DiagnosedToken> {
     let now = cx.facts.now;
     let mut tokens = Vec::new();
     for serial in tokens_of(cx, user) {
         let Some(token) = cx.view.token(&serial) else { continue };
         let usage = cx.view.usage(&serial);
         let network_lock = protection.lock_for_client(&serial);
-        let used = UsedToken { serial, token_type: token.token_type };
+        let objection = match report.tokens.iter().find(|(tried, _)| *tried == serial) {
+            Some((_, Outcome::Rejected(Rejection::Reason(reason)))) => DiagnosisReason::for_failure(*reason),
+            _ => None,
+        };
         let usage_context = UsageContext { now, realm: Some(&user.realm), entry: EntryPoint::Validate };
         let reason = match find_unusable_reason(&token, &usage, usage_context) {
             Ok(Some(UnusableReason::Inactive) | None)
@@ -366,16 +280,14 @@ fn diagnose_tokens(
             Ok(Some(UnusableReason::Inactive)) if is_unverified(&token.info) => DiagnosisReason::Unconfirmed,
             Ok(Some(unusable)) => unusable.into(),
             Ok(None) if forward::find(cx, &token).is_err() => DiagnosisReason::Corrupt,
-            Ok(None) if policy_violation(cx, login_user, &used.serial, used.token_type)?.is_some() => {
-                DiagnosisReason::TokenForbidden
-            }
-            Ok(None) if network_lock.is_some() => DiagnosisReason::Locked,
-            Ok(None) => DiagnosisReason::Ready,
+            Ok(None) => objection
+                .filter(|reason| *reason < DiagnosisReason::NoToken)
+                .unwrap_or(DiagnosisReason::Ready),
             Err(_) => DiagnosisReason::Corrupt,
         };
         tokens.push(DiagnosedToken {
-            serial: used.serial,
-            token_type: used.token_type,
+            serial,
+            token_type: token.token_type,
             description: token.description.clone(),
             reason,
             locked_until: Lock::from_usage(token.fail_count_max, &usage, now)
@@ -383,7 +295,7 @@ fn diagnose_tokens(
                 .max(network_lock.and_then(|lock| lock.locked_until)),
         });
     }
-    Ok(tokens)
+    tokens
 }
 
 #[cfg(test)]

@@ -6,22 +6,28 @@
 mod attempt;
 pub mod overview;
 
-use std::net::IpAddr;
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
-use self::attempt::Environment;
+use self::attempt::SimulatedLogin;
+use crate::application::LoginClient;
 use crate::assumption::TokenlessRule;
 use crate::audit::reason::FailureReason;
 use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::user::{UserParams, UserResolution};
 use crate::decision::{Refusal, Stop};
-use crate::facts::{Answer, Question};
+use crate::facts::{Answer, ClientKind, Facts, Question};
 use crate::nas_identifier::NasKey;
+use crate::policy::Scope;
 use crate::policy::condition::client::RequestClient;
 use crate::radius_client::clients_for_address;
 use crate::record::{FirstFactor, TokenType};
 use crate::user::{ApplicationName, RadiusClientName, RealmName, Serial};
+
+/// Maximum number of addresses to try for an application that has none.
+const ADDRESSES_MAX: usize = 64;
 
 /// A login to evaluate. The caller checks that the administrator may see the user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,7 +44,7 @@ pub struct Client {
     /// Stands for the application's key, or for its first RADIUS client. Ignored if `radius_client` is set.
     pub application: Option<ApplicationName>,
     pub radius_client: Option<RadiusClientName>,
-    /// Defaults to the connection's first address. Without any, policies for all addresses apply.
+    /// Defaults to the connection's first address. For another client without one, policies for all addresses apply.
     pub address: Option<IpAddr>,
     pub nas: Option<NasKey>,
 }
@@ -53,9 +59,9 @@ impl Client {
             }
             None => clients.iter().find(|client| nas.is_some() && client.nas == nas),
         };
-        let radius_client = gateway.map(|client| client.name.clone()).filter(|name| {
-            configuration.applications.values().any(|one| one.record.connection.radius_clients.contains(name))
-        });
+        let radius_client = gateway
+            .map(|client| client.name.clone())
+            .filter(|name| configuration.application_of_radius_client(name.as_str()).is_some());
         Self { application: None, radius_client, address, nas }
     }
 }
@@ -107,6 +113,16 @@ pub struct Report {
     pub rules: Vec<TokenlessRule>,
 }
 
+impl From<Refusal> for Outcome {
+    fn from(refusal: Refusal) -> Self {
+        if matches!(refusal, Refusal::Unavailable(_)) {
+            Self::Unknown(FailureReason::ResolverUnavailable)
+        } else {
+            Self::Rejected(Rejection::Error(refusal))
+        }
+    }
+}
+
 impl Report {
     /// Returns the realm in which the user was looked up.
     pub(crate) const fn realm(&self) -> Option<&RealmName> {
@@ -135,6 +151,56 @@ impl DryRun {
         configuration: &Arc<Configuration>,
         answers: &[(Question, Answer)],
     ) -> Result<Report, Stop> {
-        Environment::new(cx, configuration, answers, self).evaluate()
+        let login = SimulatedLogin::new(
+            cx.view.untracked_state(),
+            configuration,
+            Facts { answers, ..cx.facts },
+            self,
+        );
+        match login.map_err(Stop::from).and_then(|login| evaluate_anywhere(login, configuration)) {
+            Err(Stop::Refuse(refusal)) => Ok(Report {
+                outcome: refusal.into(),
+                user: UserResolution::NoUser,
+                application: self.client.application.clone(),
+                tokens: Vec::new(),
+                rules: Vec::new(),
+            }),
+            result => result,
+        }
     }
+
+    /// Like [`Self::run`], but takes the address for the user's own, which may be blocked. Without any client, evaluates
+    /// the user and the policies even if other clients are rejected.
+    pub(super) fn diagnose(&self, cx: &mut Context<'_>) -> Result<Report, Stop> {
+        let configuration = cx.view.configuration();
+        let mut login = SimulatedLogin::new(cx.view.untracked_state(), &configuration, cx.facts, self)?;
+        if self.client == Client::default() {
+            login.client = Some(LoginClient::Exempt);
+        } else if self.client.address.is_some() {
+            login.caller.client_kind = ClientKind::Reported;
+        }
+        evaluate_anywhere(login, &configuration)
+    }
+}
+
+/// A key works from any address, so without one, tries each network that policies name, and an address outside them.
+fn evaluate_anywhere(mut login: SimulatedLogin<'_>, configuration: &Configuration) -> Result<Report, Stop> {
+    if !login.caller.client.is_empty() || !matches!(login.client, Some(LoginClient::Application(_))) {
+        return login.evaluate();
+    }
+    login.caller.client = Ipv4Addr::BROADCAST.to_string();
+    let mut report = login.evaluate()?;
+    let policies = configuration.policies.iter().filter(|policy| {
+        policy.fields.active && matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization))
+    });
+    let addresses: BTreeSet<IpAddr> =
+        policies.flat_map(|policy| policy.networks()).map(|network| network.addr()).collect();
+    for (tried, address) in addresses.into_iter().enumerate() {
+        login.caller.client = address.to_string();
+        if tried == ADDRESSES_MAX || login.evaluate()?.outcome != report.outcome {
+            report.outcome = Outcome::Unknown(FailureReason::ClientNotAuthorized);
+            break;
+        }
+    }
+    Ok(report)
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::check_request::Check;
 use super::token_ownership::{Enrollment, TokenOwnership};
-use super::tokenless_user::tokenless_rules;
+use super::tokenless_user::has_local_rule;
 use super::verdict::{UsedToken, Verdict};
 use crate::context::{Context, MIGRATION_LEVEL, format_level};
 use crate::decide::auth_context::AuthContext;
@@ -19,7 +19,7 @@ use crate::decide::usage::limits::{UsageContext, UsageLimits, find_unusable_reas
 use crate::decide::usage::{last_access, lockout};
 use crate::decision::{Defect, Stop};
 use crate::facts::Question;
-use crate::policy::catalogue::authentication::{FORWARD_LEARN, FORWARD_SERVER};
+use crate::policy::catalogue::authentication::FORWARD_LEARN;
 use crate::policy::value::OtpPinMode;
 use crate::record::{Key, LearnedLoginsV1, Record, TokenType, TokenV1};
 use crate::token::{Attempt, LoginModes, Proof, ResponseMode, Verification, forward, pw};
@@ -44,7 +44,7 @@ pub(crate) fn learn(
     check: &Check,
     verdict: &Verdict,
 ) -> Result<(), Stop> {
-    if !verdict.is_verified() || !is_on(cx, &FORWARD_LEARN, PolicyTarget::user(user))? {
+    if !verdict.is_verified() || cx.is_dry_run() || !is_on(cx, &FORWARD_LEARN, PolicyTarget::user(user))? {
         return Ok(());
     }
     let outcome = match check_locally(cx, user, check, verdict) {
@@ -79,8 +79,7 @@ fn check_locally(
         let mut enrollment = Enrollment::load(cx, user)?;
         // The question is what happens once nothing is forwarded.
         enrollment.forwarded = TokenOwnership::NoTokens;
-        let has_rule =
-            tokenless_rules(cx, user, &enrollment)?.iter().any(|rule| *rule != FORWARD_SERVER.name);
+        let has_rule = has_local_rule(cx, user, check, &enrollment)?;
         return Ok(if has_rule { Outcome::Unchecked } else { Outcome::Rejected("the user has no token") });
     }
     let used = verdict.remote_serial();

@@ -10,6 +10,7 @@ use super::attempt::append_audit_detail;
 use super::check_request::Check;
 use super::grant::Evidence;
 use super::verdict::{LoginDetail, LoginStatus, Verdict};
+use crate::assumption::TokenlessRule;
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::availability::Availability;
@@ -60,7 +61,7 @@ pub(crate) fn try_forward_without_token(
     user: &KnownUser,
     check: &Check,
 ) -> Result<Option<Verdict>, Stop> {
-    query_servers(cx, user, check)
+    Ok(query_servers(cx, user, check)?.inspect(|_| cx.record_rule(TokenlessRule::Forwarding)))
 }
 
 /// Queries the servers listed in the policy. Returns `None` if no policy applies.
@@ -91,6 +92,10 @@ fn query_servers(cx: &mut Context<'_>, user: &KnownUser, check: &Check) -> Resul
     if servers.is_empty() {
         cx.record_failure_reason(FailureReason::ForwardMisconfigured);
         return Ok(Some(Verdict::default()));
+    }
+    if let Some(assumption) = cx.assumption() {
+        assumption.is_forwarded = true;
+        return Ok(Some(Verdict::verified(Evidence::Upstream(None))));
     }
     let login = ForwardedLogin {
         client: cx.facts.caller.address(),

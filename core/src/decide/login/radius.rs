@@ -72,17 +72,11 @@ impl Request for RadiusLogin {
     }
 
     fn decide(&self, cx: &mut Context<'_>) -> Result<Verdict, Stop> {
-        cx.nas = self.nas_identifier.as_deref().map(NasKey::new);
+        cx.nas = self.nas_identifier.as_deref().map(NasKey::new).or(cx.nas);
         cx.login.nas_addresses = self.nas_addresses;
         application::identify(cx, Some(&self.radius_client));
-        let realm = find_radius_client(&cx.view.configuration(), &self.radius_client)?
-            .record
-            .realm
-            .as_ref()
-            .filter(|_| cx.login.application().is_none())
-            .map(ToString::to_string);
         let check = Check {
-            user: UserParams { realm, ..UserParams::login(&self.user) },
+            user: self.user_params(cx)?,
             pass: self.password.clone(),
             form: self.chap.clone().map_or(CredentialForm::Plain, CredentialForm::Chap),
             transaction_id: self.state.clone(),
@@ -107,6 +101,16 @@ impl Request for RadiusLogin {
 }
 
 impl RadiusLogin {
+    pub(super) fn user_params(&self, cx: &mut Context<'_>) -> Result<UserParams, Refusal> {
+        let realm = find_radius_client(&cx.view.configuration(), &self.radius_client)?
+            .record
+            .realm
+            .as_ref()
+            .filter(|_| cx.login.application().is_none())
+            .map(ToString::to_string);
+        Ok(UserParams { realm, ..UserParams::login(&self.user) })
+    }
+
     /// Returns the name that challenges and cached logins are bound to. A NAS-Identifier with its own policies counts
     /// as a separate RADIUS client, so that a login cannot start under one set of rules and finish under another.
     fn effective_client_name(&self, cx: &mut Context<'_>) -> String {

@@ -6,6 +6,7 @@ use super::forward_server::try_forward_without_token;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::Verdict;
 use super::{autoassign, autoenroll};
+use crate::assumption::{Assumption, TokenlessRule};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::directory::account_status::record_password_failure;
@@ -15,8 +16,9 @@ use crate::decide::password;
 use crate::decide::policy_lookup::{PolicyTarget, is_on, is_set, value};
 use crate::decision::Stop;
 use crate::policy::catalogue::authentication::{FORWARD_SERVER, PASS_ON_NO_TOKEN, PASSTHRU};
-use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOUT_PASSWORD, AUTOENROLLMENT};
+use crate::policy::catalogue::enrollment::AUTOASSIGNMENT;
 use crate::record::FirstFactor;
+use crate::view::View;
 
 /// Handles a login by a user who has no token in this realm. The first matching rule wins.
 pub(crate) fn decide_login(
@@ -45,7 +47,7 @@ pub(crate) fn decide_login(
     } else {
         None
     };
-    match bypass {
+    match bypass.inspect(|bypass| cx.record_rule(bypass.rule())) {
         Some(OtpBypass::Setting) => return Ok(exempt(cx, "authenticated by PassOnUserNoToken")),
         Some(OtpBypass::Passthru) if autoassign::verified_password(cx, user, check)?.is_some() => {
             return Ok(exempt(cx, "Authenticated against Resolver"));
@@ -113,11 +115,11 @@ enum OtpBypass {
 }
 
 impl OtpBypass {
-    const fn name(self) -> &'static str {
+    const fn rule(self) -> TokenlessRule {
         match self {
-            Self::Setting => "PassOnUserNoToken",
-            Self::Passthru => PASSTHRU.name,
-            Self::PassOnNoToken => PASS_ON_NO_TOKEN.name,
+            Self::Setting => TokenlessRule::NoTokenSetting,
+            Self::Passthru => TokenlessRule::Passthru,
+            Self::PassOnNoToken => TokenlessRule::NoTokenPolicy,
         }
     }
 }
@@ -143,32 +145,22 @@ fn find_bypass(
     Ok(is_enabled.then_some(OtpBypass::PassOnNoToken))
 }
 
-/// Returns the settings and policy actions that can allow a user to log in without having a token in this realm, in
-/// evaluation order. The list ends at the first rule that always decides the login.
-pub(super) fn tokenless_rules(
+/// Returns true if a rule other than forwarding applies to a user without a token. A dry run tries them.
+pub(super) fn has_local_rule(
     cx: &mut Context<'_>,
     user: &KnownUser,
+    check: &Check,
     enrollment: &Enrollment,
-) -> Result<Vec<&'static str>, Stop> {
-    let ownership = enrollment.any;
-    let target = PolicyTarget::user(user);
-    let mut rules = Vec::new();
-    if ownership.is_tokenless(user) && is_on(cx, &AUTOASSIGNMENT_WITHOUT_PASSWORD, target)? {
-        rules.push(AUTOASSIGNMENT_WITHOUT_PASSWORD.name);
+) -> Result<bool, Stop> {
+    if cx.login.application().is_some() {
+        return Ok(false);
     }
-    if is_on(cx, &AUTOASSIGNMENT, target)? && ownership.permits(cx, user, &AUTOASSIGNMENT)? {
-        rules.push(AUTOASSIGNMENT.name);
-    }
-    if autoenroll::is_enabled(cx, user, enrollment.anywhere())? {
-        rules.push(AUTOENROLLMENT.name);
-        return Ok(rules);
-    }
-    if let Some(bypass) = find_bypass(cx, user, enrollment.anywhere())? {
-        rules.push(bypass.name());
-        return Ok(rules);
-    }
-    if value(cx, &FORWARD_SERVER, target)?.is_some() && ownership.permits(cx, user, &FORWARD_SERVER)? {
-        rules.push(FORWARD_SERVER.name);
-    }
-    Ok(rules)
+    let view = View::new(cx.view.untracked_state(), cx.view.configuration());
+    let dry_run = &mut Context::assuming(view, cx.facts, Assumption::default());
+    (dry_run.nas, dry_run.simulated_client) = (cx.nas, cx.simulated_client.clone());
+    autoassign::try_with_otp(dry_run, user, check)?;
+    decide_login(dry_run, user, check, enrollment)?;
+    Ok(dry_run
+        .assumption()
+        .is_some_and(|seen| seen.rules.iter().any(|rule| *rule != TokenlessRule::Forwarding)))
 }

@@ -4,6 +4,7 @@
 
 mod by_serial;
 
+use crate::assumption::TokenlessRule;
 use crate::audit::detail::Step;
 use crate::audit::reason::FailureReason;
 use crate::audit::source::SourceNote;
@@ -259,6 +260,7 @@ impl Check {
             return Ok(verdict);
         }
         if application::is_in_grace(cx, user)? {
+            cx.record_rule(TokenlessRule::GracePeriod);
             return tokenless_user::log_in_during_grace(cx, user, self);
         }
         if cx.login.application().is_none()
@@ -266,7 +268,10 @@ impl Check {
         {
             return Ok(verdict);
         }
-        let serials = self.tokens(cx, Some(user))?;
+        let mut serials = self.tokens(cx, Some(user))?;
+        if let Some(assumption) = cx.assumption() {
+            serials.retain(|serial| assumption.token.as_ref() == Some(serial));
+        }
         self.check_selected(cx, Some(user), &serials)
     }
 
@@ -447,6 +452,7 @@ fn handle_unknown_user(
     user: &RequestUser,
 ) -> Result<Verdict, Stop> {
     if params.resolver().is_none() && unknown_user::is_accepted(cx, params, user)? {
+        cx.record_rule(TokenlessRule::UnknownUser);
         return Ok(exempt(cx, "authenticated by PassOnUserNotFound"));
     }
     cx.record_failed_lookup(FailureReason::UnknownUser);

@@ -2,9 +2,8 @@
 
 use std::net::IpAddr;
 
-use super::{familiar, spraying, unfamiliar};
+use super::{familiar, unfamiliar};
 use crate::context::Context;
-use crate::login_origin::{Source, is_gateway};
 use crate::record::{Key, LoginNetwork, Record};
 use crate::time::UnixMillis;
 use crate::user::{Owner, Serial};
@@ -17,8 +16,6 @@ pub struct ProtectionStatus {
     pub tokens: Vec<UnfamiliarAttempts>,
     /// Whether an address was given that is in none of the familiar networks.
     pub is_client_unfamiliar: bool,
-    /// Set if the given address is blocked for this user.
-    pub client_blocked_until: Option<UnixMillis>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,18 +41,12 @@ impl ProtectionStatus {
         let networks = familiar::networks(cx.view.untracked_state(), owner, cx.facts.now);
         let familiar_networks: Vec<_> = networks.into_iter().rev().map(|(network, _)| network).collect();
         let client = client.filter(|address| !familiar_networks.contains(&LoginNetwork::from(*address)));
-        let block = client
-            .filter(|address| {
-                configuration.protection.blocks_spraying && !is_gateway(&configuration, *address)
-            })
-            .and_then(|address| spraying::active_block(cx, Source::new(address)));
         let is_separate = configuration.protection.separates_failures && !familiar_networks.is_empty();
         let serials = serials.iter().filter(|_| is_separate);
         Self {
             tokens: serials.filter_map(|serial| UnfamiliarAttempts::load(cx, serial)).collect(),
             familiar_networks,
             is_client_unfamiliar: client.is_some(),
-            client_blocked_until: block.map(|block| block.expires_at),
         }
     }
 

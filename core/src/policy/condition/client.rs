@@ -106,6 +106,13 @@ impl ClientCondition {
         self.entries.iter().filter_map(|entry| entry.network)
     }
 
+    /// Returns false if no entry includes any address of the network.
+    pub(crate) fn may_match(&self, network: &IpNet) -> bool {
+        let overlaps = |other: IpNet| other.contains(network) || network.contains(&other);
+        self.matches_all
+            || self.entries.iter().any(|entry| !entry.is_negated && entry.network.is_none_or(overlaps))
+    }
+
     pub(crate) fn nas_identifiers(&self) -> impl Iterator<Item = NasKey> {
         self.entries.iter().filter_map(|entry| entry.nas)
     }

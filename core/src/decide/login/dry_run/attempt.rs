@@ -1,15 +1,221 @@
-//! Sends a dry run's attempts through the login code.
+//! Sends a dry run's attempts through the login code, one for each token that the user could be holding.
 
-use super::*;
+use std::sync::Arc;
 
-pub(super) struct Environment;
+use super::{Acceptance, DryRun, Outcome, Rejection, Report};
+use crate::application::{LoginClient, is_second_factor};
+use crate::assumption::{Assumption, TokenlessRule};
+use crate::audit::reason::FailureReason;
+use crate::configuration::Configuration;
+use crate::context::{Context, Request as _};
+use crate::decide::directory::user::UserResolution;
+use crate::decide::login::application;
+use crate::decide::login::authorize::LoginUser;
+use crate::decide::login::radius::{RadiusLogin, find_radius_client};
+use crate::decide::login::validate::{Check, filter_by_type};
+use crate::decision::{Refusal, Stop};
+use crate::facts::{Caller, ClientKind, Facts, Question};
+use crate::nas_identifier::NasKey;
+use crate::record::{FirstFactor, TokenType};
+use crate::state::StateRead;
+use crate::token::forward;
+use crate::user::Serial;
+use crate::view::View;
 
-impl Environment {
-    pub(super) fn new(_: &Context<'_>, _: &Arc<Configuration>, _: &[(Question, Answer)], _: &DryRun) -> Self {
-        Self
+/// Stands in for the user's input, and is compared with nothing.
+const INPUT: &str = "assumed";
+
+/// The request that a dry run stands for.
+pub(super) struct SimulatedLogin<'a> {
+    state: &'a dyn StateRead,
+    configuration: &'a Arc<Configuration>,
+    facts: Facts<'a>,
+    pub(super) caller: Caller,
+    /// `None` lets the login identify the client.
+    pub(super) client: Option<LoginClient>,
+    nas: Option<NasKey>,
+    method: Option<TokenType>,
+    check: Check,
+    /// Takes the place of `check`.
+    radius: Option<RadiusLogin>,
+}
+
+impl<'a> SimulatedLogin<'a> {
+    pub(super) fn new(
+        state: &'a dyn StateRead,
+        configuration: &'a Arc<Configuration>,
+        facts: Facts<'a>,
+        DryRun { user, client, method }: &DryRun,
+    ) -> Result<Self, Refusal> {
+        let named = client.application.as_ref().filter(|_| client.radius_client.is_none());
+        let found = named.and_then(|name| configuration.applications.get(name));
+        let gateway =
+            client.radius_client.as_ref().or_else(|| found?.record.connection.radius_clients.first());
+        let gateway = gateway.map(|name| find_radius_client(configuration, name.as_str())).transpose()?;
+        let network = gateway.map_or_else(|| found?.networks.first(), |gateway| gateway.networks.first());
+        let address = client.address.or_else(|| Some(network?.addr()));
+        let radius = gateway.map(|gateway| {
+            // RADIUS has no parameter for the realm.
+            let is_fixed = gateway.record.realm.is_some()
+                || configuration.application_of_radius_client(gateway.name.as_str()).is_some();
+            let default = configuration.settings.default_realm();
+            let realm = user
+                .realm()
+                .filter(|realm| !is_fixed && Some(configuration.canonical_realm(realm)) != default);
+            RadiusLogin {
+                radius_client: gateway.name.to_string(),
+                user: realm.map_or_else(|| user.user.clone(), |realm| format!("{}@{realm}", user.user)),
+                password: Some(INPUT.into()),
+                ..RadiusLogin::default()
+            }
+        });
+        Ok(Self {
+            state,
+            configuration,
+            facts,
+            caller: Caller {
+                client: address.map(|address| address.to_string()).unwrap_or_default(),
+                ..Caller::default()
+            },
+            client: named.map(|_| found.cloned().map_or(LoginClient::InvalidKey, LoginClient::Application)),
+            nas: client.nas.or_else(|| gateway?.nas),
+            method: *method,
+            check: Check { user: user.clone(), pass: Some(INPUT.into()), ..Check::default() },
+            radius,
+        })
+    }
+
+    fn context(&self, token: Option<Serial>) -> Context<'_> {
+        let view = View::new(self.state, self.configuration.clone());
+        let assumption = Assumption { token, ..Assumption::default() };
+        let mut cx = Context::assuming(view, Facts { caller: &self.caller, ..self.facts }, assumption);
+        // Blocks and network locks apply only if the address is known to be the user's own.
+        cx.simulated_client =
+            (self.caller.client_kind != ClientKind::Reported).then(|| self.caller.client.clone());
+        cx.nas = self.nas;
+        cx.login.client.clone_from(&self.client);
+        application::identify(&mut cx, self.radius.as_ref().map(|login| login.radius_client.as_str()));
+        cx
     }
 
     pub(super) fn evaluate(&self) -> Result<Report, Stop> {
-        Err(Refusal::Conflict("logins cannot be evaluated".to_owned()).into())
+        let cx = &mut self.context(None);
+        let application = cx.login.application().map(|found| found.name.clone());
+        let params = self.radius.as_ref().map(|login| login.user_params(cx)).transpose()?;
+        let user = LoginUser::find(cx, params.as_ref().unwrap_or(&self.check.user))?;
+        let mut serials = self.check.tokens(cx, user.as_known_user())?;
+        filter_by_type(cx, &mut serials, self.method.map(TokenType::name));
+        let user = user.resolution;
+        let (mut tokens, mut others, mut rules) = (Vec::new(), Vec::new(), Vec::new());
+        for serial in serials {
+            tokens.push((serial.clone(), self.attempt(&user, Some(serial))?.0));
+        }
+        if tokens.is_empty() {
+            let (outcome, seen) = self.attempt(&user, None)?;
+            others.push(outcome);
+            rules = seen.rules;
+            for serial in seen.assignable.into_values() {
+                others.push(self.attempt(&user, Some(serial))?.0);
+            }
+        }
+        let outcome = easiest(&tokens, &others);
+        Ok(Report { outcome, user, application, tokens, rules })
     }
+
+    fn attempt(&self, user: &UserResolution, token: Option<Serial>) -> Result<(Outcome, Assumption), Stop> {
+        let cx = &mut self.context(token);
+        let result = match &self.radius {
+            Some(login) => login.decide(cx),
+            None => self.check.check_and_authorize(cx).map(|(verdict, _)| verdict),
+        };
+        let seen = cx.assumption().map(std::mem::take).unwrap_or_default();
+        let outcome = match result {
+            Ok(verdict) if !verdict.accepted() => rejection(cx, user),
+            Ok(_) if seen.is_forwarded => Outcome::Forwarded,
+            Ok(verdict) => Outcome::Accepted(acceptance(cx, &seen, verdict.token.map(|used| used.serial))),
+            Err(Stop::Refuse(refusal)) => refusal.into(),
+            Err(Stop::Ask(question)) if !is_lookup(&question) => {
+                Outcome::Unknown(FailureReason::OtpServerUnavailable)
+            }
+            Err(stop) => return Err(stop),
+        };
+        Ok((outcome, seen))
+    }
+}
+
+const fn is_lookup(question: &Question) -> bool {
+    matches!(
+        question,
+        Question::UserByLogin { .. }
+            | Question::UserById { .. }
+            | Question::UsersById { .. }
+            | Question::UserGroups { .. }
+            | Question::GroupIsReadable { .. }
+            | Question::Roster { .. }
+    )
+}
+
+fn acceptance(cx: &mut Context<'_>, seen: &Assumption, serial: Option<Serial>) -> Acceptance {
+    let token = serial.and_then(|serial| cx.view.token(&serial));
+    let method = token.as_ref().map(|token| token.token_type);
+    let target = token.and_then(|token| forward::find(cx, &token).ok().flatten());
+    let delegated = cx.login.application().map(|found| found.record.first_factor);
+    let first_factor = seen.first_factor.or(delegated.filter(|factor| *factor == FirstFactor::Application));
+    let rule = seen.rules.last().copied();
+    let adds_factor = match target.map(|target| target.token.token_type).or(method) {
+        // Whoever knows the password can set up the device.
+        Some(TokenType::Totp | TokenType::Fido2) if rule == Some(TokenlessRule::Enrollment) => false,
+        Some(TokenType::Pw) => first_factor.is_none(),
+        source => source.is_some_and(is_second_factor),
+    };
+    let factors = u8::from(first_factor.is_some()) + u8::from(adds_factor);
+    Acceptance { first_factor, methods: Vec::from_iter(method), factors, rule }
+}
+
+fn rejection(cx: &Context<'_>, user: &UserResolution) -> Outcome {
+    let reason =
+        match (cx.login.failure.or_else(|| FailureReason::from_detail(&cx.audit.action_detail)), user) {
+            (Some(reason), _) if reason.is_outage() => return Outcome::Unknown(reason),
+            (Some(FailureReason::UserHasNoToken | FailureReason::RadiusReplyInvalid), _)
+                if cx.resolver_unavailable =>
+            {
+                return Outcome::Unknown(FailureReason::ResolverUnavailable);
+            }
+            // The password is correct, so the directory refuses it or checks none.
+            (Some(FailureReason::WrongPassword), UserResolution::Known(user)) => user
+                .entry
+                .account
+                .restriction
+                .map_or(FailureReason::PasswordCheckRefused, |found| found.reason()),
+            (reason, _) => reason.unwrap_or(FailureReason::UnknownUser),
+        };
+    Outcome::Rejected(Rejection::Reason(reason))
+}
+
+/// Returns the outcome that gets the user furthest with the fewest factors, with the methods of all.
+fn easiest(own: &[(Serial, Outcome)], others: &[Outcome]) -> Outcome {
+    let outcomes = own.iter().map(|(_, outcome)| outcome).chain(others);
+    let best = outcomes.clone().min_by_key(|outcome| match outcome {
+        Outcome::Accepted(acceptance) => (0, acceptance.factors),
+        Outcome::Forwarded => (1, 0),
+        Outcome::Unknown(_) => (2, 0),
+        // A disabled or expired token is often a leftover.
+        Outcome::Rejected(Rejection::Reason(FailureReason::TokenDisabled | FailureReason::TokenExpired)) => {
+            (5, 0)
+        }
+        Outcome::Rejected(Rejection::Reason(FailureReason::MethodNotAllowed)) => (4, 0),
+        Outcome::Rejected(_) => (3, 0),
+    });
+    let mut best =
+        best.cloned().unwrap_or(Outcome::Rejected(Rejection::Reason(FailureReason::NoMatchingToken)));
+    if let Outcome::Accepted(Acceptance { methods, .. }) = &mut best {
+        for outcome in outcomes {
+            if let Outcome::Accepted(other) = outcome {
+                methods.extend(&other.methods);
+            }
+        }
+        methods.sort_unstable();
+        methods.dedup();
+    }
+    best
 }

@@ -13,6 +13,7 @@ use crate::policy::catalogue::admin;
 use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::catalogue::authorization::{AUTHORIZE, SERIAL, TOKENTYPE};
 use crate::policy::condition::client::RequestClient;
+use crate::policy::{Policy, Scope};
 use crate::record::ApplicationKind;
 use crate::user::{ApplicationName, PolicyName, RealmName};
 
@@ -134,20 +135,44 @@ pub fn narrowing_policies(
     configuration: &Configuration,
     application: &Application,
 ) -> Vec<(PolicyName, Narrowing)> {
-    let actions = [
-        (AUTHORIZE.name, Narrowing::Users),
-        (TOKENTYPE.name, Narrowing::Tokens),
-        (SERIAL.name, Narrowing::Tokens),
-        (FORWARD_SERVER.name, Narrowing::Forwarding),
-    ];
-    let mut found = Vec::new();
-    for policy in configuration.policies.iter() {
-        let sets = |name: &str| policy.parsed_actions().is_ok_and(|items| items.get(name).is_some());
-        if policy.realm().specificity(application.record.realm.as_str()).is_some() {
-            found.extend(
-                actions.iter().find(|(name, _)| sets(name)).map(|(_, how)| (policy.name.clone(), *how)),
-            );
+    let (policies, record) = (&configuration.policies, &application.record);
+    let gateways = configuration
+        .radius_clients
+        .iter()
+        .filter(|client| record.connection.radius_clients.contains(&client.name));
+    let own: Vec<_> = gateways.flat_map(|client| &client.networks).chain(&application.networks).collect();
+    let reaches = |policy: &Policy| {
+        let is_anywhere = !record.connection.keys.is_empty() || own.is_empty();
+        policy.realm().specificity(record.realm.as_str()).is_some()
+            && (is_anywhere || own.iter().any(|network| policy.may_match_network(network)))
+    };
+    let is_allow_list = |policy: &Policy| {
+        policy.fields.active && policy.scope == Some(AUTHORIZE.scope) && policy.grants(AUTHORIZE.name)
+    };
+    let listing: Vec<_> = policies.iter().filter(|policy| is_allow_list(policy) && reaches(policy)).collect();
+    let lists_everyone = listing.iter().any(|policy| {
+        let fields = &policy.fields;
+        [&fields.user, &fields.client, &fields.time]
+            .iter()
+            .all(|text| text.split(['*', ' ', ';']).all(str::is_empty))
+    });
+    let narrowing = |policy: &Policy| {
+        let sets = |scope: Scope, name: &str| {
+            policy.scope == Some(scope)
+                && policy.parsed_actions().is_ok_and(|items| items.get(name).is_some())
+        };
+        // An allow list for something else shuts the application out, unless another one covers it.
+        if is_allow_list(policy) && !lists_everyone && (listing.is_empty() || reaches(policy)) {
+            Some(Narrowing::Users)
+        } else if !policy.fields.active || !reaches(policy) {
+            None
+        } else if policy.prohibits(AUTHORIZE.name) {
+            Some(Narrowing::Users)
+        } else if sets(TOKENTYPE.scope, TOKENTYPE.name) || sets(SERIAL.scope, SERIAL.name) {
+            Some(Narrowing::Tokens)
+        } else {
+            sets(FORWARD_SERVER.scope, FORWARD_SERVER.name).then_some(Narrowing::Forwarding)
         }
-    }
-    found
+    };
+    policies.iter().filter_map(|policy| Some((policy.name.clone(), narrowing(policy)?))).collect()
 }

@@ -1,0 +1,47 @@
+//! Takes the place of a token's PIN and OTP check in a dry run.
+
+use super::TokenChecker;
+use super::state::{CandidateToken, CheckResult, Interruption};
+use crate::audit::reason::FailureReason;
+use crate::context::Context;
+use crate::decide::login::application::has_pin;
+use crate::record::{ApplicationKind, EntryPoint, FirstFactor};
+use crate::token::{Proof, TokenError};
+
+impl TokenChecker<'_> {
+    pub(super) fn assume_correct(
+        &mut self,
+        cx: &mut Context<'_>,
+        candidate: &CandidateToken<'_>,
+    ) -> Result<CheckResult, Interruption> {
+        let source = candidate.otp_token();
+        if !candidate.rules().has_paired_device(&source.info) {
+            self.skip_reason = Some(FailureReason::TokenNotSetUp);
+            return Err(TokenError::Unusable("no device is paired").into());
+        }
+        if self.login.auth.entry == EntryPoint::Radius
+            && !ApplicationKind::Radius.can_carry(source.token_type)
+        {
+            return Err(TokenError::Unusable("RADIUS cannot carry its response").into());
+        }
+        let is_local = candidate.checks_pin();
+        if is_local
+            && self.uses_password()
+            && !self.pin_check.accepts_exact_password(cx, self.login.submitted.expose())?
+        {
+            return Ok(CheckResult::Invalid);
+        }
+        let needs_pin =
+            self.pin_check.uses_token_pin(candidate.token) && has_pin(cx, candidate.serial, candidate.token)?;
+        let Some(assumption) = cx.assumption() else { return Ok(CheckResult::Invalid) };
+        assumption.is_forwarded = !is_local;
+        if needs_pin {
+            assumption.first_factor = Some(FirstFactor::Pin);
+        }
+        Ok(CheckResult::Valid {
+            proof: Proof::NO_COUNTER,
+            pin_and_otp_lengths: None,
+            answered_challenge: None,
+        })
+    }
+}
