@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tessera_client::{Client, DiagnosedToken, Diagnosis, LastLogin, Method};
+use tessera_client::{Client, DiagnosedToken, Diagnosis, ExpectedLogin, LastLogin, Method};
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::diagnosis::DiagnosisReason as Reason;
 
@@ -13,7 +13,7 @@ use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
 #[command(
-    after_help = "Examples:\n  tessera why alice\n  tessera why alice --realm office --client 192.0.2.1"
+    after_help = "Examples:\n  tessera why alice\n  tessera why alice --app vpn\n  tessera why alice --realm office --client 192.0.2.1"
 )]
 pub(crate) struct WhyArgs {
     /// User's login
@@ -25,6 +25,51 @@ pub(crate) struct WhyArgs {
     /// Address the user logs in from; if omitted, policies limited to specific addresses also apply
     #[arg(long, value_name = "ADDRESS")]
     client: Option<String>,
+    /// Application the user logs in to [default: list the result at each]
+    #[arg(long, value_name = "NAME")]
+    app: Option<String>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Applications {
+    /// The one that the diagnosis is about.
+    application: Option<String>,
+    applications: Vec<ExpectedLogin>,
+    failure: Option<String>,
+}
+
+impl Applications {
+    /// Returns the summary, followed by a line for each application.
+    fn lines(&self, diagnosis: &Diagnosis, code: Option<&str>) -> Vec<String> {
+        let is_forbidden = matches!(
+            Reason::from_name(&diagnosis.reason),
+            Some(Reason::UserForbidden | Reason::TokenForbidden)
+        );
+        let is_ready = diagnosis.reason == Reason::Ready.name();
+        let user = &diagnosis.user;
+        let failure = self.failure.as_deref().and_then(FailureReason::from_code).filter(|failure| {
+            diagnosis.reason == Reason::UserForbidden.name() && *failure != FailureReason::ClientNotAuthorized
+        });
+        let first = match (&self.application, self.applications.first().map(|login| login.result.as_str())) {
+            (Some(name), Some("unknown")) => format!("whether {user} can log in to {name} is unknown"),
+            (Some(name), Some("accepted")) if !is_ready => format!("{user} can log in to {name}"),
+            (Some(name), _) if is_forbidden => format!("{user} cannot log in to {name}"),
+            (None, _) if failure.is_some() => {
+                format!("{user} cannot log in: {}", failure.map_or("", FailureReason::code).replace('_', " "))
+            }
+            (None, Some(_))
+                if self.applications.iter().any(|login| (login.result == "accepted") != is_ready) =>
+            {
+                format!("apart from the rules of applications, {}", summary(diagnosis, code))
+            }
+            _ => summary(diagnosis, code),
+        };
+        let line = |login: &ExpectedLogin| {
+            format!("application {}: {}", login.application.as_deref().unwrap_or_default(), login.message)
+        };
+        std::iter::once(first).chain(self.applications.iter().map(line)).collect()
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -59,6 +104,7 @@ impl WhyArgs {
         let mut parameters = vec![("user", self.owner.as_str())];
         parameters.extend(self.realm.as_deref().map(|realm| ("realm", realm)));
         parameters.extend(self.client.as_deref().map(|address| ("client", address)));
+        parameters.extend(self.app.as_deref().map(|name| ("application", name)));
         // Call the endpoint directly, because `Client::why` drops the last login's reason code.
         let reply = client
             .call(Method::Get, "/admin/why", &parameters)
@@ -70,6 +116,10 @@ impl WhyArgs {
         let code = code.or_else(|| code_from_detail(&diagnosis));
         let password_problem = result.get("password_problem").and_then(Value::as_str);
         let networks = Networks::deserialize(result).context("invalid reply to /admin/why")?;
+        let applications = Applications::deserialize(result).context("invalid reply to /admin/why")?;
+        if self.app.is_some() && applications.application.is_none() {
+            anyhow::bail!("the server does not support --app; upgrade it");
+        }
         let has_former_factor = result.get("former_factor").is_some();
         let unknown = result.get("last_login_unknown");
         match format {
@@ -77,12 +127,15 @@ impl WhyArgs {
                 let mut value = value(&diagnosis, code, password_problem, &networks);
                 if let Some(fields) = value.as_object_mut() {
                     fields.insert("former_factor".to_owned(), has_former_factor.into());
-                    fields.extend(unknown.map(|unknown| ("last_login_unknown".to_owned(), unknown.clone())));
+                    for name in ["last_login_unknown", "failure", "application", "applications"] {
+                        fields.extend(result.get(name).map(|field| (name.to_owned(), field.clone())));
+                    }
                 }
                 output::json(&value)?;
             }
             Format::Text => {
-                print(&diagnosis, code, password_problem, &networks);
+                applications.lines(&diagnosis, code).iter().for_each(|line| output::line(line));
+                print(&diagnosis, password_problem, &networks);
                 if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
                     output::line(&format!("the last login is unknown: {cause}"));
                 }
@@ -130,8 +183,7 @@ fn value(
     })
 }
 
-fn print(diagnosis: &Diagnosis, code: Option<&str>, password_problem: Option<&str>, networks: &Networks) {
-    output::line(&summary(diagnosis, code));
+fn print(diagnosis: &Diagnosis, password_problem: Option<&str>, networks: &Networks) {
     let unreported = password_problem.filter(|problem| *problem != diagnosis.reason);
     if let Some(problem) = unreported.and_then(FailureReason::from_code) {
         output::line(&format!("{}, so password logins, including the portal, will fail", problem.sentence()));
@@ -264,7 +316,7 @@ fn token_state(reason: &str) -> &str {
     match Reason::from_name(reason) {
         Some(Reason::UsedUp) => "used up",
         Some(Reason::NotYetValid) => "not yet valid",
-        Some(Reason::TokenForbidden) => "forbidden by a policy",
+        Some(Reason::TokenForbidden) => "not allowed here",
         Some(Reason::OutOfScope) => "out of scope",
         _ => reason,
     }
@@ -283,6 +335,22 @@ mod tests {
                 !uncertain
             );
             assert_eq!(describe_last_login(&login).contains("someone else"), uncertain);
+        }
+    }
+
+    #[test]
+    fn the_summary_does_not_contradict_the_applications() {
+        for (reason, application, result, expected) in [
+            ("ready", None, "accepted", "nothing prevents alice"),
+            ("ready", None, "rejected", "apart from the rules of applications"),
+            ("user_forbidden", Some("vpn"), "rejected", "alice cannot log in to vpn"),
+            ("user_forbidden", Some("vpn"), "unknown", "whether alice can log in to vpn is unknown"),
+            ("no_token", Some("vpn"), "accepted", "alice can log in to vpn"),
+        ] {
+            let reply = json!({ "application": application, "applications": [{ "result": result }] });
+            let diagnosis = Diagnosis { reason: reason.into(), user: "alice".into(), ..Diagnosis::default() };
+            let text = Applications::deserialize(reply).unwrap().lines(&diagnosis, None).concat();
+            assert!(text.starts_with(expected), "{text}");
         }
     }
 

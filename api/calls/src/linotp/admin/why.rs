@@ -7,11 +7,14 @@ use tessera_api_http::endpoint_doc::{Doc, Text, USER, optional, value};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::audit::recent::{Unread, newest_rows};
+use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::audit::account::Accounts;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::audit::search::timestamp;
-use tessera_core::decide::login::diagnosis::{Diagnose, DiagnosedToken, Diagnosis, DiagnosisReason};
+use tessera_core::decide::login::diagnosis::{
+    Diagnose, DiagnoseApplications, DiagnosedToken, Diagnosis, DiagnosisReason,
+};
 use tessera_core::decide::protection::status::UnfamiliarAttempts;
 use tessera_node::audit::AuditLogRow;
 
@@ -25,6 +28,9 @@ struct LoginDiagnosisResponse {
     /// `user_forbidden`, `source_blocked`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
     /// `account_disabled`, `account_expired`, `account_locked`, `password_expired` or `password_must_change`.
     reason: &'static str,
+    /// The code that the audit log would show for the rejection, such as `not_in_group`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failure: Option<&'static str>,
     /// Why the directory rejects the user's password: `account_locked`, `password_expired` or
     /// `password_must_change`. This is reported even if logins do not require the password.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -37,6 +43,12 @@ struct LoginDiagnosisResponse {
     /// Settings and policy actions that let unknown users, or users without a token, log in.
     rules: Vec<&'static str>,
     tokens: Vec<Token>,
+    /// The application that `application` or `client` selects. If absent, `reason` ignores the rules of applications.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    application: Option<String>,
+    /// The login at that application, or else at each one in the user's realms.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    applications: Vec<ExpectedLogin>,
     /// The last login in the audit log; `null` if there is none or it is unknown.
     last_login: Option<LastLogin>,
     /// Present if the audit log was not read.
@@ -103,15 +115,20 @@ pub(crate) const WHY: Doc =
         .notes("Tessera extension. `last_login` needs `admin/checkstatus` for the user, or `audit/view`.")
         .with_params(&[
             USER,
-            &[optional(
-                "client",
-                Text,
-                "the address the user logs in from; if omitted, address-specific policies also apply",
-            )],
+            &[
+                optional(
+                    "client",
+                    Text,
+                    "the address the user logs in from; if omitted, address-specific policies also apply",
+                ),
+                optional("application", Text, "the application that the user logs in to"),
+            ],
         ]);
 
 pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
-    let request = Diagnose { user: call.user(), client: call.params.get_owned("client") };
+    let login = Diagnose { user: call.user(), client: call.params.get_owned("client") };
+    let application = call.params.non_empty("application").map(Into::into);
+    let found = call.run(DiagnoseApplications { login, application }).await?;
     let Diagnosis {
         login,
         realm,
@@ -124,19 +141,26 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         accounts,
         protection,
         ..
-    } = call.run(request).await?;
+    } = found.diagnosis;
     let (last_login, unread) = match newest_rows(&call.shared.node, logins, 1).await {
         Ok(mut rows) => (rows.pop(), None),
         Err(unread) => (None, Some(unread)),
     };
     Ok(reply::value(LoginDiagnosisResponse {
         reason: reason.name(),
+        failure: found.failure.map(FailureReason::code),
         former_factor: has_former_factor.then_some(true),
         password_problem: password_problem.map(DiagnosisReason::name),
         user: login,
         realm: realm.map(|realm| realm.to_string()),
         rules,
         tokens: tokens.into_iter().map(Token::from).collect(),
+        application: found.application.map(|name| name.to_string()),
+        applications: found
+            .outcomes
+            .iter()
+            .map(|(name, outcome)| ExpectedLogin::new(Some(name), outcome))
+            .collect(),
         last_login: last_login.map(|row| LastLogin::new(row, &accounts)),
         last_login_unknown: unread.map(UnknownLastLogin::from),
         familiar_networks: protection.familiar_networks.iter().map(ToString::to_string).collect(),
