@@ -5,6 +5,8 @@
 
 mod attempt;
 pub mod overview;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};

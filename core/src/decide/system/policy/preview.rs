@@ -22,6 +22,7 @@ use crate::policy::action_syntax::{RawValue, parse_items};
 use crate::policy::catalogue::access::{READ, SystemRight, WRITE};
 use crate::policy::catalogue::authentication as login;
 use crate::policy::catalogue::authorization::AUTHORIZE;
+use crate::policy::catalogue::enrollment::{AUTOASSIGNMENT, AUTOASSIGNMENT_WITHOUT_PASSWORD, AUTOENROLLMENT};
 use crate::policy::condition::client::RequestClient;
 use crate::policy::condition::user::UserCoverage;
 use crate::policy::masking::action_syntax;
@@ -125,7 +126,7 @@ impl Request for PreviewPolicy {
             Arc::new(configuration.with_policy_changes(&[(name, Some(policy.clone()))].into()));
         let is_system = |policy: &Arc<Policy>| policy.scope == Some(Scope::System);
         let affects_writers = is_system(&policy) || stored.as_ref().is_some_and(is_system);
-        if stored.iter().chain([&policy]).any(|policy| policy.scope.is_some_and(decides_logins)) {
+        if stored.iter().chain([&policy]).any(|policy| affects_logins(policy)) {
             preview.logins = self.compare_logins(cx, &draft_config)?;
         }
         let actions = actions(&policy);
@@ -170,6 +171,12 @@ impl PreviewPolicy {
         }
         Ok(effects)
     }
+}
+
+fn affects_logins(policy: &Policy) -> bool {
+    let automatic = [AUTOASSIGNMENT.name, AUTOASSIGNMENT_WITHOUT_PASSWORD.name, AUTOENROLLMENT.name];
+    policy.scope.is_some_and(decides_logins)
+        || actions(policy).iter().any(|action| automatic.contains(&&**action))
 }
 
 const fn is_user_scope(scope: Scope) -> bool {
