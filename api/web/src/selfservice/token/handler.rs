@@ -23,6 +23,7 @@ impl PortalContext {
             _ if !token.is_finished() => State::Unpaired,
             None if token.codes_left == Some(0) => State::Expired,
             None | Some(UnusableReason::OutOfScope) => State::Ready,
+            Some(UnusableReason::Inactive) if token.row.is_lost() => State::Lost,
             Some(UnusableReason::Inactive) => State::Disabled,
             Some(UnusableReason::Locked) => State::Locked,
             Some(UnusableReason::NotYetValid) => State::NotYetValid,
