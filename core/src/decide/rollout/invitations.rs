@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::job_store::{RECIPIENTS_PER_CHUNK, all_jobs, chunk_key, job_key, read_chunk, read_job, write_job};
 use super::realm_users;
-use super::recipient::revoke_link;
+use super::recipient::{has_open_link, revoke_link};
 use super::status::UserStatus;
 use super::user_list::UserFilter;
 use crate::configuration::Configuration;
@@ -235,6 +235,8 @@ pub struct JobDetails {
     pub job: Arc<InvitationJobV1>,
     /// The logins of the users who could not be invited, with the reasons.
     pub failures: Vec<(Box<str>, InvitationFailure)>,
+    /// False once every link has been used or revoked, so that nobody is left to remind.
+    pub has_open_links: bool,
 }
 
 impl Request for ShowInvitationJob {
@@ -253,7 +255,15 @@ impl Request for ShowInvitationJob {
             let recipients = Arc::unwrap_or_clone(chunk).recipients.into_iter();
             failures.extend(recipients.filter_map(|recipient| Some((recipient.login, recipient.failure?))));
         }
-        Ok(JobDetails { job, failures })
+        let has_open_links = (0..job.chunk_count()).any(|index| {
+            let Some(Record::InvitationRecipients(chunk)) =
+                state.record(&chunk_key(job.id, index)).map(|slot| slot.record)
+            else {
+                return false;
+            };
+            chunk.recipients.iter().any(|recipient| has_open_link(cx, recipient))
+        });
+        Ok(JobDetails { job, failures, has_open_links })
     }
 }
 

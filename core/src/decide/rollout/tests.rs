@@ -114,6 +114,18 @@ impl Site {
 }
 
 #[test]
+fn a_job_knows_when_no_link_is_left() {
+    let mut site = Site::with_started_job(600);
+    let emails = site.send_after(0);
+    assert_eq!(emails.len(), 2);
+    for email in emails {
+        assert!(site.details().has_open_links);
+        site.0.delete(SessionKind::Link.key(&email.otp.expose().split_once("key=").unwrap().1.into()));
+    }
+    assert!(!site.details().has_open_links);
+}
+
+#[test]
 fn methods_are_checked_without_enrolling_anything() {
     use super::method_check::{CheckMethod, MethodProblem};
     use crate::record::TokenType;

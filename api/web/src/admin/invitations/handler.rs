@@ -136,6 +136,7 @@ pub(crate) async fn detail_page(call: Call) -> Result<Reply, Failure> {
         failures: &details.failures,
         now: ctx.now,
         localize: &|at| ctx.timestamp(&call, at),
+        has_open_links: details.has_open_links,
         may_change: may_invite(&ctx, &details.job.realm, details.job.options.token_type),
         confirms_revocation: call.params.text("ask") == Some("revoke"),
         csrf: &ctx.csrf,

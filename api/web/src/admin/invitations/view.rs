@@ -115,6 +115,7 @@ pub(super) struct JobPage<'a> {
     pub(super) failures: &'a [(Box<str>, InvitationFailure)],
     pub(super) now: UnixMillis,
     pub(super) localize: Localize<'a>,
+    pub(super) has_open_links: bool,
     pub(super) may_change: bool,
     pub(super) confirms_revocation: bool,
     pub(super) csrf: &'a str,
@@ -180,8 +181,10 @@ impl JobPage<'_> {
                 dt { (language.say("Started", "Gestartet")) } dd { (time(job.started_at)) }
                 dt { (language.say("Method", "Methode")) } dd { (method_name(language, job.options.token_type)) }
                 @for (label, count) in counts { @if count > 0 { dt { (label) } dd { (language.number(u64::from(count))) } } }
-                @if let Some(at) = job.next_reminder_at() { dt { (language.say("Next reminder", "Nächste Erinnerung")) } dd { (time(at)) } }
-                @if job.phase == JobPhase::Waiting && job.progress.sent > 0 {
+                @if let Some(at) = job.next_reminder_at().filter(|_| self.has_open_links) { dt { (language.say("Next reminder", "Nächste Erinnerung")) } dd { (time(at)) } }
+                @if job.phase == JobPhase::Waiting && !self.has_open_links {
+                    dt { (language.say("Open links", "Offene Links")) } dd { (language.say("None", "Keine")) }
+                } @else if job.phase == JobPhase::Waiting {
                     dt { (language.say("Last link expires", "Letzter Link gültig bis")) } dd { (time(job.links_expire_at)) }
                 }
             }
