@@ -362,3 +362,17 @@ async fn unresponsive_server_is_blocked_after_one_attempt() {
     assert!(matches!(clock.fast_forward_through(resolver.test()).await, Answer::ResolverFailed(_)));
     assert!(unresponsive.was_contacted());
 }
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn connection_test_reports_a_truncated_listing() {
+    let _clock = Clock::stop();
+    for (limits, is_truncated) in [("size=5", true), ("size=5 size.prtotal=unlimited", false)] {
+        let slapd = Slapd::with_changes(&[("size=500 size.prtotal=unlimited", limits)]);
+        let answer = ldap_resolver(&uri(slapd.port), &[]).test().await;
+        let Answer::ResolverTested(ResolverTest::Users { problem, .. }) = answer else {
+            panic!("{answer:?}")
+        };
+        assert_eq!(problem.contains("lists only 5"), is_truncated, "{problem}");
+    }
+}

@@ -160,6 +160,13 @@ impl Slapd {
         Self::start_with(&configuration, &ldif, false)
     }
 
+    /// Like [`Self::start`], with replacements in `slapd.conf`.
+    pub(crate) fn with_changes(changes: &[(&str, &str)]) -> Self {
+        let configuration =
+            changes.iter().fold(CONFIGURATION.to_owned(), |text, (old, new)| text.replace(old, new));
+        Self::start_with(&configuration, &build_ldif(10, 1), false)
+    }
+
     fn start_with(configuration: &str, ldif: &str, with_tls: bool) -> Self {
         require_program("slapd", "-VV");
         let dir = tempfile::tempdir().unwrap();

@@ -1,5 +1,7 @@
 //! Tests a definition against the directory.
 
+use std::time::Duration;
+
 use ldap3::Scope;
 use tessera_core::facts::ResolverTest;
 
@@ -8,21 +10,42 @@ use super::entry::Entry;
 use super::error::DirectoryError;
 use super::{LdapResolver, ad_account, search};
 
+/// Requests no attributes (RFC 4511, 4.5.1.8).
+const NO_ATTRIBUTE: &str = "1.1";
+/// Enough to reach the usual limits, without making the test wait for a large directory.
+const LIMIT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
 impl LdapResolver {
     pub(super) async fn run_test(&self) -> Result<ResolverTest, DirectoryError> {
         let config = self.config();
         let query = self.query(&config.base_dn, Scope::Subtree, config.filters.list_filter(""));
         let mut connection = self.servers.connect_ignoring_backoff().await?;
         let found = search::search_with_limit(&mut connection.ldap, &query, config.size_limit).await?;
-        let problem = if found.entries.is_empty() {
+        let mut problem = if found.entries.is_empty() {
             String::new()
         } else {
             self.test_login_filter(&mut connection.ldap, &found.entries).await?;
             describe_missing_attributes(config, &found.entries)
         };
+        if found.truncated
+            && let Some(count) = self.listing_limit(&mut connection.ldap, query).await
+        {
+            let separator = if problem.is_empty() { "" } else { "; " };
+            problem = format!(
+                "the directory has more users, but lists only {count}; raise its size limit for the bind account{separator}{problem}"
+            );
+        }
         let people = found.entries.into_iter().filter(|entry| !self.status_of(entry).is_system);
         let uids = people.map(|entry| entry.dn).collect();
         Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
+    }
+
+    /// Returns the number of entries after which the directory ends even a paged search.
+    async fn listing_limit(&self, ldap: &mut ldap3::Ldap, query: search::Query<'_>) -> Option<usize> {
+        let query = query.select(&[NO_ATTRIBUTE]);
+        let listing = search::find_all(ldap, &query, self.page_size());
+        let found = tokio::time::timeout(LIMIT_PROBE_TIMEOUT, listing).await.ok()?.ok()?;
+        found.truncated.then_some(found.entries.len())
     }
 
     /// Tries listed users first, because not every filter works with a wildcard. The wildcard covers a filter that admits
