@@ -15,7 +15,7 @@ use super::slapd::{ROOT, Slapd};
 use super::support::TestResolver;
 
 /// Adds an entry over LDAP, so that the server's overlays process it.
-async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
+pub(super) async fn add(slapd: &Slapd, dn: &str, attributes: &[(&str, &[&str])]) {
     let (connection, mut ldap) = LdapConnAsync::new(&uri(slapd.port)).await.unwrap();
     ldap3::drive!(connection);
     ldap.simple_bind(ROOT.0, ROOT.1).await.unwrap().success().unwrap();
