@@ -6,6 +6,7 @@ mod cluster;
 mod config;
 mod consistency;
 pub(crate) mod doctor;
+mod group_list;
 mod impact;
 mod invitations;
 mod leavers;

@@ -30,6 +30,7 @@ const LINOTP_CONTROLLERS: [&str; 14] = [
 /// Tessera's additions under LinOTP's paths.
 const EXTENSIONS: &[&str] = &[
     "/admin/endsessions",
+    "/admin/grouplist",
     "/admin/invite",
     "/admin/invitations/cancel",
     "/admin/invitations/list",

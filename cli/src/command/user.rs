@@ -1,6 +1,7 @@
 //! `tessera user`: list, import and invite users, and end their sessions.
 
 mod end_sessions;
+mod groups;
 mod invitations;
 mod show;
 mod status;
@@ -52,6 +53,11 @@ pub(crate) enum User {
     /// list older than a minute in the background and drops an unused one after an hour.
     #[command(after_help = status::EXAMPLES)]
     Status(status::Status),
+    /// List directory groups with their member counts.
+    ///
+    /// To list a group's members, use `tessera user status --group NAME`.
+    #[command(after_help = "Example:\n  tessera user groups --realm demo")]
+    Groups(groups::Groups),
     /// Email enrollment links to many users.
     #[command(subcommand)]
     Invitations(invitations::Invitations),
@@ -341,6 +347,7 @@ impl User {
         let list = match self {
             Self::List(list) => list,
             Self::Show(show) => return show.run(client, format).await,
+            Self::Groups(groups) => return groups.run(client, format).await,
             Self::Status(status) => return status.run(client, format).await,
             Self::Invitations(invitations) => return invitations.run(client, format).await,
             Self::EndSessions(end) => return end.run(client, format).await,

@@ -10,6 +10,7 @@ use super::admins::{self, api_keys, roles};
 use super::blocked_sources;
 use super::cluster::{backup, join_token, remove, setup, snapshot, status, transfer_leader};
 use super::config;
+use super::group_list;
 use super::impact;
 use super::migration::{self, progress};
 use super::{
@@ -43,6 +44,7 @@ pub(crate) fn routes(table: RouteTable) -> RouteTable {
 
 fn add_rollout_routes(table: RouteTable) -> RouteTable {
     routes! { table;
+        Get "/admin/grouplist", ADMIN_CHECKED_IN_HANDLER => group_list::{list, LIST};
         Get "/admin/userstatus", ADMIN_CHECKED_IN_HANDLER => user_status::{list, LIST};
         Get "/admin/invitations/list", ADMIN_CHECKED_IN_HANDLER => invitations::{list, LIST};
         Get "/admin/invitations/show", ADMIN_CHECKED_IN_HANDLER => invitations::{show, SHOW};

@@ -63,9 +63,10 @@ const READS: [(&str, &str); 18] = [
 ];
 
 /// These wait half a minute for a slow web API.
-const LISTINGS: [(&str, &str); 6] = [
+const LISTINGS: [(&str, &str); 7] = [
     ("/admin/show?filter=/:orphaned:/", "cannot tell"),
     ("/admin/userlist?realm=corp", OUTAGE),
+    ("/admin/grouplist?realm=corp", "\"dir\""),
     ("/admin/userstatus?realm=corp", "\"dir\""),
     ("/monitoring/userinfo?realms=corp", OUTAGE),
     ("/system/leavers/plan", "unavailable"),

@@ -66,6 +66,7 @@ actions! {
         "admin/totp_lookup", OTHER, "TOTP timestamp looked up", "Zeitpunkt eines Codes gesucht";
         "admin/undo/list", OTHER, "Recent token changes viewed", "Letzte Token-Änderungen angesehen";
         "admin/userlist", OTHER, "Users viewed", "Benutzer angesehen";
+        "admin/grouplist", OTHER, "Groups viewed", "Gruppen angesehen";
         "admin/userstatus", OTHER, "Users viewed", "Benutzer angesehen";
         "admin/why", OTHER, "Login diagnosed", "Anmeldung analysiert";
         "admins/keys", OTHER, "API keys viewed", "API-Schlüssel angesehen";
