@@ -98,7 +98,7 @@ test("an LDAP group gets a role, and the help desk cannot take over its members"
   await cluster.call("/system/setRealm", { realm: "corp", resolvers: "ldapresolver.corp" });
   const admin = await open("/manage/administrators", cluster.cookies);
   await admin.press("Assign a role");
-  await admin.fill("Group DN", GROUP);
+  await admin.fill("Group", "owners");
   await admin.press("Owner");
   await admin.press("Save");
   await admin.expectText("has a new role");

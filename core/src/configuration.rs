@@ -10,13 +10,14 @@ use crate::application::Application;
 use crate::facts::API_KEY_RESOLVER_SPEC;
 use crate::facts::ResolverRef;
 use crate::message::Providers;
+use crate::policy::condition::realm::RealmCondition;
 use crate::policy::condition::user::UserCondition;
 use crate::policy::radius_reply::RadiusReply;
 use crate::policy::unknown_realms::KnownRealms;
-use crate::policy::{PolicyChanges, PolicySet};
+use crate::policy::{PolicyChanges, PolicySet, Scope};
 use crate::radius_client::RadiusClientEntry;
 use crate::record::{
-    Channel, IndexKey, Key, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1, SinkV1,
+    Channel, IndexKey, Key, PolicyV1, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1, SinkV1,
 };
 use crate::resolver_name::{ADMIN_REALM, name_from_spec};
 use crate::settings::Settings;
@@ -162,6 +163,25 @@ impl Configuration {
     #[must_use]
     pub fn find_realm(&self, name: &str) -> Option<RealmName> {
         Some(self.canonical_realm(name)).filter(|realm| self.realms.contains_key(realm))
+    }
+
+    /// Returns the resolvers of the users to whom a policy can apply.
+    pub(crate) fn resolvers_for_policy(&self, policy: &PolicyV1) -> Vec<ResolverSpec> {
+        if Scope::find(policy.scope.trim()).is_some_and(Scope::applies_to_administrators) {
+            return self.admin_resolvers().to_vec();
+        }
+        let condition = RealmCondition::parse(&policy.realm.to_lowercase());
+        let realms = self.realms.iter().filter(|(name, _)| condition.specificity(name.as_str()).is_some());
+        let specs: BTreeSet<&ResolverSpec> = realms.flat_map(|(_, realm)| &realm.resolvers).collect();
+        specs.into_iter().cloned().collect()
+    }
+
+    /// Returns the realms in which no user can log in, because `authorize` policies list only other realms' users.
+    pub(crate) fn realms_shut_out(&self) -> BTreeSet<RealmName> {
+        let realms = self.realms.iter().filter(|(name, _)| name.as_str() != ADMIN_REALM);
+        let shut_out =
+            realms.filter(|(name, realm)| self.policies.shuts_out(name.as_str(), &realm.resolvers));
+        shut_out.map(|(name, _)| name.clone()).collect()
     }
 
     /// Returns the resolvers of the admin realm.

@@ -8,7 +8,7 @@ use crate::group::{Group, KnownGroups};
 use crate::text_search::searchable_text;
 use crate::user::{AccountStatus, UserEntry, UserId};
 
-const MEMBER_OF: &str = "memberOf";
+pub(crate) const MEMBER_OF: &str = "memberOf";
 
 /// How current a roster must be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub struct RosterUser {
     pub email: Box<str>,
     mobile: Box<str>,
     phone: Box<str>,
-    ignores_case: bool,
+    pub(crate) ignores_case: bool,
     pub account: AccountStatus,
     /// The groups that the user belongs to, including nested ones.
     pub groups: Vec<Arc<Group>>,

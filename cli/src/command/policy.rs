@@ -103,10 +103,10 @@ pub(crate) struct Set {
     /// Realms the policy applies to, separated by commas [default: *]
     #[arg(long)]
     realm: Option<String>,
-    /// Users or administrators the policy applies to, separated by commas [default: *]
+    /// Users, administrators or `group:NAME` entries the policy applies to, separated by commas [default: *]
     #[arg(long, visible_alias = "admin", value_name = "LOGIN")]
     owner: Option<String>,
-    /// Client addresses, networks or `nas:IDENTIFIER` entries, separated by commas [default: *]
+    /// Client addresses, networks, RADIUS clients or `nas:IDENTIFIER` entries, separated by commas [default: *]
     #[arg(long)]
     client: Option<String>,
     /// When the policy applies, as minute, hour, day, month, weekday and year; empty means always
@@ -448,8 +448,9 @@ impl Check {
             .iter()
             .map(|entry| vec![entry.policy.name.clone(), entry.policy.action.clone(), entry.reason.clone()]);
         output::table(&["NAME", "ACTION", "VERDICT"], rows);
+        let other = if logins.len() > 1 { "other clients" } else { "login" };
         for login in &logins {
-            output::note(&format!("{}: {}", login.application.as_deref().unwrap_or("login"), login.message));
+            output::note(&format!("{}: {}", login.application.as_deref().unwrap_or(other), login.message));
         }
         Ok(())
     }

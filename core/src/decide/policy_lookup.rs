@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use super::directory::{LoginMatch, UserLookup, match_login, user_by_id, user_by_login};
+use super::directory::{LoginMatch, UserLookup, groups, match_login, user_by_id, user_by_login};
 use crate::context::Context;
 use crate::decide::directory::is_deleted;
 use crate::decide::directory::user::{KnownUser, realms_of};
@@ -20,8 +20,8 @@ use crate::policy::condition::client::RequestClient;
 use crate::policy::query::{Lookup, PolicyValue};
 use crate::policy::value::{ActionValue, ValueType, words};
 use crate::policy::{Directory, Identity, NO_REALM, Policy, Scope, Subject};
-use crate::record::{EntryPoint, TokenV1};
-use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of, spec};
+use crate::record::{EntryPoint, GroupV1, TokenV1};
+use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, is_local_admin_resolver, name_of, spec};
 use crate::time_zone::WallTime;
 use crate::user::{Owner, RealmName, ResolverName, UserEntry};
 
@@ -97,6 +97,35 @@ impl Directory for Context<'_> {
         match user_by_login(self, &spec(record.kind, resolver), login)? {
             UserLookup::Entry(entry) if !has_taken_callers_login(self, resolver, &entry) => Ok(Some(entry)),
             UserLookup::Entry(_) | UserLookup::Absent | UserLookup::Unavailable(_) => Ok(None),
+        }
+    }
+
+    fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, excludes: bool) -> Result<bool, Stop> {
+        let configuration = self.view.configuration();
+        let name = group.resolver.as_str();
+        let Some(record) = configuration.resolvers.get(&group.resolver) else { return Ok(false) };
+        let resolver = spec(record.kind, name);
+        let is_own = user.resolver.is_none_or(|own| own == name);
+        let realm = user.realm.and_then(|realm| configuration.realms.get(&RealmName::from(realm)));
+        // Another resolver of the realm may have the same account. A namesake with another ID does not count.
+        let may_be_alias = user.entry.is_some()
+            && user.resolver != Some(LOCAL_ADMIN_RESOLVER)
+            && realm.is_some_and(|realm| realm.resolvers.contains(&resolver));
+        if user.login.is_empty() || !(is_own || may_be_alias) {
+            return Ok(false);
+        }
+        if is_own && let Some(entry) = user.entry {
+            return groups::matches_condition(self, resolver, entry, group, excludes);
+        }
+        match self.find(name, user.login)? {
+            Some(entry) if user.entry.is_none_or(|own| own.user_id == entry.user_id) => {
+                groups::matches_condition(self, resolver, &entry, group, excludes)
+            }
+            None if excludes && self.is_inconclusive(name, user.login)? => {
+                Err(Refusal::Unavailable(format!("failed to check group {} in resolver {name}", group.name))
+                    .into())
+            }
+            Some(_) | None => Ok(false),
         }
     }
 

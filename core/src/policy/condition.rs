@@ -5,6 +5,7 @@ pub mod pattern;
 pub mod realm;
 pub mod time;
 pub mod user;
+pub mod user_list;
 
 /// How specifically a condition matches, in ascending order of precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,7 +21,7 @@ pub enum Specificity {
 }
 
 /// Strips a leading `-` or `!` and returns whether there was one. No space may follow the sign.
-fn split_negation(entry: &str) -> (bool, &str) {
+pub(crate) fn split_negation(entry: &str) -> (bool, &str) {
     match entry.strip_prefix(['-', '!']) {
         Some(rest) => (true, rest),
         None => (false, entry),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::decision::Stop;
+use crate::record::GroupV1;
 use crate::resolver_name::LOCAL_ADMIN_RESOLVER;
 use crate::user::UserEntry;
 
@@ -11,6 +12,12 @@ pub trait Directory {
     /// Looks up a login, which may suspend evaluation to query the resolver. Returns `None` if the resolver is
     /// missing, does not respond or has no such user.
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop>;
+
+    /// Fails if the membership is unknown. If the condition `excludes` members, that includes a group that is missing,
+    /// because a hidden group looks the same.
+    fn is_in_group(&mut self, _user: &Identity<'_>, _group: &GroupV1, _excludes: bool) -> Result<bool, Stop> {
+        Ok(false)
+    }
 
     /// Returns true if [`Self::find`] returned `None` although the resolver may have such a user.
     fn is_inconclusive(&mut self, _resolver: &str, _login: &str) -> Result<bool, Stop> {
@@ -25,6 +32,10 @@ pub(super) struct WatchedDirectory<'a> {
 }
 
 impl Directory for WatchedDirectory<'_> {
+    fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, excludes: bool) -> Result<bool, Stop> {
+        self.inner.is_in_group(user, group, excludes)
+    }
+
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
         let found = self.inner.find(resolver, login)?;
         self.was_inconclusive |= found.is_none() && self.inner.is_inconclusive(resolver, login)?;
@@ -48,9 +59,9 @@ pub struct Identity<'a> {
 /// A condition's text, for exact comparison with a user's name.
 #[derive(Clone, Debug)]
 pub(super) struct LiteralName {
-    original: Box<str>,
+    pub(super) original: Box<str>,
     /// The text in lowercase, for comparison with logins from case-insensitive resolvers.
-    lowercase: Box<str>,
+    pub(super) lowercase: Box<str>,
 }
 
 impl LiteralName {

@@ -14,7 +14,7 @@ pub(crate) enum RoleCommand {
     /// Assign a role, replacing any previous one.
     #[command(after_help = "Examples:\n  tessera admin role set eve --role auditor\n  \
         tessera admin role set --role helpdesk --realm office --resolver corp \\\n    \
-        --group cn=helpdesk,ou=groups,dc=example,dc=com")]
+        --group helpdesk")]
     Set(SetArgs),
     /// Remove a role.
     Remove(HolderArgs),
@@ -49,11 +49,11 @@ impl From<RoleName> for Role {
 pub(crate) struct HolderArgs {
     /// Local administrator; with --resolver, a directory user, or '*' for all
     login: Option<String>,
-    /// Directory group
+    /// Name or DN of a directory group
     ///
-    /// Membership is read from `memberOf`. Tessera does not check that the group exists. If the user cache is on, a
+    /// Membership is read from `memberOf`. An LDAP group is stored by its DN. If the user cache is on, a
     /// change of membership applies when the cache entry expires.
-    #[arg(long, value_name = "DN", requires = "resolver")]
+    #[arg(long, value_name = "GROUP", requires = "resolver")]
     group: Option<String>,
     /// Resolver of the user or group
     #[arg(long, value_name = "NAME")]

@@ -83,7 +83,7 @@ pub fn is_member(
 }
 
 /// Like [`is_member`], for one account. Its entry may save the query.
-pub(crate) fn has_member(
+fn has_member(
     cx: &mut Context<'_>,
     owner: &Owner,
     entry: Option<&UserEntry>,
@@ -101,6 +101,39 @@ pub(crate) fn has_member(
     let hidden =
         groups.iter().find(|group| own.iter().any(|own| own.is_hidden && own.is_called(&group.name)));
     Ok(hidden.map_or(Availability::Available(false), |group| Availability::Unavailable(unreadable(group))))
+}
+
+/// Evaluates a policy's group condition; see [`crate::policy::Directory::is_in_group`].
+pub(crate) fn matches_condition(
+    cx: &mut Context<'_>,
+    resolver: ResolverSpec,
+    entry: &UserEntry,
+    group: &GroupV1,
+    excludes: bool,
+) -> Result<bool, Stop> {
+    let owner = Owner { resolver, user_id: entry.user_id.clone() };
+    let is_member = has_member(cx, &owner, Some(entry), std::slice::from_ref(group))?
+        .needed_to("read the user's groups")?;
+    if !is_member && excludes && !is_readable(cx, group)? {
+        return Err(Refusal::Conflict(format!("failed to apply a policy: {}", unreadable(group))).into());
+    }
+    Ok(is_member)
+}
+
+fn is_readable(cx: &mut Context<'_>, group: &GroupV1) -> Result<bool, Stop> {
+    let configuration = cx.view.configuration();
+    let source =
+        configuration.sources.values().find(|source| name_of(&source.spec) == group.resolver.as_str());
+    let Some(source) = source.filter(|source| has_group_objects(source.definition.kind)) else {
+        return Ok(true);
+    };
+    let answer = cx.ask(Question::GroupIsReadable { resolver: source.clone(), id: group.id.clone() })?;
+    let Answer::Verdict(is_readable) = answer else {
+        return Err(outage::record(cx, &source.spec, answer.resolver_failure())
+            .refusal("read a group")
+            .into());
+    };
+    Ok(*is_readable)
 }
 
 fn unreadable(group: &GroupV1) -> Outage {
@@ -163,7 +196,12 @@ pub fn list(cx: &mut Context<'_>, specs: &[ResolverSpec], freshness: Freshness) 
         list.groups.extend(roster.member_counts.iter().map(|(group, members)| ListedGroup {
             group: stored(spec, group),
             full_name: group.full_name.clone(),
-            reference: group.name.to_string(),
+            // A comma would end the entry in a policy's user column, unless it is part of a DN.
+            reference: if group.name.contains(',') && !group.name.contains('=') {
+                format!("{}/{}", name_of(spec), group.id)
+            } else {
+                group.name.to_string()
+            },
             members: *members,
         }));
     }
@@ -185,14 +223,29 @@ pub fn list(cx: &mut Context<'_>, specs: &[ResolverSpec], freshness: Freshness) 
 pub fn find(cx: &mut Context<'_>, realm: &RealmName, name: &str) -> Result<GroupV1, Stop> {
     let configuration = cx.view.configuration();
     let specs: &[ResolverSpec] = configuration.realms.get(realm).map_or(&[], |realm| &realm.resolvers);
-    find_in(cx, specs, name).map(|(group, _)| group)
+    find_in(cx, specs, name, Freshness::Current).map(|(group, _)| group)
 }
 
-/// Like [`find`], in these resolvers. Lists them again, because a cached ID may be that of a deleted namesake.
+/// Like [`find_in`], for requests that may not have the time to list a large directory. Lists it only if the cached
+/// roster lacks the name, or has a group that was deleted since.
+pub(crate) fn find_existing(
+    cx: &mut Context<'_>,
+    specs: &[ResolverSpec],
+    name: &str,
+) -> Result<(GroupV1, Arc<Group>), Stop> {
+    match find_in(cx, specs, name, Freshness::Cached) {
+        Ok(found) if is_readable(cx, &found.0)? => Ok(found),
+        ask @ Err(Stop::Ask(_)) => ask,
+        Ok(_) | Err(_) => find_in(cx, specs, name, Freshness::Current),
+    }
+}
+
+/// Like [`find`], in these resolvers.
 pub(crate) fn find_in(
     cx: &mut Context<'_>,
     specs: &[ResolverSpec],
     name: &str,
+    freshness: Freshness,
 ) -> Result<(GroupV1, Arc<Group>), Stop> {
     check_length("group", name)?;
     let name = name.trim();
@@ -200,10 +253,10 @@ pub(crate) fn find_in(
         Some((std::slice::from_ref(spec), name.strip_prefix(name_of(spec))?.strip_prefix('/')?))
     });
     let (specs, name) = qualified.unwrap_or((specs, name));
-    prefetch_rosters(cx, specs, Freshness::Current)?;
+    prefetch_rosters(cx, specs, freshness)?;
     let (mut found, mut incomplete) = (Vec::new(), None);
     for spec in specs {
-        let roster = roster(cx, spec, Freshness::Current)?.needed_to(&format!("look up group {name}"))?;
+        let roster = roster(cx, spec, freshness)?.needed_to(&format!("look up group {name}"))?;
         incomplete = incomplete.or(roster.lacks_groups.then_some(spec));
         let usable = roster.member_counts.keys().filter(|group| !(group.is_hidden && roster.lacks_groups));
         let matching = usable.filter(|group| *group.id == *name || group.is_called(name));

@@ -160,7 +160,9 @@ fn look_up(
     };
     let needs_attributes = cx.view.configuration().policies.iter().any(|policy| {
         policy.scope.is_some_and(|scope| scope.applies_to_administrators())
-            && policy.user().is_ok_and(|users| users.attributes().next().is_some())
+            && policy
+                .user()
+                .is_ok_and(|users| users.attributes().next().is_some() || users.groups().next().is_some())
     });
     if is_local_admin_resolver(spec) || (ids.len() > CONCURRENT_LOOKUPS && !needs_attributes) {
         let Availability::Available(users) = users_by_id(cx, spec, ids, None)? else {

@@ -9,6 +9,7 @@ mod effective;
 mod explain;
 mod field_errors;
 mod lost_rights;
+mod names;
 mod preview;
 mod query;
 mod sign_in_lockout;
@@ -143,6 +144,7 @@ impl PolicyWriter {
         enforce: bool,
     ) -> Result<(), Stop> {
         validate_fields(name, &record)?;
+        let record = names::resolve_names(cx, name, record, false)?;
         let record =
             normalize_policy(record).map_err(|error| Refusal::Invalid(format!("policy {name}: {error}")))?;
         let name = PolicyName::from(name);

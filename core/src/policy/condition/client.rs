@@ -66,7 +66,7 @@ impl Entry {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "'{0}' is neither an address such as 10.1.2.3 nor a network such as 10.0.0.0/8, 10.0.0.0/255.0.0.0 or 2001:db8::/32, \
-     nor a NAS-Identifier such as nas:vpn"
+     nor a NAS-Identifier such as nas:vpn, nor a RADIUS client that has an address"
 )]
 pub struct InvalidClient(Box<str>);
 

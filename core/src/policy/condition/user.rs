@@ -3,10 +3,14 @@
 //! Attributes such as groups can have several values. `==` and `~=` match if any value does, and `!=` matches if none
 //! is equal. If a resolver treats logins as case-insensitive, its attribute values are compared case-insensitively too.
 
+mod references;
+
 use super::pattern::{InvalidPattern, Pattern, UnanchoredRegex};
+use super::user_list::{parse_group, split_conditions};
 use super::{Specificity, split_negation};
 use crate::decision::Stop;
 use crate::policy::identity::{Directory, Identity, LiteralName, WatchedDirectory};
+use crate::record::GroupV1;
 use crate::user::UserEntry;
 use crate::user_input::to_nfc;
 
@@ -61,6 +65,7 @@ struct Entry {
 #[derive(Clone, Debug)]
 enum Matcher {
     Selector(Selector),
+    Group(GroupV1),
     Attribute { selector: Option<Selector>, attribute: Box<str>, test: AttributeTest },
 }
 
@@ -225,6 +230,9 @@ impl Selector {
 
 impl Matcher {
     fn parse(text: &str) -> Result<Self, InvalidUser> {
+        if let Some(group) = parse_group(text) {
+            return Ok(Self::Group(group));
+        }
         let Some((selector, rest)) = text.split_once('#') else {
             return Selector::parse(text).map(Self::Selector);
         };
@@ -239,12 +247,18 @@ impl Matcher {
             Self::Selector(selector) | Self::Attribute { selector: Some(selector), .. } => {
                 selector.rules_out(identity)
             }
-            Self::Attribute { selector: None, .. } => false,
+            Self::Group(_) | Self::Attribute { selector: None, .. } => false,
         }
     }
 
-    fn matches(&self, identity: &Identity<'_>, directory: &mut dyn Directory) -> Result<bool, Stop> {
+    fn matches(
+        &self,
+        identity: &Identity<'_>,
+        directory: &mut dyn Directory,
+        excludes: bool,
+    ) -> Result<bool, Stop> {
         let (selector, attribute, test) = match self {
+            Self::Group(group) => return directory.is_in_group(identity, group, excludes),
             Self::Selector(selector) => return selector.matches(identity, directory),
             Self::Attribute { selector, attribute, test } => (selector, attribute, test),
         };
@@ -327,6 +341,7 @@ impl UserCondition {
             | Matcher::Attribute { selector: Some(Selector::Resolver { resolver, .. }), .. } => {
                 Some(&**resolver)
             }
+            Matcher::Group(group) => Some(group.resolver.as_str()),
             Matcher::Selector(_) | Matcher::Attribute { .. } => None,
         })
     }
@@ -334,7 +349,7 @@ impl UserCondition {
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
         self.entries.iter().filter_map(|entry| match &entry.form {
             Matcher::Attribute { attribute, .. } => Some(&**attribute),
-            Matcher::Selector(_) => None,
+            Matcher::Group(_) | Matcher::Selector(_) => None,
         })
     }
 
@@ -344,7 +359,7 @@ impl UserCondition {
             Matcher::Selector(Selector::Login(LoginPart::Like { case_sensitive: written, .. })) => {
                 written.is_literal()
             }
-            Matcher::Selector(_) | Matcher::Attribute { .. } => false,
+            Matcher::Group(_) | Matcher::Selector(_) | Matcher::Attribute { .. } => false,
         };
         let matches_all_users =
             |entry: &Entry| matches!(entry.form, Matcher::Selector(Selector::Login(LoginPart::Any)));
@@ -393,9 +408,13 @@ impl UserCondition {
             let is_match = match (when_unknown, entry.negated) {
                 (WhenUnknown::Include, false) | (WhenUnknown::Exclude, true) => {
                     let mut watched = WatchedDirectory { inner: &mut *directory, was_inconclusive: false };
-                    entry.form.matches(identity, &mut watched)? || watched.was_inconclusive
+                    entry.form.matches(identity, &mut watched, true)? || watched.was_inconclusive
                 }
-                _ => entry.form.matches(identity, directory)?,
+                _ => entry.form.matches(
+                    identity,
+                    directory,
+                    entry.negated && when_unknown != WhenUnknown::Include,
+                )?,
             };
             if !is_match {
                 continue;
@@ -425,49 +444,6 @@ pub(crate) fn with_resolver_renamed(list: &str, old: &str, new: &str) -> Option<
     (after != before).then(|| after.join(", "))
 }
 
-/// Splits a list into conditions.
-///
-/// Commas also occur in distinguished names such as `cn=vpn,ou=groups,dc=example`. If a value contains `=`, subsequent
-/// items that look like DN components are treated as part of it. This is safe because logins never have that form.
-fn split_conditions(list: &str) -> Vec<&str> {
-    let mut found = Vec::new();
-    let (mut rest, mut end, mut piece) = (list, 0, "");
-    let mut in_dn = false;
-    for next in list.split(',') {
-        let continues_dn = in_dn && (is_dn_component(next) || piece.ends_with('\\'));
-        if end > 0 && !continues_dn {
-            let (condition, remaining) = rest.split_at_checked(end - 1).unwrap_or((rest, ""));
-            found.push(condition.trim());
-            (rest, end) = (remaining.strip_prefix(',').unwrap_or_default(), 0);
-        }
-        if end == 0 {
-            in_dn = compares_with_dn(next);
-        }
-        (end, piece) = (end + next.len() + 1, next);
-    }
-    found.push(rest.trim());
-    found.retain(|condition| !condition.is_empty());
-    found
-}
-
-/// Returns true if a condition compares an attribute with something like `cn=vpn`.
-fn compares_with_dn(condition: &str) -> bool {
-    let test = condition.split_once('#').map_or("", |(_, test)| test);
-    ["==", "!=", "~="]
-        .iter()
-        .find_map(|operator| test.split_once(operator))
-        .is_some_and(|(_, value)| value.contains('='))
-}
-
-/// Returns true if `text` looks like `ou=groups`.
-fn is_dn_component(text: &str) -> bool {
-    text.split_once('=').is_some_and(|(kind, _)| {
-        let kind = kind.trim();
-        !kind.is_empty()
-            && kind.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.'))
-    })
-}
-
 impl Entry {
     /// Returns the specificity of an entry that is known to match.
     fn specificity(&self, identity: &Identity<'_>) -> Specificity {
@@ -476,7 +452,7 @@ impl Entry {
         }
         match self.form {
             Matcher::Selector(Selector::Login(LoginPart::Any)) => Specificity::Wildcard,
-            Matcher::Selector(_) | Matcher::Attribute { .. } => Specificity::Pattern,
+            Matcher::Group(_) | Matcher::Selector(_) | Matcher::Attribute { .. } => Specificity::Pattern,
         }
     }
 }

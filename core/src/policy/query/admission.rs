@@ -8,6 +8,7 @@ use crate::policy::condition::Specificity;
 use crate::policy::condition::user::UserCoverage;
 use crate::policy::set::{Policy, PolicySet};
 use crate::resolver_name::ADMIN_REALM;
+use crate::user::ResolverSpec;
 
 /// The result of the `authorize` policies for one login.
 #[derive(Clone, Copy, Debug)]
@@ -19,6 +20,17 @@ pub enum Authorization<'s> {
 }
 
 impl PolicySet {
+    /// Returns true if policies allow only certain logins, and none of them covers this realm.
+    pub(crate) fn shuts_out(&self, realm: &str, resolvers: &[ResolverSpec]) -> bool {
+        let policies = self.candidates(AUTHORIZE.scope, Some(AUTHORIZE.name));
+        policies.iter().any(|policy| policy.sets_action(AUTHORIZE.name).unwrap_or(true))
+            && !policies.iter().any(|policy| {
+                policy.grants(AUTHORIZE.name)
+                    && policy.realm.specificity(realm).is_some()
+                    && policy.user.as_ref().is_ok_and(|users| users.may_match_in(resolvers))
+            })
+    }
+
     /// Applies the `authorize` policies. Only those that name the admin realm can reject an administrator's sign-in.
     pub fn authorize(
         &self,

@@ -27,6 +27,7 @@ use crate::admin::flash::Flash;
 use crate::admin::settings::view::Tab;
 use crate::admin::tokens::row::full_name;
 use crate::components::form::problem_text;
+use crate::components::group_picker::GroupPicker;
 use crate::components::role::holder_label;
 use crate::layout::Section;
 
@@ -157,6 +158,9 @@ async fn render_page(
         && locals.iter().all(|local| local.login != username);
     let roles = if show_lists { call.run_as_action("admins/roles", ListRoles).await? } else { Vec::new() };
     let mut form = RoleForm::read(&call.params, &call.shared.node.configuration());
+    if matches!(dialog, Dialog::DirectoryRole) {
+        form.groups = GroupPicker::load(call, "").await;
+    }
     let holder = form.holder.parse().ok().filter(|_| problem.is_none());
     if let Some(entry) = roles.iter().find(|entry| Some(&entry.holder) == holder.as_ref()) {
         form.preselect(entry);

@@ -12,6 +12,7 @@ use tessera_core::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER};
 
 use crate::components::field;
 use crate::components::form::{checkbox, dropdown, text};
+use crate::components::group_picker::GroupPicker;
 use crate::components::role::role_label;
 
 const ALL_REALMS: &str = "*";
@@ -19,6 +20,7 @@ const ALL_REALMS: &str = "*";
 #[derive(Clone, Debug)]
 pub(crate) struct RoleForm {
     pub(super) holder: HolderParams,
+    pub(super) groups: GroupPicker,
     role: Option<Role>,
     realms: Vec<String>,
     available_realms: Vec<String>,
@@ -30,6 +32,7 @@ impl RoleForm {
         let realms = configuration.realms.keys().map(ToString::to_string);
         let resolvers = configuration.resolvers.keys().map(ToString::to_string);
         Self {
+            groups: GroupPicker::default(),
             holder: holder(params),
             role: Role::ASSIGNABLE.into_iter().find(|role| params.text("role") == Some(role.name())),
             realms: params.list("realms"),
@@ -91,16 +94,12 @@ impl RoleForm {
         let HolderParams { username, group, resolver, .. } = &self.holder;
         let options: Vec<(&str, &str)> =
             self.available_resolvers.iter().map(|name| (&**name, &**name)).collect();
-        let example = language.say(
-            "For example cn=helpdesk,ou=groups,dc=example,dc=com",
-            "Zum Beispiel cn=helpdesk,ou=groups,dc=example,dc=com",
-        );
         let alternative = language
             .say("For a single user instead of a group.", "Für einen einzelnen Benutzer statt einer Gruppe.");
         html! {
             (field("resolver", "Resolver", "", None, &dropdown("resolver", &options, resolver.as_deref().unwrap_or_default())))
-            (field("group", language.say("Group DN", "Gruppen-DN"), example, None,
-                &text("group", "text", group.as_deref().unwrap_or_default())))
+            (field("group", language.say("Group", "Gruppe"), "", None,
+                &self.groups.input(language, "group", group.as_deref().unwrap_or_default(), "")))
             (field("username", language.say("Username", "Benutzername"), alternative, None,
                 &text("username", "text", username.as_deref().unwrap_or_default())))
         }

@@ -2,6 +2,7 @@
 
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::policy::condition::user_list::with_group_names;
 
 use super::model::Policy;
 use crate::components::role::holder_label;
@@ -89,9 +90,10 @@ pub(crate) fn summarize(language: Language, policy: &Policy) -> String {
         (true, false) => language.say("all users", "alle Benutzer").to_owned(),
         (true, true) => language.say("every administrator", "alle Administratoren").to_owned(),
         (false, _) if user.is_empty() => language.say("no users", "keine Benutzer").to_owned(),
-        (false, _) => {
-            policy.role.as_ref().map_or_else(|| user.clone(), |role| holder_label(language, &role.holder))
-        }
+        (false, _) => policy
+            .role
+            .as_ref()
+            .map_or_else(|| with_group_names(user), |role| holder_label(language, &role.holder)),
     };
     let show_realm = !is_wildcard(realm) && (!is_for_admins || scope == "admin");
     if show_realm {

@@ -79,7 +79,8 @@ pub(super) fn other_policies(
         Holder::Group { group, .. } => ("", [(GROUP_ATTRIBUTE.to_owned(), group.clone())].into()),
         Holder::Resolver(_) => ("", BTreeMap::new()),
     };
-    let entry = UserEntry::new(login.into(), login.to_owned(), groups);
+    let mut entry = UserEntry::new(login.into(), login.to_owned(), groups);
+    entry.groups.is_complete = true;
     let identity = Identity {
         login,
         lowercase_login: None,

@@ -5,12 +5,15 @@ use std::sync::Arc;
 
 use crate::configuration::Configuration;
 use crate::context::Context;
+use crate::decide::directory::groups::find_existing;
+use crate::decide::directory::roster_search::roster;
 use crate::decide::directory::{UserLookup, user_by_login};
 use crate::decision::{Refusal, Stop, required};
 use crate::policy::condition::user::UserCondition;
 use crate::policy::role::{Holder, Role};
 use crate::record::{Key, ResolverKind};
 use crate::resolver_name::{LOCAL_ADMIN_RESOLVER, spec};
+use crate::roster::Freshness;
 use crate::user::{RealmName, ResolverName, ResolverSpec, UserEntry};
 
 const NAME_BYTES_MAX: usize = 1024;
@@ -105,19 +108,25 @@ impl HolderParams {
     pub(super) fn find(&self, cx: &mut Context<'_>) -> Result<(Holder, Option<Arc<UserEntry>>), Stop> {
         let configuration = cx.view.configuration();
         let mut holder = self.parse()?;
+        if let Holder::Group { resolver, group } = &mut holder {
+            let own = find_resolver(&configuration, resolver)?;
+            let is_ldap_name = own == spec(ResolverKind::Ldap, resolver) && !group.contains('=');
+            if is_ldap_name || group.starts_with(&format!("{resolver}/")) {
+                *group = member_of_value(cx, &own, group)?;
+            }
+        }
         let condition = holder.condition();
         let mut user = None;
         let exists = match &mut holder {
             Holder::Local(login) => cx.view.get(&Key::Admin(login.as_str().into())).is_some(),
             Holder::ApiKey(name) => cx.view.get(&Key::ApiKey(name.as_str().into())).is_some(),
             Holder::Resolver(resolver) => find_resolver(&configuration, resolver).map(|_| true)?,
-            Holder::Group { resolver, group } => {
-                let is_ldap = find_resolver(&configuration, resolver)? == spec(ResolverKind::Ldap, resolver);
+            Holder::Group { resolver, .. } => {
+                find_resolver(&configuration, resolver)?;
                 // Text such as `cn=a,*` would add a second entry to the user column.
                 let is_one_entry = UserCondition::parse(&condition).is_ok_and(|users| users.has_one_entry());
-                if !is_one_entry || (is_ldap && !group.contains('=')) {
-                    let problem =
-                        "expected the DN of one group, such as cn=helpdesk,ou=groups,dc=example,dc=com";
+                if !is_one_entry {
+                    let problem = "expected the name or DN of one group";
                     return Err(Refusal::invalid("group", problem).into());
                 }
                 true
@@ -140,6 +149,21 @@ impl HolderParams {
         };
         if exists { Ok((holder, user)) } else { Err(Refusal::NotFound(format!("{holder} not found")).into()) }
     }
+}
+
+/// Looks up a group. Fails if its members would not get the role, because their `memberOf` omits it.
+fn member_of_value(cx: &mut Context<'_>, spec: &ResolverSpec, name: &str) -> Result<String, Stop> {
+    let (_, group) = find_existing(cx, std::slice::from_ref(spec), name)?;
+    let roster = roster(cx, spec, Freshness::Cached)?.needed_to("list the group's members")?;
+    let mut members = roster.users().iter().filter(|user| user.groups.contains(&group)).peekable();
+    if members.peek().is_some()
+        && !members.any(|user| user.member_of.iter().any(|own| own.full_name == group.full_name))
+    {
+        let problem =
+            format!("roles need memberOf, which the directory does not set for the members of {name}");
+        return Err(Refusal::invalid("group", problem).into());
+    }
+    Ok(group.full_name.to_string())
 }
 
 pub(super) fn find_resolver(configuration: &Configuration, name: &str) -> Result<ResolverSpec, Refusal> {

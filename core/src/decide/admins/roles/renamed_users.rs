@@ -7,6 +7,7 @@ use super::{bindings, store};
 use crate::context::Context;
 use crate::decide::directory::{UserLookup, user_by_id, user_by_login};
 use crate::decision::{Refusal, Stop};
+use crate::group::Group;
 use crate::policy::PolicySet;
 use crate::policy::role::{Assignment, Holder};
 use crate::record::BoundAccount;
@@ -36,6 +37,22 @@ fn unavailable(holder: &Holder) -> Stop {
 pub(super) fn names_of(cx: &mut Context<'_>, holder: &Holder) -> Result<BTreeSet<Holder>, Stop> {
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
+    if let Holder::Group { resolver, group: name } = holder
+        && policies.for_holder(holder).next().is_none()
+    {
+        let holders = policies.roles().into_keys().map(|role| role.holder.clone());
+        let named: BTreeSet<Holder> = holders
+            .filter(|other| matches!(other, Holder::Group { resolver: own, group } if own == resolver && Group::new(group, group).is_called(name)))
+            .collect();
+        if named.len() > 1 {
+            return Err(Refusal::invalid(
+                "group",
+                format!("several groups called {name} have a role; use the DN"),
+            )
+            .into());
+        }
+        return Ok(named);
+    }
     if !matches!(holder, Holder::User { .. })
         || policies.for_holder(holder).next().is_some()
         || bound_roles(policies, holder.resolver()).is_empty()

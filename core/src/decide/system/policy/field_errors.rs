@@ -1,7 +1,10 @@
 //! Collects all validation errors in a policy, by field. `setPolicy` reports only the first.
 
+use super::names::resolve_names;
 use super::{NAME_BYTES_MAX, is_valid_name};
 use crate::configuration::Configuration;
+use crate::context::Context;
+use crate::decision::{Refusal, Stop};
 use crate::policy::condition::time;
 use crate::policy::validate::{check_action, normalize_active};
 use crate::policy::{ColumnError, Policy, Scope};
@@ -27,10 +30,31 @@ pub struct PolicyFieldError {
     pub reason: String,
 }
 
+/// Like [`validate_policy`], after looking up the names of groups and RADIUS clients.
+pub(super) fn validate_draft(
+    cx: &mut Context<'_>,
+    name: &PolicyName,
+    record: PolicyV1,
+    is_new: bool,
+) -> Result<(PolicyV1, Vec<PolicyFieldError>), Stop> {
+    let configuration = cx.view.configuration();
+    let reason = match resolve_names(cx, name.as_str(), record.clone(), true) {
+        Ok(resolved) => return Ok(validate_policy(&configuration, name, resolved, is_new)),
+        Err(Stop::Refuse(Refusal::InvalidParameter { problem, .. } | Refusal::Unavailable(problem))) => {
+            problem
+        }
+        Err(stop) => return Err(stop),
+    };
+    let (record, mut problems) = validate_policy(&configuration, name, record, is_new);
+    problems.retain(|problem| !matches!(problem.field, PolicyField::User | PolicyField::Client));
+    problems.push(PolicyFieldError { field: PolicyField::User, reason });
+    Ok((record, problems))
+}
+
 /// Normalizes a policy as far as possible and returns it with its validation errors.
 ///
 /// An unknown realm is an error only if the realm field was edited, since existing policies may name deleted realms.
-pub(super) fn validate_policy(
+fn validate_policy(
     configuration: &Configuration,
     name: &PolicyName,
     mut record: PolicyV1,

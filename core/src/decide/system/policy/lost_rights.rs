@@ -41,6 +41,7 @@ impl Request for PreviewLostRights {
         let mut changes: PolicyChanges = self.deleted.iter().map(|name| (name.trim().into(), None)).collect();
         for (name, record) in imported.into_iter().flatten().chain(saved) {
             super::validate_fields(&name, &record)?;
+            let record = super::names::resolve_names(cx, &name, record, false)?;
             let invalid = |problem: String| Refusal::Invalid(format!("policy {name}: {problem}"));
             let record = normalize_policy(record).map_err(|error| invalid(error.to_string()))?;
             let policy = Policy::compile(PolicyName::from(name.as_str()), Arc::new(record));

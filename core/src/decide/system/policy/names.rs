@@ -1,0 +1,90 @@
+//! Replaces the names of groups and RADIUS clients in a policy with the conditions that are stored.
+
+use std::sync::Arc;
+
+use crate::configuration::Configuration;
+use crate::context::{APPLICATIONS_LEVEL, Context, format_level};
+use crate::decide::directory::groups::{find_existing, find_in};
+use crate::decision::{Refusal, Stop};
+use crate::group::Group;
+use crate::policy::condition::client::ClientCondition;
+use crate::policy::condition::split_negation;
+use crate::policy::condition::user::UserCondition;
+use crate::policy::condition::user_list::{format_group, group_label, split_conditions, typed_group};
+use crate::record::{GroupV1, PolicyV1};
+use crate::roster::{Freshness, MEMBER_OF};
+use crate::user::PolicyName;
+
+/// A live preview runs on every keystroke, so it must not list a directory again for each unknown name.
+pub(super) fn resolve_names(
+    cx: &mut Context<'_>,
+    name: &str,
+    mut record: PolicyV1,
+    is_live_preview: bool,
+) -> Result<PolicyV1, Stop> {
+    let configuration = cx.view.configuration();
+    if ClientCondition::parse(&record.client).is_err() {
+        let entries = record.client.split(',').map(str::trim);
+        let entries =
+            entries.map(|entry| client_addresses(&configuration, entry).unwrap_or_else(|| entry.to_owned()));
+        record.client = entries.collect::<Vec<_>>().join(", ").into();
+    }
+    let entries = split_conditions(&record.user);
+    if entries.iter().copied().any(|entry| typed_group(entry).is_some()) {
+        let specs = configuration.resolvers_for_policy(&record);
+        let mut resolved = Vec::new();
+        for entry in entries {
+            let Some(typed) = typed_group(entry) else {
+                resolved.push(entry.to_owned());
+                continue;
+            };
+            let kept = stored_group(&configuration, name, typed);
+            let text = match kept.filter(|group| specs.iter().any(|spec| spec.resolver() == group.resolver)) {
+                Some(group) => format_group(&group),
+                None if is_live_preview => condition(&find_in(cx, &specs, typed, Freshness::BestEffort)?),
+                None => condition(&find_existing(cx, &specs, typed)?),
+            };
+            let text = text.ok_or_else(|| {
+                Refusal::invalid("user", format!("the ID of group {typed} cannot be used in a policy"))
+            })?;
+            resolved.push(format!("{}{text}", sign(entry)));
+        }
+        record.user = resolved.join(", ").into();
+    }
+    // An older node would find no members, and so ignore an exclusion.
+    if UserCondition::parse(&record.user).is_ok_and(|users| users.groups().next().is_some())
+        && format_level(cx) < APPLICATIONS_LEVEL
+    {
+        return Err(Refusal::invalid("user", "groups can be named once all nodes run this version").into());
+    }
+    Ok(record)
+}
+
+/// A hidden group has no ID to follow, and only `memberOf` shows its members.
+fn condition((stored, group): &(GroupV1, Arc<Group>)) -> Option<String> {
+    let by_id = format_group(stored)?;
+    Some(if group.is_hidden { format!("{}:#{MEMBER_OF} == {}", stored.resolver, stored.id) } else { by_id })
+}
+
+fn sign(entry: &str) -> &'static str {
+    if split_negation(entry).0 { "!" } else { "" }
+}
+
+/// Saving a policy again, for example from a file, must not move it to a new group of the same name.
+fn stored_group(configuration: &Configuration, policy: &str, name: &str) -> Option<GroupV1> {
+    let users = configuration.policies.get(&PolicyName::from(policy))?.user().ok()?;
+    let label = group_label(name).to_lowercase();
+    let mut namesakes = users.groups().filter(|group| group.name.to_lowercase() == label);
+    namesakes.next().filter(|_| namesakes.next().is_none()).cloned()
+}
+
+/// Returns `None` unless the entry names a RADIUS client that has addresses.
+fn client_addresses(configuration: &Configuration, entry: &str) -> Option<String> {
+    ClientCondition::parse(entry).err()?;
+    let client =
+        configuration.radius_clients.iter().find(|client| client.name.as_str() == split_negation(entry).1)?;
+    let nas = client.options.nas_identifier.as_ref().map(|nas| format!(" nas:{nas}")).unwrap_or_default();
+    let entries: Vec<String> =
+        client.addresses().iter().map(|address| format!("{}{address}{nas}", sign(entry))).collect();
+    (!entries.is_empty() && !nas.contains(',')).then(|| entries.join(", "))
+}
