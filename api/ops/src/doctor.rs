@@ -5,6 +5,7 @@ pub mod audit_log;
 pub mod cache;
 mod cluster;
 mod leavers;
+pub mod logins;
 mod member;
 mod policy;
 mod provider;
@@ -34,6 +35,8 @@ pub enum AffectedObject {
     Node,
     Cluster,
     Provider,
+    Application,
+    Realm,
 }
 
 /// A localised finding.
@@ -55,6 +58,7 @@ pub fn count_serious(findings: &[Finding]) -> usize {
 /// Describes a finding for the API and the admin UI.
 pub fn describe(finding: &Finding, language: Language) -> Description {
     match finding {
+        Finding::Login(problem) => logins::describe(language, problem),
         Finding::PassOnUserNotFound => access::describe_pass_on_user_not_found(language),
         Finding::PassOnUserNoToken => access::describe_pass_on_no_token(language),
         Finding::Policy { name, risk, actions, has_no_other_actions, shared_resolver: shared } => {

@@ -82,11 +82,9 @@ fn each_printed_fix_removes_its_finding() {
     assert_eq!((exit_code, codes(&findings)), (Some(1), expected.clone()));
     let text = shell.command("tessera doctor");
     assert_eq!(text.status.code(), Some(1));
-    for line in [
-        "SERIOUS passthru\n  Policy a (passthru) lets",
-        "\n    tessera policy delete a\n",
-        "\nwarning plain_http\n",
-    ] {
+    for line in
+        ["SERIOUS passthru\n  Policy a lets", "\n    tessera policy delete a\n", "\nwarning plain_http\n"]
+    {
         assert!(stdout(&text).contains(line), "{line}: {}", stdout(&text));
     }
 

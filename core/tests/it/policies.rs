@@ -15,6 +15,7 @@ mod failover;
 mod first_login;
 mod forward;
 mod gettoken;
+mod groups;
 mod guards;
 mod key_counters;
 mod leavers;

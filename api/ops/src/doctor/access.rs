@@ -48,18 +48,18 @@ pub(crate) fn describe_safe_default(language: Language, setting: SafeDefault) ->
         ),
         SafeDefault::PasskeyOrigins => (
             language.say(
-                "passkeys are accepted from every site under the domain in fido2_rp_id",
-                "Passkeys werden von jeder Website unterhalb der Domain in fido2_rp_id akzeptiert",
+                "passkeys are accepted from every site under their domain",
+                "Passkeys werden von jeder Website unterhalb ihrer Domain akzeptiert",
             ),
             language.say(
-                "List your login pages in the fido2_origins policy action, then turn the setting on.",
-                "Tragen Sie Ihre Anmeldeseiten in der Aktion fido2_origins ein und aktivieren Sie dann die Einstellung.",
+                "List your login pages in the `fido2_origins` policy action, then turn the setting on.",
+                "Tragen Sie Ihre Anmeldeseiten in der Aktion `fido2_origins` ein und aktivieren Sie dann die Einstellung.",
             ),
         ),
         SafeDefault::AdminTokenPin => (
             language.say(
-                "an otppin policy for all realms also applies to administrators",
-                "Eine otppin-Richtlinie für alle Realms gilt auch für Administratoren",
+                "a policy that replaces the token PIN in all realms also applies to administrators",
+                "Eine Richtlinie, die die Token-PIN in allen Realms ersetzt, gilt auch für Administratoren",
             ),
             language.say(
                 "Make sure that administrators know their own token PINs, then turn the setting on.",
@@ -128,13 +128,13 @@ pub(crate) fn describe_mfa_overridden(
         names: names(&[policy]),
         message: say!(
             language,
-            "Policy {policy} overrides mfa_login for administrators: {listed}.",
-            "Die Richtlinie {policy} hebt mfa_login für Administratoren auf: {listed}."
+            "Policy {policy} waives the second factor for administrators: {listed}.",
+            "Die Richtlinie {policy} hebt den zweiten Faktor für Administratoren auf: {listed}."
         ),
         fix: say!(
             language,
-            "Turn mfa_login on in that policy, or delete the policy.",
-            "Schalten Sie mfa_login in dieser Richtlinie ein, oder löschen Sie die Richtlinie."
+            "Require a second factor in that policy, or delete the policy.",
+            "Verlangen Sie in dieser Richtlinie einen zweiten Faktor, oder löschen Sie die Richtlinie."
         ),
         command: None,
     }
@@ -162,10 +162,10 @@ pub(crate) fn describe_tokenless_admins(language: Language, administrators: &Adm
         Administrators::InResolver { .. } => {
             let fix = say!(
                 language,
-                "Enroll a token for each user in `tessera user list --realm {ADMIN_REALM} --without-token`, or limit the \
-                 resolver to administrators.",
-                "Richten Sie für jeden Benutzer aus `tessera user list --realm {ADMIN_REALM} --without-token` ein Token \
-                 ein, oder beschränken Sie den Resolver auf Administratoren."
+                "Enroll a token for each holder in `tessera admin role list`. To find a group's members, run `tessera user \
+                 status --realm {ADMIN_REALM} --status not_enrolled --group NAME`. Without roles, all of the resolver's users count.",
+                "Richten Sie für alle aus `tessera admin role list` ein Token ein. Die Mitglieder einer Gruppe zeigt `tessera user \
+                 status --realm {ADMIN_REALM} --status not_enrolled --group NAME`. Ohne Rollen zählen alle Benutzer des Resolvers."
             );
             (fix, None)
         }

@@ -21,13 +21,8 @@ impl RiskyPolicy<'_> {
         risk: &PolicyRisk,
         shared: Option<&SharedResolver>,
     ) -> Description {
-        let (name, actions, effect) =
-            (self.name, self.actions.join(", "), describe_risk_effect(language, risk));
-        let mut message = say!(
-            language,
-            "Policy {name} ({actions}) {effect}.",
-            "Die Richtlinie {name} ({actions}) {effect}."
-        );
+        let (name, effect) = (self.name, describe_risk_effect(language, risk));
+        let mut message = say!(language, "Policy {name} {effect}.", "Die Richtlinie {name} {effect}.");
         if let Some(SharedResolver { policy_realm, other_realm: other }) = shared {
             message.push_str(&say!(
                 language,
@@ -49,15 +44,17 @@ impl RiskyPolicy<'_> {
             let command = format!("tessera policy set {new_policy} --scope selfservice --action mfa_login");
             return (fix.to_owned(), Some(command));
         }
+        let actions = self.actions.join(", ");
         // Never suggest deleting such a policy: a scope without policies is open to all administrators.
         if *risk == PolicyRisk::NoEffect {
-            let fix = language.say(
-                "Correct or remove these values. To withhold an action, exclude the users from the policies that \
+            let fix = say!(
+                language,
+                "Correct or remove `{actions}`. To withhold an action, exclude the users from the policies that \
                  turn it on, as in `*, !bob`.",
-                "Korrigieren oder entfernen Sie diese Werte. Um eine Aktion zu entziehen, nehmen Sie die Benutzer \
+                "Korrigieren oder entfernen Sie `{actions}`. Um eine Aktion zu entziehen, nehmen Sie die Benutzer \
                  aus den Richtlinien aus, die sie einschalten, etwa mit `*, !bob`.",
             );
-            return (fix.to_owned(), None);
+            return (fix, None);
         }
         let is_rollout = matches!(
             risk,
@@ -78,11 +75,10 @@ impl RiskyPolicy<'_> {
                 Some(command),
             );
         }
-        let actions = self.actions.join(", ");
         let fix = say!(
             language,
-            "Remove {actions} from the policy's actions{condition}.",
-            "Entfernen Sie {actions} aus den Aktionen der Richtlinie{condition}."
+            "Remove `{actions}` from the policy's actions{condition}.",
+            "Entfernen Sie `{actions}` aus den Aktionen der Richtlinie{condition}."
         );
         (fix, None)
     }
@@ -112,8 +108,8 @@ const fn describe_risk_effect(language: Language, risk: &PolicyRisk) -> &'static
             "erlaubt Benutzern ohne Token die Anmeldung am Self-Service allein mit dem Passwort",
         ),
         PolicyRisk::EnrollmentWithoutMfa { .. } => language.say(
-            "lets users enroll their first token with only a password, because self-service has no mfa_login",
-            "verlangt für das erste Token nur das Passwort, weil mfa_login im Self-Service nicht gesetzt ist",
+            "lets users enroll their first token with only a password, because self-service asks for no second factor",
+            "verlangt für das erste Token nur das Passwort, weil der Self-Service keinen zweiten Faktor abfragt",
         ),
         PolicyRisk::StepUpDisabled { has_mfa_login: false } => language.say(
             "lets users change their tokens with only a password",

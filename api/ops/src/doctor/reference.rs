@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use tessera_api_http::language::Language;
 use tessera_core::audit::AuditProblem;
 use tessera_core::decide::system::doctor::{
-    Administrators, AffectedTokens, Certificate, Finding, MemberProblem, PolicyRisk, SafeDefault,
+    Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
+    SafeDefault,
 };
 use tessera_core::fields::ignored_settings::{IgnoredSetting, Reason};
 use tessera_core::policy::role::Holder;
@@ -79,6 +80,31 @@ fn policies() -> Vec<Example> {
             "A self-service policy sets SHA-256, SHA-512, 8 digits or 60 seconds.",
         ),
     ]
+}
+
+fn logins() -> Vec<Example> {
+    let examples = [
+        (
+            LoginProblem::OneFactor(Some("vpn".into())),
+            "The doctor evaluates a sample: up to 1,000 logins per resolver, or five per client if policies need more than \
+             the cached user list has. HTTP clients are checked once an application exists.",
+        ),
+        (LoginProblem::RealmShutOut { realm: "lab".into(), new_policy: "lab_users".into() }, ""),
+        (
+            LoginProblem::MatchesNobody { policy: "example".into(), condition: "#memberOf == vpn".into() },
+            "Groups are checked in all policies, and logins in those with `authorize`.",
+        ),
+        (LoginProblem::Unchecked("staff".into()), ""),
+        (
+            LoginProblem::GracePeriod {
+                application: "vpn".into(),
+                until: UnixMillis::from_seconds(1_900_000_000),
+            },
+            "",
+        ),
+        (LoginProblem::EmptyGroup { application: "vpn".into(), group: "sales".into() }, ""),
+    ];
+    examples.map(|(problem, note)| (Finding::Login(problem), note)).into()
 }
 
 fn administrators() -> Vec<Example> {
@@ -188,9 +214,11 @@ fn cluster() -> Vec<Example> {
 /// Returns the string literals in `Finding::code`, whose exhaustive match has to name every new finding.
 fn all_codes() -> BTreeSet<&'static str> {
     let source = include_str!("../../../../core/src/decide/system/doctor/finding.rs");
-    let (_, rest) = source.split_once("fn code(").unwrap();
-    let (body, _) = rest.split_once("\n    }\n").unwrap();
-    body.split('"').skip(1).step_by(2).chain(AuditProblem::ALL.map(AuditProblem::code)).collect()
+    let bodies = source.split("fn code(").skip(1).map(|rest| rest.split_once("\n    }\n").unwrap().0);
+    bodies
+        .flat_map(|body| body.split('"').skip(1).step_by(2))
+        .chain(AuditProblem::ALL.map(AuditProblem::code))
+        .collect()
 }
 
 fn render((finding, note): &Example) -> String {
@@ -207,6 +235,7 @@ fn doctor_reference_is_current() {
     let mut documented = BTreeSet::new();
     for (title, examples) in [
         ("Settings", settings()),
+        ("Logins", logins()),
         ("Policies", policies()),
         ("Administrators", administrators()),
         ("Tokens", tokens()),

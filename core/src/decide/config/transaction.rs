@@ -140,15 +140,16 @@ impl Plan {
             self.warnings.extend(safety::check_orphans(cx, &after, options.orphan_tokens)?);
             let before = cx.view.configuration();
             self.warnings.extend(safety::check_released(&before, &after, options.enforce)?);
-            self.warnings.extend(
-                changes.iter().filter_map(|change| application::connection_warning(&after, &change.id)),
-            );
+            self.warnings.extend(application::warnings(cx, &after, &changes)?);
             if loses_sign_in(cx, &before.policies, &after.policies)? {
                 self.warnings.push(SIGN_IN_WARNING.to_owned());
             }
             self.warnings.extend(write_warnings(cx));
             self.warnings.extend(ended_role_warnings(&before.policies, &after.policies));
             self.warnings.extend(unknown_realm_warnings(&before, &after));
+            self.warnings.extend(after.realms_shut_out().difference(&before.realms_shut_out()).map(|realm| {
+ format!("no user of realm {realm} can log in, because policies allow only certain logins and none covers it")
+}));
             let known = before.unknown_resolvers();
             self.warnings.extend(after.unknown_resolvers().difference(&known).map(|(policy, resolver)| {
                 format!("policy {policy} names a resolver that does not exist: {resolver}")

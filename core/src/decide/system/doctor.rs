@@ -5,8 +5,10 @@
 
 mod administrators;
 mod cluster;
+mod conditions;
 mod finding;
 mod leavers;
+mod one_factor;
 pub(super) mod policies;
 mod providers;
 mod resolvers;
@@ -18,9 +20,10 @@ pub use self::cluster::{
     BACKUP_AGE_HOURS_MAX, CertificateExpiry, ClusterFacts, EXPIRY_WARNING_DAYS, KeyFileState, NodeFacts,
     check_cluster,
 };
+pub use self::conditions::CheckConditions;
 pub use self::finding::{
-    Administrators, AffectedTokens, Certificate, Finding, MemberProblem, PolicyRisk, SafeDefault, Severity,
-    SharedResolver,
+    Administrators, AffectedTokens, Certificate, Finding, LoginProblem, MemberProblem, PolicyRisk,
+    SafeDefault, Severity, SharedResolver,
 };
 pub use self::leavers::check_leavers;
 pub use self::tokens::check_tokens;
@@ -73,6 +76,9 @@ impl Request for CheckConfiguration {
         let unknown = configuration.unknown_resolvers().into_iter();
         findings.extend(unknown.map(|(policy, resolver)| Finding::UnknownResolver { policy, resolver }));
         findings.extend(providers::check_settings(&configuration, cx.facts.keyring));
+        let mut problems = conditions::check_all(cx)?;
+        problems.extend(one_factor::check_clients(cx)?);
+        findings.extend(conditions::into_findings(problems));
         Ok(findings)
     }
 }

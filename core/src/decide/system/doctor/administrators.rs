@@ -22,7 +22,7 @@ use crate::policy::query::{Lookup, Match, Precedence};
 use crate::policy::radius_reply::short_name;
 use crate::policy::role::{Holder, PERMISSION_SCOPES};
 use crate::policy::{Directory, Identity, Subject};
-use crate::record::{IndexKey, Key};
+use crate::record::{GroupV1, IndexKey, Key};
 use crate::resolver_name::{ADMIN_REALM, is_local_admin_resolver, name_of};
 use crate::roster::Freshness;
 use crate::user::{Owner, PolicyName, RealmName, ResolverSpec, UserEntry};
@@ -39,6 +39,11 @@ enum MfaGap {
 struct OwnResolverOnly;
 
 impl Directory for OwnResolverOnly {
+    fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, _: bool) -> Result<bool, Stop> {
+        let entry = user.entry.filter(|_| user.resolver == Some(group.resolver.as_str()));
+        Ok(entry.is_some_and(|entry| entry.groups.list.iter().any(|own| own.id == group.id)))
+    }
+
     fn find(&mut self, _: &str, _: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
         Ok(None)
     }
@@ -52,6 +57,16 @@ fn administrators(
     let configuration = cx.view.configuration();
     let policies = &configuration.policies;
     let Availability::Available(mut users) = search_users(cx, resolver, &[])? else { return Ok(None) };
+    if policies.iter().any(|policy| policy.user().is_ok_and(|users| users.groups().next().is_some())) {
+        let Availability::Available(roster) = roster(cx, resolver, Freshness::Cached)? else {
+            return Ok(None);
+        };
+        for user in &mut users {
+            if let Some((_, listed)) = roster.find(user.user_id.as_str()) {
+                Arc::make_mut(user).groups.list.clone_from(&listed.groups);
+            }
+        }
+    }
     if is_local_admin_resolver(resolver) || !policies.has_roles() {
         return Ok(Some(users));
     }
@@ -64,8 +79,9 @@ fn administrators(
             let Availability::Available(roster) = roster(cx, resolver, Freshness::Cached)? else {
                 return Ok(None);
             };
-            let found =
-                roster.members(&short_name(group)).iter().filter_map(|index| roster.users().get(*index));
+            // The roster lists a group under its DN if its name is ambiguous or unreadable.
+            let positions = roster.members(&short_name(group)).iter().chain(roster.members(group));
+            let found = positions.filter_map(|index| roster.users().get(*index));
             members.extend(found.map(|user| user.user_id.clone()));
         }
     }

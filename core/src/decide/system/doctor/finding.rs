@@ -6,7 +6,9 @@ use crate::policy::role::Holder;
 use crate::record::Channel;
 use crate::settings::security;
 use crate::time::UnixMillis;
-use crate::user::{AdminLogin, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName, Serial};
+use crate::user::{
+    AdminLogin, ApplicationName, PolicyName, ProviderName, RadiusClientName, RealmName, ResolverName, Serial,
+};
 
 /// A certificate that expires within this many days is a serious finding. The margin allows for holidays.
 const EXPIRY_SERIOUS_DAYS: i64 = 7;
@@ -22,6 +24,7 @@ pub enum Severity {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
+    Login(LoginProblem),
     PassOnUserNotFound,
     PassOnUserNoToken,
     InitResetsCounter,
@@ -142,6 +145,31 @@ pub enum Finding {
     },
 }
 
+/// A problem with who can log in, or how.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LoginProblem {
+    /// A RADIUS client outside applications accepts a token without a first factor. `None` stands for HTTP clients.
+    OneFactor(Option<RadiusClientName>),
+    RealmShutOut {
+        realm: RealmName,
+        new_policy: PolicyName,
+    },
+    MatchesNobody {
+        policy: PolicyName,
+        condition: String,
+    },
+    /// A check needed all users and groups of this resolver.
+    Unchecked(ResolverName),
+    GracePeriod {
+        application: ApplicationName,
+        until: UnixMillis,
+    },
+    EmptyGroup {
+        application: ApplicationName,
+        group: Box<str>,
+    },
+}
+
 /// A problem with a member's copy of the data, or with replication to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MemberProblem {
@@ -247,24 +275,18 @@ impl Finding {
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
+            Self::Login(LoginProblem::OneFactor(_)) => "client_one_factor",
+            Self::Login(LoginProblem::RealmShutOut { .. }) => "realm_shut_out",
+            Self::Login(LoginProblem::MatchesNobody { .. }) => "policy_matches_nobody",
+            Self::Login(LoginProblem::Unchecked(_)) => "logins_unchecked",
+            Self::Login(LoginProblem::GracePeriod { .. }) => "application_grace_period",
+            Self::Login(LoginProblem::EmptyGroup { .. }) => "application_group_empty",
             Self::PassOnUserNotFound => "pass_on_user_not_found",
             Self::PassOnUserNoToken => "pass_on_user_no_token",
             Self::UnreadableSetting { .. } => "setting_unreadable",
             Self::InitResetsCounter => "init_resets_counter",
             Self::UnknownResolver { .. } => "policy_resolver_unknown",
-            Self::Policy { risk, .. } => match risk {
-                PolicyRisk::Passthru { .. } => "passthru",
-                PolicyRisk::PassOnNoToken => "pass_on_no_token",
-                PolicyRisk::Autoenrollment => "autoenrollment",
-                PolicyRisk::AutoassignmentWithoutPassword => "autoassignment_without_password",
-                PolicyRisk::SelfservicePassOnNoToken => "selfservice_pass_on_no_token",
-                PolicyRisk::EnrollmentWithoutMfa { .. } => "selfservice_without_mfa",
-                PolicyRisk::StepUpDisabled { .. } => "fresh_factor_off",
-                PolicyRisk::StaticEnrollment => "static_token_enrollment",
-                PolicyRisk::SharedPairingKey => "shared_pairing_key",
-                PolicyRisk::NondefaultOtpParameters => "nondefault_otp_parameters",
-                PolicyRisk::NoEffect => "policy_without_effect",
-            },
+            Self::Policy { risk, .. } => risk.code(),
             Self::AdminMfaMissing { .. } => "admin_mfa_missing",
             Self::AdminMfaOverridden { .. } => "admin_mfa_overridden",
             Self::AdminWithoutToken(_) => "admin_without_token",
@@ -331,6 +353,7 @@ impl Finding {
             Self::CertificateExpiry { days_left, .. } => *days_left < EXPIRY_SERIOUS_DAYS,
             Self::KeysWithoutNode { can_still_join, .. } => !*can_still_join,
             Self::AdminListingFailed(_)
+            | Self::Login(_)
             | Self::UnreadableSetting { .. }
             | Self::InitResetsCounter
             | Self::UnknownResolver { .. }
@@ -355,6 +378,22 @@ impl Finding {
 }
 
 impl PolicyRisk {
+    const fn code(&self) -> &'static str {
+        match self {
+            Self::Passthru { .. } => "passthru",
+            Self::PassOnNoToken => "pass_on_no_token",
+            Self::Autoenrollment => "autoenrollment",
+            Self::AutoassignmentWithoutPassword => "autoassignment_without_password",
+            Self::SelfservicePassOnNoToken => "selfservice_pass_on_no_token",
+            Self::EnrollmentWithoutMfa { .. } => "selfservice_without_mfa",
+            Self::StepUpDisabled { .. } => "fresh_factor_off",
+            Self::StaticEnrollment => "static_token_enrollment",
+            Self::SharedPairingKey => "shared_pairing_key",
+            Self::NondefaultOtpParameters => "nondefault_otp_parameters",
+            Self::NoEffect => "policy_without_effect",
+        }
+    }
+
     /// Allowing users to enroll their first token with only a password is just a warning, because the exposure ends
     /// once the user has a token. Allowing logins without a token is serious, because that exposure is permanent.
     const fn is_serious(&self) -> bool {

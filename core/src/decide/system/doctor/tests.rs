@@ -3,8 +3,8 @@ use std::sync::Arc;
 use super::*;
 use crate::decide::fixtures::{add_policy, add_token, state_with_admins};
 use crate::record::{
-    InfoValue, Key, PolicyV1, RadiusClientV1, RadiusCredential, RealmV1, Record, ResolverKind, TokenType,
-    TokenV1,
+    ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupV1, InfoValue, Key, PolicyV1,
+    RadiusClientV1, RadiusCredential, RealmV1, Record, ResolverKind, TokenType, TokenV1,
 };
 use crate::resolver_name::{ADMIN_REALM, LOCAL_ADMIN_RESOLVER, spec};
 use crate::secret::Purpose;
@@ -390,4 +390,54 @@ fn reports_counter_resets_and_policies_that_name_an_unknown_resolver() {
     }
     state.set(security::INIT_RESETS_COUNTER, "True");
     assert_eq!(finding_codes(&mut state), "init_resets_counter");
+}
+
+#[test]
+fn reports_a_radius_client_that_accepts_a_code_alone() {
+    let mut state = hardened_state();
+    let credential = RadiusCredential::Certificate("vpn.example.com".into());
+    let client = RadiusClientV1 {
+        networks: vec!["192.0.2.10/32".into()],
+        credential,
+        realm: None,
+        allows_unsigned: false,
+    };
+    state.put(Key::RadiusClient("vpn".into()), Record::RadiusClient(Arc::new(client)));
+    add_token(&mut state, "T", None, &["corp"]);
+    state.change_token("T", |token| {
+        token.owner = Some(Owner { resolver: TestState::spec("staff"), user_id: "u1".into() });
+    });
+    for (user, client, expected) in
+        [("bob", "*", "client_one_factor"), ("*", "192.0.2.11", "client_one_factor"), ("*", "192.0.2.10", "")]
+    {
+        store(
+            &mut state,
+            "p",
+            PolicyV1 { user: user.into(), client: client.into(), ..policy("authentication", "otppin=1") },
+        );
+        assert_eq!(finding_codes(&mut state), expected, "{user} {client}");
+    }
+}
+
+#[test]
+fn reports_grace_periods_and_empty_groups() {
+    let mut state = hardened_state();
+    Arc::make_mut(&mut state.directory[0].entry).attributes.insert("groups".into(), "vpn".into());
+    for (group, until, expected) in
+        [("vpn", 1, ""), ("gone", 4_000_000_000, "application_grace_period application_group_empty")]
+    {
+        let application = ApplicationV1 {
+            kind: ApplicationKind::Api,
+            enabled: true,
+            connection: ConnectionV1::default(),
+            realm: "corp".into(),
+            groups: vec![GroupV1 { resolver: "staff".into(), id: group.into(), name: group.into() }],
+            first_factor: FirstFactor::Password,
+            methods: None,
+            grace_until: Some(UnixMillis::from_seconds(until)),
+            replies: Vec::new(),
+        };
+        state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
+        assert_eq!(finding_codes(&mut state), expected);
+    }
 }

@@ -1,0 +1,137 @@
+//! Messages for findings about who can log in, and how.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_core::decide::system::doctor::{CheckConditions, LoginProblem};
+use tessera_core::time::UnixMillis;
+use tessera_core::user::{ApplicationName, PolicyName, RadiusClientName, RealmName};
+
+use super::{AffectedObject, Description, names, shell_quote};
+
+/// Returns the warnings for the reply to a change of these policies.
+pub async fn policy_warnings(call: &Call, policies: Vec<PolicyName>) -> Vec<String> {
+    match call.run(CheckConditions::Stored(policies)).await {
+        Ok(findings) => {
+            let descriptions = findings.iter().map(|finding| super::describe(finding, Language::English));
+            descriptions.map(|Description { message, fix, .. }| format!("{message} {fix}")).collect()
+        }
+        // The change has taken away the caller's permission.
+        Err(Failure::Refused { .. } | Failure::Unaudited(_)) => Vec::new(),
+        Err(_) => vec!["failed to check whom the policies match; run `tessera doctor`".to_owned()],
+    }
+}
+
+pub(super) fn describe(language: Language, problem: &LoginProblem) -> Description {
+    let (object, name, message, fix) = match problem {
+        LoginProblem::OneFactor(client) => return describe_one_factor(language, client.as_ref()),
+        LoginProblem::RealmShutOut { realm, new_policy } => return describe_shut_out(language, realm, new_policy),
+        LoginProblem::GracePeriod { application, until } => return describe_grace(language, application, *until),
+        LoginProblem::MatchesNobody { policy, condition } => (
+            AffectedObject::Policy,
+            policy.as_str(),
+            say!(language, "In policy {policy}, “{condition}” matches no user.", "In der Richtlinie {policy} trifft „{condition}“ auf keinen Benutzer zu."),
+            language.say(
+                "Check the name and the group's members. To select a group, write `group:NAME`.",
+                "Prüfen Sie den Namen und die Mitglieder der Gruppe. Eine Gruppe wählen Sie mit `group:NAME`.",
+            ),
+        ),
+        LoginProblem::Unchecked(resolver) => (
+            AffectedObject::Resolver,
+            resolver.as_str(),
+            say!(language, "Resolver {resolver} did not list all users and groups, so the rules for them were not checked.",
+                "Der Resolver {resolver} hat nicht alle Benutzer und Gruppen aufgelistet; die Regeln für sie wurden nicht geprüft."),
+            language.say(
+                "If this persists, test the resolver and check its size limit. For Entra ID, add the groups to `GROUP_NAMES`.",
+                "Bleibt es dabei, testen Sie den Resolver und prüfen Sie sein Größenlimit. Tragen Sie bei Entra ID die Gruppen in `GROUP_NAMES` ein.",
+            ),
+        ),
+        LoginProblem::EmptyGroup { application, group } => (
+            AffectedObject::Application,
+            application.as_str(),
+            say!(language, "Application {application} admits the group {group}, which is empty, deleted or unreadable.",
+                "Die Anwendung {application} lässt die Gruppe {group} zu, die leer, gelöscht oder nicht lesbar ist."),
+            language.say(
+                "Add members or choose another group. If the group was recreated, select it by the ID from `tessera user groups`.",
+                "Fügen Sie Mitglieder hinzu oder wählen Sie eine andere Gruppe. Eine neu angelegte Gruppe wählen Sie mit der ID aus `tessera user groups`.",
+            ),
+        ),
+    };
+    Description { object, names: names(&[name]), message, fix: fix.to_owned(), command: None }
+}
+
+fn describe_one_factor(language: Language, client: Option<&RadiusClientName>) -> Description {
+    let Some(client) = client else {
+        return Description {
+            object: AffectedObject::Application,
+            names: Vec::new(),
+            message: say!(
+                language,
+                "HTTP clients that belong to no application accept some tokens without a password or PIN.",
+                "HTTP-Clients, die zu keiner Anwendung gehören, akzeptieren manche Token ohne Passwort oder PIN."
+            ),
+            fix: say!(
+                language,
+                "Add an application for each client that you use, then reject all others.",
+                "Legen Sie für jeden genutzten Client eine Anwendung an, und lehnen Sie dann alle anderen ab."
+            ),
+            command: Some("tessera config set applications.reject_other_clients True".to_owned()),
+        };
+    };
+    Description {
+        object: AffectedObject::RadiusClient,
+        names: names(&[client]),
+        message: say!(
+            language,
+            "RADIUS client {client} accepts some tokens without a password or PIN.",
+            "Der RADIUS-Client {client} akzeptiert manche Token ohne Passwort oder PIN."
+        ),
+        fix: say!(
+            language,
+            "Turn it into an application, and choose whether Tessera or the device checks the password.",
+            "Machen Sie daraus eine Anwendung, und wählen Sie, ob Tessera oder das Gerät das Passwort prüft."
+        ),
+        command: None,
+    }
+}
+
+fn describe_shut_out(language: Language, realm: &RealmName, new_policy: &PolicyName) -> Description {
+    Description {
+        object: AffectedObject::Realm,
+        names: names(&[realm]),
+        message: say!(
+            language,
+            "No user of realm {realm} can log in, because policies allow only certain logins and none covers it.",
+            "Kein Benutzer des Realms {realm} kann sich anmelden: Richtlinien erlauben nur bestimmte Anmeldungen, und keine gilt für ihn."
+        ),
+        fix: say!(
+            language,
+            "Add a policy that allows this realm, or restrict logins with applications instead.",
+            "Lassen Sie diesen Realm mit einer Richtlinie zu, oder beschränken Sie Anmeldungen stattdessen mit Anwendungen."
+        ),
+        command: Some(format!(
+            "tessera policy set {new_policy} --scope authorization --action authorize --realm={}",
+            shell_quote(realm.as_str())
+        )),
+    }
+}
+
+fn describe_grace(language: Language, application: &ApplicationName, until: UnixMillis) -> Description {
+    let day = UnixMillis(until.0.saturating_sub(1)).format("%Y-%m-%d");
+    Description {
+        object: AffectedObject::Application,
+        names: names(&[application]),
+        message: say!(
+            language,
+            "Through {day}, application {application} admits users who have never enrolled without a second factor.",
+            "Bis einschließlich {day} lässt die Anwendung {application} Benutzer, die noch nie einen zweiten Faktor hatten, ohne ihn zu."
+        ),
+        fix: say!(
+            language,
+            "Invite the remaining users, then end the grace period.",
+            "Laden Sie die übrigen Benutzer ein, und beenden Sie dann die Übergangsfrist."
+        ),
+        command: None,
+    }
+}
