@@ -16,6 +16,7 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
+use tessera_api_ops::doctor::logins::policy_warnings;
 use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainLogins, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy,
@@ -153,6 +154,7 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
             false => None,
         };
     let name = call.run(request).await?;
+    let conditions = policy_warnings(&call, vec![name.as_str().into()]).await;
     let warnings = [
         call.shared.node.configuration().known_realms().warning(name.as_str(), scope, realm),
         nondefault_otp_parameters::warning(scope, action),
@@ -160,7 +162,7 @@ pub(crate) async fn set_policy(call: Call) -> Result<Reply, Failure> {
     let warning = warnings.into_iter().flatten().reduce(|first, second| format!("{first}; {second}"));
     let stored = Members(FIELDS.map(|field| (field.to_owned(), true)).to_vec());
     Ok(reply::success(Members(vec![(format!("setPolicy {name}"), stored)]), 1, warning.map(Message::new))
-        .with_warnings(Vec::from_iter(lockout)))
+        .with_warnings(lockout.into_iter().chain(conditions).collect()))
 }
 
 fn has_authorization_policies(call: &Call) -> bool {
@@ -184,6 +186,7 @@ pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
         false => None,
     };
     let deleted = call.run(request).await?;
+    let conditions = policy_warnings(&call, deleted.iter().map(|name| name.as_str().into()).collect()).await;
     let entries =
         deleted.iter().flat_map(|name| FIELDS.map(|field| (format!("linotp.Policy.{name}.{field}"), true)));
     let result = Members(vec![("result".to_owned(), Members(entries.collect()))]);
@@ -193,7 +196,7 @@ pub(crate) async fn del_policy(call: Call) -> Result<Reply, Failure> {
         "policy",
         "name",
     )
-    .with_warnings(Vec::from_iter(lockout)))
+    .with_warnings(lockout.into_iter().chain(conditions).collect()))
 }
 
 fn filter(params: &Params) -> GetPolicy {
@@ -506,10 +509,17 @@ pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
         sign_in_warning(&call, PreviewLostRights { imported: file.clone(), ..PreviewLostRights::default() })
             .await;
     match call.run(ImportPolicy { file, dry_run: false }).await {
-        Ok(imported) if is_upload => {
-            Ok(xml_success(&imported.count().to_string(), lockout.map(|text| ("warning", text)).as_slice()))
+        Ok(imported) => {
+            let count = imported.count().to_string();
+            let mut warnings = Vec::from_iter(lockout);
+            warnings.extend(policy_warnings(&call, [imported.created, imported.changed].concat()).await);
+            let attribute = (!warnings.is_empty()).then(|| ("warning", warnings.join(" ")));
+            Ok(if is_upload {
+                xml_success(&count, attribute.as_slice())
+            } else {
+                reply::value(true).with_warnings(warnings)
+            })
         }
-        Ok(_) => Ok(reply::value(true).with_warnings(Vec::from_iter(lockout))),
         Err(Failure::Refused { refusal, .. })
             if is_upload && !matches!(refusal, Refusal::MissingParameter(_)) =>
         {

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::impact::Impact;
+use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::decide::system::policy::PolicyField;
 use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
@@ -13,7 +14,7 @@ use super::condition_labels::{self, condition_labels, is_wildcard, time_window_p
 use super::dry_run::DryRun;
 use super::lost_rights;
 use super::model::{FieldError, Policy};
-use super::realm_warning::realm_warning;
+use super::realm_warning::{condition_warnings, realm_warning};
 use super::view::{self, status_badge, url};
 use crate::components::form::{dropdown, text, url_encode};
 use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input, impact};
@@ -63,6 +64,7 @@ pub(crate) struct Editor<'a> {
     pub(crate) action_query: &'a str,
     pub(crate) realms: &'a [String],
     pub(crate) unknown_realms: &'a [String],
+    pub(crate) warnings: &'a [Finding],
     pub(crate) scopes: &'a [&'static str],
     pub(crate) errors: &'a [FieldError],
     pub(crate) problem: Option<&'a str>,
@@ -318,6 +320,7 @@ impl Editor<'_> {
                             autocomplete="off" spellcheck="false"; }))
                 }
                 div #answer aria-live="polite" {
+                    (condition_warnings(language, self.warnings))
                     (realm_warning(language, self.unknown_realms))
                     (self.dry_run.render(language, self.policy, self.errors))
                 }

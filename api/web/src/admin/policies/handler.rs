@@ -10,6 +10,7 @@ use tessera_api_http::reply::{Reply, see_other};
 use tessera_api_http::say;
 use tessera_api_ops::impact::{preview, unless_refused};
 use tessera_core::decide::impact::Impact;
+use tessera_core::decide::system::doctor::CheckConditions;
 use tessera_core::decide::system::policy::{
     GetPolicy, LostRights, PolicyFieldError, PolicyUpdateOutcome, PreviewLostRights, UpdatePolicy,
 };
@@ -268,6 +269,8 @@ async fn form(
     save_error: SaveError,
 ) -> Result<Reply, Failure> {
     let dry_run = call.run_as_action("system/explainPolicy", draft.dry_run()).await?;
+    let check = CheckConditions::Draft(Arc::clone(&dry_run.policy));
+    let warnings = if dry_run.problems.is_empty() { call.run(check).await? } else { Vec::new() };
     let configuration = call.shared.node.configuration();
     let realms = configuration.realms.keys().map(ToString::to_string);
     let realms: Vec<String> = realms.filter(|realm| realm != ADMIN_REALM).collect();
@@ -290,6 +293,7 @@ async fn form(
         action_query: &draft.action_query,
         realms: &realms,
         unknown_realms: &configuration.known_realms().unknown(&policy.scope, &policy.realm),
+        warnings: &warnings,
         scopes: &Scope::ALL.map(Scope::name),
         errors: &errors,
         problem: save_error.problem.as_deref(),

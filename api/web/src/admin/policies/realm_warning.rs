@@ -1,8 +1,10 @@
-//! Renders the warning about realms that a policy names but that do not exist.
+//! Renders warnings about a policy's realms and users.
 
-use maud::Markup;
+use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_api_ops::doctor::describe;
+use tessera_core::decide::system::doctor::Finding;
 
 use crate::components::{Note, Tone};
 
@@ -18,4 +20,13 @@ pub(super) fn realm_warning(language: Language, unknown: &[String]) -> Markup {
         "Prüfen Sie die Schreibweise. Richtlinien gelten für den Namen eines Realms, nicht für seine Aliasse.",
     );
     Note { tone: Tone::Warn, title: &title, text, buttons: None }.inline()
+}
+
+pub(super) fn condition_warnings(language: Language, findings: &[Finding]) -> Markup {
+    let note = |finding| {
+        let found = describe(finding, language);
+        Note { tone: Tone::Warn, title: &found.message, text: &found.fix.replace('`', ""), buttons: None }
+            .inline()
+    };
+    html! { @for finding in findings { (note(finding)) } }
 }
