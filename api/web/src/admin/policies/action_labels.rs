@@ -221,7 +221,40 @@ const PHRASES: &[Phrase] = &[
         ["The help desk contact is {}", "Der Helpdesk-Kontakt lautet {}"],
         &[],
     ),
+    phrase(
+        ENROLLMENT,
+        "fido2_rp_id",
+        ["Passkeys are registered for {}", "Passkeys werden für {} registriert"],
+        &[],
+    ),
     phrase(SELFSERVICE, "footer_text", ["The page footer is {}", "Die Fußzeile lautet {}"], &[]),
+];
+
+/// Scope, action and what it means when it is on, for switches that have no sentence template.
+const SWITCHES: &[(&str, &str, Bilingual)] = &[
+    (
+        AUTHENTICATION,
+        "mfa_login",
+        ["Administrators sign in with a second factor", "Administratoren melden sich mit zweitem Faktor an"],
+    ),
+    (
+        SELFSERVICE,
+        "mfa_login",
+        ["The portal requires a second factor", "Das Portal verlangt einen zweiten Faktor"],
+    ),
+    (
+        SELFSERVICE,
+        "mfa_passOnNoToken",
+        [
+            "Users without a token sign in to the portal with their password",
+            "Benutzer ohne Token melden sich im Portal mit ihrem Passwort an",
+        ],
+    ),
+    (
+        "reporting",
+        "token_total",
+        ["Reports record the number of tokens", "Berichte erfassen die Anzahl der Token"],
+    ),
 ];
 
 /// Scope, action and a verb phrase for each permission.
@@ -391,7 +424,9 @@ pub(crate) fn action_sentence(language: Language, scope: &str, action: &str, val
     let Some(Sentence { before, text_after: after, values }) =
         Sentence::for_action(language, scope, action, value)
     else {
-        return if value == "true" { action.to_owned() } else { format!("{action}: {value}") };
+        let switch = SWITCHES.iter().find(|(of, name, _)| (*of, *name) == (scope, action));
+        let label = switch.map_or(action, |(.., [english, german])| language.say(english, german));
+        return if value == "true" { label.to_owned() } else { format!("{action}: {value}") };
     };
     let label = values.iter().find(|(known, _)| known == value).map_or(value, |(_, text)| *text);
     let label = match values.is_empty() && value.contains(' ') {
@@ -424,6 +459,8 @@ mod tests {
             (english, "admin", "initHMAC", "true", "They may enroll tokens (HMAC)"),
             (english, "audit", "*", "true", "They may do everything in this scope"),
             (english, "authentication", "qrtanurl", "https://a", "qrtanurl: https://a"),
+            (english, "selfservice", "mfa_login", "true", "The portal requires a second factor"),
+            (english, "selfservice", "mfa_login", "false", "mfa_login: false"),
             (english, "authentication", "nosuch", "true", "nosuch"),
         ] {
             assert_eq!(action_sentence(language, scope, action, value), expected);

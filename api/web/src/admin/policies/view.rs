@@ -111,9 +111,14 @@ impl Policy {
             };
         }
         let first = action_sentence(language, &self.scope, action, value);
-        match others.len() {
-            0 => first,
-            remaining => say!(language, "{first}, and {remaining} more", "{first}, und {remaining} weitere"),
+        match others {
+            [] => first,
+            [(action, value)] => {
+                format!("{first}. {}", action_sentence(language, &self.scope, action, value))
+            }
+            _ => {
+                say!(language, "{first}, and {0} more rules", "{first}, und {0} weitere Regeln", others.len())
+            }
         }
     }
 
