@@ -72,7 +72,12 @@ async fn a_link_changes_nothing() {
         found.retain(|key, _| {
             matches!(
                 key,
-                Key::Setting(_) | Key::Policy(_) | Key::Token(_) | Key::ApiKey(_) | Key::RadiusClient(_)
+                Key::Setting(_)
+                    | Key::Policy(_)
+                    | Key::Token(_)
+                    | Key::ApiKey(_)
+                    | Key::RadiusClient(_)
+                    | Key::Application(_)
             )
         });
         found
@@ -81,6 +86,7 @@ async fn a_link_changes_nothing() {
     for link in [
         "/manage/self-service?action=save&enabled=1&url=https://evil.example",
         "/manage/keys?action=create&ask=create&name=planted&scope=admin",
+        "/manage/applications?ask=create&action=save&name=planted&type=pam",
         "/manage/radius?action=save&name=planted&address=192.0.2.1",
         "/manage/tokens/A1?action=remove",
     ] {

@@ -34,30 +34,33 @@ export class Cluster {
   dir = mkdtempSync(join(tmpdir(), "tessera-web-"));
   /** Id, address, process id and configuration of each node. */
   nodes = [];
+  /** The first node's RADIUS port, if it has one. */
+  radiusPort;
   #dev;
   #environment;
   #restarted = [];
   #session = { cookies: [], csrf: "" };
 
   /** The long commit timeout keeps a slow machine from turning a request into a 503. */
-  static async start({ commitTimeoutMs = 60_000 } = {}) {
+  static async start({ commitTimeoutMs = 60_000, nodes = NODES, hasRadius = false } = {}) {
     const cluster = new Cluster();
     cluster.#environment = { ...process.env, TESSERA_CLUSTER_COMMIT_TIMEOUT_MS: String(commitTimeoutMs) };
     // Stop the nodes when this process exits, even after a failure.
     process.on("exit", () => cluster.#cleanUp());
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => process.exit(1));
-    await cluster.#start();
+    await cluster.#start(nodes, hasRadius);
     await cluster.signIn();
     return cluster;
   }
 
-  async #start() {
+  async #start(nodes, hasRadius) {
     const program = process.env.TESSERA_BIN;
     if (!program) throw new Error("set TESSERA_BIN to the path of the server binary");
-    const [port, dir] = [await reservePorts(2 * NODES), join(this.dir, "nodes")];
+    const [port, dir] = [await reservePorts(3 * nodes), join(this.dir, "nodes")];
+    if (hasRadius) this.radiusPort = port + 2 * nodes;
     this.#dev = spawn(program, [
-      "dev", "--no-demo", "--nodes", NODES, "--http-port", port, "--cluster-port", port + NODES, "--data-dir", dir,
-      "--admin-password", ADMINISTRATOR.password,
+      "dev", "--no-demo", "--nodes", nodes, "--http-port", port, "--cluster-port", port + nodes, "--data-dir", dir,
+      "--admin-password", ADMINISTRATOR.password, ...(hasRadius ? ["--radius-port", this.radiusPort] : []),
     ], { env: this.#environment });
     let log = "";
     for (const output of [this.#dev.stdout, this.#dev.stderr]) output.on("data", (text) => (log += text));

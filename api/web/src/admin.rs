@@ -6,6 +6,7 @@
 
 pub(crate) mod administrators;
 pub(crate) mod api_keys;
+pub(crate) mod applications;
 pub mod audit;
 pub(crate) mod branding;
 pub mod cluster;

@@ -60,6 +60,7 @@ pub(crate) static STYLES: LazyLock<Asset> = LazyLock::new(|| {
             include_str!("../css/policies.css"),
             include_str!("../css/reports.css"),
             include_str!("../css/settings.css"),
+            include_str!("../css/applications.css"),
             include_str!("../css/resolvers.css"),
             include_str!("../css/portal.css"),
         ],

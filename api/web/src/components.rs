@@ -7,6 +7,7 @@ pub(crate) mod form;
 pub(crate) mod group_picker;
 mod icon;
 pub(crate) mod impact;
+pub(crate) mod loaded;
 mod note;
 pub(crate) mod pager;
 pub(crate) mod role;

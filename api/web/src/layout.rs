@@ -14,6 +14,7 @@ use crate::components::{Form, Icon, Tone, hidden_input};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Section {
     Dashboard,
+    Applications,
     Tokens,
     Users,
     Policies,
@@ -32,10 +33,9 @@ pub(crate) enum Section {
 
 impl Section {
     pub(crate) const PRIMARY: [Self; 6] =
-        [Self::Dashboard, Self::Tokens, Self::Users, Self::Policies, Self::Audit, Self::Reports];
-    pub(crate) const CONFIGURATION: [Self; 9] = [
+        [Self::Dashboard, Self::Applications, Self::Tokens, Self::Users, Self::Audit, Self::Reports];
+    pub(crate) const CONFIGURATION: [Self; 8] = [
         Self::Resolvers,
-        Self::Radius,
         Self::Protection,
         Self::SelfService,
         Self::Messages,
@@ -44,10 +44,12 @@ impl Section {
         Self::Settings,
         Self::Cluster,
     ];
+    pub(crate) const ADVANCED: [Self; 2] = [Self::Policies, Self::Radius];
 
     const fn icon(self) -> Icon {
         match self {
             Self::Dashboard => Icon::Tiles,
+            Self::Applications => Icon::Window,
             Self::Tokens => Icon::Token,
             Self::Users => Icon::People,
             Self::Policies => Icon::Shield,
@@ -75,6 +77,7 @@ impl Section {
             Self::Resolvers => "in-stores",
             Self::Messages => "in-messages",
             Self::Settings
+            | Self::Applications
             | Self::Reports
             | Self::Radius
             | Self::Protection
@@ -89,6 +92,7 @@ impl Section {
     const fn key(self) -> &'static str {
         match self {
             Self::Dashboard => "d",
+            Self::Applications => "l",
             Self::Tokens => "t",
             Self::Users => "u",
             Self::Policies => "p",
@@ -109,6 +113,7 @@ impl Section {
     pub(crate) const fn url(self) -> &'static str {
         match self {
             Self::Dashboard => "/manage/",
+            Self::Applications => "/manage/applications",
             Self::Tokens => "/manage/tokens",
             Self::Users => "/manage/users",
             Self::Policies => "/manage/policies",
@@ -129,6 +134,7 @@ impl Section {
     pub(crate) const fn name(self, language: Language) -> &'static str {
         match self {
             Self::Dashboard => language.say("Dashboard", "Übersicht"),
+            Self::Applications => language.say("Applications", "Anwendungen"),
             Self::Tokens => language.say("Tokens", "Token"),
             Self::Users => language.say("Users", "Benutzer"),
             Self::Policies => language.say("Policies", "Richtlinien"),
@@ -325,8 +331,10 @@ impl AdminLayout<'_> {
                 }
             }
         };
-        let can_configure =
-            Section::CONFIGURATION.iter().any(|section| self.visible_sections.contains(section));
+        let group = |title: &str, sections: &[Section]| {
+            let is_visible = sections.iter().any(|section| self.visible_sections.contains(section));
+            html! { @if is_visible { div { h2 { (title) } (links(sections)) } } }
+        };
         html! {
             header.side {
                 a.brand href="/manage/" { (self.brand.logo()) "Tessera" }
@@ -335,12 +343,8 @@ impl AdminLayout<'_> {
                 div.menu #menu popover {
                     nav aria-label=(language.say("Main", "Hauptmenü")) {
                         div { (links(&Section::PRIMARY)) }
-                        @if can_configure {
-                            div {
-                                h2 { (language.say("Configuration", "Konfiguration")) }
-                                (links(&Section::CONFIGURATION))
-                            }
-                        }
+                        (group(language.say("Configuration", "Konfiguration"), &Section::CONFIGURATION))
+                        (group(language.say("Advanced", "Erweitert"), &Section::ADVANCED))
                     }
                     (self.footer())
                 }

@@ -13,6 +13,7 @@ use crate::{admin, assets, brand, selfservice};
 pub fn routes(table: RouteTable) -> RouteTable {
     let groups = [
         add_admin_routes,
+        add_application_routes,
         add_configuration_routes,
         add_history_routes,
         add_cluster_and_policy_routes,
@@ -35,7 +36,7 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
         .add_page("/manage/login", Any, Open, admin::login::handler::login)
         .add_page("/manage/logout", Post, SESSION, admin::login::handler::logout)
         .add_page("/manage/language", Post, Open, admin::login::handler::set_language)
-        .add_page("/manage/", Get, SESSION, admin::dashboard::handler::page)
+        .add_page("/manage/", Get, ADMIN_CHECKED_IN_HANDLER, admin::dashboard::handler::page)
         .add_page(
             "/manage/checklist",
             Post,
@@ -68,6 +69,18 @@ fn add_admin_routes(table: RouteTable) -> RouteTable {
             Any,
             ADMIN_CHECKED_IN_HANDLER,
             admin::token_import::handler::page,
+        )
+}
+
+fn add_application_routes(table: RouteTable) -> RouteTable {
+    use admin::applications::{detail, list};
+    table
+        .add_page("/manage/applications", Methods::Any, ADMIN_CHECKED_IN_HANDLER, list::handler::page)
+        .add_page(
+            "/manage/applications/{name}",
+            Methods::Any,
+            ADMIN_CHECKED_IN_HANDLER,
+            detail::handler::page,
         )
 }
 
@@ -193,12 +206,7 @@ fn add_cluster_and_policy_routes(table: RouteTable) -> RouteTable {
 fn add_undo_routes(table: RouteTable) -> RouteTable {
     use admin::undo::handler;
     table
-        .add_page(
-            "/manage/leavers",
-            Methods::Any,
-            requires_action(&access::READ),
-            admin::leavers::handler::page,
-        )
+        .add_page("/manage/leavers", Methods::Any, ADMIN_CHECKED_IN_HANDLER, admin::leavers::handler::page)
         .add_page("/manage/undo", Methods::Get, ADMIN_CHECKED_IN_HANDLER, handler::list)
         .add_page("/manage/undo/review", Methods::Any, ADMIN_CHECKED_IN_HANDLER, handler::review)
         .add_page("/manage/undo/purge", Methods::Any, ADMIN_CHECKED_IN_HANDLER, handler::purge)

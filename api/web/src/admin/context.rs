@@ -104,7 +104,8 @@ impl AdminContext {
             Section::Reports => {
                 self.has_right("monitoring/tokens") || self.has_right("reporting.access/period")
             }
-            Section::Policies
+            Section::Applications
+            | Section::Policies
             | Section::Resolvers
             | Section::Radius
             | Section::Protection
@@ -115,7 +116,12 @@ impl AdminContext {
             | Section::Settings => self.has_right("system/read"),
             Section::Cluster => self.has_right("cluster/read"),
         };
-        Section::PRIMARY.into_iter().chain(Section::CONFIGURATION).filter(is_visible).collect()
+        Section::PRIMARY
+            .into_iter()
+            .chain(Section::CONFIGURATION)
+            .chain(Section::ADVANCED)
+            .filter(is_visible)
+            .collect()
     }
 
     pub(crate) fn page(&self, title: &str, content: &Markup, notice: Option<Notice<'_>>) -> Reply {

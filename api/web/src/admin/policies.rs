@@ -12,4 +12,4 @@ mod lost_rights;
 mod model;
 mod realm_warning;
 mod templates;
-mod view;
+pub(crate) mod view;

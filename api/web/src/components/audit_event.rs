@@ -98,9 +98,17 @@ impl RecentEvents {
             @match &self.events {
                 Ok(events) if events.is_empty() => { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } }
                 Ok(events) => { (layout(language, events)) }
-                Err(Unread::Denied) => { p.soft { (language.say("You may not see these logins.", "Sie dürfen diese Anmeldungen nicht sehen.")) } }
-                Err(Unread::Unavailable(cause)) => { p.problem { (language.say("Currently unavailable", "Derzeit nicht verfügbar")) ": " (cause) } }
+                Err(unread) => { (unread_note(language, unread)) }
             }
+        }
+    }
+}
+
+pub(crate) fn unread_note(language: Language, unread: &Unread) -> Markup {
+    html! {
+        @match unread {
+            Unread::Denied => { p.soft { (language.say("You may not see these logins.", "Sie dürfen diese Anmeldungen nicht sehen.")) } }
+            Unread::Unavailable(cause) => { p.problem { (language.say("Currently unavailable", "Derzeit nicht verfügbar")) ": " (cause) } }
         }
     }
 }

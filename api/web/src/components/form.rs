@@ -89,3 +89,13 @@ pub(crate) fn checkbox(name: &str, value: &str, is_checked: bool, text: &str) ->
         label.tick { input type="checkbox" name=(name) value=(value) checked[is_checked]; span { (text) } }
     }
 }
+
+/// Renders a text input that browsers neither complete nor correct.
+pub(crate) fn verbatim_input(name: &str, value: &str) -> Markup {
+    html! { input.input name=(name) id=(name) value=(value) autocomplete="off" autocapitalize="none" spellcheck="false"; }
+}
+
+/// Renders a password input that browsers will not autofill with the administrator's password.
+pub(crate) fn password_input(name: &str) -> Markup {
+    html! { input.input type="password" name=(name) id=(name) autocomplete="new-password"; }
+}

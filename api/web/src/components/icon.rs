@@ -35,6 +35,7 @@ pub(crate) enum Icon {
     Tiles,
     Chart,
     Router,
+    Window,
 }
 
 impl Icon {
@@ -90,6 +91,9 @@ impl Icon {
             Self::Chart => r#"<path d="M3.5 3.5v13h13M7.5 13V10M11 13V5.5M14.5 13V8"/>"#,
             Self::Router => {
                 r#"<rect x="2.5" y="11" width="15" height="5.5" rx="1.5"/><path d="M5.5 13.75h.01M10 11V7.5M6.5 5a5 5 0 0 1 7 0"/>"#
+            }
+            Self::Window => {
+                r#"<rect x="2.75" y="3.75" width="14.5" height="12.5" rx="1.5"/><path d="M2.75 7.5h14.5"/>"#
             }
             Self::Cross => r#"<path d="m5.5 5.5 9 9M14.5 5.5l-9 9"/>"#,
         }

@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::record::TokenType;
 
 use super::Icon;
 use super::form::url_encode;
@@ -189,4 +190,18 @@ pub(crate) fn passkey_errors(language: Language, duplicate: &str, wrong_domain: 
         @for (name, text) in errors { p.problem role="alert" hidden data-problem=(name) { (text) } }
         noscript { p.soft.small { (language.say("Passkeys need JavaScript.", "Passkeys brauchen JavaScript.")) } }
     }
+}
+
+/// Returns a distinct label for each type, unlike the token list, which uses one label for several related types.
+pub(crate) fn type_label(language: Language, token_type: TokenType) -> &'static str {
+    let labels = [
+        (TokenType::Totp, language.say("Time-based (TOTP)", "Zeitbasiert (TOTP)")),
+        (TokenType::Hmac, language.say("Counter-based (HOTP)", "Zählerbasiert (HOTP)")),
+        (TokenType::Push, language.say("Push notification", "Push-Benachrichtigung")),
+        (TokenType::Qr, language.say("QR code login", "Anmeldung per QR-Code")),
+        (TokenType::U2f, language.say("Security key (U2F)", "Sicherheitsschlüssel (U2F)")),
+        (TokenType::Yubico, "YubiCloud"),
+    ];
+    let specific = labels.into_iter().find_map(|(known, label)| (known == token_type).then_some(label));
+    specific.unwrap_or_else(|| TokenTypeLabel::new(token_type.name(), "").name(language))
 }

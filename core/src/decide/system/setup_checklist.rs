@@ -19,7 +19,8 @@ pub struct SetupProgress {
     /// Whether any administrator has a token. The doctor, by contrast, checks each administrator individually.
     pub has_admin_token: bool,
     pub requires_admin_mfa: bool,
-    pub has_radius_client: bool,
+    /// Also true for a RADIUS client that policies govern, so that a finished checklist stays finished.
+    pub has_application: bool,
     pub has_backup: bool,
 }
 
@@ -43,7 +44,7 @@ impl SetupProgress {
                     && is_unconditional(policy)
                     && policy.realm().specificity(ADMIN_REALM).is_some()
             }),
-            has_radius_client: !radius_clients.is_empty(),
+            has_application: !configuration.applications.is_empty() || !radius_clients.is_empty(),
             has_backup: state.record(&Key::LastBackup).is_some(),
         }
     }

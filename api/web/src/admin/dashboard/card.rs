@@ -3,36 +3,6 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 
-/// Data that depends on a source that may be slow or down.
-pub(super) enum Loaded<T> {
-    Ready(T),
-    Pending,
-    Failed,
-}
-
-impl<T> Loaded<T> {
-    pub(super) const fn ready(&self) -> Option<&T> {
-        match self {
-            Self::Ready(data) => Some(data),
-            Self::Pending | Self::Failed => None,
-        }
-    }
-
-    pub(super) fn render(&self, language: Language, content: impl FnOnce(&T) -> Markup) -> Markup {
-        match self {
-            Self::Ready(data) => content(data),
-            Self::Pending => html! { p { (pending_link(language)) } },
-            Self::Failed => empty_note(language.say("Currently unavailable", "Derzeit nicht verfügbar")),
-        }
-    }
-}
-
-/// Renders a placeholder for data that is still loading. The page's JavaScript reloads the enclosing section; without
-/// JavaScript, the link reloads the page.
-pub(super) fn pending_link(language: Language) -> Markup {
-    html! { a.soft data-pending href="/manage/?wait=true" { (language.say("Loading…", "Wird geladen…")) } }
-}
-
 pub(super) fn empty_note(text: &str) -> Markup {
     html! { p.soft { (text) } }
 }

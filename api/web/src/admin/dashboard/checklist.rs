@@ -15,6 +15,8 @@ pub(super) struct Checklist<'a> {
     pub(super) progress: SetupProgress,
     /// `None` if the login statistics are unavailable, in which case the step is left out.
     pub(super) has_accepted_login: Option<bool>,
+    /// The page for a test login.
+    pub(super) test_url: String,
     pub(super) administrator: &'a str,
     pub(super) csrf: &'a str,
 }
@@ -101,16 +103,19 @@ impl Checklist<'_> {
             ),
             self.admin_mfa_step(language),
             Step::link(
-                progress.has_radius_client,
-                "/manage/radius?ask=create",
-                language.say("Add a RADIUS client", "RADIUS-Client hinzufügen"),
-                language.say("Connect your VPN or firewall.", "Binden Sie VPN oder Firewall an."),
+                progress.has_application,
+                "/manage/applications?ask=create",
+                language.say("Add an application", "Anwendung hinzufügen"),
+                language.say(
+                    "Choose who may log in to your VPN or servers.",
+                    "Legen Sie fest, wer VPN oder Server nutzen darf.",
+                ),
             ),
         ];
         steps.extend(self.has_accepted_login.map(|has_accepted_login| {
             Step::link(
                 has_accepted_login,
-                "/auth/index",
+                self.test_url.as_str(),
                 language.say("Try a first login", "Erste Anmeldung testen"),
                 language
                     .say("Log in as a user who has a token.", "Melden Sie sich als Benutzer mit Token an."),

@@ -10,10 +10,11 @@ use tessera_core::decide::rollout::status::StatusCounts;
 use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::record::TokenType;
 
-use super::card::{Loaded, card, empty_note, key_figure, percent, ranking_item, share_bar};
+use super::card::{card, empty_note, key_figure, percent, ranking_item, share_bar};
 use crate::components::form::url_encode;
+use crate::components::loaded::Loaded;
 use crate::components::status::StatusStyle;
-use crate::components::token::TokenTypeLabel;
+use crate::components::token::type_label;
 
 pub(super) fn key_figures(language: Language, coverage: &Loaded<Vec<RealmCoverage>>) -> Markup {
     let realms = coverage.ready().map_or(&[][..], Vec::as_slice);
@@ -90,18 +91,4 @@ pub(super) fn token_types_card(language: Language, counts: &BTreeMap<TokenType, 
         }
     };
     card("token-types", language.say("Tokens by type", "Token nach Typ"), &content)
-}
-
-/// Returns a distinct label for each type, unlike the token list, which uses one label for several related types.
-fn type_label(language: Language, token_type: TokenType) -> &'static str {
-    let labels = [
-        (TokenType::Totp, language.say("Time-based (TOTP)", "Zeitbasiert (TOTP)")),
-        (TokenType::Hmac, language.say("Counter-based (HOTP)", "Zählerbasiert (HOTP)")),
-        (TokenType::Push, language.say("Push notification", "Push-Benachrichtigung")),
-        (TokenType::Qr, language.say("QR code login", "Anmeldung per QR-Code")),
-        (TokenType::U2f, language.say("Security key (U2F)", "Sicherheitsschlüssel (U2F)")),
-        (TokenType::Yubico, "YubiCloud"),
-    ];
-    let specific = labels.into_iter().find_map(|(known, label)| (known == token_type).then_some(label));
-    specific.unwrap_or_else(|| TokenTypeLabel::new(token_type.name(), "").name(language))
 }

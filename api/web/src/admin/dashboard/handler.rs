@@ -13,25 +13,23 @@ use tessera_api_ops::user_status;
 use tessera_core::branding::HIDE_CHECKLIST_KEY;
 use tessera_core::decide::reports::login_stats;
 use tessera_core::decide::reports::token_types::CountTokenTypes;
+use tessera_core::decide::system::applications::CheckApplications;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::system::setup_checklist::{SetupProgress, admin_mfa_policy};
 use tessera_core::decision::Refusal;
 
-use super::card::Loaded;
+use super::applications::Applications;
 use super::checklist::Checklist;
 use super::health::{ProviderHealth, Services};
 use super::logins::Logins;
 use super::period::Period;
 use super::resolver_probes::ResolverProbes;
 use super::view::Dashboard;
+use crate::admin::applications;
 use crate::admin::context::AdminContext;
+use crate::components::loaded::{FULL_TIMEOUT, Loaded, load, loading_timeout};
 use crate::layout::Section;
-
-/// How long the page waits for a slow source. The browser then requests the missing cards with `wait=true`.
-const FIRST_TIMEOUT: Duration = Duration::from_millis(150);
-/// How long a request with `wait=true` waits.
-const FULL_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(&call, Section::Dashboard).await?;
@@ -40,15 +38,22 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         Some(section) => return Ok(see_other(section.url())),
         None => return Err(Refusal::NotAllowed("no policy grants you any permissions yet".to_owned()).into()),
     }
-    let timeout = if call.params.is_set("wait") { FULL_TIMEOUT } else { FIRST_TIMEOUT };
-    call.extend_timeout(timeout);
+    let timeout = loading_timeout(&call);
+    let applications: Vec<_> = call.shared.node.configuration().applications.values().cloned().collect();
     let may_list_tokens = ctx.has_right(login_stats::REQUIRED_RIGHT);
-    let (logins, coverage, token_types, services, findings) = tokio::join!(
+    let (logins, coverage, token_types, services, findings, statuses) = tokio::join!(
         only_if(may_list_tokens, logins(&call, &ctx, timeout)),
         only_if(ctx.has_right("admin/userlist"), load(timeout, Box::pin(user_status::coverage(&call)))),
         only_if(may_list_tokens, Box::pin(call.run_as_action("admin/show", CountTokenTypes))),
         services(&call, &ctx, timeout),
         only_if(ctx.has_right("system/read"), findings(&call)),
+        only_if(
+            ctx.has_right("system/read") && !applications.is_empty(),
+            load(
+                timeout,
+                Box::pin(call.run_as_action("system/getApplications", CheckApplications::default()))
+            )
+        ),
     );
     let page = Dashboard {
         checklist: checklist(&call, &ctx, logins.as_ref()),
@@ -57,6 +62,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         token_types: token_types.transpose()?,
         services,
         findings,
+        applications: statuses.map(|statuses| Applications {
+            applications,
+            statuses,
+            may_view_audit: ctx.has_right("audit/view"),
+        }),
         may_import: ctx.has_right("admin/import"),
         may_enroll: ctx.may_enroll(),
     };
@@ -81,18 +91,6 @@ pub(crate) async fn checklist_action(call: Call) -> Result<Reply, Failure> {
 
 fn only_if<F: Future>(is_allowed: bool, future: F) -> OptionFuture<F> {
     is_allowed.then_some(future).into()
-}
-
-/// Waits for one source. A failure affects only the cards that depend on that source.
-async fn load<T>(timeout: Duration, source: impl Future<Output = Result<T, Failure>>) -> Loaded<T> {
-    match tokio::time::timeout(timeout, source).await {
-        Ok(Ok(data)) => Loaded::Ready(data),
-        Ok(Err(failure)) => {
-            tracing::warn!(?failure, "failed to load a dashboard card");
-            Loaded::Failed
-        }
-        Err(_) => Loaded::Pending,
-    }
 }
 
 async fn logins(call: &Call, ctx: &AdminContext, timeout: Duration) -> Logins {
@@ -146,6 +144,10 @@ fn checklist<'a>(call: &Call, ctx: &'a AdminContext, logins: Option<&Logins>) ->
         has_accepted_login: logins
             .and_then(|logins| logins.stats.ready())
             .map(LoginStats::has_accepted_login),
+        test_url: configuration.applications.keys().next().map_or_else(
+            || "/auth/index".to_owned(),
+            |name| format!("{}?ask=try", applications::url(name.as_str())),
+        ),
         administrator: &ctx.administrator,
         csrf: &ctx.csrf,
     })

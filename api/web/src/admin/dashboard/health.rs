@@ -7,11 +7,12 @@ use tessera_api_ops::doctor::describe;
 use tessera_core::decide::system::doctor::{Finding, Severity};
 use tessera_core::record::Channel;
 
-use super::card::{Loaded, card, empty_note, pending_link};
+use super::card::{card, empty_note};
 use crate::admin::providers;
 use crate::admin::resolvers::view::resolver_url;
 use crate::admin::settings::view::Tab;
 use crate::components::Icon;
+use crate::components::loaded::{Loaded, pending_link};
 use crate::components::status::StatusStyle;
 use crate::layout::{Health, Section};
 

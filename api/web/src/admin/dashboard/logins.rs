@@ -12,9 +12,10 @@ use tessera_api_ops::login_stats::{LoginCounts, LoginStats};
 use tessera_core::audit::login_outcome::LoginOutcome;
 use tessera_core::time::UnixMillis;
 
-use super::card::{Loaded, card, empty_note, key_figure, optional_link, percent, ranking_item};
+use super::card::{card, empty_note, key_figure, optional_link, percent, ranking_item};
 use super::chart;
 use super::period::{Interval, Period};
+use crate::components::loaded::Loaded;
 use crate::layout::Section;
 
 const REASONS_MAX: usize = 6;

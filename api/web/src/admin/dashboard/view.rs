@@ -8,11 +8,12 @@ use tessera_core::decide::rollout::user_list::RealmCoverage;
 use tessera_core::decide::system::doctor::Finding;
 use tessera_core::record::TokenType;
 
-use super::card::Loaded;
+use super::applications::Applications;
 use super::checklist::Checklist;
 use super::enrollment;
 use super::health::{Services, findings_card};
 use super::logins::Logins;
+use crate::components::loaded::Loaded;
 use crate::components::{Icon, button};
 use crate::layout::Section;
 
@@ -20,6 +21,7 @@ use crate::layout::Section;
 pub(super) struct Dashboard<'a> {
     pub(super) checklist: Option<Checklist<'a>>,
     pub(super) logins: Option<Logins>,
+    pub(super) applications: Option<Applications>,
     pub(super) coverage: Option<Loaded<Vec<RealmCoverage>>>,
     pub(super) token_types: Option<BTreeMap<TokenType, u64>>,
     pub(super) services: Services,
@@ -46,6 +48,7 @@ impl Dashboard<'_> {
                     }
                     div.card-row { (logins.chart_card(language)) (logins.reasons_card(language)) }
                 }
+                @if let Some(applications) = &self.applications { (applications.render(language)) }
                 div.card-row {
                     @if let Some(coverage) = &self.coverage { (enrollment::coverage_card(language, coverage)) }
                     @if let Some(counts) = &self.token_types { (enrollment::token_types_card(language, counts)) }

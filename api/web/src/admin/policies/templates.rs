@@ -156,6 +156,7 @@ pub(crate) fn template_picker(language: Language, scopes: &[Scope], is_page: boo
         div.rule.start {
             @if is_page { h1 { (title) } } @else { h2 { (title) } }
             ul.card.lines {
+                li { a href="/manage/applications" { (say(["Choose who may log in to a VPN or another application", "Festlegen, wer VPN oder andere Anwendungen nutzen darf"])) } }
                 li { a href="/manage/administrators?ask=add" { (say(["Add a help desk or another administrator", "Helpdesk oder weiteren Administrator anlegen"])) } }
                 li { a href="/manage/self-service" { (say(["Let users set up their own tokens", "Benutzer richten ihre Token selbst ein"])) } }
             }

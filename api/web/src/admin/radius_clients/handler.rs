@@ -65,6 +65,7 @@ fn read_form(params: &Params) -> RadiusClientRow {
     let text = |name| params.text(name).unwrap_or_default().trim().to_owned();
     RadiusClientRow {
         name: text("name"),
+        application: None,
         addresses: text("address"),
         realm: text("realm"),
         certificate: text("certificate"),
@@ -76,10 +77,15 @@ fn read_form(params: &Params) -> RadiusClientRow {
 
 async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>) -> Result<Reply, Failure> {
     let ctx = AdminContext::open(call, Section::Radius).await?;
+    let configuration = call.shared.node.configuration();
+    let application_of = |client: &str| {
+        configuration.application_of_radius_client(client).map(|application| application.name.to_string())
+    };
     let rows =
         call.run_as_action("system/getRadiusClients", ListRadiusClients).await?.into_iter().map(|client| {
             RadiusClientRow {
                 name: client.name.to_string(),
+                application: application_of(client.name.as_str()),
                 addresses: client.addresses().join(", "),
                 realm: client.record.realm.as_ref().map(ToString::to_string).unwrap_or_default(),
                 certificate: client.certificate().unwrap_or_default().to_owned(),
@@ -90,7 +96,14 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
         });
     let (clients, params, node) = (rows.collect::<Vec<_>>(), &call.params, &call.shared.node);
     let stored = clients.iter().find(|client| Some(client.name.as_str()) == params.text("about"));
-    let selected = if params.has("action") { Some(read_form(params)) } else { stored.cloned() };
+    let selected = if params.has("action") {
+        Some(RadiusClientRow {
+            application: params.text("name").and_then(application_of),
+            ..read_form(params)
+        })
+    } else {
+        stored.cloned()
+    };
     let dialog = match (params.text("action").or(params.text("ask")), selected) {
         (Some("create"), selected) => Dialog::Create(selected.unwrap_or_default()),
         (Some("edit"), Some(selected)) => Dialog::Edit(selected),
@@ -101,8 +114,7 @@ async fn render_page(call: &Call, test_result: TestResult, problem: Option<&str>
     let dropped = call.shared.metrics.drop_tracker.recent(ctx.now).into_iter();
     let page = RadiusClientsPage {
         clients,
-        realms: node
-            .configuration()
+        realms: configuration
             .realms
             .keys()
             .map(ToString::to_string)

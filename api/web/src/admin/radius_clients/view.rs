@@ -5,7 +5,8 @@ use tessera_api_http::language::Language;
 use tessera_api_http::metrics::drop_reason::DropReason;
 use tessera_api_http::say;
 
-use crate::components::form::{checkbox, dropdown, url_encode};
+use crate::admin::applications;
+use crate::components::form::{checkbox, dropdown, password_input, url_encode, verbatim_input};
 use crate::components::status::StatusStyle;
 use crate::components::{Form, Icon, Note, Timestamp, Tone, button, field, hidden_input};
 use crate::layout::Section;
@@ -16,6 +17,7 @@ const PAGE: &str = Section::Radius.url();
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RadiusClientRow {
     pub(crate) name: String,
+    pub(crate) application: Option<String>,
     pub(crate) addresses: String,
     pub(crate) realm: String,
     /// The hostname in the client's certificate.
@@ -104,6 +106,10 @@ impl RadiusClientsPage<'_> {
 
     fn row(&self, language: Language, client: &RadiusClientRow) -> Markup {
         let dialog_url = |ask: &str| format!("{PAGE}?ask={ask}&about={}", url_encode(&client.name));
+        let test_url = client
+            .application
+            .as_ref()
+            .map_or_else(|| dialog_url("try"), |name| format!("{}?ask=try", applications::url(name)));
         html! {
             li {
                 (Icon::Key)
@@ -113,14 +119,19 @@ impl RadiusClientsPage<'_> {
                         (client.addresses)
                         @if !client.nas_identifier.is_empty() { " · NAS-Identifier " (client.nas_identifier) }
                         @if !client.certificate.is_empty() { " · TLS, " (client.certificate) }
-                        @if !client.realm.is_empty() { " · Realm " (client.realm) }
+                        @if let Some(name) = &client.application {
+                            " · " a href=(applications::url(name)) { (say!(language, "Application {name}", "Anwendung {name}")) }
+                        } @else if !client.realm.is_empty() { " · Realm " (client.realm) }
                         @if client.records_accounting { " · " (language.say("Sessions recorded", "Sitzungen protokolliert")) }
                     }
                 }
                 @if client.allows_unsigned { (StatusStyle::Warn.badge(&html! { (language.say("Unsigned", "Unsigniert")) })) }
                 @if self.may_write {
                     div.buttons {
-                        (button("", &dialog_url("try"), None, language.say("Test…", "Testen…")))
+                        @if client.application.is_none() {
+                            (button("", &applications::adoption_url(&client.name), None, language.say("Turn into an application…", "In Anwendung umwandeln…")))
+                        }
+                        (button("", &test_url, None, language.say("Test…", "Testen…")))
                         (button("", &dialog_url("edit"), None, language.say("Edit…", "Bearbeiten…")))
                         (button("stop", &dialog_url("remove"), None, language.say("Remove…", "Entfernen…")))
                     }
@@ -186,6 +197,13 @@ impl RadiusClientsPage<'_> {
         };
         html! {
             @if is_new {
+                p.soft {
+                    (language.say("Policies alone govern a client added here, so a token without a PIN may be enough to log in. ",
+                        "Für einen hier angelegten Client gelten nur die Richtlinien; ein Token ohne PIN kann also zur Anmeldung genügen. "))
+                    a href={ (Section::Applications.url()) "?ask=create" } {
+                        (language.say("Add an application to require two factors.", "Eine Anwendung verlangt zwei Faktoren."))
+                    }
+                }
                 (text_field("name", &client.name, "Name", language.say("A name without spaces, such as office-vpn. Shown in the audit log.", "Ein Name ohne Leerzeichen, etwa buero-vpn. Erscheint im Audit-Log.")))
             } @else {
                 (hidden_input("name", &client.name))
@@ -194,8 +212,8 @@ impl RadiusClientsPage<'_> {
                 language.say("Source IP addresses or networks, such as 192.0.2.10, 10.1.0.0/16", "IP-Adressen oder Netze des Clients, etwa 192.0.2.10, 10.1.0.0/16")))
             (text_field("nas_identifier", &client.nas_identifier, "NAS-Identifier",
                 language.say("Only needed if several clients share an address.", "Nur nötig, wenn mehrere Clients dieselbe Adresse haben.")))
-            (field("realm", "Realm", "", None, &dropdown("realm", &realms, &client.realm)))
-            (field("secret", language.say("Shared secret", "Shared Secret"), secret_help, None, &password("secret")))
+            @if client.application.is_none() { (field("realm", "Realm", "", None, &dropdown("realm", &realms, &client.realm))) }
+            (field("secret", language.say("Shared secret", "Shared Secret"), secret_help, None, &password_input("secret")))
             (text_field("certificate", &client.certificate, language.say("Certificate hostname", "Hostname im Zertifikat"),
                 language.say("Only for RADIUS over TLS, instead of a secret.", "Nur für RADIUS über TLS, statt eines Shared Secrets.")))
             (checkbox("allow_unsigned", "1", client.allows_unsigned, language.say("Allow requests without a Message-Authenticator (legacy devices)",
@@ -224,7 +242,7 @@ impl TestResult {
             @if let Some([_, state]) = state { (hidden_input("state", state)) }
             (text_field("user", &self.user, "User-Name", ""))
             (field("pass", label, language.say("This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
-                "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch."), None, &password("pass")))
+                "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch."), None, &password_input("pass")))
             (text_field("nas_identifier", &self.nas_identifier, "NAS-Identifier",
                 language.say("Defaults to the client’s NAS-Identifier.", "Leer lassen, um den des Clients zu verwenden.")))
         }
@@ -232,13 +250,7 @@ impl TestResult {
 }
 
 fn text_field(name: &str, value: &str, label: &str, help: &str) -> Markup {
-    let input = html! { input.input name=(name) id=(name) value=(value) autocomplete="off" autocapitalize="none" spellcheck="false"; };
-    field(name, label, help, None, &input)
-}
-
-/// Renders a password input that browsers will not autofill with the administrator's password.
-fn password(name: &str) -> Markup {
-    html! { input.input type="password" name=(name) id=(name) autocomplete="new-password"; }
+    field(name, label, help, None, &verbatim_input(name, value))
 }
 
 /// Renders a newly generated shared secret. This is the only time that the secret is shown.

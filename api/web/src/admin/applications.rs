@@ -1,0 +1,51 @@
+//! `/manage/applications`: who may log in where, and how.
+
+mod confirmation;
+mod connection;
+pub(crate) mod detail;
+mod editor;
+pub(crate) mod labels;
+pub(crate) mod list;
+mod test_login;
+
+use std::collections::BTreeMap;
+
+use maud::{Markup, html};
+use tessera_api_http::reply::Reply;
+use tessera_core::decide::system::applications::ApplicationStatus;
+use tessera_core::user::ApplicationName;
+
+use crate::admin::context::AdminContext;
+use crate::components::breadcrumbs::breadcrumbs;
+use crate::components::form::url_encode;
+use crate::layout::Section;
+
+const LIST_URL: &str = Section::Applications.url();
+const WRITE: &str = "system/write";
+
+pub(crate) type Statuses = BTreeMap<ApplicationName, ApplicationStatus>;
+
+pub(crate) fn url(name: &str) -> String {
+    format!("{LIST_URL}/{}", url_encode(name))
+}
+
+pub(crate) fn logins_url(name: &str) -> String {
+    format!("{}?application={}", Section::Audit.url(), url_encode(name))
+}
+
+/// Returns the URL of the form that turns a RADIUS client into an application.
+pub(crate) fn adoption_url(radius_client: &str) -> String {
+    format!("{LIST_URL}?ask=create&radius_clients={}", url_encode(radius_client))
+}
+
+/// Renders a page that has a single task.
+fn task_page(ctx: &AdminContext, title: &str, content: &Markup) -> Reply {
+    let page = html! {
+        div.work.person.application.task {
+            (breadcrumbs(&[(LIST_URL, Section::Applications.name(ctx.language))], ""))
+            div.head { h1 { (title) } }
+            (content)
+        }
+    };
+    ctx.page(title, &page, None)
+}

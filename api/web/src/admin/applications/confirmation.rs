@@ -1,0 +1,76 @@
+//! Shows the impact of a change that has no form, and makes the change once it is confirmed.
+
+use maud::{Markup, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_api_http::params::Params;
+use tessera_api_http::reply::Reply;
+use tessera_api_ops::impact::preview;
+use tessera_core::context::Request;
+use tessera_core::decide::impact::Impact;
+use tessera_core::decision::Refusal;
+
+use super::labels::{needs_release, release_warning, warning};
+use super::task_page;
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::admin::resolvers::handler::extract_refusal;
+use crate::components::form::problem_text;
+use crate::components::impact;
+use crate::components::{Form, button, hidden_input};
+
+pub(super) struct Confirmation<'a> {
+    pub(super) title: &'a str,
+    pub(super) consequence: &'a str,
+    pub(super) verb: &'a str,
+    pub(super) audit_action: &'a str,
+    /// The page that asks.
+    pub(super) url: &'a str,
+    /// The page to show afterwards, with `flash`.
+    pub(super) next_url: &'a str,
+    pub(super) flash: Flash<'a>,
+}
+
+impl Confirmation<'_> {
+    pub(super) async fn run<R: Request + Clone>(
+        &self,
+        call: &Call,
+        ctx: &AdminContext,
+        request: R,
+    ) -> Result<Reply, Failure> {
+        let previewed = match Box::pin(preview(call, request.clone())).await {
+            Ok((_, found)) => Ok(found),
+            Err(failure) => Err(extract_refusal(failure)?),
+        };
+        if call.params.has("action")
+            && previewed.as_ref().is_ok_and(|found| !impact::is_unreviewed(found, &call.params))
+        {
+            Box::pin(call.run_as_action(self.audit_action, request)).await?;
+            return Ok(self.flash.redirect_to(call, self.next_url));
+        }
+        let content = self.render(ctx.language, &call.params, &previewed);
+        Ok(task_page(ctx, self.title, &Form { action: self.url, csrf: &ctx.csrf }.wrap("question", &content)))
+    }
+
+    fn render(&self, language: Language, params: &Params, previewed: &Result<Impact, Refusal>) -> Markup {
+        let cancel = button("", self.url, None, language.say("Cancel", "Abbrechen"));
+        html! {
+            p { (self.consequence) }
+            @for name in ["ask", "id", "release"] {
+                @if let Some(value) = params.text(name) { (hidden_input(name, value)) }
+            }
+            @if params.is_set("release") { (warning(release_warning(language))) }
+            @match previewed {
+                Ok(found) => {
+                    (impact::confirmation(language, found, &html! { button.button.main name="action" value="confirm" { (self.verb) } (cancel) }))
+                }
+                Err(refusal) if needs_release(refusal) => {
+                    (warning(release_warning(language)))
+                    div.buttons { (cancel) button.button.stop name="release" value="1" { (language.say("Continue anyway…", "Trotzdem fortfahren…")) } }
+                }
+                Err(refusal) => { p.problem role="alert" { (problem_text(refusal)) } p { (cancel) } }
+            }
+        }
+    }
+}

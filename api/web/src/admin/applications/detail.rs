@@ -1,0 +1,4 @@
+//! One application's page.
+
+pub(crate) mod handler;
+mod view;

@@ -1,0 +1,138 @@
+//! `ANY /manage/applications/{name}`.
+
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::params::invalid_param;
+use tessera_api_http::reply::Reply;
+use tessera_api_http::say;
+use tessera_api_ops::applications::recent_logins;
+use tessera_core::decide::system::applications::{
+    AddApplicationKey, ApplicationEntry, CheckApplications, ListApplications, RemoveApplication,
+    RevokeApplicationKey, SetApplication,
+};
+use tessera_core::decision::Refusal;
+
+use super::view::DetailPage;
+use crate::admin::applications::confirmation::Confirmation;
+use crate::admin::applications::connection::Connection;
+use crate::admin::applications::{LIST_URL, WRITE, editor, test_login, url};
+use crate::admin::context::AdminContext;
+use crate::admin::flash::Flash;
+use crate::admin::user_list::handler::LISTING_TIMEOUT;
+use crate::components::loaded::{load, loading_timeout};
+use crate::layout::Section;
+
+pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
+    let mut call = call.audited_as("system/getApplications");
+    let ctx = AdminContext::open(&call, Section::Applications).await?;
+    let task = call.params.get_owned("ask").or_else(|| call.params.get_owned("action"));
+    if task.is_some() {
+        ctx.require_permission(WRITE)?;
+        call.extend_timeout(LISTING_TIMEOUT);
+    }
+    let name = call.path_param("name").to_owned();
+    let mut list = call.run(ListApplications { name: Some(name.clone()) }).await?;
+    let entry =
+        list.applications.pop().ok_or_else(|| Refusal::NotFound(format!("application {name} not found")))?;
+    match task.as_deref() {
+        None => Ok(show(&call, &ctx, &entry).await),
+        Some("edit") => Box::pin(editor::handler::page(&mut call, &ctx, Some(&entry))).await,
+        Some("try") => Box::pin(test_login::page(&mut call, &ctx, &entry.application)).await,
+        Some(task @ ("enable" | "disable")) => set_enabled(&call, &ctx, &name, task == "enable").await,
+        Some("remove") => remove(&call, &ctx, &entry).await,
+        Some("revoke") => revoke_key(&call, &ctx, &name).await,
+        Some("add-key") if call.params.has("action") => {
+            let added =
+                call.run_as_action("system/setApplicationKey", AddApplicationKey { name, key: None }).await?;
+            let key = added.key.ok_or(Refusal::MissingParameter("secret"))?;
+            Ok(Connection { call: &call, ctx: &ctx, entry: &entry }.secret_page(&key))
+        }
+        Some(_) => Err(invalid_param("action", "unknown action").into()),
+    }
+}
+
+async fn show(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Reply {
+    let (name, timeout) = (&entry.application.name, loading_timeout(call));
+    let (statuses, logins) = tokio::join!(
+        load(timeout, Box::pin(call.run(CheckApplications { name: Some(name.to_string()) }))),
+        load(timeout, Box::pin(recent_logins(call, name))),
+    );
+    let page = DetailPage { call, ctx, entry, statuses, logins };
+    ctx.page_with_flash(call, name.as_str(), &page.render(ctx.language))
+}
+
+async fn set_enabled(call: &Call, ctx: &AdminContext, name: &str, enabled: bool) -> Result<Reply, Failure> {
+    let (language, page) = (ctx.language, url(name));
+    let (title, consequence, verb) = match enabled {
+        true => (
+            say!(language, "Enable {name}?", "{name} aktivieren?"),
+            language.say(
+                "Users will be able to log in there again.",
+                "Benutzer können sich dort dann wieder anmelden.",
+            ),
+            language.say("Enable", "Aktivieren"),
+        ),
+        false => (
+            say!(language, "Disable {name}?", "{name} deaktivieren?"),
+            language.say(
+                "Every login there will be rejected. The settings are kept.",
+                "Jede Anmeldung dort wird dann abgelehnt. Die Einstellungen bleiben erhalten.",
+            ),
+            language.say("Disable", "Deaktivieren"),
+        ),
+    };
+    let flash = Flash { action: "save", subject: name, count: 1 };
+    let request = SetApplication {
+        name: name.to_owned(),
+        is_new: Some(false),
+        enabled: Some(enabled),
+        ..SetApplication::default()
+    };
+    Confirmation {
+        title: &title,
+        consequence,
+        verb,
+        audit_action: "system/setApplication",
+        url: &page,
+        next_url: &page,
+        flash,
+    }
+    .run(call, ctx, request)
+    .await
+}
+
+async fn remove(call: &Call, ctx: &AdminContext, entry: &ApplicationEntry) -> Result<Reply, Failure> {
+    let name = entry.application.name.as_str();
+    // Releasing would keep the RADIUS clients that the page promises to delete.
+    let release = call.params.is_set("release") && entry.radius_clients.is_empty();
+    let confirmation = Confirmation {
+        title: &say!(ctx.language, "Delete {name}?", "{name} löschen?"),
+        consequence: ctx.language.say(
+            "This also deletes its keys and RADIUS clients. To keep them, disable the application instead.",
+            "Dabei werden auch ihre Schlüssel und RADIUS-Clients gelöscht. Um sie zu behalten, deaktivieren Sie die Anwendung.",
+        ),
+        verb: ctx.language.say("Delete", "Löschen"),
+        audit_action: "system/delApplication",
+        url: &url(name),
+        next_url: LIST_URL,
+        flash: Flash { action: "remove", subject: name, count: 1 },
+    };
+    confirmation.run(call, ctx, RemoveApplication { name: name.to_owned(), release }).await
+}
+
+async fn revoke_key(call: &Call, ctx: &AdminContext, name: &str) -> Result<Reply, Failure> {
+    let (id, page) = (call.params.required("id")?, url(name));
+    let confirmation = Confirmation {
+        title: &say!(ctx.language, "Revoke key {id} of {name}?", "Schlüssel {id} von {name} widerrufen?"),
+        consequence: ctx.language.say(
+            "Clients that still use this key will be rejected. This cannot be undone.",
+            "Clients, die diesen Schlüssel noch verwenden, werden dann abgelehnt. Das lässt sich nicht rückgängig machen.",
+        ),
+        verb: ctx.language.say("Revoke", "Widerrufen"),
+        audit_action: "system/delApplicationKey",
+        url: &page,
+        next_url: &page,
+        flash: Flash { action: "revoke", subject: id, count: 1 },
+    };
+    confirmation.run(call, ctx, RevokeApplicationKey { name: name.to_owned(), id: Some(id.to_owned()) }).await
+}

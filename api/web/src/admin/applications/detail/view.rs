@@ -1,0 +1,173 @@
+//! Renders an application's rules, connection and recent logins.
+
+use maud::{Markup, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::language::Language;
+use tessera_api_http::say;
+use tessera_api_ops::audit::recent::Unread;
+use tessera_core::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
+use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus};
+use tessera_core::record::ApplicationKind;
+use tessera_node::audit::AuditLogRow;
+
+use crate::admin::applications::connection::Connection;
+use crate::admin::applications::labels::{badge, enrollment_text, rules, warning, warnings};
+use crate::admin::applications::{LIST_URL, Statuses, WRITE, logins_url, url};
+use crate::admin::audit::recent_events::event;
+use crate::admin::context::AdminContext;
+use crate::admin::policies;
+use crate::admin::tokens::row::user_url;
+use crate::components::audit_event::unread_note;
+use crate::components::breadcrumbs::breadcrumbs;
+use crate::components::form::url_encode;
+use crate::components::loaded::Loaded;
+use crate::components::{Icon, button};
+use crate::layout::Section;
+
+pub(super) struct DetailPage<'a> {
+    pub(super) call: &'a Call,
+    pub(super) ctx: &'a AdminContext,
+    pub(super) entry: &'a ApplicationEntry,
+    pub(super) statuses: Loaded<Statuses>,
+    pub(super) logins: Loaded<Result<Vec<AuditLogRow>, Unread>>,
+}
+
+impl DetailPage<'_> {
+    pub(super) fn render(&self, language: Language) -> Markup {
+        let Self { call, ctx, entry, .. } = *self;
+        let (name, record) = (entry.application.name.as_str(), &entry.application.record);
+        let connection = Connection { call, ctx, entry };
+        let task = |class: &str, task: &str, english: &str, german: &str| {
+            html! { @if ctx.has_right(WRITE) { (button(class, &format!("{}?ask={task}", url(name)), None, language.say(english, german))) } }
+        };
+        html! {
+            div.work.person.application {
+                (breadcrumbs(&[(LIST_URL, Section::Applications.name(language))], ""))
+                div.head {
+                    h1 { (name) }
+                    (badge(language, record, None))
+                    (task("", "try", "Test a login…", "Anmeldung testen…"))
+                    (task("main", "edit", "Edit…", "Bearbeiten…"))
+                }
+                @if !record.enabled {
+                    (warning(language.say("This application is disabled, and rejects every login.", "Diese Anwendung ist deaktiviert und lehnt jede Anmeldung ab.")))
+                }
+                section.question #rules {
+                    p.statement { (rules(language, record)) }
+                    (self.statuses.render(language, |statuses| html! { @for status in statuses.values() { (self.status(language, status)) } }))
+                    (self.policies(language))
+                }
+                div.halves {
+                    section.card.question { h2 { (language.say("Connection", "Verbindung")) } (connection.render(language)) }
+                    section.card.question { (connection.device_settings(language, !record.connection.keys.is_empty())) }
+                }
+                section #recent-logins {
+                    div.head {
+                        h2 { (language.say("Recent logins", "Letzte Anmeldungen")) }
+                        @if ctx.has_right("audit/view") { a href=(logins_url(name)) { (language.say("All logins", "Alle Anmeldungen")) } }
+                    }
+                    (self.dropped_packets(language))
+                    (self.logins.render(language, |logins| match logins {
+                        Ok(rows) => self.login_table(language, rows),
+                        Err(unread) => unread_note(language, unread),
+                    }))
+                }
+                div.buttons {
+                    @if record.enabled { (task("", "disable", "Disable…", "Deaktivieren…")) } @else { (task("", "enable", "Enable…", "Aktivieren…")) }
+                    (task("stop", "remove", "Delete…", "Löschen…"))
+                }
+            }
+        }
+    }
+
+    fn status(&self, language: Language, status: &ApplicationStatus) -> Markup {
+        let record = &self.entry.application.record;
+        let invite = |group: &str, label: String| {
+            let address = format!(
+                "/manage/invitations/new?realm={}&group={}",
+                url_encode(record.realm.as_str()),
+                url_encode(group)
+            );
+            button("", &address, Some(Icon::Envelope), &label)
+        };
+        html! {
+            @if let Some(counts) = status.enrollment {
+                @let missing = counts.members.saturating_sub(counts.enrolled);
+                div.buttons {
+                    p { (enrollment_text(language, counts)) }
+                    @if missing > 0 && self.ctx.may_enroll() {
+                        // An invitation job takes one group.
+                        @if record.groups.len() > 1 {
+                            @for group in &record.groups { (invite(&group.name, say!(language, "Invite {}…", "{} einladen…", group.name))) }
+                        } @else {
+                            (invite(record.groups.first().map_or("", |group| &group.name),
+                                say!(language, "Invite the other {}…", "Übrige einladen ({})…", language.number(missing))))
+                        }
+                    }
+                }
+            }
+            (warnings(language, &status.warnings))
+        }
+    }
+
+    fn policies(&self, language: Language) -> Markup {
+        let found = narrowing_policies(&self.call.shared.node.configuration(), &self.entry.application);
+        html! {
+            @if !found.is_empty() {
+                div.note {
+                    (Icon::Shield)
+                    h2 { (language.say("Policies that can also apply", "Richtlinien, die zusätzlich gelten können")) }
+                    @for (name, narrowing) in &found {
+                        p {
+                            a href=(policies::view::url(name.as_str())) { (name) } " "
+                            (match narrowing {
+                                Narrowing::Users => language.say("limits who may log in, from where or when.", "begrenzt, wer sich wann und von wo anmelden darf."),
+                                Narrowing::Tokens => language.say("allows only certain tokens.", "erlaubt nur bestimmte Token."),
+                                Narrowing::Forwarding => language.say("forwards logins, so another server checks the factors.",
+                                    "leitet Anmeldungen weiter; die Faktoren prüft dann ein anderer Server."),
+                            })
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// A device with a wrong secret or address leaves no login to show.
+    fn dropped_packets(&self, language: Language) -> Markup {
+        let is_radius = self.entry.application.record.kind == ApplicationKind::Radius;
+        html! {
+            @if is_radius && !self.call.shared.metrics.drop_tracker.recent(self.ctx.now).is_empty() {
+                p.soft {
+                    (language.say("Is a login missing? ", "Fehlt eine Anmeldung? "))
+                    a href=(Section::Radius.url()) { (language.say("This node has dropped RADIUS packets.", "Dieser Knoten hat RADIUS-Pakete verworfen.")) }
+                }
+            }
+        }
+    }
+
+    fn login_table(&self, language: Language, rows: &[AuditLogRow]) -> Markup {
+        if rows.is_empty() {
+            return html! { p.soft { (language.say("None in the audit log.", "Keine im Audit-Log.")) } };
+        }
+        let realm = self.entry.application.record.realm.as_str();
+        html! {
+            table.table {
+                thead {
+                    tr { th { (language.say("Time", "Zeit")) } th { (language.say("User", "Benutzer")) } th { (language.say("Result", "Ergebnis")) } th.end { "Client" } }
+                }
+                tbody {
+                    @for login in rows {
+                        @let (event, user) = (event(self.call, login.clone(), None), &*login.row.user);
+                        tr {
+                            td.soft { (event.timestamp.render_long(language)) }
+                            td { @if !user.is_empty() { a href=(user_url(realm, user)) { (user) } } }
+                            td { (event.kind.style().badge(&event.kind.text(language))) }
+                            td.end.soft { (&*login.row.client) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,4 @@
+//! The list of applications and other clients.
+
+pub(crate) mod handler;
+mod view;

@@ -1,0 +1,78 @@
+//! Runs a real login at an application.
+
+use maud::{Markup, html};
+use tessera_api_http::call::Call;
+use tessera_api_http::error::Failure;
+use tessera_api_http::language::Language;
+use tessera_api_http::reply::Reply;
+use tessera_api_http::say;
+use tessera_api_ops::applications::run_test;
+use tessera_api_ops::audit::labels::reason_label;
+use tessera_api_ops::radius_clients::RadiusTestResult;
+use tessera_core::application::Application;
+use tessera_core::audit::detail::Detail;
+use tessera_core::record::FirstFactor;
+
+use super::{task_page, url};
+use crate::admin::context::AdminContext;
+use crate::admin::resolvers::handler::extract_refusal;
+use crate::components::form::problem_text;
+use crate::components::form::{password_input, verbatim_input};
+use crate::components::{Form, Tone, button, field, hidden_input};
+
+pub(super) async fn page(
+    call: &mut Call,
+    ctx: &AdminContext,
+    application: &Application,
+) -> Result<Reply, Failure> {
+    let (language, name) = (ctx.language, application.name.as_str());
+    let (mut result, mut problem) = (None, None);
+    if call.params.has("action") {
+        match run_test(call).await {
+            Ok(reply) => result = Some(reply),
+            Err(failure) => problem = Some(problem_text(&extract_refusal(failure)?)),
+        }
+    }
+    let state = result.iter().flat_map(|result| &result.attributes).find(|[name, _]| name == "State");
+    let label = match application.record.first_factor {
+        _ if state.is_some() => language.say("Response", "Antwort"),
+        FirstFactor::Password => language.say("Password, followed by the code", "Passwort, gefolgt vom Code"),
+        FirstFactor::Pin => language.say("PIN, followed by the code", "PIN, gefolgt vom Code"),
+        FirstFactor::Application => "Code",
+    };
+    let help = language.say(
+        "This is a real login: it uses up the code, and a wrong code counts as a failed attempt.",
+        "Dies ist eine echte Anmeldung: Der Code wird verbraucht, ein falscher zählt als Fehlversuch.",
+    );
+    let content = html! {
+        @if let Some(result) = &result { (result_note(language, result)) }
+        @if let Some(problem) = problem { p.problem role="alert" { (problem) } }
+        (hidden_input("name", name))
+        @if let Some([_, state]) = state { (hidden_input("state", state)) }
+        (field("user", language.say("Username", "Benutzername"), "", None, &verbatim_input("user", call.params.text("user").unwrap_or_default())))
+        (field("pass", label, help, None, &password_input("pass")))
+        div.buttons {
+            button.button.main name="action" value="try" { (language.say("Log in", "Anmelden")) }
+            (button("", &url(name), None, language.say("Back", "Zurück")))
+        }
+    };
+    let title = say!(language, "Test a login at {name}", "Anmeldung bei {name} testen");
+    Ok(task_page(ctx, &title, &Form { action: &url(name), csrf: &ctx.csrf }.wrap("question", &content)))
+}
+
+fn result_note(language: Language, result: &RadiusTestResult) -> Markup {
+    let (tone, title) = match result.reply {
+        "Access-Accept" => (Tone::Success, language.say("Accepted", "Erfolgreich")),
+        "Access-Challenge" => (Tone::Info, language.say("Second step required", "Zweiter Schritt nötig")),
+        _ => (Tone::Error, language.say("Rejected", "Abgelehnt")),
+    };
+    html! {
+        div.note.(tone.class()) role="status" {
+            (tone.icon())
+            h2 { (title) }
+            @if let Detail::Failure(reason) = Detail::parse(&result.reason) { p { (reason_label(language, reason)) } }
+            @else if tone == Tone::Error { p { (result.reason) } }
+            @for [name, value] in result.attributes.iter().filter(|[name, _]| name != "State") { p.code { (name) " = " (value) } }
+        }
+    }
+}
