@@ -8,6 +8,7 @@ use tessera_core::decide::system::doctor::Finding;
 use tessera_core::decide::system::policy::LostRights;
 use tessera_core::decide::system::policy::PolicyField;
 use tessera_core::policy::nondefault_otp_parameters::nondefault_otp_actions;
+use tessera_core::radius_client::RadiusClientEntry;
 
 use super::action_labels::{Sentence, action_sentence};
 use super::condition_labels::{self, condition_labels, is_wildcard, time_window_presets};
@@ -17,6 +18,7 @@ use super::model::{FieldError, Policy};
 use super::realm_warning::{condition_warnings, realm_warning};
 use super::view::{self, status_badge, url};
 use crate::components::form::{dropdown, text, url_encode};
+use crate::components::group_picker::GroupPicker;
 use crate::components::{Icon, Note, Tone, authenticator, button, field, hidden_input, impact};
 
 /// The menu option that reveals a free-text input.
@@ -62,6 +64,8 @@ pub(crate) struct Editor<'a> {
     pub(crate) actions: &'a [Action],
     pub(crate) available_actions: &'a [Action],
     pub(crate) action_query: &'a str,
+    pub(crate) groups: &'a GroupPicker,
+    pub(crate) radius_clients: &'a [RadiusClientEntry],
     pub(crate) realms: &'a [String],
     pub(crate) unknown_realms: &'a [String],
     pub(crate) warnings: &'a [Finding],
@@ -183,9 +187,11 @@ impl Editor<'_> {
                     a href="/manage/administrators" { (language.say("Manage roles", "Rollen verwalten")) }
                 } @else {
                     (language.say("Enter usernames, or a directory group: ", "Geben Sie Benutzernamen oder eine Gruppe ein: "))
-                    span.code { "#memberOf == cn=vpn,dc=example" }
+                    span.code { "group:vpn" } ". "
+                    (self.groups.suggestions(language, "who-options", "group:"))
                 }
             }
+            datalist #from-options { @for client in self.radius_clients { option value=(client.name) { (client.addresses().join(", ")) } } }
             (self.field_errors(&PolicyField::User, users))
             (self.field_errors(&PolicyField::Realm, "Realm"))
             (self.field_errors(&PolicyField::Client, addresses))
@@ -425,7 +431,7 @@ impl Editor<'_> {
 fn inline_input(name: &str, value: &str, hint: &str, label: &str) -> Markup {
     let size = value.chars().count().max(hint.chars().count()).clamp(4, 32);
     html! {
-        input.blank name=(name) value=(value) placeholder=(hint) aria-label=(label) size=(size)
+        input.blank name=(name) value=(value) placeholder=(hint) aria-label=(label) size=(size) list={ (name) "-options" }
             autocomplete="off" autocapitalize="none" spellcheck="false";
     }
 }

@@ -31,6 +31,7 @@ use crate::admin::context::AdminContext;
 use crate::admin::flash::Flash;
 use crate::components::Tone;
 use crate::components::form::problem_text;
+use crate::components::group_picker::GroupPicker;
 use crate::components::impact::is_unreviewed;
 use crate::layout::{Notice, Section};
 
@@ -270,7 +271,11 @@ async fn form(
 ) -> Result<Reply, Failure> {
     let dry_run = call.run_as_action("system/explainPolicy", draft.dry_run()).await?;
     let check = CheckConditions::Draft(Arc::clone(&dry_run.policy));
-    let warnings = if dry_run.problems.is_empty() { call.run(check).await? } else { Vec::new() };
+    let warnings = if dry_run.problems.is_empty() {
+        call.run_as_action("system/explainPolicy", check).await?
+    } else {
+        Vec::new()
+    };
     let configuration = call.shared.node.configuration();
     let realms = configuration.realms.keys().map(ToString::to_string);
     let realms: Vec<String> = realms.filter(|realm| realm != ADMIN_REALM).collect();
@@ -283,6 +288,7 @@ async fn form(
     };
     let errors: Vec<_> = dry_run.problems.iter().map(error).chain(draft.errors.iter().cloned()).collect();
     let policy = convert::policy(&dry_run.policy);
+    let groups = GroupPicker::load(call, "").await;
     let editor = Editor {
         policy: &policy,
         raw_actions: action,
@@ -291,6 +297,8 @@ async fn form(
         actions: &actions,
         available_actions: &choices,
         action_query: &draft.action_query,
+        groups: &groups,
+        radius_clients: &configuration.radius_clients,
         realms: &realms,
         unknown_realms: &configuration.known_realms().unknown(&policy.scope, &policy.realm),
         warnings: &warnings,
