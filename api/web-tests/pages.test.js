@@ -7,7 +7,8 @@ import { Balancer } from "./harness/balancer.js";
 import { openBrowser, openPage, createContext } from "./harness/browser.js";
 import { Cluster, waitUntil } from "./harness/cluster.js";
 import { axe, DEVICES, inspect } from "./harness/inspection.js";
-import { Fixtures, REALM } from "./harness/fixtures.js";
+import { codeAt, seedOf } from "./harness/code.js";
+import { Fixtures, PIN, REALM } from "./harness/fixtures.js";
 import { startMailbox } from "./harness/mailbox.js";
 
 const SERIAL = "TOTP0001A3F2";
@@ -17,6 +18,11 @@ const ASK = `/manage/tokens/${SERIAL}?q=${SERIAL}&ask=`;
 const PAGES = {
   login: "/manage/login",
   dashboard: "/manage/?wait=true",
+  applications: "/manage/applications?wait=true",
+  application: "/manage/applications/ssh?wait=true",
+  "application-new": "/manage/applications?ask=create",
+  "application-adopt": "/manage/applications?ask=create&radius_clients=vpn",
+  "application-disable": "/manage/applications/ssh?ask=disable",
   tokens: "/manage/tokens",
   "tokens-none": "/manage/tokens?q=nothing-like-it",
   token: `/manage/tokens/${SERIAL}`,
@@ -84,6 +90,8 @@ await cluster.call("/admins/roles/set", { resolver: "people", group: "cn=securit
 await fixtures.setPolicy("helpdesk_audit", "audit", "view", "helen");
 const balancer = await Balancer.start(cluster.nodes);
 await cluster.call("/system/setRadiusClient", { name: "vpn", address: "192.0.2.10, 2001:db8::/32", allow_unsigned: "1" });
+await cluster.call("/system/setApplication", { name: "ssh", type: "pam", realm: REALM, first_factor: "pin", methods: "totp,hmac,sms" });
+await cluster.call("/system/testApplication", { name: "ssh", user: "david", pass: PIN + codeAt(seedOf("FT1000004711"), 1) });
 await cluster.call("/system/setSink", { name: "siem", url: `${balancer.address}/${"x".repeat(80)}`, enabled: "false" });
 const mailbox = await startMailbox(cluster);
 await cluster.call("/system/setConfig", { "selfservice.url": balancer.address });

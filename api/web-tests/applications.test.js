@@ -1,0 +1,182 @@
+// Sets up applications in the admin UI, and logs in at them with real clients. The tests build on each other.
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+
+import { Administrator } from "./harness/administrator.js";
+import { openBrowser, openPage, createContext } from "./harness/browser.js";
+import { radiusLogin, sshHost } from "./harness/clients.js";
+import { Cluster } from "./harness/cluster.js";
+import { codeAt, seedOf } from "./harness/code.js";
+import { ACCOUNT, BASE, startLdapServer } from "./harness/directory.js";
+import { axe, DEVICES, inspect } from "./harness/inspection.js";
+
+const GROUPS = { vpn: ["alice", "carla"], admins: ["bob"] };
+/** The next counter of each user's token. Carla has no token. */
+const counters = { alice: 0, bob: 0 };
+
+const cluster = await Cluster.start({ nodes: 1, hasRadius: true });
+const groupDn = (name) => `cn=${name},${BASE}`;
+const users = Object.entries(GROUPS).flatMap(([name, members]) => members.map((login) => ({ login, first: login, last: "Test", groups: [groupDn(name)] })));
+const extraEntries = Object.entries(GROUPS).map(([name, members]) =>
+  [`dn: ${groupDn(name)}`, "objectClass: groupOfNames", `cn: ${name}`, ...members.map((login) => `member: uid=${login},${BASE}`)].join("\n"));
+const directory = await startLdapServer(cluster.dir, users, { extraEntries });
+await cluster.call("/system/setResolver", {
+  name: "corp", type: "ldapresolver", LDAPURI: directory.address, LDAPBASE: BASE, BINDDN: ACCOUNT.name, BINDPW: ACCOUNT.password,
+  LOGINNAMEATTRIBUTE: "uid", LDAPFILTER: "(uid=%s)", LDAPSEARCHFILTER: "(uid=*)", USERINFO: '{"username": "uid"}', UIDTYPE: "entryUUID",
+  EnforceTLS: "False", TIMEOUT: "30",
+});
+await cluster.call("/system/setRealm", { realm: "office", resolvers: "useridresolver.LDAPIdResolver.IdResolver.corp" });
+for (const user of Object.keys(counters)) await cluster.call("/admin/init", { user, realm: "office", otpkey: seedOf(user).toString("hex") });
+
+const browser = await openBrowser(cluster);
+const { page, errors } = await openPage(await createContext(browser, { cookies: cluster.cookies }));
+await page.addInitScript(axe);
+const admin = new Administrator(page);
+after(async () => {
+  await browser.close();
+  await cluster.stop();
+  directory.stop();
+});
+
+let secret, ssh;
+const code = (user) => codeAt(seedOf(user), counters[user]++);
+const bothFactors = (user) => `${user}-password${code(user)}`;
+const vpn = (user, password = bothFactors(user)) => radiusLogin({ port: cluster.radiusPort, secret }, user, password);
+const shownSecret = () => page.locator(".secret").innerText();
+const choose = (field, label) => page.getByLabel(field, { exact: true }).selectOption({ label });
+const stored = async (name) => (await cluster.call(`/system/getApplications?name=${name}`)).applications[0];
+
+/** Opens a page below the list of applications, and presses the given buttons in order. */
+async function open(path, ...labels) {
+  await page.goto(`${cluster.nodes[0].http}/manage/applications${path}`);
+  for (const label of labels) await admin.press(label);
+}
+
+/** Checks a page that only a form leads to. */
+const checkPage = async (name) => assert.deepEqual(await inspect(page, name, { ...DEVICES[0], widths: [390, 1440] }), []);
+
+test("the checklist leads to an SSH application, whose PAM rule works", async () => {
+  await page.goto(`${cluster.nodes[0].http}/manage/`);
+  await admin.press("Add an application");
+  await admin.fill("Name", "ssh");
+  await choose("Type", "SSH or Linux login (PAM)");
+  await admin.fill("Allowed groups", "admins");
+  await choose("First factor", "Checked by the application");
+  await admin.expectText("accepts the code alone");
+  await admin.press("Save");
+  ssh = sshHost(cluster.dir, { key: await shownSecret(), rule: await page.locator("pre").innerText(), users: ["alice", "bob"] });
+  await checkPage("application-key");
+  assert.equal(ssh("bob", code("bob")), true);
+});
+
+test("one form sets up a VPN that needs the group, the password and the code, and leaves SSH alone", async () => {
+  await open("", "New application");
+  await admin.fill("Name", "vpn");
+  assert.ok((await page.locator("main :is(input:not([type=hidden]), select, textarea)").count()) <= 6);
+  assert.equal(await page.locator("datalist option[value=vpn]").textContent(), "vpn · 2 members");
+  await admin.fill("Addresses", "127.0.0.1");
+  await admin.fill("Allowed groups", "vnp");
+  await admin.press("Save");
+  await admin.expectText("Not saved");
+  await admin.fill("Allowed groups", "vpn");
+  await admin.press("Save");
+  secret = await shownSecret();
+
+  assert.match(vpn("bob"), /^Access-Reject/, "not a member");
+  assert.match(vpn("alice", code("alice")), /^Access-Reject/, "the code alone");
+  assert.match(vpn("alice", "alice-password"), /^Access-Reject/, "the password alone");
+  assert.match(vpn("carla", "carla-password"), /^Access-Reject/, "not enrolled");
+  assert.match(vpn("alice"), /^Access-Accept/);
+  assert.deepEqual([ssh("bob", code("bob")), ssh("alice", code("alice"))], [true, false]);
+
+  await admin.press("Done");
+  for (const text of ["Members of vpn log in with their password and a second factor.", "1 of 2 enrolled", "Logged in"]) await admin.expectText(text);
+  assert.equal((await page.content()).includes(secret), false);
+  await admin.press("Invite the other 1");
+  await page.waitForURL(/invitations\/new\?realm=office&group=vpn/);
+});
+
+test("a change that would lock someone out names them before it is saved", async () => {
+  await open("/vpn", "Edit", "Allow only certain methods", "Time-based", "Save");
+  await admin.expectText("alice@office");
+  await checkPage("application-impact");
+  assert.match(vpn("alice"), /^Access-Accept/);
+  await admin.press("Save");
+  await admin.expectText("their password and an authenticator app.");
+  assert.match(vpn("alice"), /^Access-Reject/);
+
+  await open("/vpn", "Edit", "Time-based");
+  await page.getByLabel("Allowed groups").last().fill("admins");
+  await page.getByLabel("Admit unenrolled users until").fill(new Date(Date.now() + 86_400_000).toISOString().slice(0, 10));
+  await admin.fill("Reply attributes", "admins: Filter-Id=full");
+  await admin.press("Show impact");
+  await admin.expectText("bob@office");
+  await admin.press("Save");
+  await admin.expectText("Members of vpn or admins");
+  assert.match(vpn("carla", "carla-password"), /^Access-Accept/);
+  assert.match(vpn("bob"), /^Access-Accept.*Filter-Id = "full"/s);
+});
+
+test("saving an untouched form changes nothing, and a stale form is not saved", async () => {
+  const before = await stored("vpn");
+  await open("/vpn", "Edit", "Save");
+  await admin.expectText("vpn saved");
+  assert.deepEqual({ ...(await stored("vpn")), version: before.version }, before);
+  await open("/vpn?ask=edit");
+  await cluster.call("/system/setApplication", { name: "vpn", grace_until: "" });
+  await admin.press("Save");
+  await admin.expectText("has changed since you loaded it");
+});
+
+test("the test login uses the application's rules", async () => {
+  await open("/ssh", "Test a login");
+  for (const [user, result] of [["alice", /Not in .* group/], ["bob", "Accepted"]]) {
+    await admin.fill("Username", user);
+    await admin.fill("Code", code(user));
+    await admin.press("Log in");
+    await admin.expectText(result);
+  }
+});
+
+test("the old key works until it is revoked, and a link changes nothing", async () => {
+  await open("/ssh?ask=disable&action=confirm");
+  await open("/ssh", "Add a key", "Done");
+  await admin.expectText("Two keys are valid");
+  assert.equal(ssh("bob", code("bob")), true);
+  await open("/ssh", "Revoke…", "Revoke$");
+  await admin.expectText(/^\w{8} revoked/);
+  assert.equal(ssh("bob", code("bob")), false);
+});
+
+test("a RADIUS client becomes an application with its secret", async () => {
+  await open("/vpn", "Disable…", "Disable$");
+  await admin.expectText("This application is disabled");
+  assert.match(vpn("alice"), /^Access-Reject/);
+  await open("/vpn", "Delete…", "Delete$");
+  await admin.expectText("vpn deleted");
+
+  await cluster.call("/system/setRadiusClient", { name: "firewall", address: "127.0.0.1", realm: "office", secret });
+  assert.match(vpn("alice", code("alice")), /^Access-Accept/);
+  await open("", "Turn into an application", "Show impact");
+  await admin.expectText("alice@office");
+  await admin.press("Save");
+  await admin.expectText("All users in office log in with their password");
+  assert.match(vpn("alice", code("alice")), /^Access-Reject/);
+  assert.match(vpn("alice"), /^Access-Accept/);
+});
+
+test("handing an address back to the policies needs consent, and other clients can be rejected", async () => {
+  await cluster.call("/system/setApplication", { name: "wiki", type: "api", realm: "office", address: "192.0.2.7" });
+  await open("/wiki", "Delete…", "Continue anyway", "Delete$");
+  await admin.expectText("wiki deleted");
+
+  const logIn = () => cluster.call("/validate/check", { user: "bob", realm: "office", pass: code("bob") });
+  assert.equal(await logIn(), true);
+  await open("", "Reject…");
+  await admin.expectText("bob@office");
+  await admin.press("Reject other clients");
+  await admin.expectText("no application are rejected");
+  assert.equal(await logIn(), false);
+  assert.deepEqual(errors, []);
+});
