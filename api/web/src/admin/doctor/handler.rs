@@ -5,7 +5,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::doctor::cache::DoctorCache;
 use tessera_api_ops::doctor::{AffectedObject, Description, describe};
-use tessera_core::decide::system::doctor::Severity;
+use tessera_core::decide::system::doctor::{Finding, Severity};
 
 use super::view::{self, DoctorPage};
 use crate::admin::context::AdminContext;
@@ -21,7 +21,11 @@ pub(crate) async fn page(call: Call) -> Result<Reply, Failure> {
         view::Finding {
             code: finding.code(),
             is_serious: finding.severity() == Severity::Serious,
-            address: url(&ctx, &description),
+            address: if matches!(finding, Finding::LeaversHalted { .. }) {
+                Some("/manage/leavers".to_owned())
+            } else {
+                url(&ctx, &description)
+            },
             message: description.message,
             fix: description.fix,
             command: description.command,
