@@ -1,5 +1,6 @@
 //! Directory groups, as resolvers report them.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,10 +29,13 @@ impl Group {
 }
 
 /// The groups that came with a user's entry. They prove membership, but rule it out only if they are complete.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KnownGroups {
     pub list: Vec<Arc<Group>>,
     pub is_complete: bool,
+    /// The IDs of groups that contain no groups and appear in `memberOf`. A member's `list` has them, provided that the
+    /// directory maintains `memberOf` for all members.
+    pub flat: Option<Arc<BTreeSet<Box<str>>>>,
 }
 
 #[must_use]

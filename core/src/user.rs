@@ -190,7 +190,7 @@ impl UserEntry {
             multi_valued: BTreeMap::new(),
             ignores_case: false,
             account: AccountStatus::ENABLED,
-            groups: KnownGroups { list: Vec::new(), is_complete: false },
+            groups: KnownGroups { list: Vec::new(), is_complete: false, flat: None },
         }
     }
 }

@@ -144,7 +144,8 @@ impl<D: Directory> HttpResolver<D> {
         if self.group_names.are_needed() {
             let groups = self.directory.groups_of(&user, deadline).await?;
             self.group_names.add_to(&mut user.entry, &groups)?;
-            user.entry.groups = KnownGroups { list: self.group_names.describe(&groups), is_complete: true };
+            user.entry.groups =
+                KnownGroups { list: self.group_names.describe(&groups), is_complete: true, flat: None };
         }
         Ok(Arc::new(user.entry))
     }

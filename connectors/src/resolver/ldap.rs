@@ -236,7 +236,7 @@ impl LdapResolver {
         let config = self.config();
         let mut user = self.to_user(entry)?;
         self.dn_cache.insert(&user.user_id, &entry.dn);
-        user.groups.list = self.group_cache.get(entry.texts(MEMBER_OF), Instant::now());
+        user.groups = self.group_cache.get(entry.texts(MEMBER_OF), Instant::now());
         let resolves_groups = self.resolves_nested_groups(entry);
         for name in &config.policy_attributes {
             // If the list of values is truncated, a policy could allow a user that it is meant to deny.
@@ -252,6 +252,7 @@ impl LdapResolver {
             let found = self.ad_groups(entry, deadline).await?;
             user.groups.list = found.iter().map(|group| Arc::new(groups::describe(group))).collect();
             let mut groups: Vec<String> = found.into_iter().map(|group| group.dn).collect();
+            user.groups.is_complete = entry.texts(MEMBER_OF).all(|dn| groups.iter().any(|found| found == dn));
             groups.extend(entry.sorted_values(MEMBER_OF));
             groups.sort_unstable();
             groups.dedup();

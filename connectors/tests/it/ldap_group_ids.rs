@@ -50,7 +50,7 @@ async fn readability(users: &TestResolver, group: &Group) -> Answer {
 #[tokio::test]
 #[ignore = "servers: needs slapd"]
 async fn id_follows_a_rename_and_not_the_name() {
-    let _clock = Clock::stop();
+    // The clock must run, or the first roster would stay current.
     for overlay in ["overlay memberof", ""] {
         let posix = ("modulepath", "include /etc/ldap/schema/nis.schema\nmodulepath");
         let slapd = Slapd::with_changes(&[("overlay memberof", overlay), posix]);
@@ -108,4 +108,23 @@ async fn hidden_groups_and_member_lists_are_unreadable() {
         assert_eq!(readability(&users, &groups(&root, "alice").await["vpn"]).await, Answer::Verdict(false));
         assert_eq!(groups(&users, "alice").await[name].is_hidden, name == VPN);
     }
+}
+
+#[tokio::test]
+#[ignore = "servers: needs slapd"]
+async fn member_of_rules_out_only_groups_without_subgroups() {
+    let _clock = Clock::stop();
+    let slapd = Slapd::start(0, 1, false);
+    add_group(&slapd, "vpn", ALICE).await;
+    add_group(&slapd, "inner", BOB).await;
+    add(
+        &slapd,
+        "cn=outer,dc=example",
+        &[("objectClass", &["groupOfNames"]), ("member", &[ALICE, "cn=inner,dc=example"])],
+    )
+    .await;
+    let users = ldap_resolver(&uri(slapd.port), &[]);
+    groups(&users, "alice").await;
+    let expected = Arc::new([groups(&users, "alice").await["vpn"].id.clone()].into());
+    assert_eq!(users.by_login("alice").await.unwrap().unwrap().groups.flat, Some(expected));
 }

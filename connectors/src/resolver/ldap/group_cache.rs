@@ -2,21 +2,27 @@
 //!
 //! Memberships are never cached: removing a user from a group takes effect at the next login.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
-use tessera_core::group::Group;
+use tessera_core::group::{Group, KnownGroups, normalize_dn};
 
 /// For this long, a new group can be mistaken for one that had its DN.
 const MAX_AGE: Duration = Duration::from_secs(5);
-/// Limit on entries. When it is reached, the cache is cleared.
-const GROUPS_MAX: usize = 20_000;
-
-type ByDn = HashMap<Box<str>, (Arc<Group>, Instant)>;
 
 #[derive(Debug, Default)]
-pub(super) struct GroupCache(OnceLock<Mutex<ByDn>>);
+struct Groups {
+    expires_at: Option<Instant>,
+    by_dn: HashMap<String, Arc<Group>>,
+    /// See [`KnownGroups::flat`]. All of them are in `by_dn`.
+    flat: Arc<BTreeSet<Box<str>>>,
+    /// The IDs of groups that were ever found not to be flat.
+    indirect: BTreeSet<Box<str>>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct GroupCache(OnceLock<Mutex<Groups>>);
 
 impl GroupCache {
     /// From now on, user lookups request the attributes that hold groups.
@@ -28,21 +34,49 @@ impl GroupCache {
         self.0.get().is_some()
     }
 
-    /// Returns the groups that were recently seen under these DNs.
-    pub(super) fn get<'a, I: Iterator<Item = &'a str>>(&self, dns: I, now: Instant) -> Vec<Arc<Group>> {
-        let Some(all) = self.0.get() else { return Vec::new() };
-        let all = all.lock().unwrap_or_else(PoisonError::into_inner);
-        let fresh =
-            dns.filter_map(|dn| all.get(dn)).filter(|(_, at)| now.saturating_duration_since(*at) < MAX_AGE);
-        fresh.map(|(group, _)| Arc::clone(group)).collect()
+    fn lock(&self, now: Instant) -> MutexGuard<'_, Groups> {
+        let mut all = self.0.get_or_init(Mutex::default).lock().unwrap_or_else(PoisonError::into_inner);
+        if all.expires_at.is_some_and(|end| end <= now) {
+            *all = Groups { indirect: std::mem::take(&mut all.indirect), ..Groups::default() };
+        }
+        all
     }
 
-    pub(super) fn insert(&self, groups: &[Arc<Group>], now: Instant) {
-        let mut all = self.0.get_or_init(Mutex::default).lock().unwrap_or_else(PoisonError::into_inner);
-        if all.len() >= GROUPS_MAX {
-            all.clear();
+    /// Returns the groups that were recently seen under these DNs.
+    pub(super) fn get<'a, I: Iterator<Item = &'a str>>(&self, dns: I, now: Instant) -> KnownGroups {
+        if !self.is_enabled() {
+            return KnownGroups::default();
         }
-        all.extend(groups.iter().map(|group| (group.full_name.clone(), (Arc::clone(group), now))));
+        let all = self.lock(now);
+        let list: Vec<_> = dns.filter_map(|dn| all.by_dn.get(&normalize_dn(dn)).cloned()).collect();
+        KnownGroups { flat: (!list.is_empty()).then(|| Arc::clone(&all.flat)), list, is_complete: false }
+    }
+
+    /// Returns the groups that are in frequent use, and not yet known to be flat or not.
+    pub(super) fn insert(&self, groups: &[Arc<Group>], now: Instant) -> Vec<Arc<Group>> {
+        let mut all = self.lock(now);
+        all.expires_at.get_or_insert(now + MAX_AGE);
+        let mut unclassified = Vec::new();
+        for group in groups {
+            let was_cached = all.by_dn.insert(normalize_dn(&group.full_name), Arc::clone(group)).is_some();
+            if was_cached && !all.flat.contains(&group.id) && !all.indirect.contains(&group.id) {
+                unclassified.push(Arc::clone(group));
+            }
+        }
+        unclassified
+    }
+
+    pub(super) fn classify(&self, group: &Arc<Group>, is_flat: bool, now: Instant) {
+        let mut all = self.lock(now);
+        if all.indirect.contains(&group.id) {
+            return;
+        }
+        if !is_flat {
+            all.indirect.insert(group.id.clone());
+            Arc::make_mut(&mut all.flat).remove(&group.id);
+        } else if all.by_dn.get(&normalize_dn(&group.full_name)) == Some(group) {
+            Arc::make_mut(&mut all.flat).insert(group.id.clone());
+        }
     }
 }
 
@@ -54,8 +88,9 @@ mod tests {
     fn dn_is_forgotten_after_five_seconds() {
         let (cache, start) = (GroupCache::default(), Instant::now());
         cache.insert(&[Arc::new(Group::new("1", "cn=vpn"))], start);
-        let found =
-            |seconds| cache.get(["cn=vpn", "cn=x"].into_iter(), start + Duration::from_secs(seconds)).len();
+        let found = |seconds| {
+            cache.get(["cn=vpn", "cn=x"].into_iter(), start + Duration::from_secs(seconds)).list.len()
+        };
         assert_eq!([found(4), found(5)], [1, 0]);
     }
 }

@@ -1,6 +1,6 @@
 //! Looks up one user's groups, including those that `memberOf` omits: primary, nested and POSIX groups.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -71,8 +71,34 @@ impl LdapResolver {
             let reads: Vec<_> = batch.iter().map(|dn| self.read_group(dn, GROUP_FILTER, deadline)).collect();
             groups.extend(try_join_all(reads).await?.into_iter().map(Arc::new));
         }
-        self.group_cache.insert(&groups, started_at);
+        self.remember_groups(&user, &groups, started_at).await;
         Ok(groups)
+    }
+
+    /// Caches a user's groups, and finds out for which of them `memberOf` is enough.
+    async fn remember_groups(&self, user: &Entry, groups: &[Arc<Group>], started_at: Instant) {
+        let direct: BTreeSet<String> = user.texts(MEMBER_OF).map(normalize_dn).collect();
+        for group in groups.iter().filter(|group| !direct.contains(&normalize_dn(&group.full_name))) {
+            self.group_cache.classify(group, false, started_at);
+        }
+        let unclassified = self.group_cache.insert(groups, started_at);
+        // In Active Directory, any group may be someone's primary group.
+        if unclassified.is_empty() || self.resolves_nested_groups(user) {
+            return;
+        }
+        let conditions: String =
+            unclassified.iter().map(|group| equality_filter(MEMBER_OF, &group.full_name)).collect();
+        let query = self
+            .query(self.group_base(), Scope::Subtree, format!("(&{GROUP_FILTER}(|{conditions}))"))
+            .select(&[MEMBER_OF]);
+        // Without an answer, later logins keep searching.
+        let Ok(nested) = self.lookup(&query, started_at + LOOKUP_TIMEOUT, true).await else { return };
+        let parents: BTreeSet<String> =
+            nested.entries.iter().flat_map(|group| group.texts(MEMBER_OF)).map(normalize_dn).collect();
+        for group in &unclassified {
+            let is_flat = !nested.truncated && !parents.contains(&normalize_dn(&group.full_name));
+            self.group_cache.classify(group, is_flat, started_at);
+        }
     }
 
     /// Searches the groups' member lists, once for each level of nesting. The keys are normalized DNs.

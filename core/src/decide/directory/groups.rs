@@ -82,6 +82,22 @@ pub fn is_member(
     Ok(result)
 }
 
+/// Like [`is_member`], but also trusts `memberOf` to rule a group out. Most users are outside most of the groups that
+/// select reply attributes, so a search for that would slow down every login. Must not decide who gets in.
+pub(crate) fn is_member_for_reply(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    group: &GroupV1,
+) -> Result<Availability<bool>, Stop> {
+    let (known, spec, groups) = (&user.entry.groups, &user.owner.resolver, std::slice::from_ref(group));
+    if group.resolver.as_str() == name_of(spec)
+        && known.flat.as_ref().is_some_and(|ids| ids.contains(&group.id))
+    {
+        return Ok(Availability::Available(includes(spec, &known.list, groups)));
+    }
+    is_member(cx, user, groups)
+}
+
 /// Like [`is_member`], for one account. Its entry may save the query.
 fn has_member(
     cx: &mut Context<'_>,

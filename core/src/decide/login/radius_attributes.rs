@@ -72,7 +72,7 @@ fn application_replies(
     let mut replies = Vec::new();
     for reply in &application.record.replies {
         if let Some(group) = &reply.group {
-            match groups::is_member(cx, user, std::slice::from_ref(group))? {
+            match groups::is_member_for_reply(cx, user, group)? {
                 Availability::Available(true) => {}
                 Availability::Available(false) => continue,
                 Availability::Unavailable(outage) => return Ok(Err(outage.0)),
