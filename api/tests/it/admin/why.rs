@@ -29,4 +29,17 @@ pub(crate) async fn explains_why_a_user_cannot_log_in(server: &Server) {
     assert_eq!((&found["reason"], &found["tokens"]), (&json!("unknown_user"), &json!([])));
     assert_eq!(admin.get("/admin/why").await.error().0, 905);
     assert_eq!(admin.get("/admin/why?user=alice&client=vpn").await.error().0, -311);
+
+    admin.post("/admin/enable", "serial=H1").await.value();
+    admin.post("/system/setApplication", "name=ssh&type=pam&methods=totp").await.value();
+    let found = admin.get("/admin/why?user=alice").await.value();
+    assert_eq!(
+        (&found["reason"], &found["applications"][0]["result"]),
+        (&json!("ready"), &json!("rejected"))
+    );
+    let found = admin.get("/admin/why?user=alice&application=ssh").await.value();
+    assert_eq!(
+        (&found["reason"], &found["failure"]),
+        (&json!("token_forbidden"), &json!("method_not_allowed"))
+    );
 }
