@@ -84,6 +84,8 @@ impl NodeMetrics {
         let request_latency = latency("tessera_node_request_seconds", "Time from the request to its commit.");
         let question_latency = latency("tessera_connector_question_seconds", "Duration of connector calls.");
         let question_seconds = register(&registry, HistogramVec::new(question_latency, &["question"])?)?;
+        let logins_help = "Logins and challenges, by application (empty for other clients) and result.";
+        let logins_labels = ["application", "result"];
         let metrics = Self {
             hot_path_series: HotPathMetrics::new(&requests, &questions, &question_seconds),
             requests,
@@ -93,11 +95,7 @@ impl NodeMetrics {
                 "Logins and their challenges, by token type and result. Excludes polls and retries.",
                 &["type", "result"],
             )?,
-            application_logins: counters(
-                "tessera_application_logins_total",
-                "Logins and their challenges, by application and result. Other clients have an empty name.",
-                &["application", "result"],
-            )?,
+            application_logins: counters("tessera_application_logins_total", logins_help, &logins_labels)?,
             questions,
             question_seconds,
             request_seconds: register(&registry, Histogram::with_opts(request_latency)?)?,
@@ -263,7 +261,7 @@ mod tests {
         let mut names: Vec<String> =
             metrics.registry().gather().iter().map(|family| family.name().to_owned()).collect();
         names.dedup();
-        assert_eq!(names.len(), 19);
+        assert_eq!(names.len(), 20);
         assert!(names.iter().all(|name| name.starts_with("tessera_")), "{names:?}");
     }
 
