@@ -162,9 +162,6 @@ pub(crate) enum Familiarity {
     NoHistory,
 }
 
-/// Encloses the application in a [scoped](LoginObservations::scoped) name. No client's name starts with it.
-pub(crate) const SCOPE_MARK: char = '|';
-
 /// What a decision has found out about a login so far.
 #[derive(Debug, Default)]
 pub struct LoginObservations {
@@ -204,9 +201,7 @@ impl LoginObservations {
 
     /// Extends a caller's name by its application, so that whatever is stored under it is worthless at another.
     pub(crate) fn scoped<'n>(&self, name: &'n str) -> Cow<'n, str> {
-        self.application().map_or(name.into(), |application| {
-            format!("{SCOPE_MARK}{}{SCOPE_MARK}{name}", application.name).into()
-        })
+        self.application().map_or(name.into(), |application| format!("|{}|{name}", application.name).into())
     }
 
     /// Returns true if the login failed only because an external system gave no answer.

@@ -59,7 +59,9 @@ pub use invitation_job::{
     RecipientsV1,
 };
 pub use leavers::{DirectoryProblem, LeaverMarkV1, LeaverReason, LeaversRunV1, LeaversV1, PlanId};
-pub use login_guard::{ChallengeOriginV1, EntryPoint, PasswordHintV1, PasswordTag, QuotaV1, SignedOutV1};
+pub use login_guard::{
+    ChallengeOriginV1, ChallengeOriginV2, EntryPoint, PasswordHintV1, PasswordTag, QuotaV1, SignedOutV1,
+};
 pub use message::{Channel, MessageV1, ProviderV1};
 pub use migration::{Fingerprint, LearnedLoginsV1, MigratedItemV1, MigratedTokenV1};
 pub use node::{InvitationV1, NodeEntry, NodeMemberV1, NodesV1};
@@ -264,6 +266,7 @@ pub enum Record {
     /// In ascending order, with at least one row between two gaps.
     AuditGaps(Arc<Vec<AuditGapV1>>),
     Application(Arc<ApplicationV1>),
+    ChallengeOriginV2(Arc<ChallengeOriginV2>),
 }
 
 /// A derived set of keys with its own revision, so that a transaction can detect concurrently added records.
@@ -381,6 +384,7 @@ impl Record {
                 | Self::FormatLevel(_)
                 | Self::CachedLogin(_)
                 | Self::ChallengeOrigin(_)
+                | Self::ChallengeOriginV2(_)
                 | Self::Quota(_)
                 | Self::UsedOtps(_)
                 | Self::AdminRecovery(_)
@@ -417,6 +421,7 @@ impl Record {
             Self::ApiKey(key) => key.expires_at,
             Self::CachedLogin(login) => Some(login.expires_at),
             Self::ChallengeOrigin(origin) => Some(origin.expires_at),
+            Self::ChallengeOriginV2(origin) => Some(origin.base.expires_at),
             Self::PasswordHint(hint) => Some(hint.expires_at),
             Self::Quota(quota) => Some(quota.expires_at),
             Self::FamiliarNetworks(familiar) => familiar.networks.last().map(|(_, expiry)| *expiry),

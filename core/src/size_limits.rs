@@ -115,6 +115,9 @@ fn visit_record(key: &Key, record: &Record, visit: FieldVisitor<'_>) {
         Record::ChallengeOrigin(origin) => {
             visit("calling_station_id", origin.station.as_deref().map_or(0, str::len), LINE_MAX);
         }
+        Record::ChallengeOriginV2(origin) => {
+            visit("calling_station_id", origin.base.station.as_deref().map_or(0, str::len), LINE_MAX);
+        }
         // These records need no check: they hold only numbers, hashes and strings whose length is limited elsewhere.
         Record::Admin(_)
         | Record::Revocation(_)

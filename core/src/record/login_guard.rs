@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::time::UnixMillis;
-use crate::user::{Owner, RealmName};
+use crate::user::{ApplicationName, Owner, RealmName};
 
 /// The interface through which a login arrives. Variants are stored by position, so only append new ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,13 +29,19 @@ pub struct ChallengeOriginV1 {
     pub entry: EntryPoint,
     /// `None` if the login specified only a token.
     pub user: Option<(Owner, RealmName)>,
-    /// The client's address. At an application, it follows `|name|`.
     pub client: Box<str>,
     pub radius_client: Option<Box<str>>,
     /// The end user's address: Calling-Station-Id or `PAM_RHOST`.
     pub station: Option<Box<str>>,
     /// When the last of the transaction's challenges expires.
     pub expires_at: UnixMillis,
+}
+
+/// The origin of a challenge that was opened at an application. Requires format level 6.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChallengeOriginV2 {
+    pub base: Arc<ChallengeOriginV1>,
+    pub application: ApplicationName,
 }
 
 /// Timestamps of recent messages to a user, oldest first, for rate limiting.

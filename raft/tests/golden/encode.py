@@ -367,6 +367,11 @@ FILES = {
             variant(1) + option(many([variant(1)])) + option(u(400)),
             many([option(None) + text("Class=a")]),
         ),
+        "challenge_origin_v2": variant(
+            55,
+            variant(1) + option(OWNER + text("corp")) + text("10.0.0.1") + option(text("vpn")) + option(None) + u(300),
+            text("office"),
+        ),
         "audit_gaps": variant(53, many([AUDIT_GAP])),
         "migrated_item": variant(29, u(2), bytes([1] * 8), bytes([2] * 8)),
         "sink": variant(

@@ -433,6 +433,7 @@ fn records_match_golden_bytes() {
             ("password_hint", level_5::password_hint()),
             ("role_bindings", admin_grants::role_bindings()),
             ("application", applications::record()),
+            ("challenge_origin_v2", applications::challenge_origin()),
             ("setup_tokens", admin_grants::setup_tokens()),
             ("last_backup", Record::LastBackup(UnixMillis(300))),
             ("migrated_token", level_5::migrated_token()),

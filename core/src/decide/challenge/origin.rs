@@ -12,9 +12,9 @@ use super::{ChallengeReply, StoredChallenge, unexpired_for_token};
 use crate::application::Application;
 use crate::context::{Context, GUARDS_LEVEL, format_level};
 use crate::decide::auth_context::AuthContext;
-use crate::login_origin::SCOPE_MARK;
 use crate::record::{
-    ChallengeOriginV1, EntryPoint, IndexKey, Key, Record, TokenType, TokenV1, transaction_root,
+    ChallengeOriginV1, ChallengeOriginV2, EntryPoint, IndexKey, Key, Record, TokenType, TokenV1,
+    transaction_root,
 };
 use crate::time::UnixMillis;
 use crate::token::forward;
@@ -52,12 +52,18 @@ pub(crate) fn store(cx: &mut Context<'_>, root: TransactionId, auth: AuthContext
     let origin = ChallengeOriginV1 {
         entry: auth.entry,
         user: auth.user.map(|user| (user.owner.clone(), user.realm.clone())),
-        client: cx.login.scoped(auth.client).into(),
+        client: auth.client.into(),
         radius_client: auth.radius_client.map(Box::from),
         station: auth.calling_station.map(Box::from),
         expires_at: end.plus_seconds(MARGIN_SECONDS),
     };
-    cx.view.put(Key::ChallengeOrigin(root), Record::ChallengeOrigin(Arc::new(origin)));
+    let base = Arc::new(origin);
+    // An application exists only at a format level that has the second version.
+    let record = match cx.login.application().map(|found| found.name.clone()) {
+        Some(application) => Record::ChallengeOriginV2(Arc::new(ChallengeOriginV2 { base, application })),
+        None => Record::ChallengeOrigin(base),
+    };
+    cx.view.put(Key::ChallengeOrigin(root), record);
 }
 
 /// Removes a transaction's origin record after its open challenges have been removed.
@@ -69,15 +75,23 @@ pub(super) fn remove(cx: &mut Context<'_>, root: TransactionId) {
 }
 
 fn load(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>> {
+    load_with_application(cx, id).map(|(origin, _)| origin)
+}
+
+fn load_with_application(
+    cx: &mut Context<'_>,
+    id: &TransactionId,
+) -> Option<(Arc<ChallengeOriginV1>, Option<ApplicationName>)> {
     // Do not read this key below `GUARDS_LEVEL`. The keys that a transaction reads are written to the Raft log, and
     // nodes running an older version cannot decode this key.
     if format_level(cx) < GUARDS_LEVEL {
         return None;
     }
-    let Record::ChallengeOrigin(origin) = cx.view.get(&Key::ChallengeOrigin(transaction_root(id)))? else {
-        return None;
-    };
-    Some(origin)
+    let record = cx.view.get(&Key::ChallengeOrigin(transaction_root(id)))?;
+    if let Record::ChallengeOriginV2(origin) = &record {
+        return Some((origin.base.clone(), Some(origin.application.clone())));
+    }
+    if let Record::ChallengeOrigin(origin) = record { Some((origin, None)) } else { None }
 }
 
 /// Returns the unexpired challenges of a token that this login may answer, newest first.
@@ -90,7 +104,7 @@ pub(crate) fn eligible_challenges(
     let mut found = unexpired_for_token(cx, serial, token, transaction);
     found.retain(|challenge| {
         let Some(origin) = load(cx, &challenge.id) else { return cx.login.application().is_none() };
-        if !has_same_application(cx, Some(&origin)) {
+        if !is_at_same_application(cx, &challenge.id) {
             // A phone has no application key.
             return cx.login.application().is_none()
                 && (responder == Responder::Phone
@@ -126,28 +140,19 @@ pub(crate) fn may_poll(cx: &mut Context<'_>, id: &TransactionId, auth: AuthConte
 
 /// Returns true if the challenge was opened by the same client from the same address.
 pub(crate) fn is_opened_by(cx: &mut Context<'_>, id: &TransactionId, auth: AuthContext<'_>) -> bool {
-    load(cx, id)
-        .is_none_or(|origin| is_same_caller(&origin, auth) && *origin.client == *cx.login.scoped(auth.client))
+    load(cx, id).is_none_or(|origin| is_same_caller(&origin, auth) && *origin.client == *auth.client)
+        && is_at_same_application(cx, id)
 }
 
 /// Returns true if the challenge was opened at this login's application, or both belong to none.
 pub(crate) fn is_at_same_application(cx: &mut Context<'_>, id: &TransactionId) -> bool {
-    let origin = load(cx, id);
-    has_same_application(cx, origin.as_deref())
-}
-
-fn has_same_application(cx: &Context<'_>, origin: Option<&ChallengeOriginV1>) -> bool {
-    origin.and_then(application_name) == cx.login.application().map(|found| found.name.as_str())
-}
-
-fn application_name(origin: &ChallengeOriginV1) -> Option<&str> {
-    origin.client.strip_prefix(SCOPE_MARK)?.split(SCOPE_MARK).next()
+    let opener = load_with_application(cx, id).and_then(|(_, name)| name);
+    opener.as_ref() == cx.login.application().map(|found| &found.name)
 }
 
 /// Returns the application at which a challenge was opened.
 pub(crate) fn application(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<Application>> {
-    let origin = load(cx, id)?;
-    let name = ApplicationName::from(application_name(&origin)?);
+    let name = load_with_application(cx, id)?.1?;
     cx.view.configuration().applications.get(&name).cloned()
 }
 

@@ -3,12 +3,17 @@
 use std::sync::Arc;
 
 use tessera_core::record::{
-    ApplicationKeyV1, ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1,
-    Record, TokenType,
+    ApplicationKeyV1, ApplicationKind, ApplicationV1, ChallengeOriginV2, ConnectionV1, FirstFactor,
+    GroupReplyV1, GroupV1, Record, TokenType,
 };
 use tessera_core::time::UnixMillis;
 
 use super::check_enum;
+
+pub(super) fn challenge_origin() -> Record {
+    let Record::ChallengeOrigin(base) = super::level_5::challenge_origin() else { panic!("not an origin") };
+    Record::ChallengeOriginV2(Arc::new(ChallengeOriginV2 { base, application: "office".into() }))
+}
 
 pub(super) fn record() -> Record {
     Record::Application(Arc::new(ApplicationV1 {
