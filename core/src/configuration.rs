@@ -17,7 +17,8 @@ use crate::policy::unknown_realms::KnownRealms;
 use crate::policy::{PolicyChanges, PolicySet, Scope};
 use crate::radius_client::RadiusClientEntry;
 use crate::record::{
-    Channel, IndexKey, Key, PolicyV1, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1, SinkV1,
+    Channel, FirstFactor, IndexKey, Key, PolicyV1, ProviderV1, RadiusOptionsV1, RealmV1, Record, ResolverV1,
+    SinkV1,
 };
 use crate::resolver_name::{ADMIN_REALM, name_from_spec};
 use crate::settings::Settings;
@@ -182,6 +183,15 @@ impl Configuration {
         let shut_out =
             realms.filter(|(name, realm)| self.policies.shuts_out(name.as_str(), &realm.resolvers));
         shut_out.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Returns true if some login may check a directory password.
+    #[must_use]
+    pub fn checks_passwords(&self) -> bool {
+        let mut records = self.applications.values().map(|application| &application.record);
+        self.policies.checks_passwords()
+            || records
+                .any(|record| record.first_factor == FirstFactor::Password || record.grace_until.is_some())
     }
 
     /// Returns the resolvers of the admin realm.

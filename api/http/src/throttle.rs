@@ -296,7 +296,7 @@ impl RejectionDelay {
                 .realms
                 .get(&RealmName::from(ADMIN_REALM))
                 .is_some_and(|realm| realm.resolvers.len() > 1),
-            false => configuration.policies.checks_passwords(),
+            false => configuration.checks_passwords(),
         };
         if checks_passwords {
             // Boxed so that the future stays small for logins that are not delayed.
