@@ -17,7 +17,7 @@ use crate::policy::catalogue::selfservice::{
 };
 use crate::policy::condition::pattern::UnanchoredRegex;
 use crate::policy::value::{OtpPinMode, WordList};
-use crate::record::{Pin, TokenType, TokenV1};
+use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
 use crate::secret::{Purpose, SecretText};
 use crate::settings::Settings;
 use crate::user::Serial;
@@ -111,7 +111,16 @@ const fn name(group: char) -> &'static str {
 
 /// Returns true if the user may set a PIN and logins require it.
 pub(super) fn can_choose_pin(cx: &mut Context<'_>, session: &Session) -> Result<bool, Stop> {
-    Ok(session.is_permitted(cx, SET_OTP_PIN.name)?
+    if !session.is_permitted(cx, SET_OTP_PIN.name)? {
+        return Ok(false);
+    }
+    let configuration = cx.view.configuration();
+    let mut records = configuration.applications.values().map(|application| &application.record);
+    if records.any(|record| record.first_factor == FirstFactor::Pin && record.realm == session.user.realm) {
+        return Ok(true);
+    }
+    let policies_apply = !configuration.settings.rejects_other_clients() || session.user.is_administrator();
+    Ok(policies_apply
         && value(cx, &OTPPIN, session.policy_subject())?.unwrap_or_default() == OtpPinMode::TokenPin)
 }
 
