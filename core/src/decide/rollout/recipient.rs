@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use data_encoding::HEXLOWER;
 
 use crate::audit::AuditRowV1;
+use crate::audit::account::account_of;
 use crate::context::Context;
 use crate::decide::directory::account_status::BlockReason;
 use crate::decide::directory::user::{KnownUser, UserParams, UserResolution, identify_user};
@@ -200,7 +201,9 @@ pub(super) fn audit(
     event: Result<&str, &str>,
 ) {
     let (Ok(text) | Err(text)) = event;
+    let token = recipient.serial.as_ref().and_then(|serial| cx.view.token(serial));
     cx.rows.push(AuditRowV1 {
+        account: token.and_then(|token| token.owner.as_ref().map(account_of)).unwrap_or_default(),
         success: event.is_ok(),
         user: (*recipient.login).into(),
         realm: job.realm.as_str().into(),

@@ -114,6 +114,15 @@ impl Site {
 }
 
 #[test]
+fn audit_rows_identify_the_recipients() {
+    let mut site = Site::with_started_job(600);
+    site.0.set_format_level(6);
+    site.send_after(0);
+    let rows = site.0.audit.iter().filter(|row| row.info.ends_with("link created"));
+    assert_eq!(rows.map(|row| row.account.as_str()).collect::<Vec<_>>(), ["staff:u1", "staff:u2"]);
+}
+
+#[test]
 fn a_job_knows_when_no_link_is_left() {
     let mut site = Site::with_started_job(600);
     let emails = site.send_after(0);
