@@ -14,10 +14,10 @@ use crate::decide::stored::tokens::{change_token, remove_token};
 use crate::decide::tokens::enroll::{EnrolledToken, finish_enrollment};
 use crate::decide::tokens::enrollment_policies::{EnrollmentScope, app_labels, check_realm_limits};
 use crate::decision::{Refusal, Stop};
-use crate::record::{IndexKey, InfoValue, Key, Record, TokenType, TokenV1};
+use crate::record::{IndexKey, InfoValue, Key, Record, SessionStage, TokenType, TokenV1};
 use crate::token::init::Init;
 use crate::token::seed_text;
-use crate::user::Serial;
+use crate::user::{ResolverSpec, Serial};
 use crate::{seed, token_info};
 
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
@@ -88,6 +88,18 @@ pub(crate) fn discard(
         sessions::end_other_links(cx, &user.owner, &serial);
     }
     Ok(())
+}
+
+/// Keeps a pending token's links valid when its owner's resolver is renamed. Call this before moving the token.
+pub(crate) fn move_links(cx: &mut Context<'_>, serial: &Serial, resolver: &ResolverSpec) {
+    let token = cx.view.token(serial).filter(|token| is_pending(token));
+    let Some(owner) = token.as_ref().and_then(|token| token.owner.as_ref()) else { return };
+    for (key, mut link) in sessions::list_by_owner(cx, owner) {
+        if link.stage == SessionStage::Invited && link.enrolling_token.as_ref() == Some(serial) {
+            Arc::make_mut(&mut link).owner.resolver = resolver.clone();
+            cx.view.put(key, Record::Session(link));
+        }
+    }
 }
 
 pub(crate) fn mark_pending(

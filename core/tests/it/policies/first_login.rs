@@ -144,6 +144,16 @@ cases! {
         site.check("hans", &codes[0], false).check("hans", &format!("4711{}", codes[0]), true);
     }
 
+    a_link_survives_the_renaming_of_its_resolver(site) {
+        prepare(&mut site, "maxtoken=2");
+        site.enroll("H1", "1234", "hans", "");
+        let created = invite(&mut site);
+        let resolver = site.state.token("H1").owner.as_ref().unwrap().resolver.resolver().to_string();
+        site.rename_resolver(&resolver, "renamed");
+        let (session, new) = follow_link(&mut site, created.link.expose()).unwrap();
+        assert_eq!(site.finish(&session, &new, None), Ok(true));
+    }
+
     link_is_invalid_after_expiry_or_token_deletion(site) {
         prepare(&mut site, "maxtoken=1");
         site.state.failing_providers.insert("mail");

@@ -106,7 +106,9 @@ fn discard_user_initiated_enrollments(cx: &mut Context<'_>, owner: &Owner, excep
 pub(super) fn revoke_links(cx: &mut Context<'_>, serial: &Serial, token: &TokenV1) {
     let Some(owner) = &token.owner else { return };
     for (key, session) in list_by_owner(cx, owner) {
-        if session.enrolling_token.as_ref() != Some(serial) || cx.session.as_ref() == Some(&key) {
+        let has_moved = session.owner != *owner;
+        if has_moved || session.enrolling_token.as_ref() != Some(serial) || cx.session.as_ref() == Some(&key)
+        {
             continue;
         }
         if session.stage == SessionStage::Invited {

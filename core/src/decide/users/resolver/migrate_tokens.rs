@@ -8,6 +8,7 @@ use crate::context::{Context, CounterRule, Request, TokenIntent};
 use crate::decide::directory::{resolver_ref, search_resolver};
 use crate::decide::rights::{require, require_system_right};
 use crate::decide::stored::tokens::change_token;
+use crate::decide::tokens::pending;
 use crate::decide::tokens::trust::required;
 use crate::decide::tokens::undo_journal;
 use crate::decision::{Refusal, Stop};
@@ -79,6 +80,10 @@ pub(super) fn move_tokens(
         new_account(token.owner.as_ref().filter(|_| !gains_realms || !token.realms.is_empty())?)
     });
     for (serial, id) in moving {
+        // Only a rename leaves no doubt that the link's recipient is the new owner.
+        if ids.is_none() {
+            pending::move_links(cx, &serial, to);
+        }
         change_token(cx, &serial, |token| {
             if let Some(owner) = token.owner.as_mut().filter(|owner| owner.resolver == *from) {
                 owner.resolver = to.clone();
