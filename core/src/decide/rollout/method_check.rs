@@ -12,7 +12,7 @@ use crate::policy::catalogue::authentication::PUSHTOKEN_CHALLENGE_URL;
 use crate::policy::catalogue::enrollment::FIDO2_RP_ID;
 use crate::record::{Channel, TokenType};
 use crate::token::push::uses_privacyidea_app;
-use crate::user::RealmName;
+use crate::user::{ApplicationName, RealmName};
 
 /// Prepares one recipient's token as a job would, and discards it.
 #[derive(Clone, Debug)]
@@ -20,12 +20,15 @@ pub struct CheckMethod {
     pub realm: RealmName,
     pub login: String,
     pub method: TokenType,
+    /// The application that the users are invited for, if any.
+    pub application: Option<ApplicationName>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MethodProblem {
     /// The realm has applications, and none accepts the method.
     NoApplication,
+    NotAccepted(ApplicationName),
     NoPasskeyDomain,
     /// LinOTP's app is in use, and could not receive or answer a prompt.
     NoPushService,
@@ -41,6 +44,12 @@ impl Request for CheckMethod {
         require_invite_permission(cx, &self.realm, self.method)?;
         cx.skip_commit();
         let configuration = cx.view.configuration();
+        let chosen = self.application.as_ref().and_then(|name| configuration.applications.get(name));
+        if let Some(one) =
+            chosen.filter(|one| one.record.realm == self.realm && !one.allows_method(self.method))
+        {
+            return Ok(Some(MethodProblem::NotAccepted(one.name.clone())));
+        }
         let all = configuration.applications.values();
         let mut applications =
             all.filter(|one| one.record.enabled && one.record.realm == self.realm).peekable();

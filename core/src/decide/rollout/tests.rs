@@ -147,8 +147,12 @@ fn methods_are_checked_without_enrolling_anything() {
         (TokenType::Fido2, Some(MethodProblem::NoPasskeyDomain)),
         (TokenType::Push, Some(MethodProblem::NoPushService)),
     ] {
-        let decision =
-            site.0.decide(&CheckMethod { realm: "corp".into(), login: "alice".to_owned(), method });
+        let decision = site.0.decide(&CheckMethod {
+            realm: "corp".into(),
+            login: "alice".to_owned(),
+            method,
+            application: None,
+        });
         assert_eq!(decision.reply, Ok(problem), "{method:?}");
         assert!(decision.txn.writes.is_empty() && decision.effects.is_empty(), "{method:?}");
     }

@@ -34,6 +34,7 @@ impl Method {
                 return Some(say!(language, "{name} could not be checked: {cause}", "{name} konnte nicht geprüft werden: {cause}"));
             }
             Ok(MethodProblem::Enrollment(refusal)) => &problem_text(refusal),
+            Ok(MethodProblem::NotAccepted(application)) => &say!(language, "{application} does not accept it.", "{application} akzeptiert diese Methode nicht."),
             Ok(MethodProblem::NoApplication) => language.say("No application of this realm accepts it.", "Keine Anwendung dieses Realms akzeptiert diese Methode."),
             Ok(MethodProblem::NoPasskeyDomain) => language.say(
                 "Passkeys need a domain. Turn on self-service with a public URL that has one.",
@@ -179,8 +180,8 @@ impl InvitationForm<'_> {
             (number("rate", language.say("Emails per minute", "E-Mails pro Minute"),
                 language.say("Stay below your mail server's sending limit.", "Bleiben Sie unter dem Sendelimit Ihres Mailservers."), [options.emails_per_minute, 1, EMAILS_PER_MINUTE_MAX]))
             p.soft { (language.say(
-                "The new tokens have no PIN. The code alone logs a user in, unless a policy requires the directory password or a PIN.",
-                "Die neuen Token haben keine PIN. Der Code allein genügt zur Anmeldung, sofern keine Richtlinie das Verzeichnispasswort oder eine PIN verlangt.")) }
+                "Applications require their own first factor. At other clients, the code alone logs a user in, unless the token gets a PIN or a policy requires the password.",
+                "Anwendungen verlangen ihren eigenen ersten Faktor. Bei anderen Clients genügt der Code allein, sofern das Token keine PIN erhält und keine Richtlinie das Passwort verlangt.")) }
             div.buttons {
                 button.button.main name="action" value="start" {
                     @if self.email_count() == 1 { (language.say("Send 1 invitation", "1 Einladung senden")) }

@@ -39,7 +39,12 @@ async fn check_methods(
     let Some(UserRow { realm, user, .. }) = recipient else { return Ok(Vec::new()) };
     let mut methods = Vec::new();
     for token_type in types {
-        let request = CheckMethod { realm: realm.clone(), login: user.login.to_string(), method: token_type };
+        let request = CheckMethod {
+            realm: realm.clone(),
+            login: user.login.to_string(),
+            method: token_type,
+            application: call.params.non_empty("application").map(Into::into),
+        };
         let problem = match call.run_as_action(user_status::AUDIT_ACTION, request).await {
             Ok(problem) => Ok(problem),
             Err(failure) => Err(extract_refusal(failure)?),
