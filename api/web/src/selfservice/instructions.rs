@@ -42,8 +42,8 @@ impl PortalContext {
         let label = (
             viewer.say("Get recovery codes", "Notfallcodes erzeugen"),
             viewer.say(
-                "They let you sign in if you lose your phone",
-                "Damit melden Sie sich auch ohne Ihr Handy an",
+                "They get you into this portal if you lose your phone",
+                "Damit erreichen Sie dieses Portal auch ohne Ihr Handy",
             ),
         );
         html! {

@@ -40,7 +40,10 @@ fn describe(rule: &PinRule, viewer: Viewer<'_>) -> String {
     };
     format!(
         "{}{length}{contents}",
-        viewer.say("You enter this PIN when you sign in.", "Diese PIN geben Sie beim Anmelden ein.")
+        viewer.say(
+            "You need it wherever a sign-in asks for your PIN.",
+            "Sie benötigen sie, wo eine Anmeldung Ihre PIN verlangt."
+        )
     )
 }
 
