@@ -62,12 +62,12 @@ struct Rules {
     group: &'static str,
     first_factor: &'static str,
     methods: &'static str,
-    grace_until: &'static str,
+    has_grace: bool,
 }
 
 impl Rules {
     const DEFAULT: Self =
-        Self { enabled: true, group: "", first_factor: "password", methods: "", grace_until: "" };
+        Self { enabled: true, group: "", first_factor: "password", methods: "", has_grace: false };
 
     fn prefix(&self) -> &'static str {
         match self.first_factor {
@@ -81,7 +81,7 @@ impl Rules {
         let (_, groups, pin) = USERS[user];
         let is_delegated = self.first_factor == "application";
         let has_factors = match pin {
-            None => !self.grace_until.is_empty() && (is_delegated || (prefix == PASSWORD && !has_code)),
+            None => self.has_grace && (is_delegated || (prefix == PASSWORD && !has_code)),
             Some("") if self.first_factor == "pin" => false,
             Some(_) => has_code && self.methods != "totp" && (is_delegated || prefix == self.prefix()),
         };
@@ -224,13 +224,15 @@ impl World {
 
     async fn change_rules(&mut self) {
         let (application, random) = (self.random.below(NAMES.len()), &mut self.random);
-        let rules @ Rules { enabled, group, first_factor, methods, grace_until } = Rules {
+        let rules @ Rules { enabled, group, first_factor, methods, has_grace } = Rules {
             enabled: !random.one_in(8),
             group: random.pick(&["", "vpn", "admins"]),
             first_factor: random.pick(&["password", "pin", "application"]),
             methods: random.pick(&["", "", "hmac", "totp"]),
-            grace_until: random.pick(&["", "", "2099-01-01"]),
+            has_grace: random.one_in(3),
         };
+        let next_month = self.site.server.node.store().now().plus_seconds(30 * 86_400);
+        let grace_until = if has_grace { next_month.format("%Y-%m-%d") } else { String::new() };
         let form = format!(
             "name={}&enabled={enabled}&groups={group}&first_factor={first_factor}&methods={methods}&grace_until={grace_until}",
             NAMES[application]
@@ -319,8 +321,11 @@ impl World {
                 && path == PATHS[0]
                 && has_code == USERS[user].2.is_some();
             self.require(!(is_ordinary && is_allowed) || is_accepted, &attempt);
-            self.successes
-                .extend([NAMES[application], rules.first_factor, path].into_iter().filter(|_| is_accepted));
+            self.successes.extend(
+                [NAMES[application], rules.first_factor, path, USERS[user].0]
+                    .into_iter()
+                    .filter(|_| is_accepted),
+            );
         }
         let Some(transaction) = transaction else { return };
         // Someone else tries to finish the login first.
@@ -354,7 +359,8 @@ async fn no_caller_gets_laxer_rules_than_its_connection_has() {
     let worlds = env_number("TESSERA_MODEL_WORLDS").unwrap_or(WORLDS).max(WORLDS);
     let walks = stream::iter(first..first + worlds).map(|seed| Box::pin(walk(seed)));
     let successes = walks.buffer_unordered(CONCURRENT_WORLDS).concat().await;
-    let expected = NAMES.into_iter().chain(PATHS).chain(["password", "pin", "application", "challenge"]);
+    let expected =
+        NAMES.into_iter().chain(PATHS).chain(["password", "pin", "application", "challenge", "dan"]);
     let missing: Vec<_> = expected.filter(|name| !successes.contains(name)).collect();
     assert!(missing.is_empty(), "never succeeded: {missing:?}");
 }
