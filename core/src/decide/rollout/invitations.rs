@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::job_store::{RECIPIENTS_PER_CHUNK, all_jobs, chunk_key, job_key, read_chunk, read_job, write_job};
 use super::realm_users;
-use super::recipient::{has_open_link, revoke_link};
+use super::recipient::revoke_link;
 use super::status::UserStatus;
 use super::user_list::UserFilter;
 use crate::configuration::Configuration;
@@ -12,6 +12,7 @@ use crate::context::{Context, INVITATION_JOBS_LEVEL, Request, format_level};
 use crate::decide::admins::local_accounts::audit_name;
 use crate::decide::rights::{granted_realms, has_all_rights, permission_denied, require_realm};
 use crate::decide::tokens::enrollment_link::{INVITABLE_TYPES, link_base_url};
+use crate::decide::tokens::pending::open_invitation;
 use crate::decision::{Refusal, Stop};
 use crate::policy::catalogue::admin;
 use crate::record::{
@@ -261,7 +262,11 @@ impl Request for ShowInvitationJob {
             else {
                 return false;
             };
-            chunk.recipients.iter().any(|recipient| has_open_link(cx, recipient))
+            chunk
+                .recipients
+                .iter()
+                .filter_map(|recipient| recipient.serial.as_ref())
+                .any(|serial| open_invitation(cx, serial).is_some())
         });
         Ok(JobDetails { job, failures, has_open_links })
     }

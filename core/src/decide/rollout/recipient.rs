@@ -20,8 +20,7 @@ use crate::decide::tokens::pending;
 use crate::decision::{Refusal, Stop};
 use crate::message::OutgoingMessage;
 use crate::record::{
-    IndexKey, InvitationFailure, InvitationJobV1, JobPhase, Key, RecipientV1, Record, SessionStage,
-    SessionV1, TokenType,
+    InvitationFailure, InvitationJobV1, JobPhase, RecipientV1, Record, SessionStage, SessionV1, TokenType,
 };
 use crate::secret::{Purpose, SecretText, hmac_sha256};
 use crate::token::init::{Init, SeedSource};
@@ -167,21 +166,6 @@ fn compose(
         providers,
         content: email.content,
     })))
-}
-
-/// Reads without preconditions, because it is only for display.
-pub(super) fn has_open_link(cx: &Context<'_>, recipient: &RecipientV1) -> bool {
-    let state = cx.view.untracked_state();
-    let read = |key: &Key| state.record(key).map(|slot| slot.record);
-    let Some(Record::Token(token)) = recipient.serial.clone().and_then(|serial| read(&Key::Token(serial)))
-    else {
-        return false;
-    };
-    let Some(owner) = token.owner.clone().filter(|_| pending::is_pending(&token)) else { return false };
-    let (_, sessions) = state.index(&IndexKey::SessionsOfOwner(owner));
-    sessions.iter().any(
-        |key| matches!(read(key), Some(Record::Session(link)) if link.enrolling_token == recipient.serial),
-    )
 }
 
 /// Deletes the recipient's token if it was never set up. Deleting the token revokes its link.
