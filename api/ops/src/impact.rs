@@ -55,7 +55,7 @@ pub struct ImpactReply {
     complete: bool,
     groups: Vec<ImpactGroup>,
     /// Which logins were left out.
-    notes: Vec<&'static str>,
+    notes: Vec<String>,
 }
 
 /// People whom a change affects in the same way.
@@ -97,7 +97,7 @@ impl ImpactReply {
             evaluated: impact.evaluated,
             complete: impact.is_complete(),
             groups: groups.collect(),
-            notes: impact.omissions.iter().map(|omission| wording::omission(language, *omission)).collect(),
+            notes: impact.omissions.iter().map(|omission| wording::omission(language, omission)).collect(),
         }
     }
 }
@@ -105,7 +105,7 @@ impl ImpactReply {
 const fn effect_code(effect: Effect) -> &'static str {
     match effect {
         Effect::Rejected(_) => "rejected",
-        Effect::FewerFactors(_) => "fewer_factors",
+        Effect::FewerFactors(_) | Effect::Unchecked => "fewer_factors",
         Effect::Admitted(_) => "admitted",
         Effect::Forwarded => "forwarded",
         Effect::OtherMethod => "other_method",

@@ -106,3 +106,39 @@ async fn logins_that_were_not_evaluated_are_never_reported_as_unchanged() {
     assert_eq!((effects(&impact).as_str(), &impact["evaluated"]), ("", &json!(0)));
     assert!(impact["notes"][0].as_str().unwrap().contains("may not see"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn changes_that_dry_runs_cannot_see_are_named() {
+    let server = Server::start().await;
+    let admin = site_with_logins(&server).await;
+    let policy = json!({ "scope": "authentication", "action": "challenge_response=*", "realm": "*" });
+    for (file, name) in [
+        (json!({ "settings": { "PrependPin": "False" } }), "PrependPin"),
+        (json!({ "policies": { "draft": policy } }), "challenge_response"),
+    ] {
+        let report = admin.post("/system/config/apply", &format!("dry_run=1&file={file}")).await.value();
+        assert_eq!(report["impact"]["complete"], false, "{name}");
+        assert!(report["impact"]["notes"][0].as_str().unwrap().contains(name), "{report}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn accounts_are_followed_across_names_and_realms() {
+    let server = Server::start().await;
+    let admin = site_with_logins(&server).await;
+    admin.post("/system/setRealm", &format!("realm=other&resolvers={RESOLVER}")).await.value();
+    server.post("/validate/check", "user=cleo&realm=other&pass=wrong").await.value();
+    // Another file name discards the cached users.
+    let renamed = server.dir.path().join("renamed");
+    std::fs::write(&renamed, "rob:x:2:2:::\ncleo:x:3:3:::\n").unwrap();
+    let mut file = admin.get("/system/config/export").await.value();
+    file["resolvers"]["pwres"]["fileName"] = json!(renamed);
+    admin
+        .post("/system/config/apply", &format!("file={}", json!({ "resolvers": file["resolvers"] })))
+        .await
+        .value();
+
+    let impact = preview(&admin, &format!("{POLICY}&scope=authorization&action=tokentype=totp")).await;
+    assert_eq!(effects(&impact), "rejected rob unknown anna");
+    assert_eq!((&impact["evaluated"], &impact["complete"]), (&json!(2), &json!(false)));
+}

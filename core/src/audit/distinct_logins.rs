@@ -18,6 +18,8 @@ pub struct DistinctLogins {
 pub struct DistinctLogin {
     /// Empty for a login by serial.
     pub user: SmolStr,
+    /// See [`super::account`]. Empty if the row has none.
+    pub account: SmolStr,
     pub realm: SmolStr,
     pub source: Arc<NamedSource>,
     pub address: Option<IpAddr>,

@@ -5,6 +5,7 @@ mod draft;
 mod evaluate;
 mod lookups;
 mod report;
+mod unevaluated;
 
 pub use self::draft::{Draft, DraftChange};
 pub use self::evaluate::EvaluateImpact;

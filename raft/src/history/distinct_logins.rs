@@ -21,7 +21,7 @@ use super::{HistoryError, HistoryReader};
 const LOGINS_MAX: usize = if cfg!(test) { 8 } else { 100_000 };
 
 impl HistoryReader {
-    /// Returns the distinct logins since a time, newest first. Omits attempts with unknown user names.
+    /// Returns the distinct logins since a time, newest first. Omits attempts with unknown user names or keys.
     pub fn distinct_logins(&self, since: UnixMillis) -> Result<DistinctLogins, HistoryError> {
         let head = self.status().contiguous_up_to;
         self.index.catch_up(self)?;
@@ -48,9 +48,9 @@ struct Scan {
     since: u64,
     texts: HashMap<Box<str>, usize>,
     sources: HashMap<Arc<NamedSource>, usize>,
-    /// The IDs of user, realm, address, source and method.
-    accepted: HashSet<[usize; 5]>,
-    others: HashSet<[usize; 5]>,
+    /// The IDs of user, account, realm, address, source and method.
+    accepted: HashSet<[usize; 6]>,
+    others: HashSet<[usize; 6]>,
     found: DistinctLogins,
 }
 
@@ -70,6 +70,7 @@ impl Scan {
         let column = |column| SharedIds::new(segment, column);
         let (mut users, mut realms) = (column(Column::User)?, column(Column::Realm)?);
         let (mut addresses, mut infos) = (column(Column::Client)?, column(Column::Info)?);
+        let mut accounts = column(Column::Account)?;
         for (offset, (at, kind)) in segment.times.iter().zip(&segment.kinds).enumerate().rev() {
             let is_in_range = *at >= self.since && segment.first + offset as u64 >= self.first_row;
             if !is_in_range || *kind != kind_code(RowKind::Audit) || !is_login(offset)? {
@@ -78,7 +79,10 @@ impl Scan {
             let (seen, method) =
                 match LoginResult::new(ActionClass::Login, is_success(offset)?, detail(offset)?)? {
                     LoginResult::Accepted => (&mut self.accepted, method(offset)?),
-                    LoginResult::Repeated | LoginResult::Rejected(Some(FailureReason::UnknownUser)) => {
+                    LoginResult::Repeated
+                    | LoginResult::Rejected(Some(
+                        FailureReason::UnknownUser | FailureReason::InvalidApplicationKey,
+                    )) => {
                         continue;
                     }
                     LoginResult::Rejected(_) if users.text(offset)?.is_empty() => continue,
@@ -90,6 +94,7 @@ impl Scan {
             }
             let is_new = seen.insert([
                 users.id(offset, &mut self.texts, |text| text.into())?,
+                accounts.id(offset, &mut self.texts, |text| text.into())?,
                 realms.id(offset, &mut self.texts, |text| text.into())?,
                 addresses.id(offset, &mut self.texts, |text| text.into())?,
                 infos.id(offset, &mut self.sources, |info| Arc::new(NamedSource::parse(info)))?,
@@ -98,6 +103,7 @@ impl Scan {
             if is_new {
                 self.found.logins.push(DistinctLogin {
                     user: users.text(offset)?.into(),
+                    account: accounts.text(offset)?.into(),
                     realm: realms.text(offset)?.into(),
                     source: self.sources.get_key_value(&NamedSource::parse(infos.text(offset)?))?.0.clone(),
                     address: addresses.text(offset)?.parse().ok(),

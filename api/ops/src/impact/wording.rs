@@ -27,8 +27,8 @@ pub fn summary(language: Language, impact: &Impact) -> String {
         ),
         (_, true) => say!(
             language,
-            "The impact is only partly known. The evaluated logins of {people} would work as before.",
-            "Die Auswirkung ist nur teilweise bekannt. Die ausgewerteten Anmeldungen von {people} blieben unverändert."
+            "The impact is only partly known. The part that was evaluated makes no difference for {people}.",
+            "Die Auswirkung ist nur teilweise bekannt. Der ausgewertete Teil ändert für {people} nichts."
         ),
         (_, false) => say!(
             language,
@@ -61,6 +61,11 @@ pub fn group(language: Language, effect: Effect, service: &Service, count: usize
             let factors = factors(language, count);
             say!(language, "{who} would get in {factors}", "{who} käme{n} {factors} hinein")
         }
+        Effect::Unchecked => say!(
+            language,
+            "{who} would get in without any check by Tessera",
+            "{who} käme{n} ohne Prüfung durch Tessera hinein"
+        ),
         Effect::Admitted(count) => {
             let factors = factors(language, count);
             say!(language, "{who} would gain access {factors}", "{who} bekäme{n} {factors} Zugang")
@@ -98,8 +103,16 @@ pub fn group(language: Language, effect: Effect, service: &Service, count: usize
 }
 
 #[must_use]
-pub const fn omission(language: Language, omission: Omission) -> &'static str {
-    match omission {
+pub fn omission(language: Language, omission: &Omission) -> String {
+    let text = match omission {
+        Omission::Changes(names) => {
+            let names = names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+            return say!(
+                language,
+                "Not evaluated, but may change or break logins: {names}.",
+                "Nicht ausgewertet, kann aber Anmeldungen ändern oder verhindern: {names}."
+            );
+        }
         Omission::AuditLogUnavailable => {
             language.say("The audit log could not be read.", "Das Audit-Log konnte nicht gelesen werden.")
         }
@@ -123,7 +136,8 @@ pub const fn omission(language: Language, omission: Omission) -> &'static str {
             "Logins without a user name were not evaluated.",
             "Anmeldungen ohne Benutzernamen wurden nicht ausgewertet.",
         ),
-    }
+    };
+    text.to_owned()
 }
 
 fn people(language: Language, count: usize) -> String {
@@ -149,6 +163,9 @@ const fn uncertainty(language: Language, cause: Uncertainty) -> &'static str {
             "the client may depend on a key, secret or address that this change removes",
             "der Client braucht womöglich einen Schlüssel, ein Secret oder eine Adresse, die entfallen",
         ),
+        Uncertainty::UserNotFound => {
+            language.say("no longer found in the realm", "im Realm nicht mehr gefunden")
+        }
         Uncertainty::ResolverChanged => {
             language.say("the resolver itself changes", "der Resolver selbst ändert sich")
         }

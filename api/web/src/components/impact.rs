@@ -59,7 +59,7 @@ fn with_buttons(language: Language, impact: &Impact, buttons: &Markup) -> Markup
                     }
                 }
             }
-            @for omission in &impact.omissions { p { (wording::omission(language, *omission)) } }
+            @for omission in &impact.omissions { p { (wording::omission(language, omission)) } }
             div.buttons { (buttons) }
         }
     }

@@ -3,30 +3,53 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use smol_str::SmolStr;
+
 use super::callers::{Callers, lost_connection};
 use super::draft::Draft;
 use super::lookups::{LOOKUPS_MAX, Lookups};
 use super::report::{Effect, Impact, Omission, Person, Service, Uncertainty};
+use super::unevaluated::unevaluated_changes;
+use crate::audit::account::account_of;
 use crate::audit::distinct_logins::DistinctLogins;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::user::{UserParams, UserResolution};
-use crate::decide::login::dry_run::{Client, DryRun, Outcome, Rejection, Report};
+use crate::decide::login::dry_run::{Acceptance, Client, DryRun, Outcome, Rejection, Report};
 use crate::decide::rights::granted_realms;
 use crate::decision::Stop;
 use crate::facts::{Answer, Question, is_api_key};
 use crate::policy::Scope;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::CHECK_STATUS;
-use crate::record::TokenType;
+use crate::record::{FirstFactor, TokenType};
 use crate::resolver_name::ADMIN_REALM;
 use crate::user::RealmName;
 
 /// The number of pairs of person and client that take a few seconds.
 const CASES_MAX: usize = 30_000;
 
-/// The methods that each person used at each client.
-type Cases = BTreeMap<(Person, Client), Vec<TokenType>>;
+type Cases = BTreeMap<(Person, Client), Usage>;
+
+/// What the audit rows of one login name at one client hold.
+#[derive(Default)]
+struct Usage {
+    methods: Vec<TokenType>,
+    accounts: BTreeSet<SmolStr>,
+}
+
+impl Usage {
+    /// Returns true if the dry run did not find the person who logged in.
+    fn is_missing_from(&self, report: &Report) -> bool {
+        if let UserResolution::Known(user) = &report.user {
+            // The resolver may have been renamed.
+            let mut ids = self.accounts.iter().filter_map(|account| Some(account.split_once(':')?.1));
+            return ids.any(|id| user.owners().all(|owner| owner.user_id.as_str() != id));
+        }
+        matches!(report.user, UserResolution::Unknown(_))
+            && (!self.accounts.is_empty() || matches!(report.outcome, Outcome::Rejected(_)))
+    }
+}
 
 #[derive(Clone, Debug)]
 pub struct EvaluateImpact {
@@ -56,21 +79,30 @@ impl Request for EvaluateImpact {
             return Ok(impact);
         }
         let mut lookups = Lookups::load(cx, &self.draft)?;
-        let cases = self.cases(&realms, &mut impact.omissions);
+        let renamed = lookups.renamed_accounts(cx, &self.logins.logins)?;
+        let cases = self.cases(&realms, &renamed, &mut impact.omissions);
         // Lookups make the node decide again, so the people who need one come before the bulk of the work.
         let (listed, unlisted): (Vec<_>, Vec<_>) =
             cases.iter().partition(|((person, _), _)| lookups.is_listed(&person.login));
-        let mut evaluated = BTreeSet::new();
+        let (mut evaluated, mut accounts, mut moves_logins) = (BTreeSet::new(), BTreeMap::new(), false);
         for part in [unlisted, listed] {
-            for ((person, client), methods) in part {
-                let mut replay = Replay { cx: &*cx, lookups: &mut lookups, answers: Vec::new() };
-                let effect = match replay.effect(&self.draft, person, client, methods) {
+            for ((person, client), usage) in part {
+                let mut replay = Replay {
+                    cx: &*cx,
+                    lookups: &mut lookups,
+                    answers: Vec::new(),
+                    account: usage.accounts.first().cloned(),
+                    is_moved: false,
+                };
+                let effect = match replay.effect(&self.draft, person, client, usage) {
                     Ok(effect) => effect,
                     Err(Interruption::Unknown(cause)) => Some(Effect::Unknown(cause)),
                     Err(Interruption::Stop(stop)) => return Err(stop),
                 };
+                moves_logins |= replay.is_moved;
+                accounts.extend(replay.account.map(|account| (person.clone(), account)));
                 if !matches!(effect, Some(Effect::Unknown(_))) {
-                    evaluated.insert(person);
+                    evaluated.insert(person.clone());
                 }
                 if let Some(effect) = effect {
                     let group = (effect, service(&self.draft.before, client));
@@ -79,8 +111,14 @@ impl Request for EvaluateImpact {
             }
             lookups.ask_open(cx)?;
         }
+        // An account that is in several realms is one person.
+        for people in impact.affected.values_mut().chain([&mut evaluated]) {
+            let mut seen = BTreeSet::new();
+            people.retain(|person| accounts.get(person).is_none_or(|account| seen.insert(account.clone())));
+        }
         impact.evaluated = evaluated.len();
         if !cases.is_empty() {
+            impact.omissions.extend(unevaluated_changes(&self.draft, moves_logins));
             impact.omissions.extend(other_times(&self.draft).into_iter().chain(lost_aliases(&self.draft)));
         }
         Ok(impact)
@@ -88,7 +126,12 @@ impl Request for EvaluateImpact {
 }
 
 impl EvaluateImpact {
-    fn cases(&self, realms: &BTreeSet<&RealmName>, omissions: &mut BTreeSet<Omission>) -> Cases {
+    fn cases(
+        &self,
+        realms: &BTreeSet<&RealmName>,
+        renamed: &BTreeMap<&str, String>,
+        omissions: &mut BTreeSet<Omission>,
+    ) -> Cases {
         let (mut cases, mut callers) = (Cases::new(), Callers::new(&self.draft));
         omissions.extend(self.logins.is_truncated.then_some(Omission::TooManyLogins));
         for login in &self.logins.logins {
@@ -99,8 +142,11 @@ impl EvaluateImpact {
             } else if cases.len() >= CASES_MAX {
                 omissions.insert(Omission::TooManyLogins);
             } else if realms.contains(&realm) {
-                let person = Person { login: login.user.to_string(), realm };
-                cases.entry((person, callers.client_of(login))).or_default().extend(login.method);
+                let name = renamed.get(login.account.as_str()).map_or(login.user.as_str(), String::as_str);
+                let person = Person { login: name.to_owned(), realm };
+                let usage = cases.entry((person, callers.client_of(login))).or_default();
+                usage.methods.extend(login.method);
+                usage.accounts.extend((!login.account.is_empty()).then(|| login.account.clone()));
             }
         }
         cases
@@ -117,6 +163,9 @@ struct Replay<'a, 'c, 'd> {
     cx: &'a Context<'c>,
     lookups: &'a mut Lookups<'d>,
     answers: Vec<(Question, Answer)>,
+    account: Option<SmolStr>,
+    /// True if the login would be accepted in another realm or application.
+    is_moved: bool,
 }
 
 impl Replay<'_, '_, '_> {
@@ -125,7 +174,7 @@ impl Replay<'_, '_, '_> {
         draft: &Draft,
         person: &Person,
         client: &Client,
-        methods: &[TokenType],
+        usage: &Usage,
     ) -> Result<Option<Effect>, Interruption> {
         // The audit log does not say whether the request named the realm. Assume that it did only where it had to.
         let mut login =
@@ -136,12 +185,19 @@ impl Replay<'_, '_, '_> {
             login.user.realm = Some(person.realm.to_string());
             before = self.run(&login, &draft.before)?;
         }
+        if let UserResolution::Known(user) = &before.user {
+            self.account = Some(account_of(&user.owner));
+        }
         if !matches!(before.outcome, Outcome::Rejected(_))
             && let Some(effect) = lost_connection(draft, client)
         {
             return Ok(Some(effect));
         }
-        Ok(compare(&before.outcome, &self.run(&login, &draft.after)?.outcome, methods))
+        let after = self.run(&login, &draft.after)?;
+        self.is_moved = !matches!(after.outcome, Outcome::Rejected(_))
+            && (before.realm() != after.realm() || before.application != after.application);
+        let missing = usage.is_missing_from(&before).then_some(Effect::Unknown(Uncertainty::UserNotFound));
+        Ok(compare(&before.outcome, &after.outcome, &usage.methods).or(missing))
     }
 
     fn run(&mut self, login: &DryRun, configuration: &Arc<Configuration>) -> Result<Report, Interruption> {
@@ -170,6 +226,7 @@ fn compare(before: &Outcome, after: &Outcome, used: &[TokenType]) -> Option<Effe
         (Rejected(_), Accepted(new)) => Some(Effect::Admitted(new.factors)),
         (Forwarded, Accepted(new)) if new.factors < 2 => Some(Effect::FewerFactors(new.factors)),
         (Forwarded, Accepted(_)) => Some(Effect::OtherInput),
+        (Accepted(old), Accepted(new)) if is_unchecked(new) && !is_unchecked(old) => Some(Effect::Unchecked),
         (Accepted(old), Accepted(new)) => {
             let mut lost = old.methods.iter().filter(|method| !new.methods.contains(method));
             if new.factors < old.factors {
@@ -182,6 +239,10 @@ fn compare(before: &Outcome, after: &Outcome, used: &[TokenType]) -> Option<Effe
             }
         }
     }
+}
+
+fn is_unchecked(acceptance: &Acceptance) -> bool {
+    acceptance.first_factor == Some(FirstFactor::Application) && acceptance.factors < 2
 }
 
 fn service(configuration: &Configuration, client: &Client) -> Service {
@@ -217,4 +278,25 @@ fn lost_aliases(draft: &Draft) -> Option<Omission> {
     aliases
         .any(|(alias, realm)| draft.after.realm_aliases.get(alias) != Some(realm))
         .then_some(Omission::Aliases)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::assumption::TokenlessRule;
+
+    #[test]
+    fn delegating_the_only_factor_leaves_a_login_unchecked() {
+        let [password, delegated] = [FirstFactor::Password, FirstFactor::Application].map(|factor| {
+            let rule = Some(TokenlessRule::GracePeriod);
+            Outcome::Accepted(Acceptance {
+                first_factor: Some(factor),
+                methods: Vec::new(),
+                factors: 1,
+                rule,
+            })
+        });
+        assert_eq!(compare(&password, &delegated, &[]), Some(Effect::Unchecked));
+        assert_eq!(compare(&delegated, &delegated, &[]), None);
+    }
 }

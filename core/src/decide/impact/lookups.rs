@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use super::draft::Draft;
 use super::report::Uncertainty;
+use crate::audit::distinct_logins::DistinctLogin;
 use crate::context::Context;
 use crate::decision::Stop;
 use crate::facts::{Answer, LongList, Question, ResolverRef};
-use crate::resolver_name::is_local_admin_resolver;
-use crate::roster::{Freshness, Roster};
+use crate::resolver_name::{is_local_admin_resolver, name_of};
+use crate::roster::{Freshness, Roster, RosterUser};
 use crate::user::ResolverSpec;
 use crate::user_input::to_nfc;
 
@@ -58,6 +59,41 @@ impl<'a> Lookups<'a> {
             lists.insert(spec.clone(), UserList { roster: roster.clone(), positions });
         }
         Ok(Self { draft, lists, open: Vec::new(), looked_up: BTreeSet::new() })
+    }
+
+    /// Returns the current login names of the accounts that logged in under another name than the lists have.
+    pub(super) fn renamed_accounts<'l>(
+        &self,
+        cx: &mut Context<'_>,
+        logins: &'l [DistinctLogin],
+    ) -> Result<BTreeMap<&'l str, String>, Stop> {
+        let (mut names, mut questions) = (BTreeMap::new(), BTreeMap::new());
+        for login in logins.iter().filter(|login| !login.user.is_empty()) {
+            if let Some((resolver, user)) = self.find_account(&login.account)
+                && !user.login.eq_ignore_ascii_case(&login.user)
+            {
+                names.insert(login.account.as_str(), user.login.to_string());
+                // The list may be older than the login.
+                if questions.len() < USERS_MAX {
+                    let question =
+                        Question::UserById { resolver: resolver.clone(), user_id: user.user_id.clone() };
+                    questions.insert(login.account.as_str(), question);
+                }
+            }
+        }
+        cx.ask_all(questions.values().cloned().collect())?;
+        for (account, question) in questions {
+            if let Answer::User(Some(entry)) = cx.ask(question)? {
+                names.insert(account, entry.login.clone());
+            }
+        }
+        Ok(names)
+    }
+
+    fn find_account(&self, account: &str) -> Option<(&ResolverRef, &RosterUser)> {
+        let (resolver, user_id) = account.split_once(':')?;
+        let (spec, list) = self.lists.iter().find(|(spec, _)| name_of(spec) == resolver)?;
+        Some((self.draft.before.sources.get(spec)?, list.roster.find(user_id)?.1))
     }
 
     pub(super) fn is_listed(&self, login: &str) -> bool {

@@ -20,7 +20,8 @@ impl Impact {
     /// Returns true if someone is affected, or a failure or limit leaves that open.
     #[must_use]
     pub fn needs_review(&self) -> bool {
-        !self.affected.is_empty()
+        // Otherwise, each deleted account would hold up every change for a week.
+        self.affected.keys().any(|(effect, _)| *effect != Effect::Unknown(Uncertainty::UserNotFound))
             || self.omissions.contains(&Omission::AuditLogUnavailable)
             || self.omissions.contains(&Omission::TooManyLogins)
             || self.omissions.contains(&Omission::OtherTimes { is_window_changed: true })
@@ -61,6 +62,8 @@ pub enum Effect {
     Rejected(Option<FailureReason>),
     /// Would get in with this many factors, where more are needed today.
     FewerFactors(u8),
+    /// Has no second factor, and the application would check the first.
+    Unchecked,
     /// Is rejected today, and would get in with this many factors.
     Admitted(u8),
     /// Another server would check the factors.
@@ -82,11 +85,15 @@ pub enum Uncertainty {
     Connection,
     /// Querying a changed resolver would replace the connections that logins use.
     ResolverChanged,
+    /// The account that logged in is no longer found in the realm.
+    UserNotFound,
 }
 
-/// Logins that were left out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// Logins and changes that were left out.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Omission {
+    /// The names of configuration items and policy actions whose effect a dry run cannot see.
+    Changes(BTreeSet<String>),
     AuditLogUnavailable,
     TooManyLogins,
     /// The viewer may not see the logins of every realm.
