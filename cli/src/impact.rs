@@ -24,6 +24,11 @@ pub(crate) fn lines(impact: &Impact) -> Vec<String> {
     lines
 }
 
+/// Prints to stderr.
+pub(crate) fn note(impact: Option<&Impact>) {
+    impact.into_iter().flat_map(lines).for_each(|line| output::note(&line));
+}
+
 /// Implements `--dry-run` for a change to policies or realms.
 pub(crate) async fn dry_run(
     client: &Client,

@@ -92,7 +92,7 @@ pub struct ConfigReport {
     pub items: Vec<ConfigItemDiff>,
     /// Consequences that `items` does not show.
     pub warnings: Vec<String>,
-    /// Only for a dry run of a file that changes something.
+    /// Only for a dry run that changes something.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impact: Option<Impact>,
 }

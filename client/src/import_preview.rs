@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use crate::client::{Client, upload_body};
 use crate::error::ClientError;
+use crate::impact::Impact;
 use crate::transport::{Payload, Request};
 use crate::user::{ImportedUsers, UserRow};
 
@@ -60,6 +61,8 @@ pub struct PoliciesPreview {
     pub changed: Vec<String>,
     /// Policies that already match the file.
     pub unchanged: Vec<String>,
+    /// Only if the import changes something.
+    pub impact: Option<Impact>,
 }
 
 impl Client {
@@ -93,6 +96,8 @@ impl Client {
     /// # Errors
     /// Transport and API errors; -311 with the reason if one of the policies is rejected.
     pub async fn preview_policies(&self, text: &str) -> Result<PoliciesPreview, ClientError> {
-        self.post("/system/importPolicy", &[("preview", text)]).await?.into_value()
+        self.slow_call(reqwest::Method::POST, "/system/importPolicy", &[("preview", text)])
+            .await?
+            .into_value()
     }
 }

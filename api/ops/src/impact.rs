@@ -8,7 +8,9 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::language::Language;
 use tessera_core::context::Request;
+use tessera_core::decide::config::{ChangeReport, RollbackConfig};
 use tessera_core::decide::impact::{Draft, DraftChange, Effect, EvaluateImpact, Impact, Omission, Service};
+use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies};
 use tessera_core::time::UnixMillis;
 
 const AUDIT_ACTION: &str = "config/preview";
@@ -28,6 +30,27 @@ pub async fn unless_refused<R: Request>(call: &Call, request: R) -> Result<Optio
         Err(failure) => return Err(failure),
     };
     Box::pin(evaluate(call, draft)).await.map(Some)
+}
+
+/// Returns the impact if the request was a dry run that found changes.
+pub async fn of_rollback(
+    call: &Call,
+    mut request: RollbackConfig,
+    changes: &ChangeReport,
+) -> Result<Option<Impact>, Failure> {
+    if !request.options.dry_run || changes.items.is_empty() {
+        return Ok(None);
+    }
+    request.options.dry_run = false;
+    Box::pin(unless_refused(call, request)).await
+}
+
+/// Returns the impact if the dry run of a policy import found changes.
+pub async fn of_import(call: &Call, imported: &ImportedPolicies) -> Result<Option<Impact>, Failure> {
+    if imported.created.is_empty() && imported.changed.is_empty() {
+        return Ok(None);
+    }
+    Box::pin(unless_refused(call, ImportPolicy { file: Some(imported.stored.clone()), dry_run: false })).await
 }
 
 async fn evaluate(call: &Call, draft: Draft) -> Result<Impact, Failure> {

@@ -142,3 +142,17 @@ async fn accounts_are_followed_across_names_and_realms() {
     assert_eq!(effects(&impact), "rejected rob unknown anna");
     assert_eq!((&impact["evaluated"], &impact["complete"]), (&json!(2), &json!(false)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn previews_of_imports_and_rollbacks_show_the_impact() {
+    let server = Server::start().await;
+    let admin = site_with_logins(&server).await;
+    let version = admin.get("/system/config/history").await.value()["current"].as_u64().unwrap();
+    let file = "[draft]%0Ascope = authentication%0Aaction = passthru%0Arealm = *%0Auser = *%0A";
+    let report = admin.post("/system/importPolicy", &format!("preview={file}")).await.value();
+    assert_eq!(effects(&report["impact"]), "admitted cleo");
+
+    admin.post("/system/importPolicy", &format!("file={file}")).await.value();
+    let report = admin.post("/system/config/rollback", &format!("dry_run=1&version={version}")).await.value();
+    assert_eq!(effects(&report["impact"]), "rejected cleo");
+}

@@ -403,7 +403,9 @@ impl Import {
         }
         lost_rights::confirm(client, PolicyChange::Import(&text), self.dry_run).await?;
         if self.dry_run {
-            let PoliciesPreview { created, changed, unchanged, .. } = client.preview_policies(&text).await?;
+            let PoliciesPreview { created, changed, unchanged, impact, .. } =
+                client.preview_policies(&text).await?;
+            impact::note(impact.as_ref());
             let format_group = |description: &str, names: &[String]| {
                 format!("{} {description}: {}", names.len(), names.join(", "))
             };
@@ -412,7 +414,8 @@ impl Import {
                 .iter()
                 .filter(|(_, names)| !names.is_empty())
                 .map(|(description, names)| format_group(description, names));
-            let value = json!({ "created": created, "changed": changed, "unchanged": unchanged });
+            let value =
+                json!({ "created": created, "changed": changed, "unchanged": unchanged, "impact": impact });
             return output::print_results(format, lines, &value);
         }
         let count = what_changed::in_config(

@@ -109,7 +109,7 @@ struct ConfigReport {
     /// Empty if nothing changes.
     items: Vec<ConfigItemDiff>,
     warnings: Vec<String>,
-    /// Only for a dry run of a file that changes something.
+    /// Only for a dry run that changes something.
     #[serde(skip_serializing_if = "Option::is_none")]
     impact: Option<ImpactReply>,
 }
@@ -178,11 +178,9 @@ pub(crate) const ROLLBACK: Doc =
 pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
     let options = change_options(&call.params)?;
     let request = RollbackConfig { target: rollback_target(&call.params)?, options };
-    Ok(report(
-        call.run_as_action(audit_action("config/rollback", options), request).await?,
-        options.dry_run,
-        None,
-    ))
+    let changes = call.run_as_action(audit_action("config/rollback", options), request).await?;
+    let impact = impact::of_rollback(&call, request, &changes).await?;
+    Ok(report(changes, options.dry_run, impact.as_ref().map(ImpactReply::new)))
 }
 
 pub(crate) const EXPORT: Doc =

@@ -60,6 +60,6 @@ pub(super) fn summary(report: &ConfigReport) -> String {
 
 pub(super) fn print_report(format: Format, report: &ConfigReport) -> anyhow::Result<()> {
     print_warnings(report);
-    report.impact.iter().flat_map(impact::lines).for_each(|line| output::note(&line));
+    impact::note(report.impact.as_ref());
     output::print_results(format, diff_lines(&report.items).into_iter().chain([summary(report)]), report)
 }

@@ -7,6 +7,7 @@ use super::changes::{ChangeFlags, print_report, print_warnings, summary};
 use crate::command::prompt::Confirmation;
 use crate::command::timestamp::{format_for_output, format_seconds};
 use crate::command::what_changed::diff_lines;
+use crate::impact;
 use crate::output::{self, Format};
 
 #[derive(Args, Debug)]
@@ -110,6 +111,7 @@ impl Rollback {
         }
         diff_lines(&preview.items).iter().for_each(|line| output::note(line));
         print_warnings(&preview);
+        impact::note(preview.impact.as_ref());
         self.confirmation.confirm("Apply these changes?")?;
         (options.dry_run, options.expected_version) = (false, preview.version);
         let report = client.roll_back_config(target, options).await?;

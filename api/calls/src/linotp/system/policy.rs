@@ -17,6 +17,7 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::params::{Params, invalid_param};
 use tessera_api_http::reply::{self, Members, Message, Reply, escape, xml_failure, xml_success};
 use tessera_api_ops::doctor::logins::policy_warnings;
+use tessera_api_ops::impact::{self, ImpactReply};
 use tessera_api_ops::login_outcome::ExpectedLogin;
 use tessera_core::decide::system::policy::{
     CheckPolicy, DelPolicy, ExplainLogins, ExplainPolicy, GetPolicy, GetPolicyDef, ImportPolicy,
@@ -465,6 +466,9 @@ struct DryRunSummary {
     created: Vec<String>,
     changed: Vec<String>,
     unchanged: Vec<String>,
+    /// Only if the import changes something.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    impact: Option<ImpactReply>,
 }
 
 pub(crate) const IMPORT_POLICY: Doc = Doc::new(
@@ -489,11 +493,12 @@ pub(crate) const IMPORT_POLICY: Doc = Doc::new(
 /// server without preview support does not import it by mistake.
 pub(crate) async fn import_policy(call: Call) -> Result<Reply, Failure> {
     if let Some(text) = raw_param(&call.params, "preview") {
-        let ImportedPolicies { created, changed, unchanged, .. } =
-            call.run(ImportPolicy { file: Some(text), dry_run: true }).await?;
+        let imported = call.run(ImportPolicy { file: Some(text), dry_run: true }).await?;
+        let impact = impact::of_import(&call, &imported).await?.as_ref().map(ImpactReply::new);
+        let ImportedPolicies { created, changed, unchanged, .. } = imported;
         let names = |all: Vec<PolicyName>| all.iter().map(ToString::to_string).collect();
         let (created, changed, unchanged) = (names(created), names(changed), names(unchanged));
-        return Ok(reply::value(DryRunSummary { created, changed, unchanged }));
+        return Ok(reply::value(DryRunSummary { created, changed, unchanged, impact }));
     }
     let upload = call.params.file("file");
     let is_upload = upload.is_some();

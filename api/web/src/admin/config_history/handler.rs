@@ -4,6 +4,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::config_params::{audit_action, change_options, rollback_target};
+use tessera_api_ops::impact;
 use tessera_core::decide::config::{ChangeOptions, DiffConfig, ListConfigHistory, RollbackConfig};
 
 use super::view::{HistoryView, diff_title, rollback_title};
@@ -51,8 +52,9 @@ pub(crate) async fn rollback(call: Call) -> Result<Reply, Failure> {
     let (target, options) = (rollback_target(&call.params)?, change_options(&call.params)?);
     let options = ChangeOptions { dry_run: options.expected_version.is_none(), ..options };
     let action = audit_action("config/rollback", options);
-    let preview = match call.run_as_action(action, RollbackConfig { target, options }).await {
-        Ok(report) if options.dry_run => Ok(report),
+    let request = RollbackConfig { target, options };
+    let preview = match call.run_as_action(action, request).await {
+        Ok(report) if options.dry_run => Ok((impact::of_rollback(&call, request, &report).await?, report)),
         Ok(_) => {
             let subject = ctx.language.say("Configuration", "Konfiguration");
             return Ok(

@@ -7,13 +7,14 @@ use tessera_api_ops::audit::labels::action_label;
 use tessera_core::decide::config::{
     ChangeReport, ChangeSummary, ConfigDiff, HistoryPage, ItemDiff, Operation, RollbackTarget,
 };
+use tessera_core::decide::impact::Impact;
 use tessera_core::time::UnixMillis;
 use tessera_core::time_zone::Zone;
 
 use crate::admin::settings::view::Tab;
 use crate::components::breadcrumbs::breadcrumbs;
 use crate::components::form::{hidden_input, text, url_encode};
-use crate::components::{Form, Note, Tone, button, field};
+use crate::components::{Form, Note, Tone, button, field, impact};
 use crate::local_time::localize;
 
 const DIFF_URL: &str = "/manage/history/diff";
@@ -124,14 +125,19 @@ impl HistoryView<'_> {
         self.subpage(&diff_title(language, diff), &content)
     }
 
-    pub(super) fn rollback(&self, target: RollbackTarget, preview: &Result<ChangeReport, String>) -> Markup {
+    pub(super) fn rollback(
+        &self,
+        target: RollbackTarget,
+        preview: &Result<(Option<Impact>, ChangeReport), String>,
+    ) -> Markup {
         let language = self.language;
         let content = match preview {
-            Ok(report) => html! {
+            Ok((found, report)) => html! {
                 @for warning in &report.warnings {
                     (Note { tone: Tone::Warn, title: language.say("Warning", "Warnung"), text: warning, buttons: None }.inline())
                 }
                 (self.items(&report.items))
+                @if let Some(found) = found { (impact::render(language, found)) }
                 @if !report.items.is_empty() { (self.confirmation(target, report)) }
             },
             Err(problem) => {

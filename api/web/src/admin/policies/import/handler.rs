@@ -6,6 +6,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::invalid_param;
 use tessera_api_http::reply::Reply;
+use tessera_api_ops::impact;
 use tessera_core::decide::system::policy::{ImportPolicy, ImportedPolicies, PreviewLostRights};
 use tessera_core::decision::Refusal;
 use tessera_core::policy::{Policy, import_export};
@@ -72,6 +73,7 @@ async fn preview(
 ) -> Result<Preview, Failure> {
     let imported =
         call.run_as_action("system/importPolicy", ImportPolicy { file: Some(file?), dry_run: true }).await?;
+    let impact = impact::of_import(call, &imported).await?;
     let ImportedPolicies { created, changed, unchanged, stored, writers } = imported;
     let request = PreviewLostRights { imported: Some(stored.clone()), ..PreviewLostRights::default() };
     let lost = call.run_as_action("system/previewLostRights", request).await?;
@@ -98,6 +100,7 @@ async fn preview(
         writers,
         file: stored,
         lost,
+        impact,
     })
 }
 

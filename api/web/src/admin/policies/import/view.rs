@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
+use tessera_core::decide::impact::Impact;
 use tessera_core::decide::system::policy::{LostRights, PolicyWriters};
 
 use crate::admin::policies::dry_run::policy_editors_note;
@@ -10,7 +11,7 @@ use crate::admin::policies::lost_rights;
 use crate::admin::policies::model::Policy;
 use crate::admin::policies::realm_warning::realm_warning;
 use crate::admin::policies::view::{IMPORT_PATH, POLICIES_PATH};
-use crate::components::{Form, button, hidden_input};
+use crate::components::{Form, button, hidden_input, impact};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Change {
@@ -26,6 +27,7 @@ pub(crate) struct Preview {
     pub(crate) changed: Vec<Change>,
     pub(crate) unchanged: usize,
     pub(crate) lost: LostRights,
+    pub(crate) impact: Option<Impact>,
     /// The administrators who could edit policies after the import.
     pub(crate) writers: Option<PolicyWriters>,
     /// The file, with its secrets encrypted.
@@ -68,7 +70,7 @@ impl Import<'_> {
     }
 
     fn preview(&self, language: Language, preview: &Preview) -> Markup {
-        let Preview { created, changed, unchanged, writers, file, lost } = preview;
+        let Preview { created, changed, unchanged, writers, file, lost, impact } = preview;
         let count = created.len() + changed.len();
         let form = Form { action: IMPORT_PATH, csrf: self.csrf };
         let send = html! {
@@ -83,6 +85,7 @@ impl Import<'_> {
                 "{0} neu · {1} geändert · {unchanged} unverändert", created.len(), changed.len())) }
             (list(language, language.say("New", "Neu"), created))
             (list(language, language.say("Changed", "Geändert"), changed))
+            @if let Some(found) = impact { (impact::render(language, found)) }
             (lost_rights::warning(language, lost))
             @if let Some(writers) = writers.as_ref().filter(|writers| !writers.includes_caller) { (policy_editors_note(language, writers)) }
             div.buttons {
