@@ -36,6 +36,19 @@ pub struct Application {
     pub addresses: Vec<String>,
     /// Its keys, oldest first.
     pub keys: Vec<ApplicationKey>,
+    /// The active policies that can restrict or forward its logins.
+    #[serde(default)]
+    pub policies: Vec<ApplicationPolicy>,
+}
+
+/// A policy that can apply in addition to an application's rules.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[non_exhaustive]
+pub struct ApplicationPolicy {
+    /// The policy's name.
+    pub name: String,
+    /// `limits_users`, `limits_tokens`, or `forwards` if another server checks the factors.
+    pub effect: String,
 }
 
 /// A directory group that may use an application.

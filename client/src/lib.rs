@@ -83,8 +83,8 @@ pub mod wire;
 
 pub use admin_accounts::{ApiKey, ApiKeyStatus, NewApiKey};
 pub use application::{
-    Application, ApplicationEnrollment, ApplicationGroup, ApplicationKey, ApplicationLogin, ApplicationReply,
-    ApplicationStatus, Applications, OtherCaller, OtherClients,
+    Application, ApplicationEnrollment, ApplicationGroup, ApplicationKey, ApplicationLogin,
+    ApplicationPolicy, ApplicationReply, ApplicationStatus, Applications, OtherCaller, OtherClients,
 };
 pub use application_change::{
     ApplicationChange, ApplicationRemoval, NewApplicationKey, RemovedApplication, SavedApplication,

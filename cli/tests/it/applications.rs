@@ -65,6 +65,8 @@ async fn applications_are_managed_from_the_command_line() {
         assert_eq!(site.exit_code(line), Some(code), "{line}");
     }
     check_radius_client_adoption(&site);
+    site.run("policy set only_totp --scope authorization --action tokentype=totp --realm office");
+    assert!(site.run("app show ssh").contains("policy only_totp applies, it allows only certain tokens"));
 }
 
 fn check_radius_client_adoption(site: &Site<'_>) {

@@ -57,3 +57,20 @@ async fn applications_are_previewed_tested_and_listed_with_their_logins() {
         assert!(eve.post(path, "name=ssh").await.error().1.contains("Owner"), "{path}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_listing_and_the_page_name_a_forwarding_policy() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    let saved = admin.post("/system/setApplication", SSH).await.value();
+    let realm = saved["application"]["realm"].as_str().unwrap();
+    let note = "another server checks the factors";
+    assert!(!admin.get("/manage/applications/ssh").await.text().contains(note));
+
+    let action = "forward_server=https://old.invalid/validate/check";
+    let policy = format!("name=old&scope=authentication&user=*&realm={realm}&action={action}");
+    admin.post("/system/setPolicy", &policy).await.value();
+    let listed = admin.get("/system/getApplications?name=ssh").await.value();
+    assert_eq!(listed["applications"][0]["policies"], json!([{ "name": "old", "effect": "forwards" }]));
+    assert!(admin.get("/manage/applications/ssh").await.text().contains(note));
+}

@@ -1,7 +1,7 @@
 //! `tessera app list` and `tessera app show`.
 
 use anyhow::Context as _;
-use tessera_client::{Application, ApplicationStatus, Client, OtherClients};
+use tessera_client::{Application, ApplicationPolicy, ApplicationStatus, Client, OtherClients};
 use tessera_core::record::FirstFactor;
 use tessera_core::time::UnixMillis;
 
@@ -138,10 +138,21 @@ pub(super) fn summary(application: &Application) -> String {
         .grace_until
         .as_ref()
         .map_or_else(|| "are rejected".to_owned(), |day| format!("need no second factor until {day}"));
-    format!(
+    let rules = format!(
         "{state}{who} in realm {} {verb} with {first} and {second}. Unenrolled users {unenrolled}.",
         application.realm
-    )
+    );
+    std::iter::once(rules).chain(application.policies.iter().map(policy_note)).collect::<Vec<_>>().join(" ")
+}
+
+fn policy_note(policy: &ApplicationPolicy) -> String {
+    let effect = match policy.effect.as_str() {
+        "limits_users" => "limits who may log in, from where or when",
+        "limits_tokens" => "allows only certain tokens",
+        "forwards" => "forwards logins, and another server checks the factors instead",
+        _ => "changes these rules",
+    };
+    format!("Where policy {} applies, it {effect}.", policy.name)
 }
 
 /// Returns `None` if the application admits the whole realm.

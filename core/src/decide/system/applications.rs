@@ -21,6 +21,7 @@ use super::radius_clients::{NAME_MAX, is_valid_name};
 use crate::application::Application;
 use crate::configuration::Configuration;
 use crate::context::{APPLICATIONS_LEVEL, Context, Request, format_level};
+use crate::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
 use crate::decide::rights::escalation;
 use crate::decision::{ErrorKind, Refusal, Stop};
 use crate::policy::catalogue::access::SystemRight;
@@ -28,7 +29,7 @@ use crate::radius_client::{RadiusClientEntry, format_network};
 use crate::record::{ApplicationKind, ApplicationV1, FirstFactor, Key, Record, TokenType};
 use crate::secret::SecretText;
 use crate::time::UnixMillis;
-use crate::user::{ApplicationName, RadiusClientName};
+use crate::user::{ApplicationName, PolicyName, RadiusClientName};
 
 /// Bounds the cost of matching a request against every application.
 const APPLICATIONS_MAX: usize = 200;
@@ -70,6 +71,8 @@ pub struct SetApplication {
 pub struct ApplicationEntry {
     pub application: Arc<Application>,
     pub radius_clients: Vec<RadiusClientEntry>,
+    /// The policies that can restrict or forward its logins.
+    pub policies: Vec<(PolicyName, Narrowing)>,
     /// The revision at which the application was last committed, or 0.
     pub version: u64,
 }
@@ -80,6 +83,7 @@ impl ApplicationEntry {
         let clients = configuration.radius_clients.iter().filter(|client| names.contains(&client.name));
         Self {
             radius_clients: clients.cloned().collect(),
+            policies: narrowing_policies(configuration, &application),
             version: version(cx, &application.name),
             application,
         }

@@ -11,6 +11,7 @@ use tessera_api_ops::applications::{OtherCaller, other_callers, recent_logins, w
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::audit::login_outcome::LoginResult;
 use tessera_core::audit::reason::FailureReason;
+use tessera_core::decide::login::dry_run::overview::Narrowing;
 use tessera_core::decide::system::applications::{
     ApplicationEntry, ApplicationWarning, CheckApplications, ListApplications, format_last_day, key_id,
 };
@@ -38,6 +39,15 @@ pub(super) struct Application {
     addresses: Vec<String>,
     /// Oldest first.
     keys: Vec<ApplicationKey>,
+    /// The active policies that can restrict or forward its logins.
+    policies: Vec<ApplicationPolicy>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ApplicationPolicy {
+    name: String,
+    /// `limits_users`, `limits_tokens`, or `forwards` if another server checks the factors.
+    effect: &'static str,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -75,6 +85,14 @@ impl Application {
             attributes: reply.attributes.to_string(),
         });
         let keys = record.connection.keys.iter();
+        let policies = entry.policies.iter().map(|(name, narrowing)| ApplicationPolicy {
+            name: name.to_string(),
+            effect: match narrowing {
+                Narrowing::Users => "limits_users",
+                Narrowing::Tokens => "limits_tokens",
+                Narrowing::Forwarding => "forwards",
+            },
+        });
         Self {
             name: entry.application.name.to_string(),
             kind: record.kind.name(),
@@ -87,6 +105,7 @@ impl Application {
             replies: replies.collect(),
             radius_clients: record.connection.radius_clients.iter().map(ToString::to_string).collect(),
             addresses: entry.addresses(),
+            policies: policies.collect(),
             keys: keys
                 .map(|key| ApplicationKey { id: key_id(key), created: key.created_at.seconds() })
                 .collect(),

@@ -5,7 +5,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::audit::recent::Unread;
-use tessera_core::decide::login::dry_run::overview::{Narrowing, narrowing_policies};
+use tessera_core::decide::login::dry_run::overview::Narrowing;
 use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus};
 use tessera_core::record::ApplicationKind;
 use tessera_node::audit::AuditLogRow;
@@ -111,13 +111,13 @@ impl DetailPage<'_> {
     }
 
     fn policies(&self, language: Language) -> Markup {
-        let found = narrowing_policies(&self.call.shared.node.configuration(), &self.entry.application);
+        let found = &self.entry.policies;
         html! {
             @if !found.is_empty() {
                 div.note {
                     (Icon::Shield)
                     h2 { (language.say("Policies that can also apply", "Richtlinien, die zusätzlich gelten können")) }
-                    @for (name, narrowing) in &found {
+                    @for (name, narrowing) in found {
                         p {
                             a href=(policies::view::url(name.as_str())) { (name) } " "
                             (match narrowing {
