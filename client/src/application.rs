@@ -55,7 +55,7 @@ pub struct ApplicationPolicy {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[non_exhaustive]
 pub struct ApplicationGroup {
-    /// The group's name when it was chosen.
+    /// The group's current name if that is known, or else its name when it was chosen.
     pub name: String,
     /// The resolver that has the group.
     pub resolver: String,

@@ -3,6 +3,7 @@
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_core::decide::system::applications::{ApplicationWarning, format_last_day};
+use tessera_core::record::GroupV1;
 use tessera_core::resolver_name::name_of;
 
 #[must_use]
@@ -51,6 +52,9 @@ pub fn warning_text(warning: &ApplicationWarning, language: Language) -> String 
              oder ihre ID ein.",
             group.name
         ),
+        ApplicationWarning::RenamedGroup { group, name, namesake } => {
+            rename_text(language, &group.name, name, namesake.as_ref())
+        }
         ApplicationWarning::UncheckedGroup(group) => say!(
             language,
             "The group {} could not be checked, because resolver {} did not list all users and groups.",
@@ -59,4 +63,21 @@ pub fn warning_text(warning: &ApplicationWarning, language: Language) -> String 
             group.resolver
         ),
     }
+}
+
+fn rename_text(language: Language, old: &str, new: &str, namesake: Option<&GroupV1>) -> String {
+    let Some(GroupV1 { resolver, id, .. }) = namesake else {
+        return say!(
+            language,
+            "The group {old} is now called {new}, and still applies. Enter its new name to confirm.",
+            "Die Gruppe {old} heißt jetzt {new} und gilt weiterhin. Geben Sie zur Bestätigung den neuen Namen ein."
+        );
+    };
+    say!(
+        language,
+        "Here, {old} still means the group that is now called {new}. Enter {new} to keep it, or {resolver}/{id} for \
+         the other group {old}.",
+        "Hier steht {old} weiterhin für die Gruppe, die jetzt {new} heißt. Geben Sie {new} ein, um sie zu behalten, \
+         oder {resolver}/{id} für die andere Gruppe {old}."
+    )
 }

@@ -112,6 +112,9 @@ fn warning_text(id: &ItemId, kind: ApplicationKind, warning: &ApplicationWarning
         Warning::EmptyGroup(group) => format!("{id}: group {} has no members", group.name),
         Warning::MissingGroup(group) => format!("{id}: group {} not found by its ID", group.name),
         Warning::UncheckedGroup(group) => format!("{id}: group {} could not be checked", group.name),
+        Warning::RenamedGroup { group, name, .. } => {
+            format!("{id}: {} still means the group that is now called {name}", group.name)
+        }
         Warning::NoProvider(method) => format!("{id}: method {} has no message provider", method.name()),
         Warning::NoPasswordCheck(spec) => format!("{id}: resolver {} cannot check passwords", name_of(spec)),
         Warning::RotationUnfinished | Warning::GracePeriod(_) | Warning::NoSecondFactor(_) => return None,

@@ -14,7 +14,7 @@ use std::sync::Arc;
 pub use crate::decide::rollout::application_users::Enrollment;
 pub use keys::{AddApplicationKey, AddedKey, RevokeApplicationKey, key_id};
 pub use rules::{GroupChoice, ReplyChoice, format_last_day, parse_last_day, parse_methods};
-pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications};
+pub use status::{ApplicationStatus, ApplicationWarning, CheckApplications, with_current_names};
 pub use test_login::TestApplication;
 
 use super::radius_clients::{NAME_MAX, is_valid_name};

@@ -92,7 +92,7 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
     let request = read(&mut call.params)?;
     let (saved, impact) = run_or_preview(&call, request).await?;
     Ok(reply::value(SavedApplication {
-        application: Application::new(&saved.entry),
+        application: Application::new(&saved.entry, &saved.warnings),
         created: saved.is_new,
         secret: saved.secret.as_ref().filter(|_| impact.is_none()).map(SecretText::expose),
         warnings: warning_texts(&saved.warnings),

@@ -4,7 +4,9 @@ use maud::{Markup, Render, html};
 use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::applications::warning_text;
-use tessera_core::decide::system::applications::{ApplicationStatus, ApplicationWarning, Enrollment};
+use tessera_core::decide::system::applications::{
+    ApplicationStatus, ApplicationWarning, Enrollment, with_current_names,
+};
 use tessera_core::decision::Refusal;
 use tessera_core::record::{ApplicationKind, ApplicationV1, FirstFactor, TokenType};
 
@@ -21,7 +23,12 @@ pub(super) const fn kind_label(language: Language, kind: ApplicationKind) -> &'s
 }
 
 /// Renders the sentence that says who logs in, and with what.
-pub(super) fn rules(language: Language, record: &ApplicationV1) -> Markup {
+pub(super) fn rules(
+    language: Language,
+    record: &ApplicationV1,
+    status: Option<&ApplicationStatus>,
+) -> Markup {
+    let record = with_current_names(record, status.map_or(&[], |status| &status.warnings));
     let say = |english, german| language.say(english, german);
     html! {
         @if record.groups.is_empty() {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::select;
 use crate::application::{Application, is_second_factor};
 use crate::context::{Context, Request};
-use crate::decide::directory::groups;
+use crate::decide::directory::groups::{self, GroupList};
 use crate::decide::rights::granted_realms;
 use crate::decide::rollout::application_users::{Enrollment, count_enrolled};
 use crate::decision::Stop;
@@ -36,6 +36,27 @@ pub enum ApplicationWarning {
     MissingGroup(GroupV1),
     /// The directory is unavailable, or listed only some users or groups.
     UncheckedGroup(GroupV1),
+    /// The stored name still selects `group`, although the directory now calls it `name`.
+    RenamedGroup {
+        group: GroupV1,
+        name: Box<str>,
+        /// Another group that has taken the stored name.
+        namesake: Option<GroupV1>,
+    },
+}
+
+/// Returns a copy for display, in which renamed groups have their new names.
+#[must_use]
+pub fn with_current_names(record: &ApplicationV1, warnings: &[ApplicationWarning]) -> ApplicationV1 {
+    let mut record = record.clone();
+    for warning in warnings {
+        let ApplicationWarning::RenamedGroup { group, name, .. } = warning else { continue };
+        let of_replies = record.replies.iter_mut().filter_map(|reply| reply.group.as_mut());
+        for stored in record.groups.iter_mut().chain(of_replies).filter(|stored| **stored == *group) {
+            stored.name.clone_from(name);
+        }
+    }
+    record
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -70,17 +91,19 @@ impl Request for CheckApplications {
     }
 }
 
-/// A disabled application has no warnings, so disabling one never waits for a directory.
+/// For a disabled application, only renamed groups are reported.
 pub(crate) fn warnings(
     cx: &mut Context<'_>,
     Application { record, .. }: &Application,
 ) -> Result<Vec<ApplicationWarning>, Stop> {
     use ApplicationWarning as Warning;
     let mut found = Vec::new();
-    if !record.enabled {
-        return Ok(found);
-    }
     let configuration = cx.view.configuration();
+    let specs: &[ResolverSpec] =
+        configuration.realms.get(&record.realm).map_or(&[], |realm| &realm.resolvers);
+    if !record.enabled {
+        return group_warnings(cx, record, specs);
+    }
     found.extend((!record.is_reachable()).then_some(Warning::NoConnection));
     found.extend((record.connection.keys.len() > 1).then_some(Warning::RotationUnfinished));
     found.extend(record.grace_until.filter(|end| cx.facts.now < *end).map(Warning::GracePeriod));
@@ -97,8 +120,6 @@ pub(crate) fn warnings(
             found.push(Warning::NoProvider(method));
         }
     }
-    let specs: &[ResolverSpec] =
-        configuration.realms.get(&record.realm).map_or(&[], |realm| &realm.resolvers);
     if record.first_factor == FirstFactor::Password {
         let sources = specs.iter().filter_map(|spec| configuration.sources.get(spec));
         let unable = sources.filter(|source| !checks_passwords(&source.definition));
@@ -123,12 +144,29 @@ fn group_warnings(
     if all.is_empty() || !granted_realms(cx, &[USERLIST.name])?.has_realm(&record.realm) {
         return Ok(Vec::new());
     }
-    let list = groups::list(cx, specs, Freshness::Cached)?;
+    // Disabling an application must not wait for a slow directory.
+    let freshness = if record.enabled { Freshness::Cached } else { Freshness::BestEffort };
+    let list = groups::list(cx, specs, freshness)?;
+    let mut found: Vec<_> = all.iter().filter_map(|group| rename_warning(&list, group)).collect();
     let warning = |group: GroupV1| match list.get(&group).map(|listed| listed.members) {
         Some(1..) => None,
         _ if !list.is_complete_for(&group.resolver) => Some(ApplicationWarning::UncheckedGroup(group)),
         Some(0) => Some(ApplicationWarning::EmptyGroup(group)),
         None => Some(ApplicationWarning::MissingGroup(group)),
     };
-    Ok(all.into_iter().filter_map(warning).collect())
+    if record.enabled {
+        found.extend(all.into_iter().filter_map(warning));
+    }
+    Ok(found)
+}
+
+fn rename_warning(list: &GroupList, group: &GroupV1) -> Option<ApplicationWarning> {
+    let has_name = |other: &GroupV1| other.name.eq_ignore_ascii_case(&group.name);
+    let current = list.get(group).filter(|listed| !has_name(&listed.group))?;
+    let namesake = list.groups.iter().find(|listed| has_name(&listed.group));
+    Some(ApplicationWarning::RenamedGroup {
+        group: group.clone(),
+        name: current.group.name.clone(),
+        namesake: namesake.map(|listed| listed.group.clone()),
+    })
 }

@@ -277,3 +277,27 @@ fn older_clusters_never_log_the_new_key() {
     assert_fails(whole.reply, "once all nodes");
     assert!(!format!("{:?} {:?}", single.txn, whole.txn).contains("Application("));
 }
+
+#[test]
+fn a_name_that_another_group_has_taken_keeps_its_group_with_a_warning() {
+    let mut state = site();
+    set_alices_groups(&mut state, "ops,admins");
+    let called_admins =
+        |id: &str| crate::record::GroupV1 { resolver: "staff".into(), id: id.into(), name: "admins".into() };
+    state
+        .run(&SetApplication { groups: Some(vec![GroupChoice::Exact(called_admins("ops"))]), ..ssh() })
+        .unwrap();
+    let expected = [ApplicationWarning::RenamedGroup {
+        group: called_admins("ops"),
+        name: "ops".into(),
+        namesake: Some(called_admins("admins")),
+    }];
+    for enabled in [Some(false), Some(true)] {
+        let saved = state.run(&SetApplication { enabled, groups: groups("admins"), ..ssh() }).unwrap();
+        assert_eq!(saved.warnings, expected);
+        assert_eq!(stored(&state, "ssh").groups, [called_admins("ops")]);
+    }
+    let warnings = ssh_status(&mut state).warnings;
+    assert_eq!(&*with_current_names(&stored(&state, "ssh"), &warnings).groups[0].name, "ops");
+    assert!(state.run(&SetApplication { groups: groups("ops"), ..ssh() }).unwrap().warnings.is_empty());
+}

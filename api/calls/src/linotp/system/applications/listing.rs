@@ -14,6 +14,7 @@ use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::overview::Narrowing;
 use tessera_core::decide::system::applications::{
     ApplicationEntry, ApplicationWarning, CheckApplications, ListApplications, format_last_day, key_id,
+    with_current_names,
 };
 use tessera_node::audit::AuditLogRow;
 
@@ -73,8 +74,8 @@ struct ApplicationKey {
 }
 
 impl Application {
-    pub(super) fn new(entry: &ApplicationEntry) -> Self {
-        let record = &entry.application.record;
+    pub(super) fn new(entry: &ApplicationEntry, warnings: &[ApplicationWarning]) -> Self {
+        let record = with_current_names(&entry.application.record, warnings);
         let groups = record.groups.iter().map(|group| ApplicationGroup {
             name: group.name.to_string(),
             resolver: group.resolver.to_string(),
@@ -220,7 +221,7 @@ pub(crate) async fn list(call: Call) -> Result<Reply, Failure> {
     let applications = list.applications.iter().map(|entry| {
         let status = statuses.remove(&entry.application.name).unwrap_or_default();
         ListedApplication {
-            application: Application::new(entry),
+            application: Application::new(entry, &status.warnings),
             version: entry.version,
             enrollment: status.enrollment.map(|counts| ApplicationEnrollment {
                 members: counts.members,

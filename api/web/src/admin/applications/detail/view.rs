@@ -6,7 +6,7 @@ use tessera_api_http::language::Language;
 use tessera_api_http::say;
 use tessera_api_ops::audit::recent::Unread;
 use tessera_core::decide::login::dry_run::overview::Narrowing;
-use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus};
+use tessera_core::decide::system::applications::{ApplicationEntry, ApplicationStatus, with_current_names};
 use tessera_core::record::ApplicationKind;
 use tessera_node::audit::AuditLogRow;
 
@@ -53,7 +53,7 @@ impl DetailPage<'_> {
                     (warning(language.say("This application is disabled, and rejects every login.", "Diese Anwendung ist deaktiviert und lehnt jede Anmeldung ab.")))
                 }
                 section.question #rules {
-                    p.statement { (rules(language, record)) }
+                    p.statement { (rules(language, record, self.statuses.ready().and_then(|all| all.values().next()))) }
                     (self.statuses.render(language, |statuses| html! { @for status in statuses.values() { (self.status(language, status)) } }))
                     (self.policies(language))
                 }
@@ -81,7 +81,7 @@ impl DetailPage<'_> {
     }
 
     fn status(&self, language: Language, status: &ApplicationStatus) -> Markup {
-        let record = &self.entry.application.record;
+        let record = with_current_names(&self.entry.application.record, &status.warnings);
         let invite = |group: &str, label: String| {
             let address = format!(
                 "/manage/invitations/new?realm={}&group={}",

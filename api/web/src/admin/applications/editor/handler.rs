@@ -7,7 +7,9 @@ use tessera_api_http::error::Failure;
 use tessera_api_http::reply::Reply;
 use tessera_api_ops::applications::read;
 use tessera_api_ops::impact::preview;
-use tessera_core::decide::system::applications::{ApplicationEntry, SetApplication};
+use tessera_core::decide::system::applications::{
+    ApplicationEntry, ApplicationWarning, CheckApplications, SetApplication,
+};
 use tessera_core::record::ApplicationKind;
 use tessera_core::resolver_name::ADMIN_REALM;
 
@@ -20,6 +22,7 @@ use crate::admin::flash::Flash;
 use crate::admin::resolvers::handler::extract_refusal;
 use crate::components::group_picker::GroupPicker;
 use crate::components::impact::is_unreviewed;
+use crate::components::loaded::{load, loading_timeout};
 
 pub(crate) async fn page(
     call: &mut Call,
@@ -37,7 +40,12 @@ pub(crate) async fn page(
         Ok(ControlFlow::Continue(feedback)) => feedback,
         Err(failure) => Feedback::Refused(extract_refusal(failure)?),
     };
+    let renames = match stored {
+        Some(entry) if !matches!(feedback, Feedback::Preview(..)) => renames(call, entry).await,
+        _ => Vec::new(),
+    };
     let editor = Editor {
+        renames,
         draft,
         feedback,
         picker: GroupPicker::load(call, "").await,
@@ -51,6 +59,15 @@ pub(crate) async fn page(
         csrf: &ctx.csrf,
     };
     Ok(task_page(ctx, &editor.title(), &editor.render()))
+}
+
+/// The form holds the stored names, so that saving it unchanged keeps the groups. These warnings give the new names.
+async fn renames(call: &Call, entry: &ApplicationEntry) -> Vec<ApplicationWarning> {
+    let check = CheckApplications { name: Some(entry.application.name.to_string()) };
+    let statuses = load(loading_timeout(call), Box::pin(call.run(check))).await;
+    let status = statuses.ready().and_then(|all| all.get(&entry.application.name));
+    let warnings = status.into_iter().flat_map(|status| &status.warnings);
+    warnings.filter(|warning| matches!(warning, ApplicationWarning::RenamedGroup { .. })).cloned().collect()
 }
 
 /// Breaks with the next page once the application is saved.

@@ -27,6 +27,7 @@ pub(super) enum Feedback {
 }
 
 pub(super) struct Editor<'a> {
+    pub(super) renames: Vec<ApplicationWarning>,
     pub(super) draft: Draft,
     pub(super) feedback: Feedback,
     pub(super) picker: GroupPicker,
@@ -76,6 +77,7 @@ impl Editor<'_> {
             (hidden_input("ask", if draft.version.is_some() { "edit" } else { "create" }))
             (self.feedback())
             (self.connection())
+            (warnings(language, &self.renames))
             (self.users())
             (self.first_factor())
             @if draft.is_connected() { (self.further_rules()) }

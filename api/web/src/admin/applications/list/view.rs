@@ -59,7 +59,7 @@ impl ListPage<'_> {
                 (if record.kind == ApplicationKind::Radius { Icon::Router } else { Icon::Window })
                 div {
                     h2 { a href=(url(name.as_str())) { (name) } }
-                    p { (rules(language, record)) }
+                    p { (rules(language, record, status)) }
                     p.soft.small {
                         (kind_label(language, record.kind))
                         @if let Some(counts) = status.and_then(|status| status.enrollment) { " · " (enrollment_text(language, counts)) }
