@@ -23,7 +23,7 @@ const extraEntries = Object.entries(GROUPS).map(([name, members]) =>
 const directory = await startLdapServer(cluster.dir, users, { extraEntries });
 await cluster.call("/system/setResolver", {
   name: "corp", type: "ldapresolver", LDAPURI: directory.address, LDAPBASE: BASE, BINDDN: ACCOUNT.name, BINDPW: ACCOUNT.password,
-  LOGINNAMEATTRIBUTE: "uid", LDAPFILTER: "(uid=%s)", LDAPSEARCHFILTER: "(uid=*)", USERINFO: '{"username": "uid"}', UIDTYPE: "entryUUID",
+  LOGINNAMEATTRIBUTE: "uid", LDAPFILTER: "(uid=%s)", LDAPSEARCHFILTER: "(uid=*)", USERINFO: '{"username": "uid", "email": "mail"}', UIDTYPE: "entryUUID",
   EnforceTLS: "False", TIMEOUT: "30",
 });
 await cluster.call("/system/setRealm", { realm: "office", resolvers: "useridresolver.LDAPIdResolver.IdResolver.corp" });
@@ -93,8 +93,8 @@ test("one form sets up a VPN that needs the group, the password and the code, an
   await admin.press("Done");
   for (const text of ["Members of vpn log in with their password and a second factor.", "1 of 2 enrolled", "Logged in"]) await admin.expectText(text);
   assert.equal((await page.content()).includes(secret), false);
-  await admin.press("Invite the other 1");
-  await page.waitForURL(/invitations\/new\?realm=office&group=vpn/);
+  await admin.press("Invite 1 more");
+  await page.waitForURL(/invitations\/new\?realm=office&group=vpn&application=vpn/);
 });
 
 test("a change that would lock someone out names them before it is saved", async () => {

@@ -169,7 +169,7 @@ fn is_replacement(serial: &Serial, token: &TokenV1) -> bool {
         && token.info.contains_key("validity_period_end")
 }
 
-pub(super) fn has_pin(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<bool, Stop> {
+pub(crate) fn has_pin(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<bool, Stop> {
     Ok(match &token.pin {
         Pin::Unset => false,
         Pin::Hashed(hash) => !cx.facts.keyring.verify_pin(hash, "")?,

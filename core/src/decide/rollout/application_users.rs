@@ -1,5 +1,6 @@
 //! Counts the users of applications.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::realm_users::{self, RealmUsers, realms_with_visible_status};
@@ -7,16 +8,27 @@ use super::status::UserStatus;
 use crate::application::Application;
 use crate::context::Context;
 use crate::decide::directory::groups::is_listed_member;
+use crate::decide::login::application::has_pin;
 use crate::decision::Stop;
-use crate::record::{IndexKey, Key, Record, TokenHead, UsageV1};
+use crate::record::{FirstFactor, GroupV1, IndexKey, Key, Record, TokenHead, UsageV1};
 use crate::roster::Freshness;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Enrollment {
     /// The users who may use the application.
     pub members: u64,
     /// The members who have an enabled token of one of its methods.
     pub enrolled: u64,
+    /// The members whom an invitation job would reach.
+    pub invitable: u64,
+    /// The positions of the application's groups that have such members.
+    pub invitable_groups: BTreeSet<usize>,
+    /// The members who have a valid link, and no token yet.
+    pub invited: u64,
+    /// The members who have no token, no link and no email address.
+    pub without_email: u64,
+    /// The members whose tokens are all disabled, expired, of another method or without a required PIN.
+    pub with_unusable_tokens: u64,
     /// False if a resolver is unavailable, or listed only some users or groups.
     pub is_complete: bool,
 }
@@ -48,6 +60,8 @@ fn count(cx: &Context<'_>, users: &RealmUsers, application: &Application) -> Enr
         let head = TokenHead::from(&*token);
         let mut usage = || UsageV1::clone(&state.usage(&serial));
         application.allows_method(token.token_type)
+            && (application.record.first_factor != FirstFactor::Pin
+                || matches!(has_pin(cx, &serial, &token), Ok(true)))
             && users.includes_token(&head)
             && UserStatus::from_token(state, (serial.as_str(), &head), &mut usage, now) >= UserStatus::Locked
     };
@@ -56,13 +70,26 @@ fn count(cx: &Context<'_>, users: &RealmUsers, application: &Application) -> Enr
         && (groups.is_empty() || !users.lacks_groups());
     let mut counts = Enrollment { is_complete, ..Enrollment::default() };
     for (user, status) in users.matching("", now) {
-        if groups.is_empty()
-            || users.owners(user).any(|owner| is_listed_member(&owner.resolver, user, groups))
-        {
-            let mut tokens =
-                users.owners(user).flat_map(|owner| state.index(&IndexKey::TokensOfOwner(owner)).1);
-            counts.members += 1;
-            counts.enrolled += u64::from(status >= UserStatus::Locked && tokens.any(is_usable));
+        let is_in = |groups: &[GroupV1]| {
+            users.owners(user).any(|owner| is_listed_member(&owner.resolver, user, groups))
+        };
+        if !groups.is_empty() && !is_in(groups) {
+            continue;
+        }
+        let mut tokens = users.owners(user).flat_map(|owner| state.index(&IndexKey::TokensOfOwner(owner)).1);
+        counts.members += 1;
+        match status {
+            UserStatus::NotEnrolled if user.email.trim().is_empty() => counts.without_email += 1,
+            UserStatus::NotEnrolled => {
+                counts.invitable += 1;
+                let own = groups.chunks(1).enumerate().filter(|(_, group)| is_in(group));
+                counts.invitable_groups.extend(own.map(|(position, _)| position));
+            }
+            UserStatus::Invited => counts.invited += 1,
+            UserStatus::Locked | UserStatus::Enrolled if tokens.any(is_usable) => counts.enrolled += 1,
+            UserStatus::Disabled | UserStatus::Locked | UserStatus::Enrolled => {
+                counts.with_unusable_tokens += 1;
+            }
         }
     }
     counts

@@ -80,7 +80,7 @@ fn alternatives(language: Language, names: impl ExactSizeIterator<Item: Render>)
     }
 }
 
-pub(crate) fn enrollment_text(language: Language, counts: Enrollment) -> String {
+pub(crate) fn enrollment_text(language: Language, counts: &Enrollment) -> String {
     let [enrolled, members] = [counts.enrolled, counts.members].map(|count| language.number(count));
     match (counts.is_complete, counts.members) {
         (true, _) => {
@@ -95,6 +95,25 @@ pub(crate) fn enrollment_text(language: Language, counts: Enrollment) -> String 
             "{enrolled} von {members} eingerichtet; es konnten aber nicht alle Benutzer aufgelistet werden."
         ),
     }
+}
+
+/// Says what the unenrolled users lack whom an invitation would not reach.
+pub(super) fn enrollment_gaps(language: Language, counts: &Enrollment) -> Markup {
+    let gaps = [
+        (counts.invited, language.say("Already invited", "Bereits eingeladen")),
+        (
+            counts.without_email,
+            language.say("No email address for an invitation", "Ohne E-Mail-Adresse für eine Einladung"),
+        ),
+        (
+            counts.with_unusable_tokens,
+            language.say(
+                "Token not accepted here (another method, disabled, expired or no PIN)",
+                "Token hier nicht verwendbar (andere Methode, deaktiviert, abgelaufen oder ohne PIN)",
+            ),
+        ),
+    ];
+    html! { @for (count, label) in gaps { @if count > 0 { p.soft { (label) ": " (language.number(count)) } } } }
 }
 
 /// Renders nothing unless the application needs attention.

@@ -30,7 +30,7 @@ impl Applications {
                             (badge(language, &application.record, status))
                             @if self.may_view_audit { a.small href=(logins_url(name)) { (language.say("Logins", "Anmeldungen")) } }
                         }
-                        @if let Some(counts) = status.and_then(|status| status.enrollment) {
+                        @if let Some(counts) = status.and_then(|status| status.enrollment.as_ref()) {
                             (share_bar(counts.enrolled, counts.members))
                             p.soft.small { (enrollment_text(language, counts)) }
                         }

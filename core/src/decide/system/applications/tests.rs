@@ -254,7 +254,13 @@ fn counts_and_warnings_tell_an_outage_from_a_missing_group() {
         assert!(saved.warnings.is_empty());
         assert_eq!(
             ssh_status(&mut state).enrollment,
-            Some(Enrollment { members: 1, enrolled, is_complete: true })
+            Some(Enrollment {
+                members: 1,
+                enrolled,
+                with_unusable_tokens: 1 - enrolled,
+                is_complete: true,
+                ..Enrollment::default()
+            })
         );
     }
     let group = stored(&state, "ssh").groups[0].clone();
@@ -300,4 +306,20 @@ fn a_name_that_another_group_has_taken_keeps_its_group_with_a_warning() {
     let warnings = ssh_status(&mut state).warnings;
     assert_eq!(&*with_current_names(&stored(&state, "ssh"), &warnings).groups[0].name, "ops");
     assert!(state.run(&SetApplication { groups: groups("ops"), ..ssh() }).unwrap().warnings.is_empty());
+}
+
+#[test]
+fn only_members_with_an_address_and_no_token_can_be_invited() {
+    let mut state = site();
+    state.run(&SetApplication { first_factor: Some(FirstFactor::Pin), ..ssh() }).unwrap();
+    let one = Enrollment { members: 1, is_complete: true, ..Enrollment::default() };
+    for (email, expected) in [
+        ("", Enrollment { without_email: 1, ..one.clone() }),
+        ("alice@example.com", Enrollment { invitable: 1, invitable_groups: [0].into(), ..one }),
+    ] {
+        Arc::make_mut(&mut state.directory[0].entry).attributes.insert("email".into(), email.into());
+        assert_eq!(ssh_status(&mut state).enrollment, Some(expected));
+    }
+    add_token(&mut state, "NO-PIN", Some(("staff", "u1")), &["corp"]);
+    assert_eq!(ssh_status(&mut state).enrollment, Some(Enrollment { with_unusable_tokens: 1, ..one }));
 }

@@ -11,7 +11,7 @@ use tessera_core::record::ApplicationKind;
 use tessera_node::audit::AuditLogRow;
 
 use crate::admin::applications::connection::Connection;
-use crate::admin::applications::labels::{badge, enrollment_text, rules, warning, warnings};
+use crate::admin::applications::labels::{badge, enrollment_gaps, enrollment_text, rules, warning, warnings};
 use crate::admin::applications::{LIST_URL, Statuses, WRITE, logins_url, url};
 use crate::admin::audit::recent_events::event;
 use crate::admin::context::AdminContext;
@@ -84,27 +84,30 @@ impl DetailPage<'_> {
         let record = with_current_names(&self.entry.application.record, &status.warnings);
         let invite = |group: &str, label: String| {
             let address = format!(
-                "/manage/invitations/new?realm={}&group={}",
+                "/manage/invitations/new?realm={}&group={}&application={}",
                 url_encode(record.realm.as_str()),
-                url_encode(group)
+                url_encode(group),
+                url_encode(self.entry.application.name.as_str())
             );
             button("", &address, Some(Icon::Envelope), &label)
         };
         html! {
-            @if let Some(counts) = status.enrollment {
-                @let missing = counts.members.saturating_sub(counts.enrolled);
+            @if let Some(counts) = &status.enrollment {
                 div.buttons {
                     p { (enrollment_text(language, counts)) }
-                    @if missing > 0 && self.ctx.may_enroll() {
+                    @if counts.invitable > 0 && self.ctx.may_enroll() {
                         // An invitation job takes one group.
                         @if record.groups.len() > 1 {
-                            @for group in &record.groups { (invite(&group.name, say!(language, "Invite {}…", "{} einladen…", group.name))) }
+                            @for group in counts.invitable_groups.iter().filter_map(|position| record.groups.get(*position)) {
+                                (invite(&group.name, say!(language, "Invite {}…", "{} einladen…", group.name)))
+                            }
                         } @else {
                             (invite(record.groups.first().map_or("", |group| &group.name),
-                                say!(language, "Invite the other {}…", "Übrige einladen ({})…", language.number(missing))))
+                                say!(language, "Invite {} more…", "Weitere einladen ({})…", language.number(counts.invitable))))
                         }
                     }
                 }
+                (enrollment_gaps(language, counts))
             }
             (warnings(language, &status.warnings))
         }

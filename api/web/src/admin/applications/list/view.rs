@@ -62,7 +62,7 @@ impl ListPage<'_> {
                     p { (rules(language, record, status)) }
                     p.soft.small {
                         (kind_label(language, record.kind))
-                        @if let Some(counts) = status.and_then(|status| status.enrollment) { " · " (enrollment_text(language, counts)) }
+                        @if let Some(counts) = status.and_then(|status| status.enrollment.as_ref()) { " · " (enrollment_text(language, counts)) }
                     }
                 }
                 (badge(language, record, status))
