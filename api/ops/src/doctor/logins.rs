@@ -47,6 +47,26 @@ pub(super) fn describe(language: Language, problem: &LoginProblem) -> Descriptio
                 "Bleibt es dabei, testen Sie den Resolver und prüfen Sie sein Größenlimit. Tragen Sie bei Entra ID die Gruppen in `GROUP_NAMES` ein.",
             ),
         ),
+        LoginProblem::NoConnection(application) => (
+            AffectedObject::Application,
+            application.as_str(),
+            say!(language, "No one can log in at application {application}, because it has no key or RADIUS client.",
+                "An der Anwendung {application} kann sich niemand anmelden, weil sie weder Schlüssel noch RADIUS-Client hat."),
+            language.say(
+                "Give it a key or a RADIUS client, or disable it.",
+                "Geben Sie ihr einen Schlüssel oder einen RADIUS-Client, oder deaktivieren Sie sie.",
+            ),
+        ),
+        LoginProblem::Autoenrollment { application, policy } => (
+            AffectedObject::Application,
+            application.as_str(),
+            say!(language, "At other clients, policy {policy} lets a password alone enroll a token that application {application} accepts.",
+                "An anderen Clients genügt wegen der Richtlinie {policy} ein Passwort, um ein Token einzurichten, das die Anwendung {application} akzeptiert."),
+            language.say(
+                "Invite users instead of enrolling them at login, or reject other clients.",
+                "Laden Sie Benutzer ein, statt Token bei der Anmeldung einzurichten, oder lehnen Sie andere Clients ab.",
+            ),
+        ),
         LoginProblem::EmptyGroup { application, group } => (
             AffectedObject::Application,
             application.as_str(),

@@ -103,6 +103,8 @@ fn logins() -> Vec<Example> {
             "",
         ),
         (LoginProblem::EmptyGroup { application: "vpn".into(), group: "sales".into() }, ""),
+        (LoginProblem::NoConnection("vpn".into()), ""),
+        (LoginProblem::Autoenrollment { application: "vpn".into(), policy: "example".into() }, ""),
     ];
     examples.map(|(problem, note)| (Finding::Login(problem), note)).into()
 }

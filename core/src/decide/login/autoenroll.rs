@@ -123,7 +123,7 @@ pub(crate) fn may_complete_enrollment(cx: &mut Context<'_>, user: &KnownUser) ->
 }
 
 /// Parses the token types in order of preference. An unknown name yields `None`, which disables the policy.
-fn parse_types(list: &str) -> Option<Vec<TokenType>> {
+pub(crate) fn parse_types(list: &str) -> Option<Vec<TokenType>> {
     let mut types = Vec::new();
     for word in words(list) {
         match word {

@@ -3,15 +3,18 @@
 use std::sync::Arc;
 
 use super::finding::{Finding, LoginProblem};
-use super::policies::{active_policies, unused_name};
+use super::policies::{active_policies, unused_name, value};
+use crate::application::Application;
 use crate::availability::Availability;
 use crate::configuration::Configuration;
 use crate::context::{Context, Request};
 use crate::decide::directory::groups;
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
+use crate::decide::login::autoenroll::parse_types;
 use crate::decision::Stop;
 use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::authorization::AUTHORIZE;
+use crate::policy::catalogue::enrollment::AUTOENROLLMENT;
 use crate::policy::condition::user_list::with_group_names;
 use crate::policy::{Policy, Scope};
 use crate::record::ResolverKind;
@@ -77,6 +80,8 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop>
     }
     for (name, application) in configuration.applications.iter().filter(|(_, found)| found.record.enabled) {
         let record = &application.record;
+        problems.extend((!record.is_reachable()).then(|| LoginProblem::NoConnection(name.clone())));
+        problems.extend(autoenrollment(&configuration, application));
         if let Some(until) = record.grace_until.filter(|until| cx.facts.now < *until) {
             problems.push(LoginProblem::GracePeriod { application: name.clone(), until });
         }
@@ -96,6 +101,23 @@ pub(super) fn check_all(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop>
         }
     }
     Ok(problems)
+}
+
+fn autoenrollment(configuration: &Configuration, application: &Application) -> Vec<LoginProblem> {
+    if configuration.settings.rejects_other_clients() {
+        return Vec::new();
+    }
+    let policies = active_policies(&configuration.policies).filter(|policy| {
+        let methods = value(policy, &AUTOENROLLMENT).and_then(|list| parse_types(&list));
+        policy.realm().specificity(application.record.realm.as_str()).is_some()
+            && methods.into_iter().flatten().any(|method| application.allows_method(method))
+    });
+    policies
+        .map(|policy| LoginProblem::Autoenrollment {
+            application: application.name.clone(),
+            policy: policy.name.clone(),
+        })
+        .collect()
 }
 
 fn shut_out(configuration: &Configuration) -> Vec<LoginProblem> {

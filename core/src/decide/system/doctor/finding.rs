@@ -164,6 +164,13 @@ pub enum LoginProblem {
         application: ApplicationName,
         until: UnixMillis,
     },
+    /// An enabled application has no key, address or RADIUS client to log in through.
+    NoConnection(ApplicationName),
+    /// At other clients, a password is enough to enroll a token that the application accepts.
+    Autoenrollment {
+        application: ApplicationName,
+        policy: PolicyName,
+    },
     EmptyGroup {
         application: ApplicationName,
         group: Box<str>,
@@ -281,6 +288,8 @@ impl Finding {
             Self::Login(LoginProblem::Unchecked(_)) => "logins_unchecked",
             Self::Login(LoginProblem::GracePeriod { .. }) => "application_grace_period",
             Self::Login(LoginProblem::EmptyGroup { .. }) => "application_group_empty",
+            Self::Login(LoginProblem::NoConnection(_)) => "application_without_connection",
+            Self::Login(LoginProblem::Autoenrollment { .. }) => "application_autoenrollment",
             Self::PassOnUserNotFound => "pass_on_user_not_found",
             Self::PassOnUserNoToken => "pass_on_user_no_token",
             Self::UnreadableSetting { .. } => "setting_unreadable",

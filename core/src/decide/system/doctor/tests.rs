@@ -429,7 +429,7 @@ fn reports_grace_periods_and_empty_groups() {
         let application = ApplicationV1 {
             kind: ApplicationKind::Api,
             enabled: true,
-            connection: ConnectionV1::default(),
+            connection: ConnectionV1 { networks: vec!["192.0.2.0/24".into()], ..ConnectionV1::default() },
             realm: "corp".into(),
             groups: vec![GroupV1 { resolver: "staff".into(), id: group.into(), name: group.into() }],
             first_factor: FirstFactor::Password,
@@ -439,5 +439,34 @@ fn reports_grace_periods_and_empty_groups() {
         };
         state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
         assert_eq!(finding_codes(&mut state), expected);
+    }
+}
+
+#[test]
+fn reports_unconnected_applications_and_autoenrollment_at_other_clients() {
+    let mut state = hardened_state();
+    let application = ApplicationV1 {
+        kind: ApplicationKind::Radius,
+        enabled: true,
+        connection: ConnectionV1::default(),
+        realm: "corp".into(),
+        groups: Vec::new(),
+        first_factor: FirstFactor::Password,
+        methods: Some(vec![TokenType::Totp]),
+        grace_until: None,
+        replies: Vec::new(),
+    };
+    state.put(Key::Application("vpn".into()), Record::Application(Arc::new(application)));
+    assert_eq!(finding_codes(&mut state), "application_without_connection");
+    for (method, realm, rejects, expected) in [
+        ("totp", "corp", "False", true),
+        ("sms", "corp", "False", false),
+        ("totp", "lab", "False", false),
+        ("totp", "corp", "True", false),
+    ] {
+        add_policy(&mut state, "p", "enrollment", &format!("autoenrollment={method}"), realm);
+        state.set("applications.reject_other_clients", rejects);
+        let is_reported = finding_codes(&mut state).contains("application_autoenrollment");
+        assert_eq!(is_reported, expected, "{method} {realm} {rejects}");
     }
 }
