@@ -126,12 +126,24 @@ impl Radius {
                 test(client, format, (&name, &login), nas_identifier.as_deref(), state).await
             }
             ClientCommand::Remove { name, confirmation } => {
-                confirmation.confirm(&format!("Remove RADIUS client {name} and its shared secret?"))?;
+                confirmation.confirm(&removal_question(client, &name).await)?;
                 client.remove_radius_client(&name).await?;
                 output::result(format, &format!("RADIUS client {name} removed"), &json!({ "name": name }))
             }
         }
     }
+}
+
+/// An old server or a slow directory must not prevent the removal. The server's reply has the warning, too.
+async fn removal_question(client: &Client, name: &str) -> String {
+    let question = format!("Remove RADIUS client {name} and its shared secret?");
+    let listing = tokio::time::timeout(std::time::Duration::from_secs(3), client.applications(None));
+    let Ok(Ok(all)) = listing.await else { return question };
+    let Some(owner) = all.applications.iter().find(|status| status.application.radius_clients == [name])
+    else {
+        return question;
+    };
+    format!("No one can log in at application {} without this client. {question}", owner.application.name)
 }
 
 impl ClientOptions {

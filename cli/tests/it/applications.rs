@@ -78,4 +78,7 @@ fn check_radius_client_adoption(site: &Site<'_>) {
     assert_eq!(other_clients(), json!([]));
     site.run("app remove vpn --release");
     assert_eq!(other_clients(), json!(["gateway"]));
+    site.run("app add vpn --type radius --radius-client gateway --realm office");
+    let (_, _, notes) = site.0.run_script(&["radius", "client", "remove", "gateway"]);
+    assert!(notes.contains("application vpn has no RADIUS client left"), "{notes}");
 }

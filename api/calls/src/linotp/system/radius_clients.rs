@@ -115,8 +115,15 @@ pub(crate) async fn set(mut call: Call) -> Result<Reply, Failure> {
 pub(crate) const REMOVE: Doc = Doc::new("Removes a RADIUS client.", &[value::<bool>()]).with_params(&[NAME]);
 
 pub(crate) async fn remove(call: Call) -> Result<Reply, Failure> {
-    call.run(RemoveRadiusClient(call.params.required("name")?.to_owned())).await?;
-    Ok(reply::value(true))
+    let (name, before) = (call.params.required("name")?, call.shared.node.configuration());
+    call.run(RemoveRadiusClient(name.to_owned())).await?;
+    let warning = before
+        .application_of_radius_client(name)
+        .filter(|application| application.record.connection.radius_clients.len() == 1)
+        .map(|application| {
+            format!("application {} has no RADIUS client left, so no one can log in there", application.name)
+        });
+    Ok(reply::value(true).with_warnings(Vec::from_iter(warning)))
 }
 
 pub(crate) const TEST: Doc =

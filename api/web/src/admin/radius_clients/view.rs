@@ -161,7 +161,13 @@ impl RadiusClientsPage<'_> {
                     "Requests from this client will be ignored, so users can no longer log in through it.",
                     "Anfragen dieses Clients werden dann ignoriert. Anmeldungen über ihn sind nicht mehr möglich.",
                 );
-                let fields = html! { p.soft { (warning) } (hidden_input("name", name)) };
+                let fields = html! {
+                    p.soft { (warning) }
+                    @if let Some(application) = self.clients.iter().find(|row| row.name == *name).and_then(|row| row.application.as_ref()) {
+                        p { (say!(language, "It belongs to application {application}.", "Er gehört zur Anwendung {application}.")) }
+                    }
+                    (hidden_input("name", name))
+                };
                 (
                     say!(language, "Remove {name}?", "{name} entfernen?"),
                     fields,
