@@ -440,7 +440,8 @@ impl Check {
     }
 
     async fn explain(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let (explanations, logins) = client.explain_logins(&self.into_query()).await?;
+        let query = self.into_query();
+        let (explanations, logins) = client.explain_logins(&query).await?;
         if format == Format::Json {
             let rows = explanations.iter().map(|entry| {
                 json!({ "policy": value(&entry.policy), "counts": entry.counts, "reason": entry.reason })
@@ -451,6 +452,11 @@ impl Check {
             .iter()
             .map(|entry| vec![entry.policy.name.clone(), entry.policy.action.clone(), entry.reason.clone()]);
         output::table(&["NAME", "ACTION", "VERDICT"], rows);
+        let is_replaced =
+            matches!(query.action.as_str(), "otppin" | "passthru" | "passOnNoToken" | "setrealm");
+        if is_replaced && logins.iter().any(|login| login.application.is_some()) {
+            output::note(&format!("Applications ignore {}; it counts only at other clients.", query.action));
+        }
         let other = if logins.len() > 1 { "other clients" } else { "login" };
         for login in &logins {
             output::note(&format!("{}: {}", login.application.as_deref().unwrap_or(other), login.message));

@@ -67,6 +67,8 @@ async fn applications_are_managed_from_the_command_line() {
     check_radius_client_adoption(&site);
     site.run("policy set only_totp --scope authorization --action tokentype=totp --realm office");
     assert!(site.run("app show ssh").contains("policy only_totp applies, it allows only certain tokens"));
+    let explain = ["policy", "explain", "otppin", "--scope=authentication", "--owner=hans", "--realm=office"];
+    assert!(site.0.run_script(&explain).2.contains("Applications ignore otppin"));
 }
 
 fn check_radius_client_adoption(site: &Site<'_>) {
