@@ -44,7 +44,7 @@ pub enum TrustLevel {
     Primary,
 }
 
-/// What applies to a user although no token shows it.
+/// What applies to a user although no token shows it. Without any realm, it only rules out an application's grace period.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequiredFactorV1 {
     pub owner: Owner,

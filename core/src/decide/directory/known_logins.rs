@@ -19,6 +19,13 @@ pub(crate) struct KnownAccount {
 
 /// Records no precondition, and so also works below the format level that has these records.
 pub(crate) fn accounts_named(cx: &Context<'_>, login: &str) -> Vec<KnownAccount> {
+    let mut accounts = all_accounts_named(cx, login);
+    accounts.retain(|account| matches!(account.key, Key::TokenTrust(_)) || !account.realms.is_empty());
+    accounts
+}
+
+/// Like [`accounts_named`], but includes the accounts whose need for a second factor was lifted.
+pub(crate) fn all_accounts_named(cx: &Context<'_>, login: &str) -> Vec<KnownAccount> {
     if login.is_empty() {
         return Vec::new();
     }

@@ -12,6 +12,7 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::directory::user::{KnownUser, UserResolution};
+use crate::decide::tokens::trust::required;
 use crate::decision::Stop;
 use crate::facts::Caller;
 use crate::record::{FirstFactor, Pin, TokenType, TokenV1};
@@ -113,7 +114,7 @@ pub(crate) fn is_in_grace(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool
         return Ok(false);
     }
     let enrollment = Enrollment::load(cx, user)?;
-    Ok(!enrollment.needs_factor() && !enrollment.has_former_factor)
+    Ok(!enrollment.needs_factor() && !required::is_remembered(cx, user)?)
 }
 
 /// Returns the tokens that the application accepts, or `None` if it rejects them all. The audit row then says why.

@@ -212,6 +212,9 @@ fn record_losses(
     let login = login
         .or_else(|| serials.iter().find_map(|serial| factors.trust(serial)?.login.as_deref()))
         .unwrap_or_default();
+    if cx.intent == TokenIntent::Removal {
+        required::remember(cx, owner, login);
+    }
     let realms = Vec::from_iter(realms);
     if realms.is_empty() {
         return Ok(());

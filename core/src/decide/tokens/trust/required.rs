@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{is_factor, is_supported, upstream};
 use crate::context::Context;
-use crate::decide::directory::known_logins::{KnownAccount, accounts_named};
+use crate::decide::directory::known_logins::{KnownAccount, accounts_named, all_accounts_named};
 use crate::decide::directory::user::{KnownUser, UserLookup, realms_of, tokens_of};
 use crate::decide::rights::{GrantedRealms, granted_realms};
 use crate::decision::Stop;
@@ -43,26 +43,51 @@ pub(super) fn update(
     login: &str,
     change: impl FnOnce(&mut RequiredFactorV1),
 ) -> bool {
-    let (key, before) = (Key::RequiredFactor(owner.key_text()), read(cx, owner));
-    let (mut after, mut is_empty) = (before.clone(), true);
+    let before = read(cx, owner);
+    let mut after = before.clone();
     change(&mut after);
     for realms in [&mut after.removed_in, &mut after.upstream_in, &mut after.blocked_in] {
         realms.sort_unstable();
         realms.dedup();
-        is_empty &= realms.is_empty();
     }
     if after == before || !is_supported(cx) {
         return false;
     }
-    if !login.is_empty() {
-        after.login = login.to_lowercase().into();
-    }
-    if is_empty {
-        cx.view.delete(key);
-    } else {
-        cx.view.put(key, Record::RequiredFactor(Arc::new(after)));
-    }
+    store(cx, after, login);
     true
+}
+
+fn store(cx: &mut Context<'_>, mut required: RequiredFactorV1, login: &str) {
+    if !login.is_empty() {
+        required.login = login.to_lowercase().into();
+    }
+    cx.view.put(Key::RequiredFactor(required.owner.key_text()), Record::RequiredFactor(Arc::new(required)));
+}
+
+/// Records that a user has had a second factor, without requiring one.
+pub(super) fn remember(cx: &mut Context<'_>, owner: &Owner, login: &str) {
+    if stored(cx, owner).is_none() && !is_local_admin_resolver(&owner.resolver) {
+        let required = read(cx, owner);
+        store(cx, required, login);
+    }
+}
+
+/// Returns true if this person has a record, even one that no longer requires anything.
+pub(crate) fn is_remembered(cx: &mut Context<'_>, user: &KnownUser) -> Result<bool, Stop> {
+    if find(cx, user)?.iter().any(|found| stored(cx, &found.owner).is_some()) {
+        return Ok(true);
+    }
+    for account in all_accounts_named(cx, &user.login) {
+        if matches!(account.key, Key::RequiredFactor(_)) {
+            // A lifted record names no realms, so those of its resolver stand in.
+            let realms =
+                if account.realms.is_empty() { realms_of(cx, &account.owner) } else { account.realms };
+            if is_earlier_account(cx, user, &KnownAccount { realms, ..account })? {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 /// Moves up to `limit` of a resolver's records to their users' new accounts. Any others are still found by login.
@@ -84,10 +109,15 @@ pub(crate) fn move_accounts(
     });
     // Clear all first, because one user's new ID can be another's old one.
     for (found, _) in &moving {
-        update(cx, &found.owner, "", |required| *required = empty(&found.owner));
+        let key = Key::RequiredFactor(found.owner.key_text());
+        if cx.view.get(&key).is_some() {
+            cx.view.delete(key);
+        }
     }
     for (found, account) in moving {
-        update(cx, &account, &found.login, |required| {
+        let existing = read(cx, &account);
+        store(cx, existing, &found.login);
+        update(cx, &account, "", |required| {
             required.removed_in.extend_from_slice(&found.removed_in);
             required.upstream_in.extend_from_slice(&found.upstream_in);
             required.blocked_in.extend_from_slice(&found.blocked_in);

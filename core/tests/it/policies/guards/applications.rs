@@ -22,6 +22,7 @@ use crate::policies::phones::{PHONE, pair};
 use crate::policies::site::{
     HOTP_CODES, answer, enrollment_policy, init_request_with_type, pin_and_otp, request, with_option,
 };
+use crate::policies::undo::{remove, unassign};
 use crate::tokens::{answer_is_accepted, status_request};
 
 /// Stores an application whose key and RADIUS client have its name, and sends that key from now on.
@@ -290,5 +291,23 @@ fn yubikey_of_an_outsider_keeps_its_otp() {
     for (groups, is_accepted) in [(vec![group("vpn")], false), (vec![], true)] {
         application(&mut site, "vpn", |vpn| vpn.groups = groups);
         assert_eq!(site.state.run(&check).unwrap().accepted, is_accepted);
+    }
+}
+
+#[test]
+fn removing_the_last_token_opens_no_grace_period() {
+    for deletes in [true, false] {
+        let mut site = site();
+        site.as_admin("superadmin").policy(policy_with_action("passthru"));
+        if deletes {
+            site.state.run(&remove("H1")).unwrap();
+        } else {
+            site.state.run(&unassign("H1")).unwrap();
+        }
+        let end = site.state.now.plus_seconds(60);
+        application(&mut site, "vpn", |vpn| vpn.grace_until = Some(end));
+        assert_reason(site.check("hans", PASSWORD, false), Reason::UserHasNoToken);
+        site.rename_resolver("res1", "people").check("hans", PASSWORD, false).check("eva", "pw-eva", true);
+        send_key(&mut site, None).check("hans", PASSWORD, true);
     }
 }
