@@ -56,6 +56,9 @@ pub(crate) const FORWARD_SERIAL: &str = "forward.serial";
 /// Marks a token that was reported lost, until it is enabled again (a Tessera extension).
 pub(crate) const LOST: &str = "reported_lost";
 
+/// The token types that a temporary replacement stands in for, separated by spaces (a Tessera extension).
+pub(crate) const REPLACED_METHODS: &str = "replaced_methods";
+
 #[cfg(test)]
 mod tests {
     use super::*;

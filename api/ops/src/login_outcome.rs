@@ -7,7 +7,7 @@ use tessera_api_http::say;
 use tessera_core::assumption::TokenlessRule;
 use tessera_core::audit::reason::FailureReason;
 use tessera_core::decide::login::dry_run::{Acceptance, Outcome, Rejection};
-use tessera_core::record::FirstFactor;
+use tessera_core::record::{FirstFactor, TokenType};
 use tessera_core::user::ApplicationName;
 
 use crate::audit::labels::reason_label;
@@ -64,13 +64,16 @@ const fn credentials(acceptance: &Acceptance, language: Language) -> &'static st
     language.say(english, german)
 }
 
-const fn circumstance(acceptance: &Acceptance, language: Language) -> &'static str {
+fn circumstance(acceptance: &Acceptance, language: Language) -> &'static str {
     match acceptance.rule {
         Some(TokenlessRule::Assignment | TokenlessRule::AssignmentByCode) => {
             language.say(" (any unassigned token)", " (beliebiges freies Token)")
         }
         Some(TokenlessRule::Enrollment) => language.say(" (enrolls a token)", " (richtet ein Token ein)"),
         Some(TokenlessRule::GracePeriod) => language.say(" (grace period)", " (Übergangsfrist)"),
+        _ if acceptance.factors == 2 && acceptance.methods == [TokenType::Pw] => {
+            language.say(" (temporary password)", " (vorläufiges Passwort)")
+        }
         _ => "",
     }
 }

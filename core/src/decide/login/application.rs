@@ -12,6 +12,8 @@ use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::groups;
 use crate::decide::directory::user::{KnownUser, UserResolution};
+use crate::decide::tokens::lost_device::is_lost;
+use crate::decide::tokens::losttoken::replaced_methods;
 use crate::decide::tokens::trust::required;
 use crate::decision::Stop;
 use crate::facts::Caller;
@@ -130,7 +132,10 @@ pub(super) fn allowed_tokens<'s>(
             reason => objection = objection.max(reason),
         }
     }
-    Ok((!allowed.is_empty() || passes(cx, objection)).then_some(allowed.into()))
+    // A lost token must not hide why the others are rejected.
+    let has_candidate =
+        allowed.iter().any(|serial| cx.view.token(serial).is_some_and(|token| !is_lost(&token)));
+    Ok((has_candidate || passes(cx, objection)).then_some(allowed.into()))
 }
 
 /// Returns the reason if the application does not accept this token, whatever its state.
@@ -147,7 +152,7 @@ pub(crate) fn token_objection(
         || (application.allows_method(token.token_type)
             && is_second_factor(method)
             && record.kind.can_carry(method))
-        || is_replacement(serial, &token);
+        || replaced_methods(&token).into_iter().any(|lost| application.allows_method(lost));
     if !is_allowed {
         return Ok(Some(FailureReason::MethodNotAllowed));
     }
@@ -161,13 +166,6 @@ pub(crate) fn token_objection(
         FirstFactor::Application => method == TokenType::Spass,
     };
     Ok((needs_pin && !has_pin(cx, serial, &token)?).then_some(FailureReason::TokenHasNoPin))
-}
-
-/// Returns true for the temporary token that `admin/losttoken` issues, here or in LinOTP.
-fn is_replacement(serial: &Serial, token: &TokenV1) -> bool {
-    matches!(token.token_type, TokenType::Pw | TokenType::Sms | TokenType::Email)
-        && serial.as_str().starts_with("lost")
-        && token.info.contains_key("validity_period_end")
 }
 
 pub(crate) fn has_pin(cx: &Context<'_>, serial: &Serial, token: &TokenV1) -> Result<bool, Stop> {

@@ -224,6 +224,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         Outcome::Rejected(Rejection::Error(_)) if !report.rules.is_empty() => of_tokens,
         Outcome::Unknown(_) | Outcome::Rejected(Rejection::Error(_)) => DiagnosisReason::UserForbidden,
         Outcome::Rejected(Rejection::Reason(reason)) => match DiagnosisReason::for_failure(*reason) {
+            Some(named @ DiagnosisReason::TokenForbidden) if report.application.is_some() => named,
             Some(named) if named > DiagnosisReason::NoToken || of_tokens == DiagnosisReason::Ready => named,
             None if of_tokens == DiagnosisReason::Ready => DiagnosisReason::UserForbidden,
             Some(_) | None => of_tokens,

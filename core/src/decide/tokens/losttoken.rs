@@ -3,12 +3,15 @@
 use crate::decide::foreign_pin;
 use crate::decide::messages::compose::{Recipient, providers};
 use crate::record::{Channel, InfoValue, Pin, TokenType, TokenV1};
+use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use super::enroll::store;
 use super::enrollment_policies::EnrollmentScope;
 use super::lost_device;
+use super::trust::has_completed_enrollment;
+use super::verify_enrollment::is_unverified;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::directory::user::{UserLookup, user_by_id};
 use crate::decide::rights::require_permission_for_tokens;
@@ -21,6 +24,7 @@ use crate::policy::value::IntOrDuration;
 use crate::secret::{Purpose, SecretText};
 use crate::time::{DateTime, UnixMillis};
 use crate::token::init::{Init, SeedSource};
+use crate::token_info::{self, FORWARD_SERIAL, REPLACED_METHODS};
 use crate::user::{Serial, UserEntry};
 use crate::validity_date::format_validity;
 use crate::{random_text, serial};
@@ -41,6 +45,8 @@ pub struct LostToken {
     pub valid_hours: Option<NonZeroU32>,
     /// Limits the successful logins. `None` keeps the limit of an earlier replacement.
     pub max_logins: Option<NonZeroU32>,
+    /// Fails instead of falling back to a password.
+    pub requires_message: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,6 +116,11 @@ impl Request for LostToken {
             // Check that a provider exists. Otherwise the owner would be locked out, waiting for a message.
             let recipient = Recipient::resolve(cx, None, &lost)?;
             providers(cx, channel, &recipient)?;
+        } else if self.requires_message {
+            let missing = if self.kind.as_deref() == Some("sms") { "mobile number" } else { "email address" };
+            return Err(
+                Refusal::Conflict(format!("the user has no {missing}; choose another replacement")).into()
+            );
         }
         let end = expiry_time(validity, cx.facts.now)
             .ok_or_else(|| Refusal::Conflict("lostTokenValid is too large".to_owned()))?;
@@ -117,13 +128,15 @@ impl Request for LostToken {
             .valid_hours
             .map_or(end, |hours| end.min(cx.facts.now.plus_seconds(u64::from(hours.get()) * HOUR)));
         // This comes first, because `also` may name the earlier replacement that is about to be renewed.
-        lost_device::revoke_all(cx, &lost_serial, &self.also)?;
+        let revoked = lost_device::revoke_all(cx, &lost_serial, &self.also)?;
+        let methods = method_names(cx, &revoked);
         cx.intent = TokenIntent::Replacement(lost_serial.clone());
         let end_date = format_validity(end);
         let copies_pin = lost.token_type != TokenType::Spass;
         let pin = if copies_pin { Some(copy_pin(cx, &lost_serial, &lost, &serial)?) } else { None };
         replace(cx, &serial, &lost, token_type, &init, |token| {
             token.description = format!("temporary replacement for {lost_serial}").into();
+            token_info::set_text(&mut token.info, REPLACED_METHODS, &methods);
             token.pin = pin.unwrap_or_default();
             token.info.insert("validity_period_end".into(), InfoValue::Text(end_date.as_str().into()));
             if let Some(logins) = self.max_logins {
@@ -161,6 +174,33 @@ impl LostToken {
         let seed = SeedSource { provided: Some(password.clone()), generate: false };
         (TokenType::Pw, Init { seed, ..init }, password)
     }
+}
+
+/// Returns the methods that a temporary replacement counts as. Other tokens have none.
+pub(crate) fn replaced_methods(token: &TokenV1) -> Vec<TokenType> {
+    let Some(names) = token_info::text(&token.info, REPLACED_METHODS) else { return Vec::new() };
+    TokenType::ALL
+        .iter()
+        .copied()
+        .filter(|method| names.split(' ').any(|name| name == method.name()))
+        .collect()
+}
+
+/// Lists the methods of lost tokens. A forward token has its target's, and a replacement passes on what it replaced.
+fn method_names(cx: &mut Context<'_>, serials: &[Serial]) -> String {
+    let mut methods = BTreeSet::new();
+    for serial in serials {
+        let Some(token) = cx.view.token(serial) else { continue };
+        let target = token_info::text(&token.info, FORWARD_SERIAL).map(Serial::from);
+        let source = target.map_or(Some(token), |target| cx.view.token(&target));
+        if let Some(source) =
+            source.filter(|source| has_completed_enrollment(source) && !is_unverified(&source.info))
+        {
+            let inherited = replaced_methods(&source);
+            methods.extend(if inherited.is_empty() { vec![source.token_type] } else { inherited });
+        }
+    }
+    methods.into_iter().map(TokenType::name).collect::<Vec<_>>().join(" ")
 }
 
 /// Looks up the lost token's owner. Fails if there is none, since the replacement would be unusable.

@@ -13,6 +13,7 @@ use crate::decide::login::application;
 use crate::decide::login::authorize::LoginUser;
 use crate::decide::login::radius::{RadiusLogin, find_radius_client};
 use crate::decide::login::validate::{Check, filter_by_type};
+use crate::decide::tokens::losttoken::replaced_methods;
 use crate::decision::{Refusal, Stop};
 use crate::facts::{Caller, ClientKind, Facts, Question};
 use crate::nas_identifier::NasKey;
@@ -158,6 +159,7 @@ const fn is_lookup(question: &Question) -> bool {
 fn acceptance(cx: &mut Context<'_>, seen: &Assumption, serial: Option<Serial>) -> Acceptance {
     let token = serial.and_then(|serial| cx.view.token(&serial));
     let method = token.as_ref().map(|token| token.token_type);
+    let replaces_factor = token.iter().flat_map(|token| replaced_methods(token)).any(is_second_factor);
     let target = token.and_then(|token| forward::find(cx, &token).ok().flatten());
     let delegated = cx.login.application().map(|found| found.record.first_factor);
     let first_factor = seen.first_factor.or(delegated.filter(|factor| *factor == FirstFactor::Application));
@@ -165,7 +167,7 @@ fn acceptance(cx: &mut Context<'_>, seen: &Assumption, serial: Option<Serial>) -
     let adds_factor = match target.map(|target| target.token.token_type).or(method) {
         // Whoever knows the password can set up the device.
         Some(TokenType::Totp | TokenType::Fido2) if rule == Some(TokenlessRule::Enrollment) => false,
-        Some(TokenType::Pw) => first_factor.is_none(),
+        Some(TokenType::Pw) => replaces_factor || first_factor.is_none(),
         source => source.is_some_and(is_second_factor),
     };
     let factors = u8::from(first_factor.is_some()) + u8::from(adds_factor);

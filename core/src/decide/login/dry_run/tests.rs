@@ -383,3 +383,16 @@ fn an_allow_list_for_one_address_narrows_the_other_applications() {
         assert_eq!(found, [access, Access::Unknown], "the key of web works from any address");
     }
 }
+
+#[test]
+fn a_temporary_password_counts_as_each_lost_method() {
+    let mut state = site([(true, true); 3]);
+    edit(&mut state, "vpn", |record| record.methods = Some(vec![TokenType::Hmac]));
+    edit(&mut state, "web", |record| record.methods = Some(vec![TokenType::Totp]));
+    let lost = LostToken { serial: Some("T01".to_owned()), also: vec!["T02".into()], ..LostToken::default() };
+    let by_sms = LostToken { kind: Some("sms".to_owned()), requires_message: true, ..lost.clone() };
+    assert!(state.run(&by_sms).is_err());
+    state.run(&lost).unwrap();
+    let found: Vec<Access> = outcomes(&mut state, "alice").iter().map(Access::from).collect();
+    assert_eq!(found, [Access::Factors(2); 2]);
+}

@@ -9,6 +9,7 @@ use tessera_core::decide::login::privacyidea::offline_refill::Refill;
 use tessera_core::decide::login::transaction::CheckYubikey;
 use tessera_core::decide::login::validate::TestPageCheck;
 use tessera_core::decide::system::settings::SetConfig;
+use tessera_core::decide::tokens::lost_device::ReportLost;
 use tessera_core::decide::tokens::losttoken::LostToken;
 use tessera_core::facts::RemoteReply;
 use tessera_core::record::{
@@ -152,11 +153,10 @@ fn tokens_must_have_both_factors() {
     application(&mut site, "vpn", |vpn| vpn.methods = Some(vec![TokenType::Totp]));
     assert_reason(site.check("hans", &both(1), false), Reason::MethodNotAllowed);
     let lost = site.state.run(&LostToken { serial: Some("H1".to_owned()), ..LostToken::default() }).unwrap();
-    site.check("hans", lost.password.expose(), false).check(
-        "hans",
-        &[PASSWORD, lost.password.expose()].concat(),
-        true,
-    );
+    let pass = [PASSWORD, lost.password.expose()].concat();
+    assert_reason(site.check("hans", &pass, false), Reason::MethodNotAllowed);
+    application(&mut site, "vpn", |vpn| vpn.methods = Some(vec![TokenType::Hmac]));
+    site.check("hans", lost.password.expose(), false).check("hans", &pass, true);
 }
 
 #[test]
@@ -310,4 +310,13 @@ fn removing_the_last_token_opens_no_grace_period() {
         site.rename_resolver("res1", "people").check("hans", PASSWORD, false).check("eva", "pw-eva", true);
         send_key(&mut site, None).check("hans", PASSWORD, true);
     }
+}
+
+#[test]
+fn a_lost_token_hides_no_other_reason() {
+    let mut site = site();
+    site.init(&init_request_with_type("spass", "SP", "static", "hans")).unwrap();
+    site.state.run(&ReportLost { serial: "H1".into(), also: Vec::new() }).unwrap();
+    application(&mut site, "vpn", |_| ());
+    assert_reason(site.check("hans", PASSWORD, false), Reason::MethodNotAllowed);
 }

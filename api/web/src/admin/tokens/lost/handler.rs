@@ -145,6 +145,7 @@ async fn submit(call: &Call, ctx: &AdminContext, tokens: &[TokenRow], back: &str
                 also,
                 valid_hours: params.number("valid_hours")?,
                 max_logins,
+                requires_message: matches!(kind, Some("sms" | "email")),
                 ..LostToken::default()
             };
             let replacement = call.run_as_action(ACTION, request).await?;
