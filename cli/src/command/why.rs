@@ -135,7 +135,7 @@ impl WhyArgs {
             }
             Format::Text => {
                 applications.lines(&diagnosis, code).iter().for_each(|line| output::line(line));
-                print(&diagnosis, password_problem, &networks);
+                print(&diagnosis, password_problem, &networks, applications.application.is_some());
                 if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
                     output::line(&format!("the last login is unknown: {cause}"));
                 }
@@ -183,7 +183,12 @@ fn value(
     })
 }
 
-fn print(diagnosis: &Diagnosis, password_problem: Option<&str>, networks: &Networks) {
+fn print(
+    diagnosis: &Diagnosis,
+    password_problem: Option<&str>,
+    networks: &Networks,
+    is_at_application: bool,
+) {
     let unreported = password_problem.filter(|problem| *problem != diagnosis.reason);
     if let Some(problem) = unreported.and_then(FailureReason::from_code) {
         output::line(&format!("{}, so password logins, including the portal, will fail", problem.sentence()));
@@ -204,7 +209,8 @@ fn print(diagnosis: &Diagnosis, password_problem: Option<&str>, networks: &Netwo
         return;
     }
     let rows = diagnosis.tokens.iter().map(|token| {
-        let mut state = token_state(&token.reason).to_owned();
+        let is_excluded = is_at_application && token.reason == Reason::TokenForbidden.name();
+        let mut state = if is_excluded { "not allowed here" } else { token_state(&token.reason) }.to_owned();
         if token.reason == Reason::Locked.name() && !token.locked_until.is_empty() {
             state = format!("{state} until {} UTC", format_seconds(&token.locked_until));
         }
@@ -316,7 +322,7 @@ fn token_state(reason: &str) -> &str {
     match Reason::from_name(reason) {
         Some(Reason::UsedUp) => "used up",
         Some(Reason::NotYetValid) => "not yet valid",
-        Some(Reason::TokenForbidden) => "not allowed here",
+        Some(Reason::TokenForbidden) => "forbidden by a policy",
         Some(Reason::OutOfScope) => "out of scope",
         _ => reason,
     }

@@ -14,6 +14,7 @@ use crate::account::AccountRestriction;
 use crate::audit::account::Accounts;
 use crate::audit::reason::FailureReason;
 use crate::audit::search::Filter;
+use crate::audit::source::SourceNote;
 use crate::context::{Context, Request};
 use crate::decide::admins::audit_access::visible_logins;
 use crate::decide::auth_context::AuthContext;
@@ -157,7 +158,11 @@ impl Diagnose {
         let address = entered.address.map(|address| address.to_string()).unwrap_or_default();
         let mut diagnosis = cx.as_login_from(&address, |cx| describe(cx, &report, entered.address))?;
         let serials: Vec<&Serial> = diagnosis.tokens.iter().map(|token| &token.serial).collect();
-        diagnosis.logins = visible_logins(cx, (&user, &report.user), &serials)?;
+        diagnosis.logins =
+            visible_logins(cx, (&user, &report.user), &serials)?.map(|logins| match &report.application {
+                Some(name) => Filter::All(vec![logins, SourceNote::application_filter(name.as_str())]),
+                None => logins,
+            });
         cx.audit.action_detail = diagnosis.reason.name().into();
         cx.audit.success = true;
         Ok((diagnosis, report))

@@ -49,7 +49,7 @@ struct LoginDiagnosisResponse {
     /// The login at that application, or else at each one in the user's realms.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     applications: Vec<ExpectedLogin>,
-    /// The last login in the audit log; `null` if there is none or it is unknown.
+    /// The last login in the audit log, at `application` if present; `null` if there is none or it is unknown.
     last_login: Option<LastLogin>,
     /// Present if the audit log was not read.
     #[serde(skip_serializing_if = "Option::is_none")]

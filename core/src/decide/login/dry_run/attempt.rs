@@ -108,6 +108,10 @@ impl<'a> SimulatedLogin<'a> {
         filter_by_type(cx, &mut serials, self.method.map(TokenType::name));
         let user = user.resolution;
         let (mut tokens, mut others, mut rules) = (Vec::new(), Vec::new(), Vec::new());
+        if matches!(&self.client, Some(LoginClient::Application(found)) if !found.record.is_reachable()) {
+            let outcome = Refusal::Conflict("the application has no connection".to_owned()).into();
+            return Ok(Report { outcome, user, application, tokens, rules });
+        }
         for serial in serials {
             tokens.push((serial.clone(), self.attempt(&user, Some(serial))?.0));
         }

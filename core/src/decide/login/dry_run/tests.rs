@@ -6,6 +6,8 @@ use proptest::sample::select;
 use super::overview::{Narrowing, UserApplications, narrowing_policies};
 use super::*;
 use crate::application::hash_key;
+use crate::audit::search::Filter;
+use crate::audit::source::SourceNote;
 use crate::context::{APPLICATIONS_LEVEL, Request};
 use crate::decide::fixtures::{add_policy, as_root, draft_policy};
 use crate::decide::login::diagnosis::{Diagnose, DiagnoseApplications, DiagnosisReason};
@@ -13,6 +15,7 @@ use crate::decide::login::radius::RadiusLogin;
 use crate::decide::login::validate::Check;
 use crate::decide::system::applications::SetApplication;
 use crate::decide::system::policy::{PreviewPolicy, SetPolicy};
+use crate::decide::tokens::losttoken::LostToken;
 use crate::facts::{Caller, RemoteReply};
 use crate::record::{ApplicationKind, ApplicationV1, GroupV1, Key, Record};
 use crate::test_state::TestState;
@@ -395,4 +398,15 @@ fn a_temporary_password_counts_as_each_lost_method() {
     state.run(&lost).unwrap();
     let found: Vec<Access> = outcomes(&mut state, "alice").iter().map(Access::from).collect();
     assert_eq!(found, [Access::Factors(2); 2]);
+}
+
+#[test]
+fn why_needs_a_connection_and_shows_only_the_applications_logins() {
+    let mut state = site([(true, true); 3]);
+    edit(&mut state, "vpn", |record| record.connection.radius_clients.clear());
+    let found = state.run(&why("vpn")).unwrap();
+    assert_eq!(Access::from(&found.outcomes[0].1), Access::Rejected);
+    assert_eq!(found.diagnosis.reason, DiagnosisReason::UserForbidden);
+    let at_vpn = SourceNote::application_filter("vpn");
+    assert!(matches!(found.diagnosis.logins, Some(Filter::All(filters)) if filters.contains(&at_vpn)));
 }
