@@ -65,6 +65,9 @@ pub struct UndoBatch {
     pub restored: Vec<RestoredToken>,
     /// The other tokens.
     pub skipped: Vec<SkippedToken>,
+    /// The invitations that stay revoked. They do not count as changes.
+    #[serde(default)]
+    pub warnings: Vec<SkippedToken>,
     /// If there are more tokens, the value of `after` for the next call.
     pub next: Option<String>,
 }

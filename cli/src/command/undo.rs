@@ -48,7 +48,7 @@ pub(crate) enum Undo {
     /// (`resolver_unavailable`), its realm or resolver was deleted (`realm_missing`), or another token has the same
     /// passkey (`duplicate_passkey`).
     ///
-    /// Sessions are not restored, nor are open invitations (`invitation_revoked`). A locked token comes back
+    /// Sessions are not restored, nor are open invitations, which only cause a warning. A locked token comes back
     /// locked, but deleting it or changing its owner resets its count of failures from unfamiliar networks. Tokens
     /// that users have enrolled in the meantime stay.
     #[command(after_help = RESTORE_EXAMPLES)]
@@ -175,6 +175,7 @@ impl Restore {
             confirm(list.changes)?;
         }
         let (mut restored, mut skipped, mut after) = (Vec::new(), Vec::new(), None::<String>);
+        let mut warnings = Vec::new();
         let show_progress = output::stderr_is_terminal();
         let result = loop {
             let batch = match with_retries(|_| client.restore_tokens(&filter, after.as_deref(), self.dry_run))
@@ -185,6 +186,7 @@ impl Restore {
             };
             restored.extend(batch.restored);
             skipped.extend(batch.skipped);
+            warnings.extend(batch.warnings);
             let Some(next) = batch.next else { break Ok(()) };
             after = Some(next);
             if show_progress {
@@ -199,6 +201,9 @@ impl Restore {
             return Ok(result?);
         }
         report(format, self.dry_run, &restored, &skipped)?;
+        for token in warnings {
+            output::note(&format!("warning: {}: {}", token.serial, token.reason));
+        }
         result.context("the restore was interrupted; run the command again to continue")?;
         anyhow::ensure!(self.dry_run || skipped.is_empty(), "{} skipped", format_count(skipped.len()));
         Ok(())

@@ -9,6 +9,7 @@ use tessera_api_http::reply::{self, Reply};
 use tessera_api_ops::undo::{FILTER, LIST_ACTION, RESTORE_ACTION, read_filter};
 use tessera_core::audit::search::timestamp;
 use tessera_core::decide::undo::list::ListOperations;
+use tessera_core::decide::undo::outcome::SkipReason;
 use tessera_core::decide::undo::purge::Purge;
 use tessera_core::decide::undo::restore::RestoreTokens;
 use tessera_core::user::Serial;
@@ -41,6 +42,9 @@ struct UndoOperation<'a> {
 struct UndoBatch<'a> {
     restored: Vec<RestoredToken<'a>>,
     skipped: Vec<SkippedToken<'a>>,
+    /// The invitations that stay revoked. They do not count as changes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<SkippedToken<'a>>,
     /// If there are more tokens, the value of `after` for the next call.
     next: Option<&'a str>,
 }
@@ -117,7 +121,12 @@ pub(crate) async fn restore(call: Call) -> Result<Reply, Failure> {
         match token.skipped {
             None => value.restored.push(RestoredToken { serial, owner: &token.owner }),
             Some(reason) => {
-                value.skipped.push(SkippedToken { serial, code: reason.code(), reason: reason.to_string() });
+                let list = if reason == SkipReason::InvitationRevoked {
+                    &mut value.warnings
+                } else {
+                    &mut value.skipped
+                };
+                list.push(SkippedToken { serial, code: reason.code(), reason: reason.to_string() });
             }
         }
     }

@@ -8,6 +8,7 @@ use super::filter::UndoFilter;
 use super::permissions::Permissions;
 use crate::context::{Context, Request};
 use crate::decide::rights::permission_denied;
+use crate::decide::tokens::pending::is_pending;
 use crate::decision::Stop;
 use crate::policy::catalogue::admin;
 use crate::record::{IndexKey, OperationV1, UndoAction, UndoEntryV1};
@@ -102,7 +103,8 @@ impl ListOperations {
         visit: &mut dyn FnMut(&UndoEntryV1),
     ) -> Result<(), Stop> {
         self.filter.scan(cx, None, &mut |entry| {
-            if permissions.may_see(entry) {
+            // The entry of an invitation only serves a warning.
+            if permissions.may_see(entry) && !is_pending(&entry.token) {
                 visit(entry);
             }
             ControlFlow::Continue(())

@@ -74,9 +74,11 @@ impl Request for RestoreTokens {
         for serial in &batch.serials {
             tokens.extend(self.restore_token(cx, &mut eligibility, serial, &logins)?);
         }
-        let skipped = tokens.iter().filter(|token| token.skipped.is_some()).count();
-        cx.note(&format!("{} restored, {skipped} skipped", tokens.len() - skipped));
-        cx.audit.success = skipped < tokens.len();
+        let count = |reason| tokens.iter().filter(|token| token.skipped == reason).count();
+        let restored = count(None);
+        let skipped = tokens.len() - restored - count(Some(SkipReason::InvitationRevoked));
+        cx.note(&format!("{restored} restored, {skipped} skipped"));
+        cx.audit.success = restored > 0;
         if self.dry_run {
             cx.discard_changes();
             cx.skip_commit();

@@ -268,6 +268,7 @@ fn revoked_invitations_are_reported() {
         let invited = site.state.run(&Invite { token, send_email: false }).unwrap().serial;
         mistake(&mut site, "H1");
         mistake(&mut site, invited.as_str());
+        assert_eq!(site.operations(10).changes, 1);
         assert_eq!(site.undo("a"), ["restored", "invitation_revoked"]);
     }
 }
