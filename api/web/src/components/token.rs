@@ -86,8 +86,8 @@ pub(crate) enum State {
 impl State {
     pub(crate) fn text(self, language: Language) -> String {
         let (english, german) = match self {
-            Self::ExpiresIn(0) => ("Expires today", "Läuft heute ab"),
-            Self::ExpiresIn(1) => ("Expires tomorrow", "Läuft morgen ab"),
+            Self::ExpiresIn(0) => ("Expires within 24 hours", "Läuft binnen 24 Stunden ab"),
+            Self::ExpiresIn(1) => ("Expires within 48 hours", "Läuft binnen 48 Stunden ab"),
             Self::ExpiresIn(days) => {
                 return say!(language, "Expires in {days} days", "Läuft in {days} Tagen ab");
             }
