@@ -22,7 +22,7 @@ use crate::policy::Scope;
 use crate::policy::catalogue::enrollment::{FIDO2_ORIGINS, FIDO2_RP_ID};
 use crate::policy::value::{ActionValue, words};
 use crate::record::{ChallengeV1, EntryPoint, IndexKey, Key, Record, RevocationV1, TokenType};
-use crate::secret::{Keyring, SealError, SecretText, constant_time_eq};
+use crate::secret::{SealError, SecretText, constant_time_eq};
 use crate::time::UnixMillis;
 use crate::token::AnsweredChallenge;
 use crate::token::challenge::capitalize;
@@ -64,7 +64,7 @@ impl Request for BeginPasskey {
             return Err(Refusal::NoRelyingParty.into());
         }
         let ticket = Ticket { random: cx.random.bytes(), issued_at: cx.facts.now };
-        let challenge = ticket.to_text(cx.facts.keyring)?;
+        let challenge = ticket.to_text(cx)?;
         cx.audit.success = true;
         Ok(PasskeyChallenge { challenge, rp_id, user_verification: PASSWORDLESS_VERIFICATION })
     }
@@ -88,24 +88,29 @@ struct Ticket {
 }
 
 impl Ticket {
-    fn seal(&self, keyring: &Keyring) -> Result<[u8; 32], SealError> {
-        keyring.fingerprint(&[b"passkey", &self.random[..], &self.issued_at.0.to_be_bytes()].concat())
+    /// Binds the ticket to the application whose key the caller sends. Without a key, none accepts a passkey alone.
+    fn seal(&self, cx: &Context<'_>) -> Result<[u8; 32], SealError> {
+        let application = cx.login.application().filter(|_| cx.facts.caller.application_key.is_some());
+        let name = application.map_or("", |found| found.name.as_str()).as_bytes();
+        cx.facts
+            .keyring
+            .fingerprint(&[b"passkey", &self.random[..], &self.issued_at.0.to_be_bytes(), name].concat())
     }
 
-    fn to_text(self, keyring: &Keyring) -> Result<String, SealError> {
-        let bytes = [&self.random[..], &self.issued_at.0.to_be_bytes(), &self.seal(keyring)?].concat();
+    fn to_text(self, cx: &Context<'_>) -> Result<String, SealError> {
+        let bytes = [&self.random[..], &self.issued_at.0.to_be_bytes(), &self.seal(cx)?].concat();
         Ok(base64url::encode(&bytes))
     }
 
-    /// Parses a ticket. Returns `None` if this cluster did not issue it.
-    fn read(text: &str, keyring: &Keyring) -> Result<Option<Self>, SealError> {
+    /// Parses a ticket. Returns `None` if this cluster did not issue it to this application.
+    fn read(text: &str, cx: &Context<'_>) -> Result<Option<Self>, SealError> {
         let bytes = base64url::decode(text).unwrap_or_default();
         let parts = bytes.split_first_chunk::<16>().and_then(|(random, rest)| {
             let (created_at, seal) = rest.split_first_chunk::<8>()?;
             Some((Self { random: *random, issued_at: UnixMillis(u64::from_be_bytes(*created_at)) }, seal))
         });
         Ok(match parts {
-            Some((ticket, seal)) if constant_time_eq(&ticket.seal(keyring)?, seal) => Some(ticket),
+            Some((ticket, seal)) if constant_time_eq(&ticket.seal(cx)?, seal) => Some(ticket),
             Some(_) | None => None,
         })
     }
@@ -277,7 +282,7 @@ impl CheckPasskey {
 
     /// Returns the ticket if it is authentic, unexpired and unused.
     fn validate_ticket(&self, cx: &mut Context<'_>, transaction: &str) -> Result<Option<Ticket>, Stop> {
-        let Some(ticket) = Ticket::read(transaction, cx.facts.keyring)? else {
+        let Some(ticket) = Ticket::read(transaction, cx)? else {
             cx.record_failure_with(FailureReason::UnknownTransaction, transaction);
             return Ok(None);
         };

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tessera_core::application::hash_key;
 use tessera_core::audit::reason::FailureReason as Reason;
+use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey};
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
 use tessera_core::decide::login::transaction::CheckYubikey;
@@ -319,4 +320,23 @@ fn a_lost_token_hides_no_other_reason() {
     site.state.run(&ReportLost { serial: "H1".into(), also: Vec::new() }).unwrap();
     application(&mut site, "vpn", |_| ());
     assert_reason(site.check("hans", PASSWORD, false), Reason::MethodNotAllowed);
+}
+
+#[test]
+fn a_passkey_challenge_is_unknown_at_other_applications() {
+    let mut site = site();
+    site.policy(enrollment_policy("fido2_rp_id=example.com"));
+    for name in ["ssh", "vpn"] {
+        application(&mut site, name, |record| record.first_factor = FirstFactor::Application);
+    }
+    let transaction_id = Some(site.state.run(&BeginPasskey::default()).unwrap().challenge);
+    let check = CheckPasskey { transaction_id, ..CheckPasskey::default() };
+    for (key, reason) in [
+        (Some("ssh"), Reason::UnknownTransaction),
+        (None, Reason::UnknownTransaction),
+        (Some("vpn"), Reason::PasskeyMalformed),
+    ] {
+        send_key(&mut site, key).state.run(&check).unwrap();
+        assert_reason(&site, reason);
+    }
 }
