@@ -12,11 +12,12 @@ use tessera_core::decide::login::validate::TestPageCheck;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::tokens::lost_device::ReportLost;
 use tessera_core::decide::tokens::losttoken::LostToken;
-use tessera_core::facts::RemoteReply;
+use tessera_core::facts::{Answer, Question, RemoteReply};
 use tessera_core::record::{
     ApplicationKeyV1, ApplicationKind, ApplicationV1, ConnectionV1, FirstFactor, GroupReplyV1, GroupV1,
     TokenType,
 };
+use tessera_core::token::init::UpstreamParams;
 
 use super::forwarding::FORWARD;
 use super::*;
@@ -338,5 +339,81 @@ fn a_passkey_challenge_is_unknown_at_other_applications() {
     ] {
         send_key(&mut site, key).state.run(&check).unwrap();
         assert_reason(&site, reason);
+    }
+}
+
+#[test]
+fn unreadable_groups_reject_the_login() {
+    let mut site = site();
+    site.add_user("res1", "ida", &[("groups", "vpn")]);
+    let entry = Arc::make_mut(&mut site.state.directory.last_mut().unwrap().entry);
+    (entry.groups.list, entry.groups.is_complete) = (entry.groups_from_field(), true);
+    Arc::make_mut(&mut entry.groups.list[0]).is_hidden = true;
+    site.enroll("I1", "", "ida", "");
+    application(&mut site, "vpn", |vpn| {
+        vpn.groups = vec![GroupV1 { id: "stable-id".into(), ..group("vpn") }];
+    });
+    assert_reason(site.check("ida", "pw-ida755224", false), Reason::GroupsUnavailable);
+    application(&mut site, "vpn", |_| ());
+    site.check("ida", "pw-ida755224", true);
+}
+
+#[test]
+fn chap_follows_the_application() {
+    let mut site = site();
+    site.policy(policy_with_action("radius_chap=chap, otppin=only_otp"));
+    for (first_factor, methods, reason) in [
+        (FirstFactor::Password, None, Some(Reason::RadiusPapRequired)),
+        (FirstFactor::Application, Some(vec![TokenType::Totp]), Some(Reason::MethodNotAllowed)),
+        (FirstFactor::Application, None, None),
+    ] {
+        application(&mut site, "vpn", |vpn| (vpn.first_factor, vpn.methods) = (first_factor, methods));
+        assert_eq!(site.log_in_with_chap("hans", HOTP_CODES[0]), reason.is_none());
+        assert_eq!(site.state.last_audit().failure_reason(), reason);
+    }
+}
+
+#[test]
+fn a_remote_token_must_check_the_first_factor_here() {
+    for checks_pin in [false, true] {
+        let mut site = site();
+        let remote = UpstreamParams {
+            server: Some("https://one.example".to_owned()),
+            serial: Some("OATH1".to_owned()),
+            checks_pin: Some(checks_pin),
+            ..UpstreamParams::default()
+        };
+        let token = init_request_with_type("remote", "R1", PIN, "eva");
+        site.init(&Init { seed: SeedSource::default(), remote, ..token }).unwrap();
+        application(&mut site, "vpn", |_| ());
+        site.check("eva", "pw-eva755224", false);
+        let asked =
+            site.state.questions.iter().find(|asked| matches!(asked, Question::ForwardLogin { .. })).cloned();
+        assert_eq!(asked.is_some(), checks_pin);
+        if let Some(question) = asked {
+            let body = r#"{"result": {"status": true, "value": true}}"#.to_owned();
+            site.state.answers.push((question, Answer::Remote(RemoteReply::Http(body))));
+            site.check("eva", "wrong755224", false).check("eva", "pw-eva755224", true);
+        } else {
+            assert_reason(&site, Reason::FirstFactorRequired);
+        }
+    }
+}
+
+#[test]
+fn a_forward_token_counts_as_its_target() {
+    let mut site = site();
+    site.init(&init_request_with_type("spass", "SP", "static", "hans")).unwrap();
+    let forward = |serial: &str, target: &str| Init {
+        forward_serial: Some(target.to_owned()),
+        ..init_request_with_type("forward", serial, PIN, "eva")
+    };
+    site.init(&forward("F1", "SP")).unwrap();
+    application(&mut site, "vpn", |_| ());
+    assert_reason(site.check("eva", "pw-eva", false), Reason::MethodNotAllowed);
+    site.init(&forward("F2", "H1")).unwrap();
+    for method in [TokenType::Totp, TokenType::Hmac] {
+        application(&mut site, "vpn", |vpn| vpn.methods = Some(vec![method]));
+        site.check("eva", HOTP_CODES[0], false).check("eva", "pw-eva755224", method == TokenType::Hmac);
     }
 }
