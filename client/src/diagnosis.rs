@@ -68,8 +68,6 @@ pub struct LastLogin {
     /// The client's address.
     #[serde(deserialize_with = "lenient::string")]
     pub client: String,
-    /// Whether only the name or a token links the attempt to this user, so it may be someone else's.
-    pub uncertain: bool,
 }
 
 /// What a login with correct credentials would lead to.

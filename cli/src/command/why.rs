@@ -30,6 +30,13 @@ pub(crate) struct WhyArgs {
     app: Option<String>,
 }
 
+/// What the reply says about the last login beyond [`LastLogin`], which cannot gain fields without breaking its users.
+#[derive(Clone, Copy, Default)]
+struct LoginNotes<'a> {
+    code: Option<&'a str>,
+    is_uncertain: bool,
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Applications {
@@ -41,7 +48,7 @@ struct Applications {
 
 impl Applications {
     /// Returns the summary, followed by a line for each application.
-    fn lines(&self, diagnosis: &Diagnosis, code: Option<&str>) -> Vec<String> {
+    fn lines(&self, diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> Vec<String> {
         let is_forbidden = matches!(
             Reason::from_name(&diagnosis.reason),
             Some(Reason::UserForbidden | Reason::TokenForbidden)
@@ -61,9 +68,9 @@ impl Applications {
             (None, Some(_))
                 if self.applications.iter().any(|login| (login.result == "accepted") != is_ready) =>
             {
-                format!("apart from the rules of applications, {}", summary(diagnosis, code))
+                format!("apart from the rules of applications, {}", summary(diagnosis, notes))
             }
-            _ => summary(diagnosis, code),
+            _ => summary(diagnosis, notes),
         };
         let line = |login: &ExpectedLogin| {
             format!("application {}: {}", login.application.as_deref().unwrap_or_default(), login.message)
@@ -114,6 +121,10 @@ impl WhyArgs {
         let diagnosis = Diagnosis::deserialize(result).context("invalid reply to /admin/why")?;
         let code = result.pointer("/last_login/reason").and_then(Value::as_str);
         let code = code.or_else(|| code_from_detail(&diagnosis));
+        let notes = LoginNotes {
+            code,
+            is_uncertain: result.pointer("/last_login/uncertain") == Some(&Value::Bool(true)),
+        };
         let password_problem = result.get("password_problem").and_then(Value::as_str);
         let networks = Networks::deserialize(result).context("invalid reply to /admin/why")?;
         let applications = Applications::deserialize(result).context("invalid reply to /admin/why")?;
@@ -124,7 +135,7 @@ impl WhyArgs {
         let unknown = result.get("last_login_unknown");
         match format {
             Format::Json => {
-                let mut value = value(&diagnosis, code, password_problem, &networks);
+                let mut value = value(&diagnosis, notes, password_problem, &networks);
                 if let Some(fields) = value.as_object_mut() {
                     fields.insert("former_factor".to_owned(), has_former_factor.into());
                     for name in ["last_login_unknown", "failure", "application", "applications"] {
@@ -134,8 +145,8 @@ impl WhyArgs {
                 output::json(&value)?;
             }
             Format::Text => {
-                applications.lines(&diagnosis, code).iter().for_each(|line| output::line(line));
-                print(&diagnosis, password_problem, &networks, applications.application.is_some());
+                applications.lines(&diagnosis, notes).iter().for_each(|line| output::line(line));
+                print(&diagnosis, notes, password_problem, &networks, applications.application.is_some());
                 if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
                     output::line(&format!("the last login is unknown: {cause}"));
                 }
@@ -159,7 +170,7 @@ fn code_from_detail(diagnosis: &Diagnosis) -> Option<&'static str> {
 
 fn value(
     diagnosis: &Diagnosis,
-    code: Option<&str>,
+    notes: LoginNotes<'_>,
     password_problem: Option<&str>,
     networks: &Networks,
 ) -> Value {
@@ -172,7 +183,7 @@ fn value(
     let login = |login: &LastLogin| {
         json!({
             "time": login.time, "result": login.result, "detail": login.detail, "serial": login.serial,
-            "client": login.client, "reason": code, "uncertain": login.uncertain,
+            "client": login.client, "reason": notes.code, "uncertain": notes.is_uncertain,
         })
     };
     json!({
@@ -185,6 +196,7 @@ fn value(
 
 fn print(
     diagnosis: &Diagnosis,
+    notes: LoginNotes<'_>,
     password_problem: Option<&str>,
     networks: &Networks,
     is_at_application: bool,
@@ -197,7 +209,7 @@ fn print(
         output::line(&format!("these rules may still allow the login: {}", diagnosis.rules.join(", ")));
     }
     if let Some(login) = &diagnosis.last_login {
-        output::line(&describe_last_login(login));
+        output::line(&describe_last_login(login, notes));
     }
     if !networks.familiar_networks.is_empty() {
         output::line(&format!("familiar networks: {}", networks.familiar_networks.join(", ")));
@@ -220,7 +232,7 @@ fn print(
 }
 
 /// Summarises the diagnosis and the suggested fix in one sentence.
-fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
+fn summary(diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> String {
     let user_label = match diagnosis.realm.as_str() {
         "" => diagnosis.user.clone(),
         realm => format!("{} in realm {realm}", diagnosis.user),
@@ -229,7 +241,7 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
         return format!("{user_label} cannot log in: {}", diagnosis.reason);
     };
     let why = match reason {
-        Reason::Ready => return describe_unblocked_user(&user_label, diagnosis.last_login.as_ref(), code),
+        Reason::Ready => return describe_unblocked_user(&user_label, diagnosis.last_login.as_ref(), notes),
         Reason::Locked => {
             "the token is locked after too many wrong PINs or OTPs; `tessera token reset` unlocks it"
         }
@@ -269,10 +281,12 @@ fn summary(diagnosis: &Diagnosis, code: Option<&str>) -> String {
 }
 
 /// Describes a user who is able to log in, taking the result of their last login into account.
-fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, code: Option<&str>) -> String {
+fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, notes: LoginNotes<'_>) -> String {
     let Some(login) = last else { return format!("nothing prevents {user_label} from logging in") };
     match login.result.as_str() {
-        _ if login.uncertain => format!("{user_label} can log in; whether recent logins failed is unknown"),
+        _ if notes.is_uncertain => {
+            format!("{user_label} can log in; whether recent logins failed is unknown")
+        }
         "accepted" => {
             format!(
                 "{user_label} can log in, and the last login succeeded; if logins fail now, check the VPN or \
@@ -280,7 +294,7 @@ fn describe_unblocked_user(user_label: &str, last: Option<&LastLogin>, code: Opt
             )
         }
         "challenged" => format!("{user_label} can log in; the last login triggered a challenge"),
-        _ => format!("{user_label} can log in, but the last login was rejected{}", failure_hint(code)),
+        _ => format!("{user_label} can log in, but the last login was rejected{}", failure_hint(notes.code)),
     }
 }
 
@@ -310,10 +324,10 @@ fn failure_hint(code: Option<&str>) -> &'static str {
     }
 }
 
-fn describe_last_login(login: &LastLogin) -> String {
+fn describe_last_login(login: &LastLogin, notes: LoginNotes<'_>) -> String {
     let LastLogin { time, result, detail, client, .. } = login;
     let outcome = if result == "rejected" { format!("{result}: {detail}") } else { result.clone() };
-    let doubt = if login.uncertain { " (not matched by user ID; may be someone else's)" } else { "" };
+    let doubt = if notes.is_uncertain { " (not matched by user ID; may be someone else's)" } else { "" };
     format!("last login at {} UTC from {client}: {outcome}{doubt}", format_seconds(time))
 }
 
@@ -335,12 +349,13 @@ mod tests {
     #[test]
     fn an_uncertain_login_is_not_reported_as_the_users() {
         for uncertain in [false, true] {
-            let login = LastLogin { result: "accepted".into(), uncertain, ..LastLogin::default() };
+            let login = LastLogin { result: "accepted".into(), ..LastLogin::default() };
+            let notes = LoginNotes { code: None, is_uncertain: uncertain };
             assert_eq!(
-                describe_unblocked_user("alice", Some(&login), None).contains("succeeded"),
+                describe_unblocked_user("alice", Some(&login), notes).contains("succeeded"),
                 !uncertain
             );
-            assert_eq!(describe_last_login(&login).contains("someone else"), uncertain);
+            assert_eq!(describe_last_login(&login, notes).contains("someone else"), uncertain);
         }
     }
 
@@ -355,7 +370,8 @@ mod tests {
         ] {
             let reply = json!({ "application": application, "applications": [{ "result": result }] });
             let diagnosis = Diagnosis { reason: reason.into(), user: "alice".into(), ..Diagnosis::default() };
-            let text = Applications::deserialize(reply).unwrap().lines(&diagnosis, None).concat();
+            let text =
+                Applications::deserialize(reply).unwrap().lines(&diagnosis, LoginNotes::default()).concat();
             assert!(text.starts_with(expected), "{text}");
         }
     }
@@ -379,7 +395,8 @@ mod tests {
                 last_login: (!result.is_empty()).then_some(login),
                 ..Diagnosis::default()
             };
-            let text = summary(&diagnosis, code_from_detail(&diagnosis));
+            let text =
+                summary(&diagnosis, LoginNotes { code: code_from_detail(&diagnosis), is_uncertain: false });
             assert!(text.contains(expected), "{text}");
         }
     }
