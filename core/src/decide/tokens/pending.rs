@@ -17,7 +17,7 @@ use crate::decision::{Refusal, Stop};
 use crate::record::{IndexKey, InfoValue, Key, Record, SessionStage, TokenType, TokenV1};
 use crate::token::init::Init;
 use crate::token::seed_text;
-use crate::user::{ResolverSpec, Serial};
+use crate::user::{Owner, Serial};
 use crate::{seed, token_info};
 
 /// Tessera-specific token info keys that record the enrollment's origin and the token it replaces.
@@ -90,13 +90,18 @@ pub(crate) fn discard(
     Ok(())
 }
 
-/// Keeps a pending token's links valid when its owner's resolver is renamed. Call this before moving the token.
-pub(crate) fn move_links(cx: &mut Context<'_>, serial: &Serial, resolver: &ResolverSpec) {
+/// Keeps a pending token's links valid when it moves to the same user ID in another resolver. With a different ID, the
+/// recipient may not be the new owner. Call this before moving the token.
+pub(crate) fn move_links(cx: &mut Context<'_>, serial: &Serial, to: &Owner) {
     let token = cx.view.token(serial).filter(|token| is_pending(token));
-    let Some(owner) = token.as_ref().and_then(|token| token.owner.as_ref()) else { return };
+    let Some(owner) =
+        token.as_ref().and_then(|token| token.owner.as_ref()).filter(|owner| owner.user_id == to.user_id)
+    else {
+        return;
+    };
     for (key, mut link) in sessions::list_by_owner(cx, owner) {
         if link.stage == SessionStage::Invited && link.enrolling_token.as_ref() == Some(serial) {
-            Arc::make_mut(&mut link).owner.resolver = resolver.clone();
+            Arc::make_mut(&mut link).owner = to.clone();
             cx.view.put(key, Record::Session(link));
         }
     }

@@ -1,5 +1,6 @@
 //! Resolver definitions.
 
+mod application_groups;
 mod config_keys;
 mod connection_test;
 mod draft_test;

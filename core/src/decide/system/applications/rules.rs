@@ -95,7 +95,17 @@ impl SetApplication {
             return Err(Refusal::invalid("grace_until", "must be within a year").into());
         }
         let is_same_realm = stored.is_some_and(|stored| stored.realm == record.realm);
-        let is_usable = |group: &GroupV1| is_same_realm || is_in_realm(&configuration, &record.realm, group);
+        // Once a resolver has left the realm, a name means the realm's group, and replies must not stay behind.
+        let of_replies = self.replies.iter().flatten().filter_map(|reply| reply.group.as_ref());
+        let has_names = self
+            .groups
+            .iter()
+            .flatten()
+            .chain(of_replies)
+            .any(|choice| matches!(choice, GroupChoice::Named(_)));
+        let is_usable = |group: &GroupV1| {
+            (is_same_realm && !has_names) || is_in_realm(&configuration, &record.realm, group)
+        };
         let known = record.all_groups().filter(|group| is_usable(group)).cloned().collect();
         let finder = GroupFinder { realm: &record.realm, known };
         if let Some(choices) = &self.groups {
@@ -106,7 +116,7 @@ impl SetApplication {
         }
         if let Some(group) = record.all_groups().find(|group| !is_usable(group)) {
             let problem = format!(
-                "group {} of resolver {} is not in realm {}",
+                "group {} of resolver {} is not in realm {}; set both the groups and the replies",
                 group.name, group.resolver, record.realm
             );
             return Err(Refusal::invalid("groups", problem).into());

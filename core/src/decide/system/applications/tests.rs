@@ -7,7 +7,7 @@ use crate::decide::config::{
 use crate::decide::fixtures::{add_policy, add_token, as_root};
 use crate::decide::system::radius_clients::{RemoveRadiusClient, SetRadiusClient};
 use crate::decide::users::realm::DelRealm;
-use crate::decide::users::resolver::SetResolver;
+use crate::decide::users::resolver::{MigrateResolver, SetResolver};
 use crate::test_state::TestState;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef";
@@ -242,6 +242,36 @@ fn references_follow_renames_and_deletions() {
     state.run(&RemoveRadiusClient("vpn".into())).unwrap();
     let record = stored(&state, "vpn");
     assert_eq!((record.groups[0].resolver.as_str(), record.is_reachable()), ("people", false));
+}
+
+#[test]
+fn groups_and_replies_move_to_a_new_resolver_together() {
+    for migrates in [true, false] {
+        let mut state = site();
+        let reply = ReplyChoice {
+            group: Some(GroupChoice::Named("vpn".into())),
+            attributes: "Filter-Id=staff".into(),
+        };
+        let vpn = SetApplication {
+            groups: groups("vpn"),
+            replies: Some(vec![reply]),
+            ..radius("vpn", "192.0.2.1")
+        };
+        state.run(&vpn).unwrap();
+        state.add_realm("corp", &["people"]);
+        state.directory[0].resolver = TestState::spec("people");
+        if migrates {
+            state.run(&MigrateResolver { from: Some("staff".into()), to: Some("people".into()) }).unwrap();
+        } else {
+            assert_fails(state.run(&SetApplication { groups: groups("vpn"), ..named("vpn") }), "the replies");
+            state.run(&vpn).unwrap();
+        }
+        let record = stored(&state, "vpn");
+        assert_eq!(
+            record.all_groups().map(|group| group.resolver.as_str()).collect::<Vec<_>>(),
+            ["people"; 2]
+        );
+    }
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use super::ResolverView;
+use super::{ResolverView, application_groups};
 use crate::context::{Context, CounterRule, Request, TokenIntent};
 use crate::decide::directory::{resolver_ref, search_resolver};
 use crate::decide::rights::{require, require_system_right};
@@ -80,10 +80,7 @@ pub(super) fn move_tokens(
         new_account(token.owner.as_ref().filter(|_| !gains_realms || !token.realms.is_empty())?)
     });
     for (serial, id) in moving {
-        // Only a rename leaves no doubt that the link's recipient is the new owner.
-        if ids.is_none() {
-            pending::move_links(cx, &serial, to);
-        }
+        pending::move_links(cx, &serial, &Owner { resolver: to.clone(), user_id: id.clone() });
         change_token(cx, &serial, |token| {
             if let Some(owner) = token.owner.as_mut().filter(|owner| owner.resolver == *from) {
                 owner.resolver = to.clone();
@@ -157,6 +154,7 @@ impl Request for MigrateResolver {
         }
         let ids = map_user_ids(cx, &from, &to)?;
         let MoveCounts { tokens, total: scanned } = move_tokens(cx, &from.spec, &to.spec, Some(&ids))?;
+        application_groups::migrate(cx, &from.spec, &to.spec, tokens < scanned)?;
         cx.note(&format!(
             "{tokens} tokens of {scanned} migrated from {} to {}",
             from_view.name, to_view.name

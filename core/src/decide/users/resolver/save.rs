@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::migrate_tokens::{map_user_ids, move_tokens};
 use super::parameters::{ParameterReader, PreviousResolver, changes_user_ids, plain_text, reseal_for_rename};
-use super::{is_valid_name, required};
+use super::{application_groups, is_valid_name, required};
 use crate::context::{Context, HTTP_RESOLVERS_LEVEL, Request, format_level};
 use crate::decide::admins::roles;
 use crate::decide::stored::settings::mark_modified;
@@ -78,7 +78,7 @@ impl Request for SetResolver {
             if old_name != name {
                 rewrite_realms(cx, &old_spec, &spec);
                 rewrite_policies(cx, old_name.as_str(), name.as_str());
-                rewrite_applications(cx, &old_name, &name);
+                application_groups::rename(cx, &old_name, &name)?;
                 roles::store::rename_resolver(cx, old_name.as_str(), name.as_str());
                 cx.renamed_resolvers.insert(name.to_string(), old_name.to_string());
                 cx.view.delete(Key::Resolver(old_name));
@@ -205,19 +205,6 @@ fn rewrite_realms(cx: &mut Context<'_>, old: &ResolverSpec, new: &ResolverSpec) 
         let rename = |spec: &ResolverSpec| if spec == old { new.clone() } else { spec.clone() };
         let resolvers = realm.resolvers.iter().map(rename).collect();
         cx.view.put(Key::Realm(name.clone()), Record::Realm(Arc::new(RealmV1 { resolvers })));
-    }
-}
-
-fn rewrite_applications(cx: &mut Context<'_>, old: &ResolverName, new: &ResolverName) {
-    for (name, application) in &cx.view.configuration().applications {
-        let mut record = Arc::unwrap_or_clone(application.record.clone());
-        let of_replies = record.replies.iter_mut().filter_map(|reply| reply.group.as_mut());
-        for group in record.groups.iter_mut().chain(of_replies).filter(|group| group.resolver == *old) {
-            group.resolver = new.clone();
-        }
-        if record != *application.record {
-            cx.view.put(Key::Application(name.clone()), Record::Application(Arc::new(record)));
-        }
     }
 }
 

@@ -1,0 +1,74 @@
+//! Updates the groups of applications when a resolver is renamed or replaced.
+
+use std::sync::Arc;
+
+use crate::context::Context;
+use crate::decide::directory::groups;
+use crate::decision::{Refusal, Stop};
+use crate::record::{ApplicationV1, GroupReplyV1, GroupV1, Key, Record};
+use crate::roster::Freshness;
+use crate::user::{ResolverName, ResolverSpec};
+
+pub(super) fn rename(cx: &mut Context<'_>, old: &ResolverName, new: &ResolverName) -> Result<(), Stop> {
+    replace(cx, old, |_, _, group| Ok(vec![GroupV1 { resolver: new.clone(), ..group.clone() }]))
+}
+
+/// Switches to the groups with the same ID, or else name. The old group stays if it has no counterpart, or if token
+/// owners in the application's realm stay behind.
+pub(super) fn migrate(
+    cx: &mut Context<'_>,
+    from: &ResolverSpec,
+    to: &ResolverSpec,
+    leaves_owners: bool,
+) -> Result<(), Stop> {
+    let configuration = cx.view.configuration();
+    replace(cx, &from.resolver(), |cx, record, group| {
+        let new = counterpart(cx, to, group)?;
+        let is_in_realm =
+            configuration.realms.get(&record.realm).is_some_and(|realm| realm.resolvers.contains(from));
+        let old = (new.is_none() || (leaves_owners && is_in_realm)).then(|| group.clone());
+        Ok(old.into_iter().chain(new).collect())
+    })
+}
+
+fn counterpart(cx: &mut Context<'_>, to: &ResolverSpec, group: &GroupV1) -> Result<Option<GroupV1>, Stop> {
+    for text in [&group.id, &group.name] {
+        match groups::find_in(cx, std::slice::from_ref(to), text, Freshness::Current) {
+            Err(Stop::Refuse(Refusal::InvalidParameter { .. })) => {}
+            found => return Ok(Some(found?.0)),
+        }
+    }
+    Ok(None)
+}
+
+fn replace(
+    cx: &mut Context<'_>,
+    resolver: &ResolverName,
+    successors: impl Fn(&mut Context<'_>, &ApplicationV1, &GroupV1) -> Result<Vec<GroupV1>, Stop>,
+) -> Result<(), Stop> {
+    for (name, application) in &cx.view.configuration().applications {
+        let stored = &*application.record;
+        let mut record = ApplicationV1 { groups: Vec::new(), replies: Vec::new(), ..stored.clone() };
+        let mut map = |group: &GroupV1| {
+            if group.resolver == *resolver { successors(cx, stored, group) } else { Ok(vec![group.clone()]) }
+        };
+        for group in &stored.groups {
+            record.groups.extend(map(group)?);
+        }
+        for reply in &stored.replies {
+            let with_group =
+                |group| GroupReplyV1 { group: Some(group), attributes: reply.attributes.clone() };
+            match &reply.group {
+                Some(group) => record.replies.extend(map(group)?.into_iter().map(with_group)),
+                None => record.replies.push(reply.clone()),
+            }
+        }
+        // A repeated migration finds the same successors.
+        record.groups.dedup();
+        record.replies.dedup();
+        if record != *stored {
+            cx.view.put(Key::Application(name.clone()), Record::Application(Arc::new(record)));
+        }
+    }
+    Ok(())
+}
