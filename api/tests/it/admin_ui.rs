@@ -335,3 +335,17 @@ async fn the_help_desk_changes_its_own_password() {
     assert_eq!(redirect_target(&changed), "/manage/?did=password&about=helen");
     server.login("helen", "second password").await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_invitation_form_says_when_an_application_accepts_none_of_its_methods() {
+    let server = Server::start().await;
+    let admin = server.admin_with_realm().await;
+    for (name, methods, is_stuck) in [("wiki", "totp", false), ("mail", "email", true)] {
+        admin
+            .post("/system/setApplication", &format!("name={name}&type=api&methods={methods}"))
+            .await
+            .value();
+        let page = admin.get(&format!("/manage/invitations/new?application={name}")).await.text();
+        assert_eq!(page.contains("No method can be set up by invitation"), is_stuck, "{name}");
+    }
+}

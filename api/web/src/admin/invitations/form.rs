@@ -26,6 +26,10 @@ pub(super) struct Method {
 }
 
 impl Method {
+    const fn is_unavailable(&self) -> bool {
+        matches!(self.problem, Ok(Some(_)))
+    }
+
     fn remark(&self, language: Language) -> Option<String> {
         let name = method_name(language, self.token_type);
         let reason = match self.problem.as_ref().map(Option::as_ref).transpose()? {
@@ -85,10 +89,28 @@ impl InvitationForm<'_> {
                 (resolver_warnings(language, self.recipients))
                 (self.missing_configuration(language))
                 (self.summary(language))
-                @if self.has_public_url && self.has_email_provider && self.email_count() > 0 {
+                @if !self.methods.is_empty() && self.methods.iter().all(Method::is_unavailable) {
+                    (self.no_method(language))
+                } @else if self.has_public_url && self.has_email_provider && self.email_count() > 0 {
                     (Form { action: "/manage/invitations/new", csrf: self.csrf }.wrap("question", &self.fields(language)))
                 }
             }
+        }
+    }
+
+    fn no_method(&self, language: Language) -> Markup {
+        let users = list_url(self.filter, Some(UserStatus::NotEnrolled));
+        let note = Note {
+            tone: Tone::Warn,
+            title: language.say("No method can be set up by invitation", "Keine Methode lässt sich per Einladung einrichten"),
+            text: language.say(
+                "Remove one of the obstacles below, or add a token on each user’s page.",
+                "Beheben Sie eine der folgenden Ursachen, oder fügen Sie auf der Seite jedes Benutzers ein Token hinzu."),
+            buttons: Some(button("", &users, None, language.say("Show the users", "Benutzer anzeigen"))),
+        };
+        html! {
+            (note.inline())
+            @for remark in self.methods.iter().filter_map(|method| method.remark(language)) { p.soft { (remark) } }
         }
     }
 
@@ -157,8 +179,8 @@ impl InvitationForm<'_> {
         let (options, count) = (self.options, language.number(self.email_count()));
         let types = html! {
             select.input name="type" id="type" required {
-                @for Method { token_type, problem } in self.methods {
-                    @let is_unavailable = matches!(problem, Ok(Some(_)));
+                @for method in self.methods {
+                    @let (token_type, is_unavailable) = (&method.token_type, method.is_unavailable());
                     option value=(token_type.name()) disabled[is_unavailable] selected[!is_unavailable && *token_type == options.token_type] {
                         (method_name(language, *token_type))
                     }
