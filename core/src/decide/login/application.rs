@@ -105,6 +105,14 @@ pub(super) fn may_skip_first_factor(cx: &mut Context<'_>) -> bool {
     passes(cx, is_needed.then_some(FailureReason::FirstFactorRequired))
 }
 
+/// Returns true if policies may enroll or exempt a user without a token. An application has its own rule. Once other
+/// clients are rejected, the test page must not remain as a way to get a token with a password.
+pub(super) fn follows_tokenless_policies(cx: &mut Context<'_>) -> bool {
+    cx.login.application().is_none()
+        && (cx.login.client != Some(LoginClient::Exempt)
+            || !cx.view.configuration().settings.rejects_other_clients())
+}
+
 fn passes(cx: &mut Context<'_>, objection: Option<FailureReason>) -> bool {
     objection.inspect(|reason| cx.record_failure_reason(*reason)).is_none()
 }

@@ -5,7 +5,7 @@ use super::check_request::Check;
 use super::forward_server::try_forward_without_token;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::Verdict;
-use super::{autoassign, autoenroll};
+use super::{application, autoassign, autoenroll};
 use crate::assumption::{Assumption, TokenlessRule};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
@@ -28,8 +28,7 @@ pub(crate) fn decide_login(
     enrollment: &Enrollment,
 ) -> Result<Verdict, Stop> {
     let ownership = enrollment.any;
-    // An application has its own rule for unenrolled users.
-    let follows_policies = cx.login.application().is_none();
+    let follows_policies = application::follows_tokenless_policies(cx);
     if follows_policies
         && ownership.permits(cx, user, &AUTOASSIGNMENT)?
         && let Some(verdict) = autoassign::try_with_password(cx, user, check)?

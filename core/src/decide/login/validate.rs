@@ -263,7 +263,7 @@ impl Check {
             cx.record_rule(TokenlessRule::GracePeriod);
             return tokenless_user::log_in_during_grace(cx, user, self);
         }
-        if cx.login.application().is_none()
+        if application::follows_tokenless_policies(cx)
             && let Some(verdict) = autoassign::try_with_otp(cx, user, self)?
         {
             return Ok(verdict);

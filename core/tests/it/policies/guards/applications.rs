@@ -145,6 +145,17 @@ fn rejected_clients_do_not_fall_back_to_the_policies() {
 }
 
 #[test]
+fn the_test_page_enrolls_nobody_once_other_clients_are_rejected() {
+    for (rejects, enrolls) in [("False", true), ("True", false)] {
+        let mut site = site();
+        site.policy(enrollment_policy("autoenrollment=totp"));
+        site.state.set(security::REJECT_OTHER_CLIENTS, rejects);
+        let verdict = site.state.run(&TestPageCheck(request("eva", "pw-eva"))).unwrap();
+        assert_eq!(verdict.challenge.is_some(), enrolls);
+    }
+}
+
+#[test]
 fn tokens_must_have_both_factors() {
     let mut site = site();
     site.enroll("E1", "", "eva", "");
