@@ -26,6 +26,7 @@ pub async fn policy_warnings(call: &Call, policies: Vec<PolicyName>) -> Vec<Stri
 pub(super) fn describe(language: Language, problem: &LoginProblem) -> Description {
     let (object, name, message, fix) = match problem {
         LoginProblem::OneFactor(client) => return describe_one_factor(language, client.as_ref()),
+        LoginProblem::FactorsUnchecked { client, users } => return describe_unchecked(language, client.as_ref(), *users),
         LoginProblem::RealmShutOut { realm, new_policy } => return describe_shut_out(language, realm, new_policy),
         LoginProblem::GracePeriod { application, until } => return describe_grace(language, application, *until),
         LoginProblem::MatchesNobody { policy, condition } => (
@@ -93,10 +94,11 @@ fn describe_one_factor(language: Language, client: Option<&RadiusClientName>) ->
             ),
             fix: say!(
                 language,
-                "Add an application for each client that you use, then reject all others.",
-                "Legen Sie für jeden genutzten Client eine Anwendung an, und lehnen Sie dann alle anderen ab."
+                "Add an application for each client that you use, then turn on `applications.reject_other_clients`.",
+                "Legen Sie für jeden genutzten Client eine Anwendung an, und schalten Sie dann `applications.reject_other_clients` ein."
             ),
-            command: Some("tessera config set applications.reject_other_clients True".to_owned()),
+            // Run before the applications exist, the setting would reject every login.
+            command: None,
         };
     };
     Description {
@@ -114,6 +116,22 @@ fn describe_one_factor(language: Language, client: Option<&RadiusClientName>) ->
         ),
         command: None,
     }
+}
+
+fn describe_unchecked(language: Language, client: Option<&RadiusClientName>, users: usize) -> Description {
+    let message = match client {
+        Some(client) => say!(
+            language,
+            "RADIUS client {client} may accept some tokens without a password or PIN. Users not checked: {users}.",
+            "Der RADIUS-Client {client} akzeptiert möglicherweise Token ohne Passwort oder PIN. Nicht geprüfte Benutzer: {users}."
+        ),
+        None => say!(
+            language,
+            "HTTP clients that belong to no application may accept some tokens without a password or PIN. Users not checked: {users}.",
+            "HTTP-Clients, die zu keiner Anwendung gehören, akzeptieren möglicherweise Token ohne Passwort oder PIN. Nicht geprüfte Benutzer: {users}."
+        ),
+    };
+    Description { message, ..describe_one_factor(language, client) }
 }
 
 fn describe_shut_out(language: Language, realm: &RealmName, new_policy: &PolicyName) -> Description {

@@ -86,8 +86,12 @@ fn logins() -> Vec<Example> {
     let examples = [
         (
             LoginProblem::OneFactor(Some("vpn".into())),
-            "The doctor evaluates a sample: up to 1,000 logins per resolver, or five per client if policies need more than \
-             the cached user list has. HTTP clients are checked once an application exists.",
+            "HTTP clients are checked too, from each network that a policy names.",
+        ),
+        (
+            LoginProblem::FactorsUnchecked { client: Some("vpn".into()), users: 120 },
+            "The doctor evaluates about 20,000 logins, and five users per client if policies need more than the cached user \
+             list has. A login that depends on another server is not checked either.",
         ),
         (LoginProblem::RealmShutOut { realm: "lab".into(), new_policy: "lab_users".into() }, ""),
         (

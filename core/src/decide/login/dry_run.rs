@@ -185,6 +185,14 @@ impl DryRun {
     }
 }
 
+/// Returns the first address of each network that the policies for logins name.
+pub(crate) fn policy_addresses(configuration: &Configuration) -> BTreeSet<IpAddr> {
+    let policies = configuration.policies.iter().filter(|policy| {
+        policy.fields.active && matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization))
+    });
+    policies.flat_map(|policy| policy.networks()).map(|network| network.addr()).collect()
+}
+
 /// A key works from any address, so without one, tries each network that policies name, and an address outside them.
 fn evaluate_anywhere(mut login: SimulatedLogin<'_>, configuration: &Configuration) -> Result<Report, Stop> {
     if !login.caller.client.is_empty() || !matches!(login.client, Some(LoginClient::Application(_))) {
@@ -192,12 +200,7 @@ fn evaluate_anywhere(mut login: SimulatedLogin<'_>, configuration: &Configuratio
     }
     login.caller.client = Ipv4Addr::BROADCAST.to_string();
     let mut report = login.evaluate()?;
-    let policies = configuration.policies.iter().filter(|policy| {
-        policy.fields.active && matches!(policy.scope, Some(Scope::Authentication | Scope::Authorization))
-    });
-    let addresses: BTreeSet<IpAddr> =
-        policies.flat_map(|policy| policy.networks()).map(|network| network.addr()).collect();
-    for (tried, address) in addresses.into_iter().enumerate() {
+    for (tried, address) in policy_addresses(configuration).into_iter().enumerate() {
         login.caller.client = address.to_string();
         if tried == ADDRESSES_MAX || login.evaluate()?.outcome != report.outcome {
             report.outcome = Outcome::Unknown(FailureReason::ClientNotAuthorized);

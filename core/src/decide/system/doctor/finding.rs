@@ -150,6 +150,11 @@ pub enum Finding {
 pub enum LoginProblem {
     /// A RADIUS client outside applications accepts a token without a first factor. `None` stands for HTTP clients.
     OneFactor(Option<RadiusClientName>),
+    /// For this many enrolled users, it is not known whether the client accepts a token alone.
+    FactorsUnchecked {
+        client: Option<RadiusClientName>,
+        users: usize,
+    },
     RealmShutOut {
         realm: RealmName,
         new_policy: PolicyName,
@@ -283,6 +288,7 @@ impl Finding {
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Login(LoginProblem::OneFactor(_)) => "client_one_factor",
+            Self::Login(LoginProblem::FactorsUnchecked { .. }) => "client_factors_unchecked",
             Self::Login(LoginProblem::RealmShutOut { .. }) => "realm_shut_out",
             Self::Login(LoginProblem::MatchesNobody { .. }) => "policy_matches_nobody",
             Self::Login(LoginProblem::Unchecked(_)) => "logins_unchecked",

@@ -1,15 +1,19 @@
-//! Finds clients outside applications that accept a token alone, by dry runs for a sample of the enrolled users.
+//! Finds clients outside applications that accept a token alone, by dry runs for the enrolled users.
 //!
 //! Rules for users without a token have their own findings.
 
+use std::collections::BTreeSet;
+use std::iter::once;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::finding::LoginProblem;
 use crate::availability::Availability;
+use crate::configuration::Configuration;
 use crate::context::Context;
 use crate::decide::directory::roster_search::{prefetch_rosters, roster};
 use crate::decide::directory::user::UserParams;
-use crate::decide::login::dry_run::{Client, DryRun, Outcome, Report};
+use crate::decide::login::dry_run::{Client, DryRun, Outcome, Report, policy_addresses};
 use crate::decision::Stop;
 use crate::facts::{Answer, Question};
 use crate::record::IndexKey;
@@ -17,8 +21,8 @@ use crate::resolver_name::ADMIN_REALM;
 use crate::roster::{Freshness, Roster};
 use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
 
-/// Dry runs per resolver of a realm, which the clients share.
-const RUNS_MAX: usize = 1000;
+/// Dry runs in all, which the clients share.
+const RUNS_MAX: usize = 20_000;
 /// The number of users per client that may be looked up in the directory, if a roster does not settle their login.
 const LOOKUPS_MAX: usize = 5;
 
@@ -32,19 +36,54 @@ struct EnrolledUser<'a> {
 
 pub(super) fn check_clients(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, Stop> {
     let configuration = cx.view.configuration();
-    let radius = configuration.radius_clients.iter();
-    let mut clients: Vec<_> = radius
-        .filter(|client| configuration.application_of_radius_client(client.name.as_str()).is_none())
-        .map(Some)
-        .collect();
-    // HTTP clients are not registered. They are reported once applications are in use, whose rules they do not follow.
-    if !configuration.applications.is_empty() {
-        clients.push(None);
-    }
-    let (mut problems, mut users) = (Vec::new(), Vec::new());
-    if clients.is_empty() || configuration.settings.rejects_other_clients() {
+    let mut problems = Vec::new();
+    if configuration.settings.rejects_other_clients() {
         return Ok(problems);
     }
+    let users = enrolled_users(cx, &configuration, &mut problems)?;
+    let clients = clients(&configuration);
+    let limit = RUNS_MAX.div_ceil(clients.len());
+    for addresses in clients.chunk_by(|a, b| a.radius_client == b.radius_client) {
+        problems.extend(check_client(cx, addresses, &users, limit)?);
+    }
+    Ok(problems)
+}
+
+/// Lists each client once for every address and NAS-Identifier that policies can tell apart.
+fn clients(configuration: &Configuration) -> Vec<Client> {
+    let named = policy_addresses(configuration);
+    let identifiers: BTreeSet<_> =
+        configuration.policies.iter().flat_map(|policy| policy.nas_identifiers()).collect();
+    let mut clients = Vec::new();
+    for entry in configuration.radius_clients.iter() {
+        if configuration.application_of_radius_client(entry.name.as_str()).is_some() {
+            continue;
+        }
+        let own =
+            named.iter().filter(|&address| entry.networks.iter().any(|network| network.contains(address)));
+        let addresses = own.copied().chain(entry.networks.iter().skip(1).map(|network| network.addr()));
+        for address in once(None).chain(addresses.map(Some)) {
+            let accepted = identifiers.iter().copied().filter(|_| entry.nas.is_none());
+            clients.extend(once(None).chain(accepted.map(Some)).map(|nas| Client {
+                radius_client: Some(entry.name.clone()),
+                address,
+                nas,
+                application: None,
+            }));
+        }
+    }
+    // HTTP clients are not registered, so they can be anywhere.
+    let addresses = once(Ipv4Addr::BROADCAST.into()).chain(named);
+    clients.extend(addresses.map(|address| Client { address: Some(address), ..Client::default() }));
+    clients
+}
+
+fn enrolled_users<'a>(
+    cx: &mut Context<'_>,
+    configuration: &'a Configuration,
+    problems: &mut Vec<LoginProblem>,
+) -> Result<Vec<EnrolledUser<'a>>, Stop> {
+    let mut users = Vec::new();
     let realms = configuration.realms.iter().filter(|(name, _)| name.as_str() != ADMIN_REALM);
     prefetch_rosters(cx, realms.clone().flat_map(|(_, realm)| &realm.resolvers), Freshness::BestEffort)?;
     for (realm, resolver) in
@@ -54,12 +93,13 @@ pub(super) fn check_clients(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, S
             problems.push(LoginProblem::Unchecked(resolver.resolver()));
             continue;
         };
+        problems.extend(roster.is_truncated.then(|| LoginProblem::Unchecked(resolver.resolver())));
         let state = cx.view.untracked_state();
         let enrolled = roster.users().iter().enumerate().filter(|(_, user)| {
             let owner = Owner { resolver: resolver.clone(), user_id: user.user_id.clone() };
             !state.index(&IndexKey::TokensOfOwner(owner)).1.is_empty()
         });
-        users.extend(enrolled.take(RUNS_MAX.div_ceil(clients.len())).map(|(position, user)| EnrolledUser {
+        users.extend(enrolled.map(|(position, user)| EnrolledUser {
             realm,
             resolver,
             roster: Arc::clone(&roster),
@@ -67,42 +107,54 @@ pub(super) fn check_clients(cx: &mut Context<'_>) -> Result<Vec<LoginProblem>, S
             login: user.login.to_string(),
         }));
     }
-    for entry in clients {
-        let client = Client { radius_client: entry.map(|entry| entry.name.clone()), ..Client::default() };
-        if accepts_token_alone(cx, &client, &users)? {
-            problems.push(LoginProblem::OneFactor(client.radius_client));
-        }
-    }
-    Ok(problems)
+    Ok(users)
 }
 
-fn accepts_token_alone(
+/// Tries up to `limit` users from each address of one client.
+fn check_client(
     cx: &mut Context<'_>,
-    client: &Client,
+    addresses: &[Client],
     users: &[EnrolledUser<'_>],
-) -> Result<bool, Stop> {
-    let mut lookups = 0;
-    for user in users {
+    limit: usize,
+) -> Result<Option<LoginProblem>, Stop> {
+    let name = addresses.first().and_then(|client| client.radius_client.clone());
+    let (mut lookups, mut checked) = (0, 0);
+    // Evenly spread, so that a sample reaches the later realms too.
+    for user in users.iter().step_by(users.len().div_ceil(limit).max(1)) {
         let params = UserParams {
             user: user.login.clone(),
             realm: Some(user.realm.to_string()),
             ..UserParams::default()
         };
-        let login = DryRun { user: params, client: client.clone(), method: None };
-        let report = match user.run_from_roster(cx, &login) {
-            Some(report) => report,
-            None if lookups == LOOKUPS_MAX => continue,
-            None => {
-                lookups += 1;
-                login.run(cx)?
+        let (mut is_known, mut was_looked_up) = (true, false);
+        for client in addresses {
+            let login = DryRun { user: params.clone(), client: client.clone(), method: None };
+            let report = match user.run_from_roster(cx, &login) {
+                Some(report) => report,
+                None if lookups == LOOKUPS_MAX => {
+                    is_known = false;
+                    continue;
+                }
+                None => {
+                    was_looked_up = true;
+                    login.run(cx)?
+                }
+            };
+            if accepts_token_alone(&report) {
+                return Ok(Some(LoginProblem::OneFactor(name)));
             }
-        };
-        if matches!(report.outcome, Outcome::Accepted(how) if how.factors < 2 && how.first_factor.is_none() && how.rule.is_none())
-        {
-            return Ok(true);
+            is_known &= !matches!(report.outcome, Outcome::Unknown(_));
         }
+        lookups += usize::from(was_looked_up);
+        checked += usize::from(is_known);
     }
-    Ok(false)
+    Ok((checked < users.len())
+        .then(|| LoginProblem::FactorsUnchecked { client: name, users: users.len() - checked }))
+}
+
+fn accepts_token_alone(report: &Report) -> bool {
+    report.application.is_none()
+        && matches!(&report.outcome, Outcome::Accepted(how) if how.factors < 2 && how.first_factor.is_none() && how.rule.is_none())
 }
 
 impl EnrolledUser<'_> {

@@ -264,7 +264,7 @@ fn administrators_from_a_resolver_are_counted() {
     add_token(&mut state, "BOB", Some(("staff", "u2")), &[ADMIN_REALM]);
     assert_eq!(finding_codes(&mut state), "");
     state.unavailable_resolvers.insert(TestState::spec("staff"));
-    assert_eq!(finding_codes(&mut state), "admins_unchecked resolver_unavailable");
+    assert_eq!(finding_codes(&mut state), "admins_unchecked resolver_unavailable logins_unchecked");
 }
 
 #[test]
@@ -407,16 +407,48 @@ fn reports_a_radius_client_that_accepts_a_code_alone() {
     state.change_token("T", |token| {
         token.owner = Some(Owner { resolver: TestState::spec("staff"), user_id: "u1".into() });
     });
-    for (user, client, expected) in
-        [("bob", "*", "client_one_factor"), ("*", "192.0.2.11", "client_one_factor"), ("*", "192.0.2.10", "")]
-    {
+    let [radius, http] =
+        [Some("vpn".into()), None].map(|client| Finding::Login(LoginProblem::OneFactor(client)));
+    for (user, client, expected) in [
+        ("bob", "*", vec![radius.clone(), http.clone()]),
+        ("*", "192.0.2.11", vec![radius.clone(), http.clone()]),
+        ("*", "0.0.0.0/0, !nas:guests", vec![radius]),
+        ("*", "192.0.2.10", vec![http.clone()]),
+        ("*", "0.0.0.0/0, !10.0.0.0/8", vec![http]),
+        ("*", "*", vec![]),
+    ] {
         store(
             &mut state,
             "p",
             PolicyV1 { user: user.into(), client: client.into(), ..policy("authentication", "otppin=1") },
         );
-        assert_eq!(finding_codes(&mut state), expected, "{user} {client}");
+        assert_eq!(findings(&mut state), expected, "{user} {client}");
     }
+}
+
+#[test]
+fn counts_the_users_whose_factors_it_did_not_check() {
+    let mut state = hardened_state();
+    for number in 0..8 {
+        let name = format!("user{number}");
+        state.add_user("staff", &name, &name);
+        add_token(&mut state, &name, None, &["corp"]);
+        state.change_token(&name, |token| {
+            token.owner = Some(Owner { resolver: TestState::spec("staff"), user_id: name.as_str().into() });
+        });
+    }
+    store(&mut state, "all", policy("authentication", "otppin=1"));
+    assert_eq!(findings(&mut state), []);
+    // Rosters lack this attribute, so each user costs a lookup.
+    store(
+        &mut state,
+        "lab",
+        PolicyV1 { user: "#department == lab".into(), ..policy("authentication", "otppin=3") },
+    );
+    assert_eq!(
+        findings(&mut state),
+        [Finding::Login(LoginProblem::FactorsUnchecked { client: None, users: 3 })]
+    );
 }
 
 #[test]
