@@ -101,12 +101,17 @@ pub(crate) fn move_accounts(
     let mut moving = Vec::new();
     cx.view.untracked_state().scan(&first, &mut |_, slot| {
         let Record::RequiredFactor(found) = &slot.record else { return ControlFlow::Break(()) };
-        if found.owner.resolver != *from || moving.len() == limit {
+        if found.owner.resolver != *from {
             return ControlFlow::Break(());
         }
         moving.extend(new_account(&found.owner).map(|account| (found.clone(), account)));
         ControlFlow::Continue(())
     });
+    // A lifted record only denies a grace period, so it must not displace one that requires a factor.
+    moving.sort_by_key(|(found, _)| {
+        found.removed_in.is_empty() && found.upstream_in.is_empty() && found.blocked_in.is_empty()
+    });
+    moving.truncate(limit);
     // Clear all first, because one user's new ID can be another's old one.
     for (found, _) in &moving {
         let key = Key::RequiredFactor(found.owner.key_text());
@@ -264,4 +269,38 @@ fn local_factors(cx: &mut Context<'_>, user: &KnownUser) -> Vec<Arc<TokenV1>> {
         .filter_map(|serial| cx.view.token(serial))
         .filter(|token| is_factor(token))
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::context::Request;
+    use crate::test_state::TestState;
+
+    fn account(resolver: &str, id: &str) -> Owner {
+        Owner { resolver: TestState::spec(resolver), user_id: id.into() }
+    }
+
+    #[derive(Debug)]
+    struct MoveOne;
+
+    impl Request for MoveOne {
+        /// What the accounts `a` and `b` of the new resolver require.
+        type Reply = [Vec<RealmName>; 2];
+
+        fn decide(&self, cx: &mut Context<'_>) -> Result<Self::Reply, Stop> {
+            move_accounts(cx, &TestState::spec("old"), 1, |old| Some(account("staff", old.user_id.as_str())));
+            Ok(["a", "b"].map(|id| read(cx, &account("staff", id)).removed_in))
+        }
+    }
+
+    #[test]
+    fn requirements_move_before_lifted_records() {
+        let mut state = TestState::with_users();
+        for (id, removed_in) in [("a", vec![]), ("b", vec!["corp".into()])] {
+            let record = RequiredFactorV1 { removed_in, ..empty(&account("old", id)) };
+            state.put(Key::RequiredFactor(record.owner.key_text()), Record::RequiredFactor(Arc::new(record)));
+        }
+        assert_eq!(state.run(&MoveOne).unwrap(), [vec![], vec![RealmName::from("corp")]]);
+    }
 }
