@@ -28,24 +28,32 @@ impl LdapResolver {
             describe_missing_attributes(config, &found.entries)
         };
         if found.truncated
-            && let Some(count) = self.listing_limit(&mut connection.ldap, query).await
+            && let Some(limit) = self.describe_listing_limit(&mut connection.ldap, query).await
         {
             let separator = if problem.is_empty() { "" } else { "; " };
-            problem = format!(
-                "the directory has more users, but lists only {count}; raise its size limit for the bind account{separator}{problem}"
-            );
+            problem = format!("{limit}{separator}{problem}");
         }
         let people = found.entries.into_iter().filter(|entry| !self.status_of(entry).is_system);
         let uids = people.map(|entry| entry.dn).collect();
         Ok(ResolverTest::Users { uids, size_limit_exceeded: found.truncated, problem })
     }
 
-    /// Returns the number of entries after which the directory ends even a paged search.
-    async fn listing_limit(&self, ldap: &mut ldap3::Ldap, query: search::Query<'_>) -> Option<usize> {
+    /// Returns `None` if a paged search lists all users.
+    async fn describe_listing_limit(
+        &self,
+        ldap: &mut ldap3::Ldap,
+        query: search::Query<'_>,
+    ) -> Option<String> {
         let query = query.select(&[NO_ATTRIBUTE]);
         let listing = search::find_all(ldap, &query, self.page_size());
-        let found = tokio::time::timeout(LIMIT_PROBE_TIMEOUT, listing).await.ok()?.ok()?;
-        found.truncated.then_some(found.entries.len())
+        match tokio::time::timeout(LIMIT_PROBE_TIMEOUT, listing).await {
+            Ok(Ok(found)) => found.truncated.then(|| {
+                let count = found.entries.len();
+                format!("the directory has more users, but lists only {count}; raise its size limit for the bind account")
+            }),
+            Ok(Err(error)) => Some(format!("failed to list all users: {error}")),
+            Err(_) => Some("the full user list takes longer than this test, so its size limit was not checked".to_owned()),
+        }
     }
 
     /// Tries listed users first, because not every filter works with a wildcard. The wildcard covers a filter that admits
