@@ -1,8 +1,12 @@
 //! The migration report: one entry for each item of the old server. It never contains a secret.
 
+mod effect;
+
 use std::collections::BTreeMap;
 use std::io;
 use std::str::FromStr;
+
+pub use effect::{Direction, Effect, Logins};
 
 use crate::csv;
 
@@ -76,6 +80,8 @@ pub struct Entry {
     /// The item's names or types in Tessera, if they differ.
     pub new_names: Vec<String>,
     pub notes: Vec<String>,
+    /// The logins whose verdict may change.
+    pub affects: Vec<Effect>,
 }
 
 impl Entry {
@@ -111,6 +117,17 @@ impl Entry {
         self.note(reason)
     }
 
+    /// Announces that the verdict of `logins` may change. The item then counts as a loss, which needs `--accept`.
+    pub fn affect(&mut self, direction: Direction, logins: Logins) -> &mut Self {
+        self.outcome = self.outcome.max(Outcome::Partial);
+        self.weakens_security |= direction != Direction::MayReject;
+        let effect = Effect { direction, logins };
+        if !self.affects.contains(&effect) {
+            self.affects.push(effect);
+        }
+        self
+    }
+
     pub fn is_loss(&self) -> bool {
         self.outcome >= Outcome::Partial
     }
@@ -133,12 +150,14 @@ impl Report {
         self.0.iter().filter(|(key, entry)| key.0 == kind && entry.outcome == outcome).count()
     }
 
-    /// Returns the entries by urgency: losses that weaken security, other losses, notes, and then the rest.
+    /// Returns the entries by urgency: losses that weaken security, losses that reject logins, other losses, notes,
+    /// and then the rest.
     pub fn entries(&self) -> Vec<(Kind, &str, &Entry)> {
         let mut entries: Vec<_> =
             self.0.iter().map(|((kind, name), entry)| (*kind, name.as_str(), entry)).collect();
-        entries
-            .sort_by_key(|(_, _, entry)| (!entry.weakens_security, !entry.is_loss(), entry.notes.is_empty()));
+        entries.sort_by_key(|(_, _, entry)| {
+            (!entry.weakens_security, entry.affects.is_empty(), !entry.is_loss(), entry.notes.is_empty())
+        });
         entries
     }
 
@@ -156,7 +175,9 @@ impl Report {
         file.write_all("\u{feff}kind,name,outcome,weakens_security,becomes,notes\r\n".as_bytes())?;
         for (kind, name, entry) in self.entries() {
             let security = if entry.weakens_security { "yes" } else { "" };
-            let (new_names, notes) = (entry.new_names.join(", "), entry.notes.join("; "));
+            let (new_names, notes) = (entry.new_names.join(", "), entry.notes.iter().cloned());
+            let notes =
+                notes.chain(entry.affects.iter().map(Effect::to_string)).collect::<Vec<_>>().join("; ");
             let cells = [kind.name(), name, entry.outcome.name(), security, &new_names, &notes];
             file.write_all(csv::spreadsheet_line(cells).as_bytes())?;
         }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::json;
 use tessera_migrate::Plan;
-use tessera_migrate::report::{Kind, Outcome};
+use tessera_migrate::report::{Effect, Kind, Outcome};
 
 use crate::output::{self, Format};
 
@@ -17,7 +17,7 @@ pub(super) type TokenCounts = BTreeMap<&'static str, usize>;
 
 pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: Format) -> anyhow::Result<()> {
     let mut entries = plan.report.entries();
-    entries.retain(|(_, _, entry)| !entry.notes.is_empty());
+    entries.retain(|(_, _, entry)| entry.is_loss() || !entry.notes.is_empty());
     let counts = Kind::ALL.map(|kind| {
         (kind.name(), Outcome::ALL.map(|outcome| (outcome.name(), plan.report.count(kind, outcome))))
     });
@@ -26,6 +26,7 @@ pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: For
             json!({
                 "kind": kind.name(), "name": name, "outcome": entry.outcome.name(),
                 "weakens_security": entry.weakens_security, "notes": entry.notes,
+                "affects": entry.affects.iter().map(Effect::to_json).collect::<Vec<_>>(),
             })
         });
         let counts = BTreeMap::from(counts.map(|(kind, numbers)| (kind, BTreeMap::from(numbers))));
@@ -44,6 +45,7 @@ pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: For
     for (kind, name, entry) in entries.iter().take(LISTED_ENTRIES_MAX) {
         let heading = match (entry.weakens_security, entry.is_loss()) {
             (true, _) => "Left out, which may weaken security:",
+            (false, true) if !entry.affects.is_empty() => "Left out, which may lock users out:",
             (false, true) => "Left out, entirely or in part:",
             (false, false) => "Notes:",
         };
@@ -51,9 +53,10 @@ pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: For
             output::line("");
             output::line(heading);
         }
-        let notes = entry.notes.join("; ");
-        let ellipsis = if notes.chars().count() > NOTE_CHARS_MAX { "…" } else { "" };
-        output::line(&format!("  {}:{name}  {notes:.NOTE_CHARS_MAX$}{ellipsis}", kind.name()));
+        output::line(&format!("  {}:{name}  {}", kind.name(), shorten(&entry.notes.join("; "))));
+        for effect in &entry.affects {
+            output::line(&format!("    {}", shorten(&effect.to_string())));
+        }
     }
     if entries.len() > LISTED_ENTRIES_MAX {
         output::line(&format!("  and {} more", entries.len() - LISTED_ENTRIES_MAX));
@@ -66,4 +69,9 @@ pub(super) fn print(plan: &Plan, written: &TokenCounts, file: &Path, format: For
     }
     output::line(&format!("full report: {}", file.display()));
     Ok(())
+}
+
+fn shorten(text: &str) -> String {
+    let ellipsis = if text.chars().count() > NOTE_CHARS_MAX { "…" } else { "" };
+    format!("{text:.NOTE_CHARS_MAX$}{ellipsis}")
 }

@@ -1,0 +1,116 @@
+//! Which logins may get a different verdict after the migration.
+
+use std::fmt;
+
+use serde_json::{Value, json};
+use tessera_client::migration::MigratedOwner;
+
+/// How Tessera's verdict may differ from that of the old server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Direction {
+    MayReject,
+    MayAccept,
+    Either,
+}
+
+/// The logins that match every list. An empty list matches all. Names and patterns are the old server's.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Logins {
+    pub realms: Vec<String>,
+    pub resolvers: Vec<String>,
+    /// Login names.
+    pub users: Vec<String>,
+    /// The old database knows the owners of tokens only by ID.
+    pub user_ids: Vec<String>,
+    /// Stands for every login of the tokens' owners too.
+    pub serials: Vec<String>,
+    pub token_types: Vec<String>,
+    /// Addresses and networks.
+    pub clients: Vec<String>,
+    /// Whether only logins that Tessera forwards to the old server are affected.
+    pub only_side_by_side: bool,
+}
+
+impl Logins {
+    pub fn all() -> Self {
+        Self::default()
+    }
+
+    pub fn in_realm(realm: &str) -> Self {
+        Self { realms: vec![realm.to_owned()], ..Self::all() }
+    }
+
+    pub fn in_resolver(resolver: &str) -> Self {
+        Self { resolvers: vec![resolver.to_owned()], ..Self::all() }
+    }
+
+    pub fn with_token(serial: &str, owner: Option<&MigratedOwner>) -> Self {
+        let user_ids = owner.iter().map(|owner| owner.user_id.clone()).collect();
+        Self { serials: vec![serial.to_owned()], user_ids, ..Self::all() }
+    }
+
+    pub fn with_token_types(types: &[&str]) -> Self {
+        Self { token_types: types.iter().map(|name| (*name).to_owned()).collect(), ..Self::all() }
+    }
+
+    /// Reads a policy's comma-separated condition. Exclusions are dropped, so the list may cover too much, but never
+    /// too little.
+    pub fn list(condition: &str) -> Vec<String> {
+        let items = condition.split(',').map(str::trim);
+        if items.clone().any(|item| item == "*") {
+            return Vec::new();
+        }
+        items.filter(|item| !item.is_empty() && !item.starts_with(['!', '-'])).map(str::to_owned).collect()
+    }
+
+    /// Returns each list with its JSON key and its label.
+    fn lists(&self) -> [(&'static str, &'static str, &[String]); 7] {
+        [
+            ("users", "user", &self.users),
+            ("user_ids", "user ID", &self.user_ids),
+            ("realms", "realm", &self.realms),
+            ("resolvers", "resolver", &self.resolvers),
+            ("serials", "token", &self.serials),
+            ("token_types", "token type", &self.token_types),
+            ("clients", "client", &self.clients),
+        ]
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Effect {
+    pub direction: Direction,
+    pub logins: Logins,
+}
+
+impl Effect {
+    pub fn to_json(&self) -> Value {
+        let direction = match self.direction {
+            Direction::MayReject => "may_reject",
+            Direction::MayAccept => "may_accept",
+            Direction::Either => "either",
+        };
+        let lists = self.logins.lists().map(|(key, _, items)| (key, json!(items)));
+        let only_side_by_side = json!(self.logins.only_side_by_side);
+        [("direction", json!(direction)), ("only_side_by_side", only_side_by_side)]
+            .into_iter()
+            .chain(lists)
+            .collect()
+    }
+}
+
+impl fmt::Display for Effect {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let verdict = match self.direction {
+            Direction::MayReject => "rejected",
+            Direction::MayAccept => "accepted",
+            Direction::Either => "accepted or rejected",
+        };
+        let logins = if self.logins.only_side_by_side { "forwarded logins" } else { "logins" };
+        let lists = self.logins.lists().into_iter().filter(|(_, _, items)| !items.is_empty());
+        let parts: Vec<_> =
+            lists.map(|(_, label, items)| format!("{label} {}", items.join(" or "))).collect();
+        let scope = if parts.is_empty() { "all users".to_owned() } else { parts.join(", ") };
+        write!(f, "{logins} may now be {verdict}: {scope}")
+    }
+}
