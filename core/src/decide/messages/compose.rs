@@ -19,7 +19,8 @@ use crate::policy::catalogue::authentication::{
 };
 use crate::policy::value::words;
 use crate::policy::{Policy, PolicySet, Scope};
-use crate::record::{Channel, TokenV1};
+use crate::record::{Channel, TokenType, TokenV1};
+use crate::token_info;
 use crate::user::{PolicyName, ProviderName, RealmName};
 
 /// The recipient of a message, for policy matching.
@@ -106,22 +107,66 @@ pub fn providers(
     Ok(known)
 }
 
+/// Like [`providers`], but a provider that the token names replaces the default one.
+pub(super) fn token_providers(
+    cx: &mut Context<'_>,
+    channel: Channel,
+    recipient: &Recipient,
+    token: &TokenV1,
+) -> Result<Vec<ProviderName>, Stop> {
+    let own =
+        token_info::text(&token.info, &format!("{}.identifier", channel.name())).map(ProviderName::from);
+    if let Some(name) = own
+        && cx.view.configuration().providers_of(channel).names.contains(&name)
+        && value(cx, provider_action(channel), recipient.policy_subject())?.is_none()
+    {
+        return Ok(vec![name]);
+    }
+    providers(cx, channel, recipient)
+}
+
+/// Fails if the token sends its OTPs by SMS, call or email, and has no address to send them to.
+pub(crate) fn check_address(
+    cx: &mut Context<'_>,
+    user: Option<&KnownUser>,
+    token: &TokenV1,
+) -> Result<(), Stop> {
+    let senders = [
+        (TokenType::Sms, Channel::Sms, "phone"),
+        (TokenType::Voice, Channel::Voice, "phone"),
+        (TokenType::Email, Channel::Email, "email_address"),
+    ];
+    for (token_type, channel, key) in senders {
+        if token.token_type == token_type && token_info::text(&token.info, key).is_none() {
+            let recipient = Recipient::resolve(cx, user, token)?;
+            address(cx, channel, &recipient, token, key)?;
+        }
+    }
+    Ok(())
+}
+
 /// Returns the recipient's phone number or email address. Prefers the resolver's value if a policy requires it, and
-/// falls back to the one stored in the token. Fails if neither is available.
+/// falls back to the one in the token info `key`. A token from privacyIDEA may have a flag in place of an address, which
+/// also selects the resolver's value. Fails if neither is available.
 pub fn address(
     cx: &mut Context<'_>,
     channel: Channel,
     recipient: &Recipient,
-    token_address: &str,
+    token: &TokenV1,
+    key: &str,
 ) -> Result<String, Stop> {
-    let (action, attribute): (&Action<bool>, _) = match channel {
-        Channel::Sms => (&SMS_DYNAMIC_MOBILE_NUMBER, "mobile"),
-        Channel::Voice => (&VOICE_DYNAMIC_MOBILE_NUMBER, "mobile"),
-        Channel::Email => (&DYNAMIC_EMAIL_ADDRESS, "email"),
+    let token_address = token_info::text(&token.info, key).unwrap_or_default();
+    let (action, attribute, flag): (&Action<bool>, _, _) = match channel {
+        Channel::Sms => (&SMS_DYNAMIC_MOBILE_NUMBER, "mobile", "dynamic_phone"),
+        Channel::Voice => (&VOICE_DYNAMIC_MOBILE_NUMBER, "mobile", "dynamic_phone"),
+        Channel::Email => (&DYNAMIC_EMAIL_ADDRESS, "email", "dynamic_email"),
         Channel::Push => return Ok(token_address.to_owned()),
     };
+    let is_dynamic = token_address.is_empty()
+        && token_info::text(&token.info, flag)
+            .is_some_and(|text| text == "1" || text.eq_ignore_ascii_case("true"));
     let user_address = match recipient.attribute(attribute) {
-        Some(text) if is_on(cx, action, recipient.policy_subject())? => Some(text),
+        Some(text) if is_dynamic || is_on(cx, action, recipient.policy_subject())? => Some(text),
         Some(_) | None => None,
     };
     let found = user_address.unwrap_or(token_address).trim();

@@ -9,7 +9,7 @@ use crate::record::{ChallengeV1, Channel, IndexKey, Key, MessageV1, Record, Toke
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::compose::{NOT_SENT, Recipient, address, providers};
+use super::compose::{NOT_SENT, Recipient, address, token_providers};
 use crate::audit::AuditRowV1;
 use crate::context::{Context, Request, TokenIntent};
 use crate::decide::auth_context::AuthContext;
@@ -22,7 +22,6 @@ use crate::decision::{Effect, Refusal, Stop};
 use crate::message::template::{Content, MailText, MessageBody};
 use crate::message::{OutgoingMessage, ProviderRef};
 use crate::secret::{Purpose, Sealed, SecretText};
-use crate::token_info;
 use crate::user::{ProviderName, Serial, TransactionId};
 
 pub const DELIVERY_TIMEOUT_SECONDS: u64 = 10;
@@ -63,10 +62,9 @@ pub(crate) fn send(
     let OtpMessage { channel, trigger, otp, address_key: info_key } = message;
     let Trigger { serial, token, transaction_id: id, auth, .. } = *trigger;
     let recipient = Recipient::resolve(cx, auth.user, token)?;
-    let names = providers(cx, channel, &recipient)?;
-    let token_address = token_info::text(&token.info, info_key).unwrap_or_default();
+    let names = token_providers(cx, channel, &recipient, token)?;
     let content = Content {
-        to: address(cx, channel, &recipient, token_address)?,
+        to: address(cx, channel, &recipient, token, info_key)?,
         otp,
         serial: serial.to_string(),
         transaction: id.to_string(),

@@ -5,6 +5,8 @@ use super::state::{CandidateToken, CheckResult, Interruption};
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::login::application::has_pin;
+use crate::decide::messages::compose::check_address;
+use crate::decision::Stop;
 use crate::record::{ApplicationKind, EntryPoint, FirstFactor};
 use crate::token::{Proof, TokenError};
 
@@ -23,6 +25,15 @@ impl TokenChecker<'_> {
             && !ApplicationKind::Radius.can_carry(source.token_type)
         {
             return Err(TokenError::Unusable("RADIUS cannot carry its response").into());
+        }
+        match check_address(cx, self.login.auth.user, source) {
+            Err(Stop::Refuse(_)) => {
+                self.skip_reason = Some(FailureReason::MessageNotSent);
+                return Err(
+                    TokenError::Unusable("there is no phone number or address to send the OTP to").into()
+                );
+            }
+            result => result.map_err(Interruption::Stop)?,
         }
         let is_local = candidate.checks_pin();
         if is_local
