@@ -132,8 +132,9 @@ impl<'a> AddressSources<'a> {
 
     fn may_override_address(self, address: IpAddr) -> bool {
         let Some(list) = self.settings.client_overriding_hosts() else { return false };
-        let allowed =
-            list.split(',').filter_map(parse_address).map(|address| Network(address.into())).collect();
+        let parse =
+            |item: &str| parse_address(item).map(|host| Network(host.into())).or_else(|| item.parse().ok());
+        let allowed = list.split(',').filter_map(parse).collect();
         Network::with_ipv6_loopback(allowed).iter().any(|network| network.contains(address))
     }
 }
@@ -311,6 +312,13 @@ mod tests {
         check(&Case { peer: "::1", parameter: Some("192.0.2.7"), settings, ..Case::default() }, "192.0.2.7");
         check(&case("10.0.0.1", "not an address"), "10.0.0.1");
         check(&case("10.0.0.1", ""), "10.0.0.1");
+    }
+
+    #[test]
+    fn client_parameter_may_be_permitted_for_a_network() {
+        let (parameter, settings) = (Some("192.0.2.7"), &[("mayOverwriteClient", "::2, 10.0.0.0/30")]);
+        check(&Case { peer: "10.0.0.3", parameter, settings, ..Case::default() }, "192.0.2.7");
+        check(&Case { peer: "10.0.0.4", parameter, settings, ..Case::default() }, "10.0.0.4");
     }
 
     #[test]

@@ -9,8 +9,9 @@ use super::{parse_auto, parse_switch};
 use crate::algo::ocra::Suite;
 use crate::time_zone::Zone;
 
-pub(super) const ADDRESSES: ValueType =
-    List("a comma-separated list of IP addresses", |item| parse_address(item).is_some());
+pub(super) const ADDRESSES: ValueType = List("a comma-separated list of IP addresses and networks", |item| {
+    parse_address(item).is_some() || is_network(item)
+});
 pub(super) const AUTO_OR_YES: ValueType = Format("auto or yes", |text| parse_auto(text).is_some());
 pub(super) const ERROR_CODES: ValueType =
     List("a comma-separated list of error numbers", |item| item.parse::<i32>().is_ok());

@@ -32,9 +32,9 @@ pub(super) const CLIENT_ADDRESSES: Group = Group {
             "mayOverwriteClient",
             ["Hosts that may override the client IP", "Hosts, die die Client-IP setzen dürfen"],
             [
-                "Comma-separated IP addresses of hosts, such as RADIUS servers, that may send the “client” \
+                "Comma-separated IP addresses or networks of hosts, such as RADIUS servers, that may send the “client” \
                  parameter.",
-                "IP-Adressen, etwa von RADIUS-Servern, die den Parameter „client“ senden dürfen, durch Kommas \
+                "IP-Adressen oder Netze, etwa von RADIUS-Servern, die den Parameter „client“ senden dürfen, durch Kommas \
                  getrennt.",
             ],
         ),
