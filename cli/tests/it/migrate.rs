@@ -4,5 +4,6 @@
 pub(crate) mod fixture;
 mod reading;
 mod servers;
+mod site;
 mod switching;
 mod transfer;

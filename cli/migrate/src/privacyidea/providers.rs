@@ -10,6 +10,7 @@ use crate::error::MigrationError;
 use crate::installation::Installation;
 use crate::keys::Key;
 use crate::plan::{Plan, ProviderDefinition};
+use crate::report::{Direction, Kind, Logins};
 
 type Options = BTreeMap<String, String>;
 
@@ -54,6 +55,13 @@ pub(super) async fn translate(
     let options = database.rows("smsgatewayoption").await?;
     for gateway in database.rows("smsgateway").await? {
         let name = gateway.text("identifier");
+        if gateway.text("providermodule").ends_with("FirebaseProvider") {
+            plan.report
+                .entry(Kind::Provider, &format!("sms/{name}"))
+                .mark_left_out("Tessera sends no Firebase notifications, so users must open the app")
+                .affect(Direction::MayReject, Logins::with_token_types(&["push", "edupush"]));
+            continue;
+        }
         let is_default = installation.setting("sms.identifier") == Some(name);
         plan.add_provider(
             Channel::Sms,
@@ -134,16 +142,19 @@ fn http_gateway(
 ) -> Result<(&'static str, Map<String, Value>), String> {
     let mut config = Map::new();
     let mut set = |name: &str, value: Value| config.insert(name.to_owned(), value);
-    let method = options.remove("HTTP_METHOD").unwrap_or_else(|| "GET".to_owned());
+    let method = if options.remove("HTTP_METHOD").as_deref() == Some("POST") { "POST" } else { "GET" };
     let sends_json =
         options.remove("SEND_DATA_AS_JSON").is_some_and(|value| value == "yes") && method == "POST";
     let uses_tls = options.get("URL").is_some_and(|url| url.starts_with("https:"));
     let (http_proxy, https_proxy) = (options.remove("HTTP_PROXY"), options.remove("HTTPS_PROXY"));
     options.extend(if uses_tls { https_proxy } else { http_proxy }.map(|proxy| ("PROXY".to_owned(), proxy)));
     options.retain(|name, value| name != "CHECK_SSL" || (uses_tls && value != "yes"));
-    for name in
-        ["URL", "USERNAME", "PASSWORD", "PROXY", "RETURN_SUCCESS", "RETURN_FAIL", "REGEXP", "CHECK_SSL"]
-    {
+    // privacyIDEA searches the whole reply, whereas Tessera's settings of these names match only its start.
+    let rules = ["RETURN_SUCCESS", "RETURN_FAIL"].map(|name| Some((name, options.remove(name)?)));
+    if let Some((name, text)) = rules.into_iter().flatten().next() {
+        set(&format!("{name}_REGEX"), regex::escape(&text).replace(' ', "[ ]").into());
+    }
+    for name in ["URL", "USERNAME", "PASSWORD", "PROXY", "REGEXP", "CHECK_SSL"] {
         if let Some(value) = options.remove(name) {
             set(name, value.into());
         }

@@ -33,6 +33,13 @@ impl Servers {
         Some((address, secret.as_ref()?.as_str()))
     }
 
+    /// Returns true if the old server accepts any certificate from this remote server.
+    pub(super) fn skips_verification(&self, id: &str) -> bool {
+        self.remote
+            .iter()
+            .any(|row| row.text("id") == id && row.text("url").starts_with("https:") && !row.flag("tls"))
+    }
+
     pub(super) fn remote_url(&self, id: &str) -> Option<&str> {
         self.remote.iter().find(|row| row.text("id") == id).map(|row| row.text("url").trim_end_matches('/'))
     }

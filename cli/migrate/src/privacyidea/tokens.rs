@@ -8,6 +8,9 @@ use tessera_core::validity_date::parse_validity;
 
 use super::directory::Directory;
 use super::servers::Servers;
+use super::settings::filled;
+use super::token_realms::TokenRealms;
+use super::token_state;
 use super::token_types::tessera_type;
 use crate::database::{Database, Row, is_true};
 use crate::error::MigrationError;
@@ -15,7 +18,7 @@ use crate::installation::Installation;
 use crate::names::resolver_name;
 use crate::paired;
 use crate::plan::Plan;
-use crate::report::Kind;
+use crate::report::{Direction, Kind, Logins};
 use crate::source_token::SourceToken;
 use crate::token_fields::{self, decode_hex_text, non_empty, optional_number, timestamp, unix_seconds};
 
@@ -46,6 +49,34 @@ struct InfoRow {
     is_encrypted: bool,
 }
 
+struct OwnerRow {
+    id: u64,
+    owner: MigratedOwner,
+    realm: Option<String>,
+}
+
+/// Returns the owners of each token, by row ID.
+async fn read_owners(
+    database: &mut Database,
+    directory: &Directory,
+) -> Result<BTreeMap<String, Vec<OwnerRow>>, MigrationError> {
+    let realms = database.rows("realm").await?;
+    let mut owners = BTreeMap::<String, Vec<OwnerRow>>::new();
+    let mut add = |row: Row| {
+        let realm = realms.iter().find(|realm| realm.text("id") == row.text("realm_id"));
+        let user_id = directory.user_id(row.text("resolver"), row.text("user_id"));
+        let list = owners.entry(row.text("token_id").to_owned()).or_insert_with(|| Vec::with_capacity(1));
+        list.push(OwnerRow {
+            id: row.text("id").parse().unwrap_or(0),
+            owner: MigratedOwner { resolver: resolver_name(row.text("resolver")), user_id },
+            realm: realm.map(|realm| realm.text("name").to_lowercase()),
+        });
+        list.sort_by_key(|owner| owner.id);
+    };
+    database.for_each("tokenowner", &mut add).await?;
+    Ok(owners)
+}
+
 pub(super) async fn read(
     database: &mut Database,
     installation: &Installation,
@@ -64,31 +95,19 @@ pub(super) async fn read(
         info.entry(row.text("token_id").to_owned()).or_default().push(entry);
     };
     database.for_each("tokeninfo", &mut add_info).await?;
-    let realm_rows = database.rows("realm").await?;
-    let mut owners = BTreeMap::<String, Vec<(u64, MigratedOwner)>>::new();
-    let mut add_owner = |row: Row| {
-        // In Tessera, a token without a realm would be valid in all realms instead of only the owner's.
-        let own_realms = realms.entry(row.text("token_id").to_owned()).or_default();
-        if own_realms.is_empty() {
-            let realm = realm_rows.iter().find(|realm| realm.text("id") == row.text("realm_id"));
-            own_realms.extend(realm.map(|realm| realm.text("name").to_lowercase()));
-        }
-        let user_id = directory.user_id(row.text("resolver"), row.text("user_id"));
-        let owner = MigratedOwner { resolver: resolver_name(row.text("resolver")), user_id };
-        owners
-            .entry(row.text("token_id").to_owned())
-            .or_default()
-            .push((row.text("id").parse().unwrap_or(0), owner));
-    };
-    database.for_each("tokenowner", &mut add_owner).await?;
+    let mut owners = read_owners(database, directory).await?;
+    let allows_tokenless_users = plan.policies.allows_tokenless_users();
+    let token_realms = TokenRealms::read(database, directory, allows_tokenless_users).await?;
 
     let mut add = |row: Row| {
         let (id, old_type) = (row.text("id"), row.text("tokentype"));
         let entry = plan.report.entry(Kind::Token, row.text("serial"));
-        let owners = owners.remove(id).unwrap_or_default();
-        if owners.len() > 1 {
-            entry.mark_partial("the token has several owners; only the first is kept").weakens_security =
-                plan.policies.allows_tokenless_users();
+        let mut owners = owners.remove(id).unwrap_or_default().into_iter();
+        let (owner, home) = owners.next().map_or((None, None), |first| (Some(first.owner), first.realm));
+        for other in owners {
+            let direction = if allows_tokenless_users { Direction::Either } else { Direction::MayReject };
+            entry.note("the token has several owners; only the first is kept");
+            entry.affect(direction, Logins::with_token(row.text("serial"), Some(&other.owner)));
         }
         let is_revoked = row.flag("revoked") || row.flag("locked");
         if is_revoked {
@@ -102,13 +121,18 @@ pub(super) async fn read(
         let mut token = MigratedToken {
             serial: row.text("serial").to_owned(),
             description: row.text("description").to_owned(),
-            owner: owners.into_iter().min_by_key(|(id, _)| *id).map(|(_, owner)| owner),
+            owner,
             realms: realms.remove(id).unwrap_or_default(),
             active: row.flag("active") && !is_revoked,
             ..MigratedToken::default()
         };
+        token_realms.restrict(&mut token, home.as_deref(), entry);
         let translation = read_columns(&row, info.remove(id).unwrap_or_default(), installation, &mut token)
-            .and_then(|source| translate_type(&source, installation, servers, &mut token));
+            .and_then(|source| {
+                translate_type(&source, installation, servers, &mut token)?;
+                token_state::translate(&row, &source, installation, servers, &mut token, entry);
+                Ok(())
+            });
         plan.add_token(id, token, translation);
     };
     database.for_each("token", &mut add).await
@@ -124,7 +148,8 @@ fn read_columns(
     let (key, old_type) = (&installation.keys.tokens, row.text("tokentype").to_lowercase());
     token.token_type =
         tessera_type(&old_type).ok_or_else(|| format!("Tessera has no token type {old_type}"))?.to_owned();
-    if !matches!(row.text("rollout_state"), "" | "enrolled") {
+    // These types have no key until the device has answered.
+    if !token_state::is_enrolled(row) && matches!(token.token_type.as_str(), "push" | "fido2" | "u2f") {
         return Err(format!("the enrollment is not finished ({})", row.text("rollout_state")));
     }
     let seed = key.decrypt(row.text("key_iv"), row.text("key_enc")).ok_or("the seed cannot be decrypted")?;
@@ -187,14 +212,35 @@ fn translate_type(
         "webauthn" | "passkey" | "push" | "edupush" | "tan" | "u2f" => {
             paired::translate(source, installation, token)?;
         }
+        "sms" | "email" => {
+            // In Tessera, an address in the token takes precedence over the flag.
+            for (flag, address) in [("dynamic_phone", "phone"), ("dynamic_email", "email_address")] {
+                if source.info(flag).is_some_and(|value| is_true(&value)) {
+                    token.info.remove(address);
+                }
+            }
+        }
+        "hotp" | "paper" => {
+            token
+                .info
+                .entry("hashlib")
+                .or_insert(filled(installation, "hotp.hashlib").unwrap_or("sha1").into());
+        }
         "totp" => {
-            let seconds = |key: &str| source.info(key).and_then(|text| text.parse::<u32>().ok());
+            let parameter = |key: &str| {
+                source.info(key).or_else(|| filled(installation, &format!("totp.{key}")).map(str::to_owned))
+            };
+            let seconds = |key: &str| parameter(key).and_then(|text| text.trim().parse::<u32>().ok());
             let step = seconds("timeStep").unwrap_or(30);
+            token.info.entry("timeStep").or_insert(step.into());
+            token.info.entry("hashlib").or_insert(parameter("hashlib").as_deref().unwrap_or("sha1").into());
             // privacyIDEA stores the last time step that was used.
             token.usage.next_counter = source.counter.saturating_add((source.counter > 0).into());
             // privacyIDEA records the position within the time step as drift, even if the device's clock is exact, so
             // discard small values.
-            if token.usage.time_shift.unsigned_abs() <= u64::from(step) {
+            if token.usage.time_shift.unsigned_abs() <= u64::from(step)
+                || parameter("useTimeShift").is_some_and(|value| !is_true(&value))
+            {
                 token.usage.time_shift = 0;
             }
             // privacyIDEA measures the window in seconds, whereas Tessera counts time steps.
@@ -217,6 +263,10 @@ fn translate_type(
                     servers.radius(&name).ok_or("the RADIUS server is missing or unreadable")?;
                 token.info.insert("radius.server".to_owned(), address.into());
                 token.seed = Some(secret.into());
+            } else if source.info("radius.system_settings").is_some_and(|value| is_true(&value)) {
+                let setting = |key| filled(installation, key).ok_or_else(|| format!("{key} is not set"));
+                token.info.insert("radius.server".to_owned(), setting("radius.server")?.into());
+                token.seed = Some(setting("radius.secret")?.into());
             } else {
                 let secret = token.seed.as_ref().and_then(|seed| decode_hex_text(seed.expose()));
                 token.seed = Some(secret.ok_or("the token has no RADIUS secret")?);

@@ -24,7 +24,13 @@ pub(super) fn assert_matches(plan: &Plan, expected: &Value) {
         if expected["pin_stored"] == "encrypted" {
             assert_eq!(actual["pin"]["plain"], expected["pin"], "{serial}");
         }
-        for field in ["device_pin", "description", "realms", "active"] {
+        let home = expected["owner"]["realm"].as_str().filter(|_| !plan.source.starts_with("LinOTP"));
+        assert_eq!(
+            actual["realms"],
+            home.map_or_else(|| expected["realms"].clone(), |realm| json!([realm])),
+            "{serial}"
+        );
+        for field in ["device_pin", "description", "active"] {
             assert_eq!(actual[field], expected[field], "{serial} {field}");
         }
         for field in ["resolver", "user_id"] {
