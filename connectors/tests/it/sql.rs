@@ -401,6 +401,8 @@ async fn resolves_sqlite_users() {
     let file = file.to_str().unwrap();
     let db_params: Pairs<'_> = &[("Database", file), ("Password", "")];
     check_case_sensitivity("sqlite", 0, db_params, &[("exact", false), ("folded", true)]).await;
+    let nocase = [db_params, &[("conParams", "collation=nocase")]].concat();
+    check_case_sensitivity("sqlite", 0, &nocase, &[("exact", true)]).await;
     check_users(&sql_resolver("sqlite", 0, db_params), "sqlite").await;
     let local_resolver = sql_resolver("sqlite", 0, db_params);
     let before = local_resolver.password_version("alice").await;

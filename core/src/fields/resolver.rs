@@ -179,7 +179,7 @@ const SQL: &[Field] = &[
             "Join `sslmode`, `sslrootcert` and `unix_socket` with `&`; other parameters are ignored. By \
              default, the connection uses TLS 1.2 or later if possible, and is otherwise unencrypted. The \
              mode `require` insists on encryption, `verify-full` also verifies the certificate, and \
-             `disable` turns TLS off.",
+             `disable` turns TLS off. With SQLite, `collation=nocase` makes logins case-insensitive.",
         ),
     Field::new("Connect", Text, "Connection URL")
         .advanced()

@@ -55,6 +55,8 @@ pub(super) struct Server {
     pub(super) password: SecretText,
     pub(super) encryption: Encryption,
     pub(super) ca_certificates: CaCertificates,
+    /// Whether SQLite compares logins case-insensitively, whatever the column's collation.
+    pub(super) ignores_login_case: bool,
 }
 
 /// A parsed and validated SQL resolver definition. `Debug` omits the password.
@@ -126,6 +128,7 @@ impl Server {
             user: url_or_param(&url.user, "User"),
             password: SecretText::new(percent_decoded(definition.secret("Password")?.expose())),
             encryption: Encryption::Preferred,
+            ignores_login_case: false,
             ca_certificates: match definition.text("CACERTIFICATE") {
                 "" => CaCertificates::None,
                 text => CaCertificates::Text(text.to_owned()),
@@ -144,6 +147,9 @@ impl Server {
                 "sslmode" | "ssl-mode" => encryption = Some(parse_ssl_mode(&value)?),
                 "sslrootcert" | "ssl-ca" => {
                     self.ca_certificates = CaCertificates::File(file_path(root_dir, &value));
+                }
+                "collation" if self.dialect == Dialect::Sqlite => {
+                    self.ignores_login_case = value.eq_ignore_ascii_case("nocase");
                 }
                 "unix-socket" => self.host = value,
                 other => {

@@ -104,7 +104,10 @@ impl Table {
         if config.map.iter().any(|(field, name)| account::is_status_field(field) && find(name).is_none()) {
             return Err(missing);
         }
-        let (Some(user_id), Some(username)) = (user_id, username) else { return Err(missing) };
+        let (Some(user_id), Some(mut username)) = (user_id, username) else { return Err(missing) };
+        if config.server.ignores_login_case {
+            username.name.push_str(" COLLATE NOCASE");
+        }
         let condition = match config.condition.as_str() {
             "" => "1 = 1".to_owned(),
             // The newline stops a trailing SQL comment in the condition from hiding the closing parenthesis.
