@@ -8,6 +8,7 @@ pub mod protection;
 pub mod security;
 mod spec;
 mod table;
+pub mod user_lookup;
 mod validate;
 mod value_type;
 
@@ -51,6 +52,8 @@ pub struct Settings {
     values: Vec<(SettingKey, Box<str>)>,
     /// Cached, because most logins need it.
     default_realm: Option<RealmName>,
+    /// Cached, so that a login need not build the key.
+    first_resolver_realms: BTreeMap<Box<str>, bool>,
 }
 
 /// Whether and how precisely login times are recorded (`token.last_access`).
@@ -95,6 +98,7 @@ impl Settings {
                 self.position(key.as_str()).map_or_else(|free| free..free, |taken| taken..taken + 1);
             self.values.splice(position, [(key.clone(), value)]);
         }
+        self.cache_first_resolver(key.as_str());
         self.entries.insert(key, entry);
         if is_default_realm {
             self.default_realm =

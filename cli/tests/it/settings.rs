@@ -20,9 +20,14 @@ const TOKEN_DEFAULTS: [&str; 5] = [
 
 fn typed_keys() -> Vec<&'static str> {
     let is_text = |value_type| matches!(value_type, ValueType::Text | ValueType::Secret | ValueType::Unused);
-    let rows = TABLE.iter().filter(|spec| !is_text(spec.value_type) && !spec.key.starts_with('<'));
-    let others =
-        ["HmacChallengeValidityTime", "SMSChallengeValidityTime", "log_level.raft", "branding.accent"];
+    let rows = TABLE.iter().filter(|spec| !is_text(spec.value_type) && !spec.key.contains('<'));
+    let others = [
+        "HmacChallengeValidityTime",
+        "SMSChallengeValidityTime",
+        "log_level.raft",
+        "prefer_first_resolver.office",
+        "branding.accent",
+    ];
     rows.map(|spec| spec.key).chain(others).collect()
 }
 

@@ -89,6 +89,14 @@ pub(crate) fn realm_of_owner(cx: &mut Context<'_>, token: &TokenV1, owner: &Owne
 
 /// Lets policy conditions query resolvers through the request's context.
 impl Directory for Context<'_> {
+    fn prefers_first_resolver(&mut self, realm: &str) -> bool {
+        self.view.configuration().settings.prefers_first_resolver(realm)
+    }
+
+    fn matches_all_logins(&mut self) -> bool {
+        self.view.configuration().settings.has_privacyidea_names()
+    }
+
     fn find(&mut self, resolver: &str, login: &str) -> Result<Option<Arc<UserEntry>>, Stop> {
         let configuration = self.view.configuration();
         let Some(record) = configuration.resolvers.get(&ResolverName::from(resolver)) else {

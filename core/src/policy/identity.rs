@@ -19,6 +19,16 @@ pub trait Directory {
         Ok(false)
     }
 
+    /// Returns true if the users of this realm belong to no resolver but the one that found them.
+    fn prefers_first_resolver(&mut self, _realm: &str) -> bool {
+        false
+    }
+
+    /// Returns true if conditions apply to each of a user's login names, not just to the canonical one.
+    fn matches_all_logins(&mut self) -> bool {
+        false
+    }
+
     /// Returns true if [`Self::find`] returned `None` although the resolver may have such a user.
     fn is_inconclusive(&mut self, _resolver: &str, _login: &str) -> Result<bool, Stop> {
         Ok(false)
@@ -32,6 +42,14 @@ pub(super) struct WatchedDirectory<'a> {
 }
 
 impl Directory for WatchedDirectory<'_> {
+    fn prefers_first_resolver(&mut self, realm: &str) -> bool {
+        self.inner.prefers_first_resolver(realm)
+    }
+
+    fn matches_all_logins(&mut self) -> bool {
+        self.inner.matches_all_logins()
+    }
+
     fn is_in_group(&mut self, user: &Identity<'_>, group: &GroupV1, excludes: bool) -> Result<bool, Stop> {
         self.inner.is_in_group(user, group, excludes)
     }
@@ -71,6 +89,11 @@ impl LiteralName {
 }
 
 impl Identity<'_> {
+    /// Returns the values of the login attribute if it has several, and otherwise nothing.
+    pub(super) fn login_aliases(&self) -> &[String] {
+        self.entry.and_then(|entry| entry.multi_valued.get("username")).map_or(&[], Vec::as_slice)
+    }
+
     /// Returns true if `name` identifies this user exactly: `login`, `login@realm` or `login.resolver:`.
     pub(super) fn matches_literal(&self, name: &LiteralName) -> bool {
         !self.login.is_empty()
@@ -87,11 +110,16 @@ impl Identity<'_> {
     }
 
     /// Returns true if the login exists in the resolver called `name`, even if the user was found through a different
-    /// resolver.
+    /// resolver, unless the realm prefers its first resolver.
     pub(super) fn in_resolver(&self, name: &str, directory: &mut dyn Directory) -> Result<bool, Stop> {
         // Skip the lookup for local administrators, who must still match during the request that deletes their account.
         if self.resolver == Some(name) && (self.entry.is_some() || name == LOCAL_ADMIN_RESOLVER) {
             return Ok(true);
+        }
+        if self.resolver.is_some_and(|own| own != name)
+            && self.realm.is_some_and(|realm| directory.prefers_first_resolver(realm))
+        {
+            return Ok(false);
         }
         Ok(!self.login.is_empty() && directory.find(name, self.login)?.is_some())
     }

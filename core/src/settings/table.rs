@@ -5,7 +5,7 @@
 use super::spec::{Spec, row};
 use super::value_type::OnWords::{Any, ExactlyTrue, True};
 use super::value_type::ValueType::{self, Duration, Number, Secret, Switch, Text, Unused};
-use super::{Settings, formats, protection, security};
+use super::{Settings, formats, protection, security, user_lookup};
 use crate::algo::hotp::WINDOW_MAX;
 use crate::branding::{HIDE_CHECKLIST_KEY, NAME_KEY};
 
@@ -21,6 +21,7 @@ const UP_TO_A_WEEK: ValueType = Duration(1, 7 * 86_400);
 /// Rows that each cover a family of keys.
 pub(super) const TYPE_VALIDITY: &str = "<Type>ChallengeValidityTime";
 pub(super) const TYPE_PROMPT: &str = "<TYPE>_CHALLENGE_PROMPT";
+pub(super) const FIRST_RESOLVER: &str = "prefer_first_resolver.<realm>";
 pub(super) const LOG_LEVEL: &str = "log_level";
 
 /// Declares [`TABLE`]. `=> name: Type` adds a method to [`Settings`] that returns the row's effective value.
@@ -41,6 +42,8 @@ table! {
     // Logins. Changing how a stored value of the first two is read would lock users out.
     row("PrependPin", SWITCH, "True").initially("True").alias("", "False").if_invalid("False") => prepends_pin: bool;
     row("splitAtSign", Switch(True), "True").alias("", "False").if_invalid("False") => split_at_sign: bool;
+    row(user_lookup::PRIVACYIDEA_NAMES, SWITCH, "False") => has_privacyidea_names: bool;
+    row(FIRST_RESOLVER, SWITCH, "False");
     row("AutoResync", SWITCH, "False") => auto_resync_enabled: bool;
     row("AutoResyncTimeout", COUNT, "300").initially("240") => auto_resync_timeout_seconds: u32;
     row("token.last_access", formats::LAST_ACCESS, "False") => last_access_format: &str;

@@ -1,6 +1,7 @@
 //! Looks up keys in the table, and validates their values.
 
-use super::table::{LOG_LEVEL, TABLE, TYPE_PROMPT, TYPE_VALIDITY};
+use super::table::{FIRST_RESOLVER, LOG_LEVEL, TABLE, TYPE_PROMPT, TYPE_VALIDITY};
+use super::user_lookup::first_resolver_realm;
 use super::{DEFAULT_REALM, Spec, ValueType, stored_key};
 use crate::branding::{self, ACCENT_KEY, BANNER_KEY, LOGO_KEY, is_branding_key};
 use crate::record::TokenType;
@@ -21,6 +22,8 @@ fn family(key: &str) -> Option<&'static str> {
             .then_some(TYPE_VALIDITY)
     } else if let Some(name) = key.strip_suffix("_CHALLENGE_PROMPT").filter(is_type) {
         (name == name.to_uppercase()).then_some(TYPE_PROMPT)
+    } else if first_resolver_realm(key).is_some() {
+        Some(FIRST_RESOLVER)
     } else {
         key.strip_prefix(LOG_LEVEL)?.starts_with('.').then_some(LOG_LEVEL)
     }

@@ -14,7 +14,7 @@ use crate::availability::Availability;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::AuthContext;
 use crate::decide::directory::account_status::{BlockReason, reported_restriction};
-use crate::decide::directory::user::{UserLookup, resolver_ref, user_by_login};
+use crate::decide::directory::user::{UserLookup, resolver_ref, split_login, user_by_login};
 use crate::decide::directory::{outage, prefetch_login};
 use crate::decide::foreign_pin;
 use crate::decide::password::{self, has_encoding_errors};
@@ -39,8 +39,8 @@ pub const SIGNING_KEY_NAME: &str = "jwt";
 const DUMMY_HASH: &str =
     "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5cyBzYWx0IDE2$bm9ib2R5IGtub3dzIHRoZSBwYXNzd29yZCBvZiB0aGk";
 
-/// `admin/login`: tries the resolvers of the admin realm in order, until one accepts the password. The login is not
-/// split into user and realm.
+/// `admin/login`: tries the resolvers of the admin realm in order, until one accepts the password. The login is
+/// split into user and realm only with `privacyidea_login_names`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AdminLogin {
     /// The `username` parameter.
@@ -137,7 +137,9 @@ impl AdminLogin {
                 let all: Vec<&ResolverSpec> = resolvers.iter().skip(position).collect();
                 prefetch_login(cx, &all, &self.login)?;
             }
-            let Some(authenticated) = self.authenticate_with(cx, spec, &mut checked_accounts)? else {
+            let unqualified = self.without_realm(cx, spec)?;
+            let request = unqualified.as_ref().unwrap_or(self);
+            let Some(authenticated) = request.authenticate_with(cx, spec, &mut checked_accounts)? else {
                 continue;
             };
             let administrator = &authenticated.administrator;
@@ -167,6 +169,18 @@ impl AdminLogin {
         // The audit row has no reason for this case, but the failure counts as a guess.
         cx.login.failure.get_or_insert(FailureReason::WrongPassword);
         Ok(None)
+    }
+
+    /// Strips the realm from `name@realm` if that realm contains the resolver, and no user has the full name.
+    fn without_realm(&self, cx: &mut Context<'_>, spec: &ResolverSpec) -> Result<Option<Self>, Stop> {
+        let configuration = cx.view.configuration();
+        let (login, Some(domain)) = split_login(&self.login) else { return Ok(None) };
+        let realm = configuration.realms.get(&configuration.canonical_realm(domain));
+        let is_qualified = configuration.settings.has_privacyidea_names()
+            && !login.is_empty()
+            && realm.is_some_and(|realm| realm.resolvers.contains(spec))
+            && user_by_login(cx, spec, &self.login)? == UserLookup::Absent;
+        Ok(is_qualified.then(|| Self { login: login.to_owned(), password: self.password.clone() }))
     }
 
     /// Checks the password against one resolver.

@@ -1,14 +1,15 @@
 //! Identifies the user that a request refers to.
 //!
 //! [`UserParams::parse`] splits the parameters without any lookup. The lookup then queries all of the realm's resolvers
-//! concurrently and evaluates the results in resolver order.
+//! concurrently and evaluates the results in resolver order. A realm that prefers its first resolver queries one at a time.
 
 mod params;
+mod realm_search;
 
 use std::sync::Arc;
 
+use self::realm_search::find_spelling;
 use super::known_logins::accounts_named;
-use super::{LoginMatch, match_login, prefetch_login};
 use crate::audit::AuditRowV1;
 use crate::audit::account::account_of;
 use crate::availability::Outage;
@@ -19,7 +20,7 @@ use crate::policy::Identity;
 use crate::record::{IndexKey, Key, TokenV1};
 use crate::resolver_name::{ADMIN_REALM, is_active_directory, name_of};
 use crate::user::{Owner, RealmName, ResolverSpec, Serial, UserEntry};
-use crate::user_input::{has_single_unicode_form, to_nfc};
+use crate::user_input::to_nfc;
 
 pub use self::params::{ParsedUser, UserParams, split_login};
 pub(crate) use super::resolver_ref;
@@ -112,6 +113,13 @@ impl KnownUser {
         row.user = self.login.as_str().into();
         row.realm = self.realm.as_str().into();
         row.account = account_of(&self.owner);
+    }
+
+    /// Returns true if the realm prefers the user's resolver to `other`, which hides any namesake there.
+    pub(crate) fn precedes(&self, configuration: &Configuration, other: &ResolverSpec) -> bool {
+        let resolvers = configuration.realms.get(&self.realm).into_iter().flat_map(|realm| &realm.resolvers);
+        configuration.settings.prefers_first_resolver(self.realm.as_str())
+            && resolvers.skip_while(|spec| **spec != self.owner.resolver).skip(1).any(|spec| spec == other)
     }
 
     pub(crate) fn identity(&self) -> Identity<'_> {
@@ -210,7 +218,8 @@ fn alternative_login_split<'a>(
     params: &'a UserParams,
     parsed: &ParsedUser<'a>,
 ) -> Option<ParsedUser<'a>> {
-    if params.realm().is_some() || parsed.resolver.is_some() {
+    if params.realm().is_some() || parsed.resolver.is_some() || configuration.settings.has_privacyidea_names()
+    {
         return None;
     }
     let full_name = params.split_unknown_domain(configuration).map_or(parsed.login, |(login, _)| login);
@@ -273,7 +282,9 @@ fn find(
         }
         // If the realm is named after a DNS domain, `login@realm` can also be another user's principal name.
         (Some(UserResolution::Known(user)), Some(full_name))
-            if parsed.is_realm_qualified && name.as_str().contains('.') =>
+            if parsed.is_realm_qualified
+                && name.as_str().contains('.')
+                && !configuration.settings.has_privacyidea_names() =>
         {
             let is_http = |spec: &ResolverSpec| {
                 configuration.sources.get(spec).is_some_and(|source| source.definition.kind.is_http())
@@ -305,55 +316,6 @@ fn find(
     Ok(resolution.unwrap_or_else(|| match outage {
         Some(outage) => UserResolution::Unavailable(request_user(), outage),
         None => UserResolution::Unknown(request_user()),
-    }))
-}
-
-/// Looks up one variant of the login name, which must resolve to exactly one user ID. Returns `None` if no resolver
-/// recognizes it.
-///
-/// Removes unavailable resolvers from the list, so that the lookup of the next variant does not wait for them again.
-fn find_spelling(
-    cx: &mut Context<'_>,
-    realm: &RealmName,
-    resolvers: &mut Vec<&ResolverSpec>,
-    outage: &mut Option<Outage>,
-    login: &str,
-) -> Result<Option<UserResolution>, Stop> {
-    // Prefetching only helps if there is more than one query.
-    if resolvers.len() > 1 || !has_single_unicode_form(login) {
-        prefetch_login(cx, resolvers, login)?;
-    }
-    let ambiguous = || {
-        UserResolution::Ambiguous(RequestUser {
-            login: to_nfc(login).into_owned(),
-            realm: Some(realm.clone()),
-        })
-    };
-    let mut found: Option<(Owner, Arc<UserEntry>)> = None;
-    let (mut aliases, mut unavailable) = (Vec::new(), Vec::new());
-    for &spec in &*resolvers {
-        let entry = match match_login(cx, spec, login)? {
-            LoginMatch::One(UserLookup::Entry(entry)) => entry,
-            LoginMatch::One(UserLookup::Absent) => continue,
-            LoginMatch::One(UserLookup::Unavailable(cause)) => {
-                *outage = Some(cause);
-                unavailable.push(spec);
-                continue;
-            }
-            // The login name is ambiguous, so there is no way to tell which of the matching users is meant.
-            LoginMatch::Ambiguous => return Ok(Some(ambiguous())),
-        };
-        let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
-        if let Some((earlier, _)) = found.replace((owner, entry)) {
-            if found.as_ref().is_some_and(|(now, _)| now.user_id != earlier.user_id) {
-                return Ok(Some(ambiguous()));
-            }
-            aliases.push(earlier);
-        }
-    }
-    resolvers.retain(|spec| !unavailable.contains(spec));
-    Ok(found.map(|(owner, entry)| {
-        UserResolution::Known(KnownUser { aliases, ..KnownUser::new(entry, owner, realm.clone(), login) })
     }))
 }
 

@@ -154,7 +154,20 @@ impl Enrollment {
             is_local_admin_resolver(&user.owner.resolver) && configuration.policies.has_roles();
         for resolver in resolvers.filter(|spec| user.owners().all(|owner| owner.resolver != **spec)) {
             let same_id = Owner { resolver: resolver.clone(), user_id: user.owner.user_id.clone() };
+            if user.precedes(&configuration, resolver) {
+                // Joining the group that an earlier resolver selects must not waive the user's second factor.
+                if alias_has_tokens(cx, user, &same_id)? {
+                    self.add_owner_tokens(cx, user, &same_id);
+                }
+                continue;
+            }
             let mut found = match_login(cx, resolver, &user.submitted_login)?;
+            if matches!(found, LoginMatch::One(UserLookup::Entry(_)))
+                && configuration.settings.prefers_first_resolver(user.realm.as_str())
+            {
+                // The request skipped the preferred resolver, whose policies may require a token.
+                self.merge_ownership(TokenOwnership::Unknown, true);
+            }
             // Other resolvers do not know a name such as `CORP\anna`, but may have a user `anna`, so retry with the
             // plain login.
             if found == LoginMatch::One(UserLookup::Absent) && user.submitted_login.contains(['\\', '@']) {

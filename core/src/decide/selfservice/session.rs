@@ -119,10 +119,10 @@ impl Session {
         };
         let owns_session = |user: &KnownUser| user.owners().any(|owner| *owner == record.owner);
         let found = match identify_user(cx, &params)?.into_known_user() {
-            Ok(found) => found,
+            Ok(found) if found.as_ref().is_none_or(owns_session) => found,
             // The login name alone can be ambiguous if the realm contains two Windows domains. The user specified the
             // domain when signing in, so repeat the lookup in the session's resolver.
-            Err(_) => {
+            Ok(_) | Err(_) => {
                 let res_conf = Some(record.owner.resolver.resolver().to_string());
                 identify_user(cx, &UserParams { res_conf, ..params })?.into_known_user().ok().flatten()
             }

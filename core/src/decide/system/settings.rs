@@ -22,6 +22,7 @@ use crate::decision::{Refusal, Stop, required};
 use crate::policy::catalogue::access::SystemRight;
 use crate::record::{Channel, Key, Record, SettingV1, SettingValue};
 use crate::secret::Purpose;
+use crate::settings::user_lookup::is_lookup_switch;
 use crate::settings::{check, is_always_secret, needs_plaintext, parse_switch, stored_key, stored_value};
 use crate::time_zone::{WallTime, Zone};
 use crate::user::SettingKey;
@@ -203,7 +204,7 @@ impl Entry<'_> {
             )
             .into());
         }
-        if key == REJECT_OTHER_CLIENTS
+        if (key == REJECT_OTHER_CLIENTS || is_lookup_switch(key))
             && parse_switch(&value) == Some(true)
             && format_level(cx) < APPLICATIONS_LEVEL
         {

@@ -18,6 +18,7 @@ use crate::policy::catalogue::access::SystemRight;
 use crate::policy::catalogue::admin::MANAGE_TOKEN;
 use crate::record::{IndexKey, Key, RealmV1, Record};
 use crate::settings::DEFAULT_REALM;
+use crate::settings::user_lookup::first_resolver_key;
 use crate::user::{RealmName, ResolverSpec};
 
 /// Deleting a realm holds a copy of all its tokens in memory, so larger realms are deleted one at a time.
@@ -227,6 +228,9 @@ impl Request for DelRealm {
         }
         if configuration.settings.default_realm().as_ref() == Some(&name) {
             remove_setting(cx, DEFAULT_REALM);
+        }
+        if configuration.settings.prefers_first_resolver(name.as_str()) {
+            remove_setting(cx, &first_resolver_key(name.as_str()));
         }
         realm_aliases::remove_all(cx, &configuration, &name);
         cx.view.delete(Key::Realm(name));

@@ -215,6 +215,17 @@ impl Selector {
     }
 
     fn matches(&self, identity: &Identity<'_>, directory: &mut dyn Directory) -> Result<bool, Stop> {
+        for login in identity.login_aliases() {
+            let lowercase = identity.lowercase_login.map(|_| login.to_lowercase());
+            let alias = Identity { login, lowercase_login: lowercase.as_deref(), ..*identity };
+            if directory.matches_all_logins() && self.matches_login(&alias, directory)? {
+                return Ok(true);
+            }
+        }
+        self.matches_login(identity, directory)
+    }
+
+    fn matches_login(&self, identity: &Identity<'_>, directory: &mut dyn Directory) -> Result<bool, Stop> {
         Ok(match self {
             Self::Login(login) => login.matches(identity),
             Self::Domain { login, realm, full_name: whole } => {
@@ -379,6 +390,7 @@ impl UserCondition {
     #[must_use]
     pub fn rules_out(&self, identity: &Identity<'_>) -> bool {
         self.entries.iter().all(|entry| entry.negated || entry.form.rules_out(identity))
+            && identity.login_aliases().is_empty()
     }
 
     /// Matches a user. An exclusion overrides all other entries.

@@ -68,7 +68,14 @@ impl UserParams {
             && configuration.settings.split_at_sign()
         {
             let named = configuration.find_realm(domain);
-            if parsed.realm.is_none() && (named.is_some() || domain.is_empty()) {
+            if configuration.settings.has_privacyidea_names() {
+                // With a realm parameter, privacyIDEA discards any realm's name and any Windows domain.
+                if named.is_some() || (parsed.realm.is_some() && !full_name.contains('@')) {
+                    parsed.is_realm_qualified = named == Some(RealmName::normalized(domain));
+                    parsed.login = login.trim();
+                    parsed.realm = parsed.realm.or(named);
+                }
+            } else if parsed.realm.is_none() && (named.is_some() || domain.is_empty()) {
                 parsed.is_realm_qualified = named == Some(RealmName::normalized(domain));
                 (parsed.login, parsed.realm) = (login.trim(), named);
             } else if named.is_some() && named == parsed.realm {

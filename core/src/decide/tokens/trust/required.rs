@@ -182,7 +182,9 @@ fn is_earlier_account(cx: &mut Context<'_>, user: &KnownUser, account: &KnownAcc
     }
     Ok(match upstream::look_up_elsewhere(cx, owner)? {
         UserLookup::Entry(entry) => {
-            is_in_this_realm && entry.login.to_lowercase() == user.login.to_lowercase()
+            is_in_this_realm
+                && entry.login.to_lowercase() == user.login.to_lowercase()
+                && !user.precedes(&cx.view.configuration(), &owner.resolver)
         }
         UserLookup::Absent | UserLookup::Unavailable(_) => true,
     })
@@ -297,6 +299,7 @@ mod tests {
     #[test]
     fn requirements_move_before_lifted_records() {
         let mut state = TestState::with_users();
+        state.set_format_level(6);
         for (id, removed_in) in [("a", vec![]), ("b", vec!["corp".into()])] {
             let record = RequiredFactorV1 { removed_in, ..empty(&account("old", id)) };
             state.put(Key::RequiredFactor(record.owner.key_text()), Record::RequiredFactor(Arc::new(record)));

@@ -30,6 +30,20 @@ pub(super) const LOGINS: Group = Group {
              request has no realm.",
         ),
         setting(
+            "privacyidea_login_names",
+            ["Read usernames like privacyIDEA", "Benutzernamen wie privacyIDEA auswerten"],
+            [
+                "A migration from privacyIDEA or eduMFA turns this on.",
+                "Eine Migration von privacyIDEA oder eduMFA schaltet dies ein.",
+            ],
+        )
+        .details(
+            "If a request has a realm, `DOMAIN\\` and any existing `@realm` are dropped from the name. \
+             Without `splitAtSign`, users' names are never split. Administrators can sign in as \
+             `name@realm`. If a user's `username` has several values, policies match each of them, except \
+             for administrators' permissions.",
+        ),
+        setting(
             "AutoResync",
             ["Resync tokens automatically", "Token automatisch synchronisieren"],
             [

@@ -53,6 +53,10 @@ const OTHER_SETTINGS: &[(&str, &str)] = &[
         "<TYPE>_CHALLENGE_PROMPT",
         "Replaces the challenge prompt of one token type, as in `PUSH_CHALLENGE_PROMPT`.",
     ),
+    (
+        "prefer_first_resolver.<realm>",
+        "`True` makes a user of that realm belong only to the [first resolver](policy-matching.md#resolver-order) with their login.",
+    ),
     ("<Type>ChallengeValidityTime", "The challenge lifetime of any other token type, in seconds."),
     ("OcraDefaultSuite", "The suite of new `ocra2` tokens."),
     ("QrOcraDefaultSuite", "The suite of `ocra2` tokens that are enrolled by QR code."),

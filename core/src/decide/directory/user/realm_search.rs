@@ -1,0 +1,89 @@
+//! Combines the answers of a realm's resolvers for one login name.
+
+use std::sync::Arc;
+
+use super::{KnownUser, RequestUser, UserResolution};
+use crate::availability::Outage;
+use crate::context::Context;
+use crate::decide::directory::{LoginMatch, UserLookup, match_login, prefetch_login};
+use crate::decision::Stop;
+use crate::user::{Owner, RealmName, ResolverSpec, UserEntry};
+use crate::user_input::{has_single_unicode_form, to_nfc};
+
+/// Looks up one variant of the login name, which must resolve to exactly one user ID. Returns `None` if no resolver
+/// recognizes it.
+///
+/// Removes unavailable resolvers from the list, so that the lookup of the next variant does not wait for them again.
+pub(super) fn find_spelling(
+    cx: &mut Context<'_>,
+    realm: &RealmName,
+    resolvers: &mut Vec<&ResolverSpec>,
+    outage: &mut Option<Outage>,
+    login: &str,
+) -> Result<Option<UserResolution>, Stop> {
+    if cx.view.configuration().settings.prefers_first_resolver(realm.as_str()) {
+        return find_in_first(cx, realm, resolvers, login);
+    }
+    // Prefetching only helps if there is more than one query.
+    if resolvers.len() > 1 || !has_single_unicode_form(login) {
+        prefetch_login(cx, resolvers, login)?;
+    }
+    let ambiguous = || {
+        UserResolution::Ambiguous(RequestUser {
+            login: to_nfc(login).into_owned(),
+            realm: Some(realm.clone()),
+        })
+    };
+    let mut found: Option<(Owner, Arc<UserEntry>)> = None;
+    let (mut aliases, mut unavailable) = (Vec::new(), Vec::new());
+    for &spec in &*resolvers {
+        let entry = match match_login(cx, spec, login)? {
+            LoginMatch::One(UserLookup::Entry(entry)) => entry,
+            LoginMatch::One(UserLookup::Absent) => continue,
+            LoginMatch::One(UserLookup::Unavailable(cause)) => {
+                *outage = Some(cause);
+                unavailable.push(spec);
+                continue;
+            }
+            // The login name is ambiguous, so there is no way to tell which of the matching users is meant.
+            LoginMatch::Ambiguous => return Ok(Some(ambiguous())),
+        };
+        let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
+        if let Some((earlier, _)) = found.replace((owner, entry)) {
+            if found.as_ref().is_some_and(|(now, _)| now.user_id != earlier.user_id) {
+                return Ok(Some(ambiguous()));
+            }
+            aliases.push(earlier);
+        }
+    }
+    resolvers.retain(|spec| !unavailable.contains(spec));
+    Ok(found.map(|(owner, entry)| {
+        UserResolution::Known(KnownUser { aliases, ..KnownUser::new(entry, owner, realm.clone(), login) })
+    }))
+}
+
+/// Stops at the first resolver that has the login. An outage also ends the search, because a later resolver could have
+/// a namesake, or the same user under weaker policies.
+fn find_in_first(
+    cx: &mut Context<'_>,
+    realm: &RealmName,
+    resolvers: &[&ResolverSpec],
+    login: &str,
+) -> Result<Option<UserResolution>, Stop> {
+    let requested = || RequestUser { login: to_nfc(login).into_owned(), realm: Some(realm.clone()) };
+    for &spec in resolvers {
+        let resolution = match match_login(cx, spec, login)? {
+            LoginMatch::One(UserLookup::Absent) => continue,
+            LoginMatch::One(UserLookup::Entry(entry)) => {
+                let owner = Owner { resolver: spec.clone(), user_id: entry.user_id.clone() };
+                UserResolution::Known(KnownUser::new(entry, owner, realm.clone(), login))
+            }
+            LoginMatch::One(UserLookup::Unavailable(outage)) => {
+                UserResolution::Unavailable(requested(), outage)
+            }
+            LoginMatch::Ambiguous => UserResolution::Ambiguous(requested()),
+        };
+        return Ok(Some(resolution));
+    }
+    Ok(None)
+}
