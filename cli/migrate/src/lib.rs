@@ -7,6 +7,7 @@ mod audit_export;
 mod csv;
 mod database;
 mod error;
+mod hidden_tokens;
 mod installation;
 mod keys;
 mod linotp;
@@ -50,6 +51,7 @@ pub async fn read(location: &Location, key_file: &KeyFile) -> Result<Plan, Migra
         }
         Product::PrivacyIdea => {
             privacyidea::read(&mut database, &mut installation, &location.config, &mut plan).await?;
+            hidden_tokens::report(&mut plan);
         }
     }
     database.close().await?;

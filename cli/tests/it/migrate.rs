@@ -3,6 +3,7 @@
 
 pub(crate) mod fixture;
 mod reading;
+mod resolvers;
 mod servers;
 mod site;
 mod switching;

@@ -1,17 +1,24 @@
 //! privacyIDEA's resolvers and realms.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod ldap;
+mod parameters;
+mod sql;
 
-use tessera_client::Secret;
+use std::collections::BTreeMap;
+
 use tessera_core::resolver_name::ADMIN_REALM;
+use tessera_core::settings::user_lookup::{PRIVACYIDEA_NAMES, first_resolver_key};
 
-use crate::database::{Database, Row, is_true};
+use self::parameters::Parameters;
+use crate::database::{Database, Row};
 use crate::error::MigrationError;
 use crate::keys::Key;
-use crate::names::{resolver_name, split_list};
+use crate::names::resolver_name;
 use crate::plan::Plan;
-use crate::report::{Entry, Kind};
+use crate::report::{Direction, Entry, Kind, Logins};
 use crate::server_config::ServerConfig;
+
+const DEFAULT_PRIORITY: i64 = 1000;
 
 /// Resolvers and realms, under the names they had on the old server.
 #[derive(Default)]
@@ -19,7 +26,8 @@ pub(super) struct Directory {
     /// The resolvers of each realm, in search order.
     pub(super) realms: BTreeMap<String, Vec<String>>,
     pub(super) admin_realms: Vec<String>,
-    guid_resolvers: BTreeSet<String>,
+    /// The `UIDTYPE` of each resolver, in lower case.
+    id_attributes: BTreeMap<String, String>,
 }
 
 impl Directory {
@@ -34,28 +42,39 @@ impl Directory {
         let resolvers = database.rows("resolver").await?;
         let options = database.rows("resolverconfig").await?;
         for resolver in &resolvers {
-            directory.add_resolver(resolver, &options, key, plan);
+            directory.add_resolver(resolver, &options, key, database, plan);
         }
         let mut links = database.rows("resolverrealm").await?;
-        links.sort_by_key(|link| {
-            (link.text("priority").parse().unwrap_or(i64::MAX), link.number("id", 0_u64))
-        });
+        links.sort_by_key(|link| link.number("id", 0_u64));
+        // This table identifies privacyIDEA 3.14. Version 3.10 and eduMFA keep the order of the rows.
+        let breaks_ties_by_name = database.has_table("conditional_access_policies");
+        plan.add_setting(PRIVACYIDEA_NAMES, "True", false);
         for realm in database.rows("realm").await? {
             let name = realm.text("name").to_lowercase();
             let entry = plan.report.entry(Kind::Realm, &name);
             let is_admin_realm = directory.admin_realms.contains(&name);
             if name == ADMIN_REALM && !is_admin_realm {
-                entry.mark_left_out("Tessera reserves this realm name for administrators");
+                entry
+                    .mark_left_out("Tessera reserves this realm name for administrators")
+                    .affect(Direction::MayReject, Logins::in_realm(&name));
                 continue;
             }
-            let mut members = Vec::new();
-            for link in links.iter().filter(|link| link.text("realm_id") == realm.text("id")) {
-                if !link.text("node_uuid").is_empty() {
-                    entry.mark_partial("a node-specific resolver now applies to all nodes");
-                }
-                let resolver =
-                    resolvers.iter().find(|resolver| resolver.text("id") == link.text("resolver_id"));
-                members.extend(resolver.map(|resolver| resolver.text("name").to_owned()));
+            let own: Vec<&Row> =
+                links.iter().filter(|link| link.text("realm_id") == realm.text("id")).collect();
+            if own.iter().any(|link| !link.text("node_uuid").is_empty()) {
+                entry
+                    .note("a node-specific resolver now applies to all nodes")
+                    .affect(Direction::Either, Logins::in_realm(&name));
+            }
+            let members = search_order(&own, &resolvers, breaks_ties_by_name, entry);
+            if is_admin_realm && members.len() > 1 {
+                entry
+                    .note("an administrator's namesake in a later resolver can now sign in too")
+                    .affect(Direction::MayAccept, Logins::in_realm(ADMIN_REALM));
+            }
+            // Even with one resolver, because conditions would otherwise match namesakes in other realms' resolvers.
+            if name != ADMIN_REALM {
+                plan.add_setting(&first_resolver_key(&name), "True", false);
             }
             for target in [name.as_str()].into_iter().chain(is_admin_realm.then_some(ADMIN_REALM)) {
                 let renamed = members.iter().map(|member| resolver_name(member));
@@ -69,66 +88,71 @@ impl Directory {
         Ok(directory)
     }
 
-    fn add_resolver(&mut self, resolver: &Row, options: &[Row], key: &Key, plan: &mut Plan) {
+    fn add_resolver(
+        &mut self,
+        resolver: &Row,
+        options: &[Row],
+        key: &Key,
+        database: &Database,
+        plan: &mut Plan,
+    ) {
         let name = resolver.text("name");
-        let entry = plan.report.entry(Kind::Resolver, name);
-        let mut parameters = BTreeMap::new();
+        let mut parameters = Parameters::new(name, plan.report.entry(Kind::Resolver, name));
         for option in options.iter().filter(|option| option.text("resolver_id") == resolver.text("id")) {
             let (parameter, value) = (option.text("Key"), option.text("Value"));
             if option.text("Type") != "password" {
-                parameters.insert(parameter.to_owned(), Secret::new(value));
+                parameters.set(parameter, value);
             } else if let Some(password) = key.decrypt_joined(value) {
-                parameters.insert(parameter.to_owned(), Secret::new(password.as_str()));
+                parameters.set(parameter, password.as_str());
             } else {
-                entry.mark_partial(format!("{parameter} cannot be decrypted"));
+                parameters.report_loss(Direction::MayReject, format!("{parameter} cannot be decrypted"));
             }
         }
-        if parameters.get("UIDTYPE").is_some_and(|kind| kind.expose().eq_ignore_ascii_case("objectGUID")) {
-            self.guid_resolvers.insert(name.to_owned());
+        self.id_attributes.insert(name.to_owned(), parameters.get("UIDTYPE").to_lowercase());
+        match resolver.text("rtype") {
+            "ldapresolver" => ldap::translate(&mut parameters),
+            "sqlresolver" => sql::translate(&mut parameters, database),
+            "passwdresolver" if parameters.get("fileName").is_empty() => {
+                parameters.set("fileName", parameters.get("filename").to_owned());
+            }
+            _ => {}
         }
-        if resolver.text("rtype") == "ldapresolver" {
-            translate_ldap(&mut parameters, entry);
-        }
-        plan.add_external_resolver(name, resolver.text("rtype"), parameters);
+        let values = parameters.values;
+        plan.add_external_resolver(name, resolver.text("rtype"), values);
     }
 
-    /// Converts a user ID. privacyIDEA formats an `objectGUID` in Windows GUID notation, whereas Tessera hex-encodes
-    /// the raw bytes in their stored order.
+    /// Converts a user ID. privacyIDEA formats binary IDs as UUIDs, in Windows byte order for `objectGUID`, whereas
+    /// Tessera hex-encodes the raw bytes in their stored order.
     pub(super) fn user_id(&self, resolver: &str, id: &str) -> String {
-        match uuid::Uuid::try_parse(id) {
-            Ok(guid) if self.guid_resolvers.contains(resolver) => {
-                data_encoding::HEXLOWER.encode(&guid.to_bytes_le())
-            }
+        match (uuid::Uuid::try_parse(id), self.id_attributes.get(resolver).map(String::as_str)) {
+            (Ok(guid), Some("objectguid")) => data_encoding::HEXLOWER.encode(&guid.to_bytes_le()),
+            (Ok(guid), Some("guid" | "ms-ds-consistencyguid")) => guid.simple().to_string(),
             _ => id.to_owned(),
         }
     }
 }
 
-fn translate_ldap(parameters: &mut BTreeMap<String, Secret>, entry: &mut Entry) {
-    let get = |key: &str| parameters.get(key).map_or("", Secret::expose);
-    if !matches!(get("AUTHTYPE"), "" | "Simple" | "Anonymous") {
-        entry.mark_partial(format!("Tessera uses a simple bind instead of {}", get("AUTHTYPE")));
+/// Returns the resolvers of a realm in the order in which the old server searches them.
+fn search_order(
+    links: &[&Row],
+    resolvers: &[Row],
+    breaks_ties_by_name: bool,
+    entry: &mut Entry,
+) -> Vec<String> {
+    let mut members = Vec::new();
+    for link in links {
+        let priority =
+            link.text("priority").parse().ok().filter(|number| *number != 0).unwrap_or(DEFAULT_PRIORITY);
+        let resolver = resolvers.iter().find(|resolver| resolver.text("id") == link.text("resolver_id"));
+        members.extend(resolver.map(|resolver| (priority, resolver.text("name"))));
     }
-    if !matches!(get("SCOPE"), "" | "SUBTREE") {
-        entry.mark_partial("Tessera searches the whole subtree and may find more users").weakens_security =
-            true;
+    members.sort_by_key(|&(priority, name)| (priority, breaks_ties_by_name.then_some(name)));
+    let names: Vec<String> = members.iter().map(|(_, name)| (*name).to_owned()).collect();
+    if !breaks_ties_by_name && !members.is_sorted_by(|one, next| one.0 < next.0) {
+        entry
+            .note(format!("some resolvers have the same priority; the search order is {}", names.join(", ")));
     }
-    if is_true(get("TLS_VERIFY")) && !get("TLS_CA_FILE").is_empty() {
-        entry.note(format!("the nodes must trust the CA in {}", get("TLS_CA_FILE")));
-    }
-    let logins: Vec<&str> = split_list(get("LOGINNAMEATTRIBUTE")).collect();
-    let tests: String = logins.iter().map(|attribute| format!("({attribute}=%s)")).collect();
-    let login_filter = if logins.len() > 1 { format!("(|{tests})") } else { tests };
-    let switch = |key: &str| if is_true(get(key)) { "True" } else { "False" }.to_owned();
-    let translated = [
-        ("LDAPFILTER", format!("(&{login_filter}{})", get("LDAPSEARCHFILTER"))),
-        ("LOGINNAMEATTRIBUTE", logins.first().copied().unwrap_or_default().to_owned()),
-        ("EnforceTLS", switch("START_TLS")),
-        ("only_trusted_certs", switch("TLS_VERIFY")),
-        ("NOREFERRALS", switch("NOREFERRALS")),
-    ];
-    parameters.extend(translated.map(|(key, value)| (key.to_owned(), Secret::new(value))));
-    parameters.entry("USERINFO".to_owned()).or_insert_with(|| "{}".into());
+    names
 }
 
 #[cfg(test)]
@@ -137,9 +161,12 @@ mod tests {
 
     #[test]
     fn only_object_guids_are_reordered() {
-        let directory = Directory { guid_resolvers: ["ad".to_owned()].into(), ..Directory::default() };
+        let attributes =
+            [("ad", "objectguid"), ("edirectory", "guid")].map(|(name, id)| (name.into(), id.into()));
+        let directory = Directory { id_attributes: attributes.into(), ..Directory::default() };
         let id = "da408041-ec84-4813-8775-050f1e2156dd";
         assert_eq!(directory.user_id("ad", id), "418040da84ec13488775050f1e2156dd");
+        assert_eq!(directory.user_id("edirectory", id), "da408041ec8448138775050f1e2156dd");
         assert_eq!(directory.user_id("openldap", id), id);
     }
 }
