@@ -175,6 +175,9 @@ impl Connectors {
                 // Return only a digest, so that the password hash itself never leaves this process.
                 Answer::Hash(SecretText::new(HEXLOWER.encode(&Sha256::digest(version.expose()))))
             }
+            Question::InspectPasswordHash { resolver, user_id } => {
+                Answer::HashInspected(self.resolver(resolver, keyring).await?.hash_problem(user_id).await?)
+            }
             Question::SearchUsers { resolver, terms } => {
                 Answer::Users(self.resolver(resolver, keyring).await?.search(terms).await?)
             }

@@ -29,6 +29,7 @@ pub(crate) use sql::SqlResolver;
 use tessera_core::account::AccountRestriction;
 use tessera_core::facts::{ResolverTest, SearchTerm};
 use tessera_core::group::Group;
+use tessera_core::hash_problem::HashProblem;
 use tessera_core::resolver_failure::FailureCause;
 use tessera_core::roster::Roster;
 use tessera_core::secret::SecretText;
@@ -115,6 +116,11 @@ pub trait UserIdResolver: fmt::Debug + Send + Sync {
         uid: &'a UserId,
         submitted: &'a SecretText,
     ) -> ResolverFuture<'a, PasswordVerdict>;
+
+    /// Explains why the user's password hash cannot be verified, for resolvers that verify hashes themselves.
+    fn hash_problem<'a>(&'a self, _uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {
+        Box::pin(async { Ok(None) })
+    }
 
     /// Returns a value that changes with the user's password: its hash or the time of the last change. Empty if
     /// neither is available.

@@ -10,6 +10,7 @@ use zeroize::Zeroizing;
 use crate::account::AccountRestriction;
 use crate::foreign_hash::ForeignHash;
 use crate::group::Group;
+use crate::hash_problem::{HashProblem, UnverifiablePasswords};
 use crate::message::ProviderRef;
 use crate::message::template::Content;
 use crate::record::{Channel, ResolverV1};
@@ -123,6 +124,7 @@ pub enum ResolverTest {
         rows: u64,
         /// A warning for administrators.
         problem: String,
+        unverifiable: UnverifiablePasswords,
     },
     /// The resolver returned a list of users, possibly truncated at its size limit.
     Users {
@@ -251,6 +253,11 @@ pub enum Question {
         resolver: ResolverRef,
         user_id: UserId,
     },
+    /// Asks whether the user's stored hash can be verified.
+    InspectPasswordHash {
+        resolver: ResolverRef,
+        user_id: UserId,
+    },
     /// Verifies an RSA PKCS #1 v1.5 signature with SHA-256 against any of the keys.
     VerifySignature {
         /// Public keys in PEM form.
@@ -360,6 +367,7 @@ pub enum Answer {
     Remote(RemoteReply),
     Roster(Arc<Roster>),
     Groups(Vec<Arc<Group>>),
+    HashInspected(Option<HashProblem>),
     ResolverTested(ResolverTest),
     ProviderTested(ProviderTest),
     /// The external service did not respond or is misconfigured. The message is meant for administrators.

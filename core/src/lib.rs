@@ -35,6 +35,7 @@ pub mod facts;
 pub mod fields;
 pub mod foreign_hash;
 pub mod group;
+pub mod hash_problem;
 pub mod import;
 pub mod login_origin;
 pub mod managed_users;

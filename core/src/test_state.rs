@@ -469,6 +469,7 @@ impl TestState {
                 Answer::Unavailable("no answer in time".to_owned())
             }
             Question::TestProvider { .. } => Answer::ProviderTested(successful_provider_test()),
+            Question::InspectPasswordHash { .. } => Answer::HashInspected(None),
             Question::PasswordCheckHealth { .. } => Answer::Loaded,
             Question::VerifySignature { .. } => Answer::Verdict(false),
             Question::GenerateSigningKey => Answer::SigningKey(SIGNING_KEY.into()),

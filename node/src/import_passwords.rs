@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use tessera_connectors::password::{check_database_password, has_scheme, hash_password, is_hash};
+use tessera_connectors::password::{
+    check_database_password, has_scheme, hash_password, is_hash, is_placeholder,
+};
 use tessera_core::decide::users::resolver::stored_users;
 use tessera_core::facts::Random;
 use tessera_core::managed_users::{ManagedUser, STORED_BYTES_MAX, TooManyUsers, serialize_users};
@@ -76,11 +78,6 @@ pub fn check_passwords(users: &[ManagedUser], is_plain: bool) -> Result<(), Pass
 #[must_use]
 pub fn has_password(user: &ManagedUser) -> bool {
     !is_placeholder(&user.password)
-}
-
-/// Returns true for the placeholders that mean "no password" or "stored elsewhere".
-fn is_placeholder(password: &str) -> bool {
-    matches!(password.trim_start_matches('!'), "" | "x" | "*" | "*LK*" | "*NP*" | "NP" | "LK")
 }
 
 impl Node {

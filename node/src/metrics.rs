@@ -189,6 +189,7 @@ impl NodeMetrics {
                 | Answer::PasswordCheckRefused(_)
                 | Answer::Loaded
                 | Answer::Hash(_)
+                | Answer::HashInspected(_)
                 | Answer::SigningKey(_)
                 | Answer::Yubico { .. }
                 | Answer::Remote(_)
@@ -232,6 +233,7 @@ const fn question_label(question: &Question) -> &'static str {
         Question::UserById { .. } => "user_by_id",
         Question::CheckPassword { .. } => "check_password",
         Question::PasswordCheckHealth { .. } => "password_check_health",
+        Question::InspectPasswordHash { .. } => "inspect_password_hash",
         Question::SearchUsers { .. } => "search_users",
         Question::UserGroups { .. } | Question::GroupIsReadable { .. } => "groups",
         Question::Roster { .. } => "list_users",

@@ -138,7 +138,9 @@ impl WhyArgs {
                 let mut value = value(&diagnosis, notes, password_problem, &networks);
                 if let Some(fields) = value.as_object_mut() {
                     fields.insert("former_factor".to_owned(), has_former_factor.into());
-                    for name in ["last_login_unknown", "failure", "application", "applications"] {
+                    for name in
+                        ["last_login_unknown", "hash_problem", "failure", "application", "applications"]
+                    {
                         fields.extend(result.get(name).map(|field| (name.to_owned(), field.clone())));
                     }
                 }
@@ -146,6 +148,9 @@ impl WhyArgs {
             }
             Format::Text => {
                 applications.lines(&diagnosis, notes).iter().for_each(|line| output::line(line));
+                if let Some(problem) = result.get("hash_problem").and_then(Value::as_str) {
+                    output::line(&format!("password logins, including the portal, will fail: {problem}"));
+                }
                 print(&diagnosis, notes, password_problem, &networks, applications.application.is_some());
                 if let Some(cause) = unknown.and_then(|unknown| unknown.get("message")?.as_str()) {
                     output::line(&format!("the last login is unknown: {cause}"));
@@ -275,6 +280,7 @@ fn summary(diagnosis: &Diagnosis, notes: LoginNotes<'_>) -> String {
         Reason::AccountExpired => "the account has expired in the directory",
         Reason::AccountLocked => "the account is locked in the directory; unlock it there",
         Reason::PasswordExpired => "the password has expired in the directory",
+        Reason::UnverifiablePassword => "the resolver has a password hash that cannot be verified",
         Reason::PasswordMustChange => "the password must be changed in the directory",
     };
     format!("{user_label} cannot log in: {why}")

@@ -99,11 +99,8 @@ pub(super) fn recognizes_extended(stored: &str) -> bool {
         && stored.strip_prefix(EXTENDED_MARKER).is_some_and(|rest| rest.bytes().all(crypt64::is_crypt64_char))
 }
 
-/// Hashes `password` with the rounds and salt at the start of `stored`, a hash in the extended format.
-pub(super) fn hash_extended_with_stored_params(
-    stored: &str,
-    password: &[u8],
-) -> Result<String, UnusableHash> {
+/// Returns the round count and the salt mask of a hash in the extended format.
+pub(super) fn parse_extended(stored: &str) -> Result<(u32, u64), UnusableHash> {
     let (rounds, salt) = (stored.get(1..5), stored.get(5..9));
     let rounds = rounds.and_then(decode_digits).ok_or(UnusableHash::Malformed)?;
     let exchange = salt.and_then(salt_mask).ok_or(UnusableHash::Malformed)?;
@@ -114,6 +111,15 @@ pub(super) fn hash_extended_with_stored_params(
     if rounds > ROUNDS_MAX {
         return Err(UnusableHash::TooManyRounds);
     }
+    Ok((rounds, exchange))
+}
+
+/// Hashes `password` with the rounds and salt at the start of `stored`, a hash in the extended format.
+pub(super) fn hash_extended_with_stored_params(
+    stored: &str,
+    password: &[u8],
+) -> Result<String, UnusableHash> {
+    let (rounds, exchange) = parse_extended(stored)?;
     let mut chunks = password.chunks(PASSWORD_CHARACTERS);
     let first = key_from_password(chunks.next().unwrap_or_default());
     let key = chunks.fold(first, |key, chunk| encrypt(key, &key_schedule(key), 0) ^ key_from_password(chunk));

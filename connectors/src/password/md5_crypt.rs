@@ -11,9 +11,14 @@ const CHECKSUM_LENGTH: usize = 22;
 const ROUNDS: u32 = 1000;
 const DIGEST_ORDER: [&[usize]; 6] = [&[0, 6, 12], &[1, 7, 13], &[2, 8, 14], &[3, 9, 15], &[4, 10, 5], &[11]];
 
+/// Returns the salt.
+pub(super) fn parse(rest: &str) -> Result<&str, UnusableHash> {
+    Ok(split_salt(rest, SALT_MAX, CHECKSUM_LENGTH)?.0)
+}
+
 /// Hashes `password` with the salt from `rest`, the part of a stored hash after the marker.
 pub(super) fn hash_with_stored_params(rest: &str, password: &[u8]) -> Result<String, UnusableHash> {
-    let (salt, _) = split_salt(rest, SALT_MAX, CHECKSUM_LENGTH)?;
+    let salt = parse(rest)?;
     let mut digest = first_digest(password, salt.as_bytes());
     for round in 0..ROUNDS {
         let mut hasher = Md5::new();

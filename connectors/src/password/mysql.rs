@@ -3,9 +3,7 @@
 use data_encoding::HEXUPPER;
 use sha1::{Digest, Sha1};
 
-fn is_hex(text: &str, length: usize) -> bool {
-    text.len() == length && text.bytes().all(|byte| byte.is_ascii_hexdigit())
-}
+use super::is_hex;
 
 pub(super) fn recognizes(stored: &str) -> bool {
     stored.strip_prefix('*').is_some_and(|rest| is_hex(rest, 40)) || is_hex(stored, 16)

@@ -1,40 +1,52 @@
-//! phpass portable hashes (`$P$`, `$H$`): iterated MD5, as used by WordPress and phpBB.
+//! phpass portable hashes: iterated MD5 in WordPress (`$P$`) and phpBB (`$H$`), and SHA-512 in Drupal (`$S$`).
 
 use md5::{Digest, Md5};
+use sha2::Sha512;
 
 use super::{UnusableHash, crypt64};
 
-const MARKERS: [&str; 2] = ["$P$", "$H$"];
-const SALT_LENGTH: usize = 8;
-const CHECKSUM_LENGTH: usize = 22;
+const DRUPAL_MARKER: &str = "$S$";
+const MARKERS: [&str; 3] = ["$P$", "$H$", DRUPAL_MARKER];
+/// The marker, the exponent and eight characters of salt.
+const SETTINGS_LENGTH: usize = 12;
+const LENGTH: usize = 34;
+/// Drupal truncates its hashes.
+const DRUPAL_LENGTH: usize = 55;
 /// Allowed values for log2 of the round count. The maximum, 2^20 rounds, roughly matches the other schemes' limit.
 const EXPONENTS: std::ops::RangeInclusive<u8> = 7..=20;
-const DIGEST_ORDER: [&[usize]; 6] = [&[2, 1, 0], &[5, 4, 3], &[8, 7, 6], &[11, 10, 9], &[14, 13, 12], &[15]];
 
 pub(super) fn recognizes(stored: &str) -> bool {
     MARKERS.iter().any(|marker| stored.starts_with(marker))
 }
 
+/// Returns the round count and the salt.
+pub(super) fn parse(stored: &str) -> Result<(u32, &str), UnusableHash> {
+    let length = if stored.starts_with(DRUPAL_MARKER) { DRUPAL_LENGTH } else { LENGTH };
+    let salt = stored.get(4..SETTINGS_LENGTH).filter(|_| stored.len() == length);
+    match stored.as_bytes().get(3).copied().and_then(crypt64::value).zip(salt) {
+        Some((exponent, salt)) if EXPONENTS.contains(&exponent) => Ok((1 << exponent, salt)),
+        Some((exponent, _)) if exponent > *EXPONENTS.end() => Err(UnusableHash::TooManyRounds),
+        Some(_) | None => Err(UnusableHash::Malformed),
+    }
+}
+
 /// Hashes `password` with the rounds and salt of `stored`.
 pub(super) fn hash_with_stored_params(stored: &str, password: &[u8]) -> Result<String, UnusableHash> {
-    let settings = stored.get(..3 + 1 + SALT_LENGTH).ok_or(UnusableHash::Malformed)?;
-    let salt = settings.get(4..).ok_or(UnusableHash::Malformed)?;
-    if stored.len() != settings.len() + CHECKSUM_LENGTH {
-        return Err(UnusableHash::Malformed);
+    let (rounds, salt) = parse(stored)?;
+    let compute = if stored.starts_with(DRUPAL_MARKER) { iterate::<Sha512> } else { iterate::<Md5> };
+    let mut text = stored.get(..SETTINGS_LENGTH).unwrap_or_default().to_owned();
+    for bytes in compute(rounds, salt, password).chunks(3) {
+        let group = bytes.iter().rev().fold(0, |group, byte| (group << 8) | u64::from(*byte));
+        crypt64::push_little_endian(&mut text, group, bytes.len() + 1);
     }
-    let exponent =
-        settings.as_bytes().get(3).copied().and_then(crypt64::value).ok_or(UnusableHash::Malformed)?;
-    if exponent < *EXPONENTS.start() {
-        return Err(UnusableHash::Malformed);
-    }
-    if exponent > *EXPONENTS.end() {
-        return Err(UnusableHash::TooManyRounds);
-    }
-    let mut digest = Md5::new().chain_update(salt).chain_update(password).finalize();
-    for _ in 0..1_u32 << exponent {
-        digest = Md5::new().chain_update(digest).chain_update(password).finalize();
-    }
-    let mut text = settings.to_owned();
-    crypt64::push_permuted(&mut text, &digest, &DIGEST_ORDER);
+    text.truncate(stored.len());
     Ok(text)
+}
+
+fn iterate<D: Digest>(rounds: u32, salt: &str, password: &[u8]) -> Vec<u8> {
+    let mut digest = D::new().chain_update(salt).chain_update(password).finalize();
+    for _ in 0..rounds {
+        digest = D::new().chain_update(digest).chain_update(password).finalize();
+    }
+    digest.to_vec()
 }

@@ -8,7 +8,7 @@ pub(super) const MARKER_256: &str = "$5$";
 pub(super) const MARKER_512: &str = "$6$";
 
 const SALT_MAX: usize = 16;
-const CHECKSUM_LENGTH_256: usize = 43;
+pub(super) const CHECKSUM_LENGTH_256: usize = 43;
 pub(super) const CHECKSUM_LENGTH_512: usize = 86;
 const ROUNDS_PREFIX: &str = "rounds=";
 
@@ -66,7 +66,7 @@ pub(super) fn sha512_with_stored_params(rest: &str, password: &[u8]) -> Result<S
 }
 
 /// Parses the round count and salt. Like glibc and passlib, rejects a count below 1000 as malformed.
-fn parse(rest: &str, checksum_length: usize) -> Result<(Params, &str), UnusableHash> {
+pub(super) fn parse(rest: &str, checksum_length: usize) -> Result<(Params, &str), UnusableHash> {
     let (params, rest) = match rest.strip_prefix(ROUNDS_PREFIX) {
         None => (Params::default(), rest),
         Some(rest) => {

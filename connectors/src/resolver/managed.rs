@@ -4,13 +4,14 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::hash_problem::HashProblem;
 use tessera_core::managed_users::{ManagedUser, USERS};
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
 
 use super::definition::{Definition, DefinitionError};
 use super::{ResolverError, ResolverFuture, UserIdResolver, matches_term, status_from_hash};
-use crate::password::{PasswordVerdict, UnusableHash, check_database_password};
+use crate::password::{HashSource, HashSurvey, PasswordVerdict, check_in_background, find_problem};
 
 pub(crate) struct ManagedResolver {
     users: Arc<[ManagedUser]>,
@@ -66,18 +67,14 @@ impl UserIdResolver for ManagedResolver {
         submitted: &'a SecretText,
     ) -> ResolverFuture<'a, PasswordVerdict> {
         Box::pin(async move {
-            let Some(index) = self.by_id.get(uid.as_str()).copied() else {
-                return Ok(PasswordVerdict::Mismatch);
-            };
-            let (users, submitted) = (self.users.clone(), submitted.clone());
-            let verify_task = tokio::task::spawn_blocking(move || match users.get(index) {
-                Some(user) if !user.password.is_empty() => {
-                    check_database_password(&user.password, submitted.expose().as_bytes())
-                }
-                Some(_) | None => PasswordVerdict::Mismatch,
-            });
-            Ok(verify_task.await.unwrap_or(PasswordVerdict::Unusable(UnusableHash::Malformed)))
+            Ok(check_in_background(self.password_version(uid).await?, submitted.clone()).await)
         })
+    }
+
+    fn hash_problem<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {
+        Box::pin(
+            async move { Ok(find_problem(HashSource::Database, self.password_version(uid).await?.expose())) },
+        )
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
@@ -96,6 +93,10 @@ impl UserIdResolver for ManagedResolver {
     }
 
     fn test(&self) -> ResolverFuture<'_, ResolverTest> {
-        Box::pin(async move { Ok(ResolverTest::RowCount(self.users.len().try_into().unwrap_or(u64::MAX))) })
+        Box::pin(async move {
+            let hashes = self.users.iter().map(|user| (user.username.as_str(), user.password.as_str()));
+            let rows = self.users.len().try_into().unwrap_or(u64::MAX);
+            Ok(HashSurvey::new(HashSource::Database, hashes).into_test(rows, Vec::new()))
+        })
     }
 }

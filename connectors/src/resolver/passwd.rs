@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::hash_problem::HashProblem;
 use tessera_core::resolver_failure::FailureCause;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
@@ -25,7 +26,7 @@ pub use self::file::{FILE_BYTES_MAX, LoadError};
 use self::table::{SkippedLines, Table};
 use super::definition::file_path;
 use super::{ResolverError, ResolverFuture, UserIdResolver};
-use crate::password::{PasswordVerdict, check_password};
+use crate::password::{HashSource, HashSurvey, PasswordVerdict, check_password, find_problem};
 
 /// Minimum interval between checks for file changes. Lookups in between make no system calls.
 pub const FILE_CHECK_INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
@@ -169,6 +170,12 @@ impl UserIdResolver for PasswdResolver {
         })
     }
 
+    fn hash_problem<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {
+        Box::pin(
+            async move { Ok(find_problem(HashSource::File, self.password_version(uid).await?.expose())) },
+        )
+    }
+
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {
         Box::pin(async move {
             let stored = self.table().await?.password_hash(uid.as_str());
@@ -208,11 +215,10 @@ impl UserIdResolver for PasswdResolver {
                     table.ambiguous_logins()
                 ));
             }
-            Ok(if problems.is_empty() {
-                ResolverTest::RowCount(rows)
-            } else {
-                ResolverTest::RowsWithWarning { rows, problem: problems.join("; ") }
+            self.run_blocking(move || {
+                HashSurvey::new(HashSource::File, table.password_hashes()).into_test(rows, problems)
             })
+            .await
         })
     }
 }

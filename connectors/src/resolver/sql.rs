@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use futures::TryFutureExt as _;
 use tessera_core::facts::{ResolverTest, SearchTerm};
+use tessera_core::hash_problem::HashProblem;
 use tessera_core::resolver_failure::ResolverFailure;
 use tessera_core::secret::SecretText;
 use tessera_core::user::{UserEntry, UserId};
@@ -25,7 +26,7 @@ use self::queries::{LIST_ROWS_MAX, Row, Table};
 use super::definition::Definition;
 use super::{ResolverError, ResolverFuture, UserIdResolver};
 use crate::backoff::Backoff;
-use crate::password::{PasswordVerdict, UnusableHash, check_database_password};
+use crate::password::{HashSource, HashSurvey, PasswordVerdict, check_in_background, find_problem};
 
 /// Looks up users on demand, without keeping a copy of the table.
 #[derive(Debug)]
@@ -105,10 +106,7 @@ impl SqlResolver {
         password: &SecretText,
     ) -> Result<PasswordVerdict, DatabaseError> {
         let Some(hash) = self.password_hash(uid).await? else { return Ok(PasswordVerdict::Mismatch) };
-        let password = password.clone();
-        let verify_task =
-            tokio::task::spawn_blocking(move || check_database_password(&hash, password.expose().as_bytes()));
-        let verdict = verify_task.await.unwrap_or(PasswordVerdict::Unusable(UnusableHash::Malformed));
+        let verdict = check_in_background(SecretText::new(hash), password.clone()).await;
         if let PasswordVerdict::Unusable(reason) = verdict {
             tracing::warn!(
                 resolver.name = %self.database.config.name,
@@ -144,10 +142,29 @@ impl SqlResolver {
         let count = rows.into_iter().flatten().flatten().next().and_then(|text| text.parse().ok());
         let rows = count
             .ok_or_else(|| DatabaseError::Unusable(ResolverFailure::other("failed to count the users")))?;
-        Ok(match table.missing_columns.as_str() {
-            "" => ResolverTest::RowCount(rows),
-            problem => ResolverTest::RowsWithWarning { rows, problem: problem.to_owned() },
-        })
+        let mut warnings = Vec::new();
+        if !table.missing_columns.is_empty() {
+            warnings.push(table.missing_columns.clone());
+        }
+        let survey = self.survey_hashes(&table, &mut warnings).await.unwrap_or_else(|cause| {
+            warnings.push(format!("failed to inspect the password hashes: {cause}"));
+            HashSurvey::default()
+        });
+        Ok(survey.into_test(rows, warnings))
+    }
+
+    async fn survey_hashes(&self, table: &Table, warnings: &mut Vec<String>) -> Result<HashSurvey, String> {
+        let Some(statement) = table.select_all_passwords() else { return Ok(HashSurvey::default()) };
+        let result = self.database.query_ignoring_backoff(|_| statement.clone()).await;
+        let (_, rows) = result.map_err(|error| error.to_string())?;
+        if rows.len() == LIST_ROWS_MAX {
+            warnings.push(format!("only {LIST_ROWS_MAX} password hashes were inspected"));
+        }
+        let task = tokio::task::spawn_blocking(move || {
+            let users = rows.iter().filter_map(|row| row.first()?.as_deref().zip(row.get(1)?.as_deref()));
+            HashSurvey::new(HashSource::Database, users)
+        });
+        task.await.map_err(|error| error.to_string())
     }
 
     /// Boxes an operation and reports its failure as [`ResolverError::Unavailable`].
@@ -178,6 +195,12 @@ impl UserIdResolver for SqlResolver {
         submitted: &'a SecretText,
     ) -> ResolverFuture<'a, PasswordVerdict> {
         self.run(self.verify_password(uid, submitted))
+    }
+
+    fn hash_problem<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, Option<HashProblem>> {
+        Box::pin(
+            async move { Ok(find_problem(HashSource::Database, self.password_version(uid).await?.expose())) },
+        )
     }
 
     fn password_version<'a>(&'a self, uid: &'a UserId) -> ResolverFuture<'a, SecretText> {

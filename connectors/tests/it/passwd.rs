@@ -146,7 +146,7 @@ async fn searches_follow_the_matching_rules() {
 async fn last_line_wins_and_shared_login_is_ambiguous() {
     let (_dir, resolver) = resolver("a:x:1:1:first\nb:x:2:1:\na:x:3:1:again\nc:x:2:1:other login\n");
     assert_eq!(resolver.find_by_login("a").await.unwrap().len(), 2);
-    let ResolverTest::RowsWithWarning { rows: 3, problem } = resolver.test().await.unwrap() else {
+    let ResolverTest::RowsWithWarning { rows: 3, problem, .. } = resolver.test().await.unwrap() else {
         panic!("expected a partial result")
     };
     assert!(problem.ends_with("(these users cannot log in): 1"), "{problem}");
@@ -160,7 +160,7 @@ async fn invalid_lines_are_skipped() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("users"), b"bad\nb\xffd:x:1:1:\n:x:2:1:\nc:x::1:\ngood:x:4:1:\n").unwrap();
     let resolver = PasswdResolver::open(&config(&dir)).unwrap();
-    let ResolverTest::RowsWithWarning { rows: 1, problem } = resolver.test().await.unwrap() else {
+    let ResolverTest::RowsWithWarning { rows: 1, problem, .. } = resolver.test().await.unwrap() else {
         panic!("the invalid lines were not reported");
     };
     assert_eq!(problem, "invalid lines: 4, starting at line 1 (fewer than five fields)");

@@ -11,6 +11,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use sqlx::ConnectOptions as _;
 use tessera_core::facts::{Answer, Question, ResolverTest};
+use tessera_core::hash_problem::UnverifiablePasswords;
 use tessera_core::record::ResolverKind;
 use tessera_test_ports::free_ports;
 use tokio::time::Instant;
@@ -43,6 +44,15 @@ INSERT INTO "Users" VALUES
     (8, 'gone', '$6$saltsalt$qFmFH.bQmmtXzyBY0s9v7Oicd2z4XSIecDzlB5KiA2/jctKu9YterLp8wwnSq.qc.eoxqOmSuNp2xS0ktL3nh/',
         NULL, NULL, NULL, NULL, 0);
 "#;
+
+fn expected_test_result() -> Answer {
+    Answer::ResolverTested(ResolverTest::RowsWithWarning {
+        rows: 7,
+        problem: "the password of dave cannot be verified: unsupported hash scheme (unknown format)"
+            .to_owned(),
+        unverifiable: UnverifiablePasswords { count: 1, logins: vec!["dave".to_owned()] },
+    })
+}
 
 /// Builds a resolver for the `Users` table, with the given parameter overrides.
 pub(crate) fn sql_resolver(driver: &str, port: u16, overrides: Pairs<'_>) -> TestResolver {
@@ -134,7 +144,7 @@ async fn check_users(resolver: &TestResolver, name: &str) {
         assert_eq!(resolver.accepts_id(id, "password").await, Ok(false), "{name}: {id:?}");
     }
     check_searches(resolver, name).await;
-    assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::RowCount(7)), "{name}");
+    assert_eq!(resolver.test().await, expected_test_result(), "{name}");
 }
 
 async fn check_searches(resolver: &TestResolver, name: &str) {
@@ -341,7 +351,7 @@ async fn check_locked_table(clock: &Clock, driver: &str, server: &SqlServer) {
     assert!(problem.contains("will be retried in"), "{problem}");
     drop(input);
     tool.wait().unwrap();
-    assert_eq!(resolver.test().await, Answer::ResolverTested(ResolverTest::RowCount(7)));
+    assert_eq!(resolver.test().await, expected_test_result());
     assert!(resolver.by_login("alice").await.unwrap().is_some());
 }
 
@@ -427,7 +437,7 @@ async fn resolves_sqlite_users() {
     let map = r#"{"userid": "id", "username": "login", "email": "e-mail"}"#;
     let incomplete = sql_resolver("sqlite", 0, &[db_params, &[("Map", map)]].concat());
     assert_eq!(incomplete.by_login("alice").await.unwrap().unwrap().attributes.get("email"), None);
-    let Answer::ResolverTested(ResolverTest::RowsWithWarning { rows, problem }) = incomplete.test().await
+    let Answer::ResolverTested(ResolverTest::RowsWithWarning { rows, problem, .. }) = incomplete.test().await
     else {
         panic!("expected a partial result")
     };
@@ -502,7 +512,7 @@ async fn tls_failure_falls_back_to_plaintext_with_a_warning() {
     let (log, _guard) = Log::capture();
     let tls_preferred = sql_resolver("mysql", server.port, &[]);
     assert!(tls_preferred.by_login("alice").await.unwrap().is_some());
-    assert_eq!(tls_preferred.test().await, Answer::ResolverTested(ResolverTest::RowCount(7)));
+    assert_eq!(tls_preferred.test().await, expected_test_result());
     assert_eq!(log.lines_containing("without encryption").len(), 1);
     let tls_required = sql_resolver("mysql", server.port, &[("conParams", "sslmode=require")]);
     assert!(tls_required.by_login("alice").await.unwrap_err().contains("TLS"));

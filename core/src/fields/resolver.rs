@@ -195,8 +195,11 @@ const SQL: &[Field] = &[
             "Missing columns are skipped. The `password` column is only needed if policies check \
              passwords, and is never shown or searched. It may hold these hashes: sha512-crypt, \
              sha256-crypt, sha1-crypt, md5-crypt, bcrypt, `bcrypt-sha256`, phpass, WordPress's `$wp$2y$`, \
-             `{SSHA}`, `{SHA}`, `{SMD5}`, `{MD5}`, `{CRYPT}`, `{PKCS5S2}`, MySQL's `PASSWORD()`, DES and \
-             BSDi crypt. A salt must be part of the hash. Other schemes never match. To reject disabled \
+             Drupal's `$S$`, Argon2, passlib's PBKDF2, `{SSHA}`, `{SSHA256}`, `{SSHA512}`, `{SMD5}` and their \
+             unsalted forms, `{CRYPT}`, `{PKCS5S2}`, hex SHA-256, MySQL's `PASSWORD()`, DES and BSDi crypt. \
+             The version prefix of ownCloud and Nextcloud is ignored. A salt must be part of the hash. The \
+             limits are about a million rounds, bcrypt cost 15, and 128 MiB for Argon2. Other hashes never \
+             match, and the resolver test names them. To reject disabled \
              accounts, map `account_enabled` or `account_disabled` to an existing column with true/false, \
              yes/no or 1/0. NULL means false, and any other value disables the account.",
         ),

@@ -284,6 +284,11 @@ impl Table {
         Some(Zeroizing::new(user.cryptpass.to_string()))
     }
 
+    /// Returns each user's login and hash.
+    pub(super) fn password_hashes(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.users.iter().map(|user| (&*user.login, &*user.cryptpass))
+    }
+
     /// Returns the matching users. Their entries are not cached, so listing a large file does not retain memory.
     pub(super) fn search(&self, terms: &[SearchTerm]) -> Vec<Arc<UserEntry>> {
         let conditions: Vec<Vec<Criterion>> = terms.iter().map(Criterion::alternatives).collect();

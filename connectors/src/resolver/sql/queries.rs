@@ -132,6 +132,14 @@ impl Table {
         Some(self.select_by(&columns.join(", "), &self.user_id, id.as_str()))
     }
 
+    /// Selects the logins and password hashes. Returns `None` if the table has no password column.
+    pub(super) fn select_all_passwords(&self) -> Option<Statement> {
+        let columns =
+            [&self.username, self.password.as_ref()?].map(|column| self.dialect.cast_to_text(&column.name));
+        let sql = format!("SELECT {} FROM {} LIMIT {LIST_ROWS_MAX}", columns.join(", "), self.source);
+        Some(Statement { sql, values: Vec::new() })
+    }
+
     pub(super) fn count(&self) -> Statement {
         let sql = format!("SELECT {} FROM {}", self.dialect.cast_to_text("COUNT(*)"), self.source);
         Statement { sql, values: Vec::new() }

@@ -2,6 +2,7 @@
 //!
 //! A [dry run](super::dry_run) decides. This module names its outcome and adds the state of each token.
 
+mod password;
 mod reason;
 
 use std::net::IpAddr;
@@ -10,7 +11,6 @@ pub use self::reason::DiagnosisReason;
 use super::dry_run::overview::visible_applications;
 use super::dry_run::{Client, DryRun, Outcome, Rejection, Report};
 use super::token_ownership::Enrollment;
-use crate::account::AccountRestriction;
 use crate::audit::account::Accounts;
 use crate::audit::reason::FailureReason;
 use crate::audit::search::Filter;
@@ -28,6 +28,7 @@ use crate::decide::tokens::verify_enrollment::is_unverified;
 use crate::decide::usage::limits::{UnusableReason, UsageContext, find_unusable_reason};
 use crate::decide::usage::lockout::Lock;
 use crate::decision::{Refusal, Stop};
+use crate::hash_problem::HashProblem;
 use crate::policy::catalogue::admin;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
@@ -62,6 +63,7 @@ pub struct Diagnosis {
     /// The reason why the directory rejects the user's password. Reported even if the user's logins do not require
     /// the password.
     pub password_problem: Option<DiagnosisReason>,
+    pub hash_problem: Option<HashProblem>,
     /// The settings and policy actions that let this user log in despite being unknown or having no token.
     pub rules: Vec<&'static str>,
     /// Whether the user still needs a second factor because of a token that they no longer have here.
@@ -115,7 +117,7 @@ impl Request for DiagnoseApplications {
         } else {
             None
         };
-        let outcomes = match (&report.application, report.outcome, &report.user) {
+        let mut outcomes = match (&report.application, report.outcome, &report.user) {
             (Some(name), outcome, _) => vec![(name.clone(), outcome)],
             (None, Outcome::Rejected(Rejection::Error(refusal)), _) if report.rules.is_empty() => {
                 return Err(refusal.into());
@@ -126,6 +128,11 @@ impl Request for DiagnoseApplications {
                 .collect(),
             (None, ..) => Vec::new(),
         };
+        if diagnosis.hash_problem.is_some() {
+            for (_, outcome) in &mut outcomes {
+                password::reject_password_login(outcome);
+            }
+        }
         Ok(ApplicationDiagnosis { diagnosis, application: report.application, failure, outcomes })
     }
 }
@@ -201,6 +208,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
             _ => DiagnosisReason::UnknownUser,
         },
         password_problem: None,
+        hash_problem: None,
         rules: report.rules.iter().map(|rule| rule.name()).collect(),
         tokens: Vec::new(),
         has_former_factor: false,
@@ -213,7 +221,8 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
     user.record_in(&mut cx.audit);
     found.protection = protection_status(cx, user, client);
     found.tokens = diagnose_tokens(cx, report, user, &found.protection);
-    found.password_problem = find_password_problem(user);
+    let password = password::inspect(cx, user, report)?;
+    (found.password_problem, found.hash_problem) = (password.problem, password.hash_problem);
     found.uses_token_pin = find_pin_mode(cx, user)? == OtpPinMode::TokenPin;
     found.has_former_factor = Enrollment::load(cx, user)?.has_former_factor;
     found.accounts = Accounts::new(user.owners());
@@ -224,7 +233,7 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
     };
     found.reason = match &report.outcome {
         Outcome::Forwarded if report.rules.is_empty() => DiagnosisReason::Forwarded,
-        Outcome::Accepted(_) | Outcome::Forwarded => of_tokens,
+        Outcome::Accepted(_) | Outcome::Forwarded => password.overriding_reason.unwrap_or(of_tokens),
         Outcome::Unknown(cause) if cause.is_outage() => DiagnosisReason::ResolverUnavailable,
         Outcome::Rejected(Rejection::Error(_)) if !report.rules.is_empty() => of_tokens,
         Outcome::Unknown(_) | Outcome::Rejected(Rejection::Error(_)) => DiagnosisReason::UserForbidden,
@@ -236,18 +245,6 @@ fn describe(cx: &mut Context<'_>, report: &Report, client: Option<IpAddr>) -> Re
         },
     };
     Ok(found)
-}
-
-fn find_password_problem(user: &KnownUser) -> Option<DiagnosisReason> {
-    match user.entry.account.restriction? {
-        AccountRestriction::Locked => Some(DiagnosisReason::AccountLocked),
-        AccountRestriction::PasswordExpired => Some(DiagnosisReason::PasswordExpired),
-        AccountRestriction::PasswordMustChange => Some(DiagnosisReason::PasswordMustChange),
-        AccountRestriction::Disabled
-        | AccountRestriction::Expired
-        | AccountRestriction::LogonHours
-        | AccountRestriction::Workstation => None,
-    }
 }
 
 fn find_pin_mode(cx: &mut Context<'_>, user: &KnownUser) -> Result<OtpPinMode, Stop> {

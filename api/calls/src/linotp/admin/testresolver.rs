@@ -25,6 +25,10 @@ struct ResolverTestReport {
     /// Present if the test failed.
     cause: String,
     note: String,
+    /// The number of users whose password hash cannot be verified, if there are any. `err_string` names the schemes.
+    unverifiable_passwords: u64,
+    /// The logins of up to 1,000 of those users.
+    unverifiable_logins: Vec<String>,
 }
 
 pub(crate) const TESTRESOLVER: Doc =
@@ -81,7 +85,13 @@ fn render(outcome: TestResolverReply) -> Value {
         (_, Ok(ResolverTest::RowCount(rows))) => {
             json!({ "result": true, "desc": { "rows": rows, "err_string": "" } })
         }
-        (_, Ok(ResolverTest::RowsWithWarning { rows, problem })) => {
+        (_, Ok(ResolverTest::RowsWithWarning { rows, problem, unverifiable })) if unverifiable.count > 0 => {
+            json!({
+                "result": true, "desc": { "rows": rows, "err_string": problem },
+                "unverifiable_passwords": unverifiable.count, "unverifiable_logins": unverifiable.logins,
+            })
+        }
+        (_, Ok(ResolverTest::RowsWithWarning { rows, problem, .. })) => {
             json!({ "result": true, "desc": { "rows": rows, "err_string": problem } })
         }
         (
@@ -137,7 +147,11 @@ mod tests {
             ),
             (
                 ResolverKind::Sql,
-                Ok(ResolverTest::RowsWithWarning { rows: 3, problem: "no mail".to_owned() }),
+                Ok(ResolverTest::RowsWithWarning {
+                    rows: 3,
+                    problem: "no mail".to_owned(),
+                    unverifiable: tessera_core::hash_problem::UnverifiablePasswords::default(),
+                }),
                 json!({"result": true, "desc": {"rows": 3, "err_string": "no mail"}}),
             ),
             (

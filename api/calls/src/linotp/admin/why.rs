@@ -26,15 +26,19 @@ struct LoginDiagnosisResponse {
     /// `locked`, `used_up`, `expired`, `not_yet_valid`, `disabled`, `unconfirmed`,
     /// `unconnected`, `token_forbidden`, `out_of_scope`, `damaged`, `no_token`,
     /// `user_forbidden`, `source_blocked`, `forwarded`, `unknown_user`, `ambiguous_user`, `silent_store`,
-    /// `account_disabled`, `account_expired`, `account_locked`, `password_expired` or `password_must_change`.
+    /// `account_disabled`, `account_expired`, `account_locked`, `password_expired`, `password_must_change` or
+    /// `unverifiable_password`.
     reason: &'static str,
     /// The code that the audit log would show for the rejection, such as `not_in_group`.
     #[serde(skip_serializing_if = "Option::is_none")]
     failure: Option<&'static str>,
-    /// Why the directory rejects the user's password: `account_locked`, `password_expired` or
-    /// `password_must_change`. This is reported even if logins do not require the password.
+    /// Why the directory rejects the user's password: `account_locked`, `password_expired`,
+    /// `password_must_change` or `unverifiable_password`. This is reported even if logins do not require the password.
     #[serde(skip_serializing_if = "Option::is_none")]
     password_problem: Option<&'static str>,
+    /// Why the user's password hash cannot be verified, with the name of its scheme.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hash_problem: Option<String>,
     /// True if the user has had a token that no one removed on purpose, and so still needs a second factor.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_factor: Option<bool>,
@@ -134,6 +138,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         realm,
         reason,
         password_problem,
+        hash_problem,
         has_former_factor,
         rules,
         tokens,
@@ -151,6 +156,7 @@ pub(crate) async fn why(call: Call) -> Result<Reply, Failure> {
         failure: found.failure.map(FailureReason::code),
         former_factor: has_former_factor.then_some(true),
         password_problem: password_problem.map(DiagnosisReason::name),
+        hash_problem: hash_problem.as_ref().map(ToString::to_string),
         user: login,
         realm: realm.map(|realm| realm.to_string()),
         rules,

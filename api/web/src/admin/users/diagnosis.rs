@@ -83,6 +83,7 @@ impl UserPage<'_> {
             | DiagnosisReason::AccountLocked
             | DiagnosisReason::PasswordExpired
             | DiagnosisReason::PasswordMustChange
+            | DiagnosisReason::UnverifiablePassword
             | DiagnosisReason::ResolverUnavailable => (
                 Tone::Error,
                 say!(language, "{user_name} cannot log in", "{user_name} kann sich nicht anmelden"),
@@ -202,6 +203,10 @@ impl UserPage<'_> {
             DiagnosisReason::PasswordExpired => {
                 ("The directory password has expired.", "Das Verzeichnispasswort ist abgelaufen.")
             }
+            DiagnosisReason::UnverifiablePassword => (
+                "The resolver has a password hash that cannot be verified.",
+                "Der Passwort-Hash im Resolver kann nicht geprüft werden.",
+            ),
             DiagnosisReason::PasswordMustChange => {
                 ("The directory password must be changed.", "Das Verzeichnispasswort muss geändert werden.")
             }
@@ -289,7 +294,7 @@ impl UserPage<'_> {
                 }
                 DiagnosisReason::OutOfScope | DiagnosisReason::UnknownUser | DiagnosisReason::AmbiguousUser | DiagnosisReason::ResolverUnavailable => {}
                 DiagnosisReason::AccountDisabled | DiagnosisReason::AccountExpired | DiagnosisReason::SourceBlocked => {}
-                DiagnosisReason::AccountLocked | DiagnosisReason::PasswordExpired | DiagnosisReason::PasswordMustChange => {}
+                DiagnosisReason::AccountLocked | DiagnosisReason::PasswordExpired | DiagnosisReason::PasswordMustChange | DiagnosisReason::UnverifiablePassword => {}
             }
         }
     }

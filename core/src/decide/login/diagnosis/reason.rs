@@ -43,6 +43,8 @@ pub enum DiagnosisReason {
     AccountLocked,
     PasswordExpired,
     PasswordMustChange,
+    /// The resolver's hash is unsupported, malformed or too expensive.
+    UnverifiablePassword,
 }
 
 macro_rules! reason_names {
@@ -85,6 +87,7 @@ reason_names! {
     AccountLocked = "account_locked",
     PasswordExpired = "password_expired",
     PasswordMustChange = "password_must_change",
+    UnverifiablePassword = "unverifiable_password",
 }
 
 impl From<UnusableReason> for DiagnosisReason {

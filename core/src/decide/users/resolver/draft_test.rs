@@ -109,7 +109,7 @@ fn sample_users(
 ) -> Result<UserSample, Stop> {
     let (user_count, problem) = match result {
         ResolverTest::RowCount(rows) => (rows, String::new()),
-        ResolverTest::RowsWithWarning { rows, problem } => (rows, problem),
+        ResolverTest::RowsWithWarning { rows, problem, .. } => (rows, problem),
         ResolverTest::Users { uids, problem, .. } => (to_u64(uids.len()), problem),
     };
     cx.acquire_permit(LongList::Users, None)?;

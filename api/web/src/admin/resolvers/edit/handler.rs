@@ -160,8 +160,8 @@ async fn count_users(call: &Call, view: &ResolverView) -> Result<Option<u64>, Fa
     let test_result =
         call.run_as_action("admin/testresolver", TestResolver { name: Some(view.name.clone()) }).await?;
     Ok(match test_result.outcome {
-        Ok(ResolverTest::RowCount(rows)) => Some(rows),
-        Ok(ResolverTest::RowsWithWarning { .. } | ResolverTest::Users { .. }) | Err(_) => None,
+        Ok(ResolverTest::RowCount(rows) | ResolverTest::RowsWithWarning { rows, .. }) => Some(rows),
+        Ok(ResolverTest::Users { .. }) | Err(_) => None,
     })
 }
 
