@@ -118,7 +118,7 @@ pub use radius::{
     DroppedPacket, RadiusClient, RadiusClientChange, RadiusClientOptions, RadiusClients, RadiusTrial,
 };
 pub use realm::Realm;
-pub use resolver::{Resolver, ResolverCheck, ResolverDetail, passwd_resolver_spec};
+pub use resolver::{Resolver, ResolverCheck, ResolverDetail, ResolverReport, passwd_resolver_spec};
 pub use role::{PolicyChange, Role, RoleAssignment, RoleHolder};
 pub use rollout::{
     FailedInvitation, InvitationJob, InvitationJobDetails, InvitationOptions, InvitationPhase, UserFilter,

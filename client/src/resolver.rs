@@ -67,6 +67,37 @@ pub enum ResolverCheck {
     Fails(String),
 }
 
+/// Everything that a resolver test has found.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ResolverReport {
+    /// The overall result.
+    pub check: ResolverCheck,
+    /// A code for the cause of a failure, such as `connection_refused`.
+    pub cause: Option<String>,
+    /// The number of users whose password hash cannot be verified. LinOTP and older Tessera servers report none.
+    pub unverifiable_passwords: u64,
+    /// The logins of up to 1,000 of those users.
+    pub unverifiable_logins: Vec<String>,
+}
+
+fn read_check(reply: &Value) -> ResolverCheck {
+    let details = reply.get("desc");
+    let text = reply.get("result").map(lenient::to_string).unwrap_or_default().to_ascii_lowercase();
+    if let Some(users) = details.and_then(Value::as_array).filter(|_| text.starts_with("success")) {
+        let users = u64::try_from(users.len()).unwrap_or(u64::MAX);
+        let note = reply.get("note").map(lenient::to_string).unwrap_or_default();
+        return ResolverCheck::Works { users, more: text != "success", note };
+    }
+    let problem = details.map(|details| details.get("err_string").unwrap_or(details));
+    let problem = problem.map(lenient::to_string).unwrap_or_default();
+    let rows = details.and_then(|details| details.get("rows")).and_then(Value::as_u64);
+    match rows.filter(|_| text == "true") {
+        Some(users) => ResolverCheck::Works { users, more: false, note: problem },
+        None => ResolverCheck::Fails(problem),
+    }
+}
+
 /// Returns the full specification of a passwd resolver, as `setRealm` expects it.
 pub fn passwd_resolver_spec(name: &str) -> String {
     format!("useridresolver.PasswdIdResolver.IdResolver.{name}")
@@ -129,6 +160,11 @@ impl Client {
         &self,
         name: &str,
     ) -> Result<(ResolverCheck, Option<String>), ClientError> {
+        self.resolver_report(name).await.map(|report| (report.check, report.cause))
+    }
+
+    /// Like [`Self::test_resolver`], with all findings.
+    pub async fn resolver_report(&self, name: &str) -> Result<ResolverReport, ClientError> {
         self.run_resolver_test("/admin/testresolver", &[("name", name)]).await
     }
 
@@ -141,6 +177,18 @@ impl Client {
         previous_name: Option<&str>,
         parameters: &[(&str, &str)],
     ) -> Result<(ResolverCheck, Option<String>), ClientError> {
+        let report = self.resolver_draft_report(name, kind, previous_name, parameters).await?;
+        Ok((report.check, report.cause))
+    }
+
+    /// Like [`Self::test_resolver_draft`], with all findings.
+    pub async fn resolver_draft_report(
+        &self,
+        name: &str,
+        kind: &str,
+        previous_name: Option<&str>,
+        parameters: &[(&str, &str)],
+    ) -> Result<ResolverReport, ClientError> {
         let common = [("name", name), ("type", kind), ("previous_name", previous_name.unwrap_or_default())];
         self.run_resolver_test("/system/testResolverDraft", &[&common, parameters].concat()).await
     }
@@ -149,25 +197,15 @@ impl Client {
         &self,
         path: &str,
         parameters: &[(&str, &str)],
-    ) -> Result<(ResolverCheck, Option<String>), ClientError> {
-        let reply = self.slow_call(reqwest::Method::POST, path, parameters).await?;
-        let (result, details) = (reply.value.get("result"), reply.value.get("desc"));
-        let text = result.map(lenient::to_string).unwrap_or_default().to_ascii_lowercase();
-        if let Some(users) = details.and_then(Value::as_array).filter(|_| text.starts_with("success")) {
-            let users = u64::try_from(users.len()).unwrap_or(u64::MAX);
-            let note = reply.value.get("note").map(lenient::to_string).unwrap_or_default();
-            return Ok((ResolverCheck::Works { users, more: text != "success", note }, None));
-        }
-        let problem = details.map(|details| details.get("err_string").unwrap_or(details));
-        let problem = problem.map(lenient::to_string).unwrap_or_default();
-        let rows = details.and_then(|details| details.get("rows")).and_then(Value::as_u64);
-        if let Some(users) = rows.filter(|_| text == "true") {
-            return Ok((ResolverCheck::Works { users, more: false, note: problem }, None));
-        }
-        Ok((
-            ResolverCheck::Fails(problem),
-            reply.value.get("cause").and_then(Value::as_str).map(str::to_owned),
-        ))
+    ) -> Result<ResolverReport, ClientError> {
+        let reply = self.slow_call(reqwest::Method::POST, path, parameters).await?.value;
+        let logins = reply.get("unverifiable_logins").and_then(Value::as_array);
+        Ok(ResolverReport {
+            check: read_check(&reply),
+            cause: reply.get("cause").and_then(Value::as_str).map(str::to_owned),
+            unverifiable_passwords: reply.get("unverifiable_passwords").and_then(Value::as_u64).unwrap_or(0),
+            unverifiable_logins: logins.into_iter().flatten().map(lenient::to_string).collect(),
+        })
     }
 
     /// Deletes a resolver (`/system/delResolver`). Returns false if it does not exist.
