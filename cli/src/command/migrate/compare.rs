@@ -5,12 +5,16 @@ use std::collections::BTreeMap;
 use serde_json::json;
 use tessera_client::Client;
 use tessera_client::migration::ComparisonState;
+use tessera_core::decide::migration::fields::Field;
 use tessera_migrate::report::{Kind, Outcome};
 
 use super::source::Source;
 use super::{batches, conflicts};
 use crate::exit::CheckFailed;
 use crate::output::{self, Format};
+
+const NOT_COMPARED: [&str; 8] =
+    ["policies", "settings", "realms", "resolvers", "users", "providers", "administrators", "logins"];
 
 pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyhow::Result<()> {
     let (_, mut plan) = source.read().await?;
@@ -39,6 +43,12 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
     let left_out = plan.report.count(Kind::Token, Outcome::LeftOut);
     let mut lines: Vec<String> =
         errors.iter().map(|(serial, problem)| format!("{serial}: {problem}")).collect();
+    let fields: Vec<&str> = Field::ALL.into_iter().map(Field::name).chain(["counters"]).collect();
+    lines.push(format!("compared for each token, after translation: {}", fields.join(", ")));
+    lines.push(format!(
+        "not compared: {}; `tessera migrate check` lists the known differences",
+        NOT_COMPARED.join(", ")
+    ));
     lines.push(format!(
         "{equal} equal, {behind} behind the old server, {} different, {left_out} left out",
         errors.len()
@@ -49,7 +59,10 @@ pub(super) async fn run(source: Source, client: &Client, format: Format) -> anyh
     output::print_results(
         format,
         lines,
-        &json!({ "equal": equal, "behind": behind, "left_out": left_out, "errors": errors }),
+        &json!({
+            "equal": equal, "behind": behind, "left_out": left_out, "errors": errors,
+            "compared_token_fields": fields, "not_compared": NOT_COMPARED,
+        }),
     )?;
     anyhow::ensure!(errors.is_empty(), CheckFailed("the tokens of the two servers differ".to_owned()));
     Ok(())

@@ -31,7 +31,7 @@ pub enum Field {
 
 impl Field {
     /// All fields, in the order of [`MigratedTokenV1::fields`]. Only append to this list.
-    pub(super) const ALL: [Self; 10] = [
+    pub const ALL: [Self; 10] = [
         Self::Seed,
         Self::Pin,
         Self::DevicePin,
