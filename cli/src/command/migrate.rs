@@ -8,6 +8,7 @@ mod compare;
 mod configuration;
 mod conflicts;
 mod history;
+mod preflight;
 mod source;
 mod stale_tokens;
 mod status;
@@ -22,8 +23,11 @@ use super::connection::{Connection, block_on};
 pub(crate) enum Migrate {
     /// Read the old database and report what a migration would do, without changing anything.
     ///
-    /// Also works without a cluster, but then cannot find name conflicts or values that the server rejects. The
-    /// report contains no secrets.
+    /// A node tests each resolver, inspects its password hashes, and validates the rest of the configuration. Exits
+    /// with 1 if `run` would stop even with `--accept all`.
+    ///
+    /// Also works without a cluster, but then finds none of that, and no name conflicts. The report contains no
+    /// secrets.
     Check(transfer::Transfer),
     /// Migrate tokens, configuration, policies and administrators. Safe to interrupt and repeat.
     ///
@@ -31,7 +35,7 @@ pub(crate) enum Migrate {
     /// and `import` in the scope `admin` for all realms. API keys cannot migrate. All nodes must run this
     /// version.
     ///
-    /// Stops if a resolver is unreachable, or if Tessera rejects a provider that --accept does not cover.
+    /// Starts with the tests of `check`, and writes nothing if they fail or find a loss that --accept does not cover.
     /// Policies are written together or not at all. Tokens are validated as for `token import --nonstandard`,
     /// and enrollment policies do not apply.
     ///
@@ -40,7 +44,8 @@ pub(crate) enum Migrate {
     Run(transfer::Run),
     /// Compare every token of the old server with Tessera's copy.
     ///
-    /// Uses up no OTP. Exits with 1 if tokens differ in more than their usage.
+    /// Compares no configuration and tries no login, so equal tokens do not prove that logins have the same
+    /// result. Exits with 1 if tokens differ in more than their usage.
     Compare(source::Source),
     /// Migrate new and changed tokens and advance counters, without changing the configuration.
     ///

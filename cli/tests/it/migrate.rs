@@ -2,6 +2,7 @@
 //! of the acceptance cases.
 
 pub(crate) mod fixture;
+mod preflight;
 mod reading;
 mod resolvers;
 mod servers;

@@ -1,11 +1,11 @@
 //! Writes resolvers, realms, providers and settings.
 
-use anyhow::{Context as _, bail};
-use tessera_client::{Client, ClientError, ErrorKind, ImportedUsers, ResolverCheck, Secret};
+use anyhow::Context as _;
+use tessera_client::{Client, ClientError, ErrorKind, ImportedUsers, Secret};
 use tessera_core::resolver_name::{ADMIN_REALM, type_name};
 use tessera_migrate::Plan;
 use tessera_migrate::plan::ResolverDefinition;
-use tessera_migrate::report::Kind;
+use tessera_migrate::report::{Direction, Kind, Logins, Report};
 
 pub(super) async fn import_users(
     client: &Client,
@@ -36,15 +36,24 @@ pub(super) async fn write_resolvers(client: &Client, plan: &Plan) -> anyhow::Res
     Ok(())
 }
 
-pub(super) async fn test_resolvers(client: &Client, names: &[String]) -> anyhow::Result<()> {
-    for name in names {
-        if let ResolverCheck::Fails(cause) = client.test_resolver(name).await? {
-            bail!(
-                "the resolver {name} does not work: {cause}\nFix it and run again, or pass --no-resolver-test."
-            );
+/// Separates the server's rejection of an item, the inner error, from a failure to get an answer.
+pub(super) fn split_rejection<T>(result: Result<T, ClientError>) -> Result<Result<T, String>, ClientError> {
+    match result {
+        Err(ClientError::Detailed { message, kind, .. }) if kind != Some(ErrorKind::Unavailable) => {
+            Ok(Err(message))
         }
+        other => other.map(Ok),
     }
-    Ok(())
+}
+
+/// Reports a provider or setting that the server rejects.
+pub(super) fn report_rejected(report: &mut Report, kind: Kind, name: &str, cause: String) {
+    // A provider's name starts with its channel, which is also the type of the tokens that use it.
+    let (direction, logins) = match name.split_once('/').filter(|_| kind == Kind::Provider) {
+        Some((channel, _)) => (Direction::MayReject, Logins::with_token_types(&[channel])),
+        None => (Direction::Either, Logins::all()),
+    };
+    report.entry(kind, name).mark_left_out(cause).affect(direction, logins);
 }
 
 async fn resolver_specs(client: &Client, names: &[String]) -> anyhow::Result<Vec<String>> {
@@ -88,14 +97,10 @@ pub(super) async fn extend_admin_realm(client: &Client, plan: &Plan) -> anyhow::
 
 /// Writes the providers and settings. Items that the server rejects are reported as left out.
 pub(super) async fn write_providers_and_settings(client: &Client, plan: &mut Plan) -> anyhow::Result<()> {
-    let mut record = |kind, name: &str, result| match result {
-        Err(ClientError::Detailed { message, kind: error_kind, .. })
-            if error_kind != Some(ErrorKind::Unavailable) =>
-        {
-            plan.report.entry(kind, name).mark_left_out(message);
-            Ok(())
-        }
-        other => other,
+    let mut record = |kind, name: &str, result: Result<(), ClientError>| {
+        split_rejection(result).map(|written| {
+            written.unwrap_or_else(|cause| report_rejected(&mut plan.report, kind, name, cause));
+        })
     };
     for provider in &plan.providers {
         record(

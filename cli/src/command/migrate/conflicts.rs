@@ -9,7 +9,7 @@ use tessera_core::masking::mask;
 use tessera_core::resolver_name::{ADMIN_REALM, type_name};
 use tessera_migrate::Plan;
 use tessera_migrate::plan::{KEY_PAIR_FINGERPRINT, ResolverDefinition, is_key_pair_setting};
-use tessera_migrate::report::Kind;
+use tessera_migrate::report::{Direction, Kind, Logins};
 
 use super::configuration::import_users;
 use super::history::History;
@@ -38,13 +38,15 @@ pub(super) async fn skip_existing(client: &Client, plan: &mut Plan, history: &Hi
         {
             plan.report
                 .entry(Kind::Setting, "DefaultRealm")
-                .mark_left_out(format!("Tessera keeps its default realm {}", realm.name));
+                .mark_left_out(format!("Tessera keeps its default realm {}", realm.name))
+                .affect(Direction::Either, Logins::all());
         }
         let members = realm.resolvers.iter().filter_map(|spec| spec.rsplit('.').next());
         if planned.is_some_and(|planned| members.ne(planned)) {
             plan.report
                 .entry(Kind::Realm, &realm.name)
-                .mark_left_out("the realm already exists in Tessera with different resolvers");
+                .mark_left_out("the realm already exists in Tessera with different resolvers")
+                .affect(Direction::Either, Logins::in_realm(&realm.name));
         }
     }
     if let Some(resolvers) = plan.realms.get(ADMIN_REALM) {
@@ -92,8 +94,10 @@ async fn skip_resolvers(client: &Client, plan: &mut Plan, history: &History) -> 
         };
         if !is_same {
             let reason = "a different resolver with this name exists in Tessera; its user IDs must identify the same users";
-            plan.report.entry(Kind::Resolver, &planned.old_name).mark_left_out(reason).weakens_security =
-                true;
+            plan.report
+                .entry(Kind::Resolver, &planned.old_name)
+                .mark_left_out(reason)
+                .affect(Direction::Either, Logins::in_resolver(&planned.old_name));
         }
     }
     Ok(())
@@ -124,7 +128,10 @@ fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut 
         if has_other_key_pair && is_key_pair_setting(key) {
             let reason =
                 "Tessera keeps its own key pair, so migrated QR and push tokens must be paired again";
-            plan.report.entry(Kind::Setting, key).mark_left_out(reason);
+            plan.report
+                .entry(Kind::Setting, key)
+                .mark_left_out(reason)
+                .affect(Direction::MayReject, Logins::with_token_types(&["qr", "push"]));
             return false;
         }
         let Some(current) = stored.get(key) else { return true };

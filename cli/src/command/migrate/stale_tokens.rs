@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use tessera_client::migration::{MigratedToken, TokenChange, TokenOrigin};
 use tessera_client::{Client, ClientError, TokenSelector};
 use tessera_migrate::Plan;
-use tessera_migrate::report::Kind;
+use tessera_migrate::report::{Direction, Kind, Logins};
 
 use super::batches::for_each_change;
 
@@ -33,7 +33,7 @@ pub(super) async fn report(client: &Client, plan: &mut Plan) -> anyhow::Result<V
         let entry = plan.report.entry(Kind::Token, &token.serial);
         if !token.single_use {
             let reason = "deleted or unusable on the old server, but Tessera still has its copy; see `tessera token remove`";
-            entry.mark_left_out(reason).weakens_security = true;
+            entry.mark_left_out(reason).affect(Direction::MayAccept, Logins::with_token(&token.serial, None));
         } else if token.active {
             entry.note("this single-use token is gone from the old server, so Tessera disables its copy");
             used_up.push(token.serial);

@@ -10,10 +10,11 @@ use clap::Args;
 use tessera_client::migration::{BATCH_LEN_MAX, MigrationMode, MigrationOutcome, MigrationResult};
 use tessera_client::{Client, Policy, PolicyFilter, ShowRequest};
 use tessera_core::record::CREDENTIAL_ID;
-use tessera_migrate::report::{Acceptance, Entry, Kind};
+use tessera_migrate::report::{Acceptance, Direction, Entry, Kind, Logins};
 use tessera_migrate::{Plan, export_audit_log};
 
 use super::history::History;
+use super::preflight::{self, Blockers};
 use super::source::Source;
 use super::summary::{self, TokenCounts};
 use super::{batches, configuration, conflicts, stale_tokens};
@@ -52,20 +53,23 @@ impl Transfer {
         let (_, mut plan) = self.source.read().await?;
         plan.drop_dangling_references(BTreeSet::new());
         output::note(
-            "no server specified; run `tessera login` first to also check what your cluster would reject",
+            "no server specified; run `tessera login` first to also test the resolvers and check what your cluster would reject",
         );
-        self.finish_check(&mut plan, format)
+        self.finish_check(&mut plan, &Blockers::default(), format)
     }
 
     pub(super) async fn check(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (_, mut plan) = self.source.read().await?;
         let history = conflicts::resolve_references(client, &mut plan).await?;
+        let resolvers = resolver_names(&plan);
         dry_run(client, &mut plan, &history).await?;
-        self.finish_check(&mut plan, format)
+        let blockers = preflight::run(client, &mut plan, &resolvers).await?;
+        self.finish_check(&mut plan, &blockers, format)
     }
 
-    fn finish_check(&self, plan: &mut Plan, format: Format) -> anyhow::Result<()> {
+    fn finish_check(&self, plan: &mut Plan, blockers: &Blockers, format: Format) -> anyhow::Result<()> {
         self.show_report(plan, &TokenCounts::new(), format)?;
+        blockers.require_none("`tessera migrate run` would stop")?;
         if let Some(advice) = self.missing_acceptance(plan) {
             output::note(&advice);
         }
@@ -119,8 +123,13 @@ impl Run {
         let transfer = &self.transfer;
         let (location, mut plan) = transfer.source.read().await?;
         let mut history = conflicts::resolve_references(client, &mut plan).await?;
-        let resolvers: Vec<String> = plan.resolvers.iter().map(|resolver| resolver.name.clone()).collect();
+        let resolvers = if self.no_resolver_test { Vec::new() } else { resolver_names(&plan) };
         let used_up = dry_run(client, &mut plan, &history).await?;
+        let blockers = preflight::run(client, &mut plan, &resolvers).await?;
+        if !blockers.is_empty() {
+            transfer.show_report(&mut plan, &TokenCounts::new(), format)?;
+        }
+        blockers.require_none("nothing was written")?;
         if let Some(advice) = transfer.missing_acceptance(&plan) {
             transfer.show_report(&mut plan, &TokenCounts::new(), format)?;
             bail!("nothing was written, because {advice}");
@@ -135,9 +144,6 @@ impl Run {
                 .await?;
         }
         configuration::write_resolvers(client, &plan).await?;
-        if !self.no_resolver_test {
-            configuration::test_resolvers(client, &resolvers).await?;
-        }
         configuration::write_realms(client, &plan).await?;
         configuration::write_providers_and_settings(client, &mut plan).await?;
         history.save(client, &plan).await?;
@@ -158,6 +164,10 @@ impl Run {
         }
         transfer.show_report(&mut plan, &written, format)
     }
+}
+
+fn resolver_names(plan: &Plan) -> Vec<(String, String)> {
+    plan.resolvers.iter().map(|resolver| (resolver.old_name.clone(), resolver.name.clone())).collect()
 }
 
 /// Removes everything from the plan that the cluster already has or would reject. Returns the tokens to disable.
@@ -236,7 +246,10 @@ fn report_passkey_origins(plan: &mut Plan, policies: &[Policy]) {
     if !has_origins && plan.tokens.iter().any(|token| token.info.contains_key(CREDENTIAL_ID)) {
         let reason =
             "the old server did not record where passkeys are used; list your login pages in fido2_origins";
-        plan.report.entry(Kind::Feature, "passkey-origins").mark_left_out(reason);
+        plan.report
+            .entry(Kind::Feature, "passkey-origins")
+            .mark_left_out(reason)
+            .affect(Direction::MayReject, Logins::with_token_types(&["webauthn", "passkey", "fido2"]));
     }
 }
 
