@@ -56,10 +56,10 @@ pub async fn read(location: &Location, key_file: &KeyFile) -> Result<Plan, Migra
     }
     database.close().await?;
     installation.keys.verify()?;
-    for policy in plan.policies.iter().filter(|policy| policy.fields.time.contains(char::is_numeric)) {
-        let entry = plan.report.entry(Kind::Policy, plan.policies.origin(policy.name.as_str()));
-        entry.note("set policy_time_zone to the old server's time zone");
-    }
+    plan.report.entry(Kind::Feature, "safeguards").translate_to("protection.*, security.*").note(
+        "unlike the old server, Tessera limits unanswered challenges and rejects disabled accounts; \
+         a new cluster also blocks password spraying, so list your gateways in protection.gateways",
+    );
     // The target of a forward token must be written first.
     plan.tokens.sort_by_cached_key(|token| (token.token_type == "forward", token.serial.clone()));
     Ok(plan)

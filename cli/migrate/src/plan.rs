@@ -18,7 +18,7 @@ use tessera_core::url_password::UrlParts;
 use crate::database::is_true;
 use crate::names::resolver_name;
 use crate::policies::Policies;
-use crate::report::{Entry, Kind, Report};
+use crate::report::{Direction, Entry, Kind, Logins, Report};
 use crate::rollback::CounterTable;
 
 const DEFAULT_PROVIDER_TIMEOUT: &str = "10";
@@ -47,8 +47,8 @@ pub struct Plan {
     pub policies: Policies,
     pub counters: CounterTable,
     pub report: Report,
-    /// The owners of the tokens that are left out, by serial.
-    pub(crate) affected_owners: BTreeMap<String, MigratedOwner>,
+    /// The owners and realms of the tokens that are left out, by serial.
+    pub(crate) affected_owners: BTreeMap<String, (MigratedOwner, Vec<String>)>,
 }
 
 #[derive(Debug)]
@@ -106,7 +106,8 @@ impl Plan {
             self.report
                 .entry(Kind::Resolver, name)
                 .mark_left_out(format!("resolvers of type {old_kind} are not migrated"))
-                .note(advice);
+                .note(advice)
+                .affect(Direction::MayReject, Logins::in_resolver(name));
             return;
         };
         // Tessera stores the connection URL unencrypted, so the password moves to its own parameter.
@@ -143,17 +144,20 @@ impl Plan {
             Channel::Push => ProviderType::Push,
         };
         let entry = self.report.entry(Kind::Provider, &format!("{}/{name}", sends.name()));
+        let logins = || Logins::with_token_types(&[sends.name()]);
         let ProviderDefinition { class, timeout, mut config } = match definition {
             Ok(definition) => definition,
-            Err(reason) => return entry.mark_left_out(reason),
+            Err(reason) => return entry.mark_left_out(reason).affect(Direction::MayReject, logins()),
         };
         let Some(known_class) = ProviderClass::find(channel, &class) else {
-            return entry.mark_left_out(format!("Tessera has no provider class {class}"));
+            return entry
+                .mark_left_out(format!("Tessera has no provider class {class}"))
+                .affect(Direction::MayReject, logins());
         };
         for setting in ignored_settings(known_class, &Value::Object(config.clone())) {
             if !setting.reason.is_tolerated() {
                 config.remove(&setting.key);
-                entry.mark_partial(setting.to_string());
+                entry.mark_partial(setting.to_string()).affect(Direction::MayReject, logins());
             }
         }
         let timeout = if timeout.is_empty() { DEFAULT_PROVIDER_TIMEOUT.to_owned() } else { timeout };
@@ -166,6 +170,7 @@ impl Plan {
         let entry = self.report.entry(Kind::Setting, key);
         let mut value = Cow::from(value);
         if let Err(problem) = settings::check(key, &value) {
+            entry.affect(Direction::Either, Logins::all());
             // Leaving the setting out would keep the cluster's value, which may be the less safe one.
             let safe = settings::find(key).and_then(|spec| spec.effective(Some(&value)));
             let Some(safe) = safe.filter(|safe| !safe.is_empty()) else {
@@ -194,8 +199,10 @@ impl Plan {
     pub(crate) fn add_token(&mut self, row_id: &str, token: MigratedToken, translation: Result<(), String>) {
         let entry = self.report.entry(Kind::Token, &token.serial);
         if let Err(reason) = translation {
-            entry.mark_left_out(reason);
-            self.affected_owners.extend(token.owner.map(|owner| (token.serial, owner)));
+            entry
+                .mark_left_out(reason)
+                .affect(Direction::MayReject, Logins::with_token(&token.serial, token.owner.as_ref()));
+            self.affected_owners.extend(token.owner.map(|owner| (token.serial, (owner, token.realms))));
             return;
         }
         self.counters.row_ids.extend(row_id.parse().ok().map(|id| (token.serial.clone(), id)));
@@ -209,8 +216,14 @@ impl Plan {
     ) {
         self.tokens.retain_mut(|token| {
             let Some(reason) = problem(token, &mut self.report) else { return true };
-            self.report.entry(Kind::Token, &token.serial).mark_left_out(reason);
-            self.affected_owners.extend(token.owner.take().map(|owner| (token.serial.clone(), owner)));
+            let logins = Logins::with_token(&token.serial, token.owner.as_ref());
+            self.report
+                .entry(Kind::Token, &token.serial)
+                .mark_left_out(reason)
+                .affect(Direction::MayReject, logins);
+            self.affected_owners.extend(
+                token.owner.take().map(|owner| (token.serial.clone(), (owner, token.realms.clone()))),
+            );
             false
         });
     }
@@ -219,14 +232,15 @@ impl Plan {
     pub fn drop_dangling_references(&mut self, mut resolvers: BTreeSet<String>) {
         resolvers.extend(self.resolvers.iter().map(|resolver| resolver.name.clone()));
         resolvers.insert(LOCAL_ADMIN_RESOLVER.to_owned());
-        let admits_unknown_users = self.is_enabled("PassOnUserNotFound");
+        let direction =
+            if self.is_enabled("PassOnUserNotFound") { Direction::Either } else { Direction::MayReject };
         self.realms.retain(|realm, members| {
             let entry = self.report.entry(Kind::Realm, realm);
             let mut seen = BTreeSet::new();
             members.retain(|member| seen.insert(member.clone()));
             for missing in members.extract_if(.., |member| !resolvers.contains(member)) {
-                entry.mark_partial(format!("the resolver {missing} is missing")).weakens_security |=
-                    admits_unknown_users;
+                entry.mark_partial(format!("the resolver {missing} is missing"));
+                entry.affect(direction, Logins { resolvers: vec![missing], ..Logins::in_realm(realm) });
             }
             if members.is_empty() {
                 entry.mark_left_out("the realm has no resolver");
@@ -250,22 +264,35 @@ impl Plan {
         });
     }
 
-    /// Marks skipped tokens whose owners have no other token, because policies such as `passthru` would apply to those
-    /// users.
+    /// Marks skipped tokens whose owners have no other token in one of its realms, because policies such as
+    /// `passthru` would apply to those users.
     pub fn report_tokenless_owners(&mut self) {
         let is_risky = self.policies.allows_tokenless_users() || self.is_enabled("PassOnUserNoToken");
-        let owners = self.tokens.iter().filter_map(|token| token.owner.as_ref());
-        let owners: BTreeSet<_> = owners.map(|owner| (&owner.resolver, &owner.user_id)).collect();
-        for (serial, MigratedOwner { resolver, user_id }) in &self.affected_owners {
-            if !owners.contains(&(resolver, user_id)) {
-                let risk = if is_risky { " and may log in without a second factor" } else { "" };
-                let note = format!("the owner ({resolver} {user_id}) has no other token{risk}");
-                self.report.entry(Kind::Token, serial).note(note).weakens_security |= is_risky;
+        let mut remaining = BTreeMap::<_, Vec<&[String]>>::new();
+        for token in &self.tokens {
+            if let Some(owner) = &token.owner {
+                remaining.entry((&owner.resolver, &owner.user_id)).or_default().push(&token.realms);
+            }
+        }
+        for (serial, (owner @ MigratedOwner { resolver, user_id }, realms)) in &self.affected_owners {
+            let has_other_token = remaining.get(&(resolver, user_id)).is_some_and(|others| {
+                realms
+                    .iter()
+                    .all(|realm| others.iter().any(|other| other.is_empty() || other.contains(realm)))
+            });
+            if has_other_token {
+                continue;
+            }
+            let risk = if is_risky { " and may log in without a second factor" } else { "" };
+            let entry = self.report.entry(Kind::Token, serial);
+            entry.note(format!("the owner ({resolver} {user_id}) has no other token{risk}"));
+            if is_risky {
+                entry.affect(Direction::MayAccept, Logins::with_token(serial, Some(owner)));
             }
         }
     }
 
-    fn is_enabled(&self, setting: &str) -> bool {
+    pub(crate) fn is_enabled(&self, setting: &str) -> bool {
         self.settings.get(setting).is_some_and(|setting| is_true(setting.value.expose()))
     }
 }

@@ -5,11 +5,13 @@ use std::fmt;
 use std::sync::Arc;
 
 use tessera_core::policy::action_syntax::{RawValue, quoted};
+use tessera_core::policy::catalogue;
 use tessera_core::policy::validate::normalize_policy;
+use tessera_core::policy::value::ActionValue as _;
 use tessera_core::policy::{ColumnError, Policy, Scope};
 use tessera_core::record::PolicyV1;
 
-use crate::report::{Kind, Report};
+use crate::report::{Direction, Kind, Logins, Report};
 
 /// Actions that let a user without a token log in or obtain a token, using only a password or no credentials at all.
 const TOKENLESS_ACTIONS: [&str; 4] = ["passthru", "passOnNoToken", "mfa_passOnNoToken", "autoenrollment"];
@@ -61,8 +63,25 @@ impl Policies {
     /// Omits a policy that the server has rejected.
     pub fn reject(&mut self, name: &str, reason: &str, report: &mut Report) {
         for (origin, policy) in self.list.extract_if(.., |(_, policy)| policy.name.as_str() == name) {
-            report.entry(Kind::Policy, &origin).mark_left_out(reason).weakens_security |=
-                policy.fields.active && policy.scope.is_some_and(is_protective);
+            let entry = report.entry(Kind::Policy, &origin).mark_left_out(reason);
+            entry.weakens_security |= policy.fields.active && policy.scope.is_some_and(is_protective);
+            if decides_logins(&policy) {
+                // An allow list also decides the logins that it does not match.
+                let is_allow_list = turns_on(&policy, "authorize");
+                let logins = if is_allow_list { Logins::all() } else { Logins::under_policy(&policy.fields) };
+                entry.affect(Direction::Either, logins);
+            }
+        }
+    }
+
+    /// Reports the time conditions, for a cluster without a time zone. The old database does not record its own.
+    pub fn report_unknown_time_zone(&self, report: &mut Report) {
+        for (origin, policy) in self.list.iter().filter(|(_, policy)| has_time_window(&policy.fields.time)) {
+            let entry = report.entry(Kind::Policy, origin);
+            entry.note("set policy_time_zone to the old server's time zone");
+            if decides_logins(policy) {
+                entry.affect(Direction::Either, Logins::under_policy(&policy.fields));
+            }
         }
     }
 
@@ -136,4 +155,47 @@ pub(crate) fn format_action(name: &str, value: &RawValue) -> String {
 /// Returns true if the policies of this scope can deny a login or restrict users.
 pub(crate) const fn is_protective(scope: Scope) -> bool {
     matches!(scope, Scope::Authentication | Scope::Authorization | Scope::Enrollment | Scope::Selfservice)
+}
+
+/// Authentication and authorization actions that only change the text of a message or a reply.
+const COSMETIC_ACTIONS: [&str; 9] = [
+    "smstext",
+    "enforce_smstext",
+    "emailtext",
+    "emailsubject",
+    "voice_message",
+    "voice_language",
+    "detail_on_success",
+    "detail_on_fail",
+    "qrtoken_pairing_cert",
+];
+
+/// Returns true unless the action is known to leave the result of every login alone.
+pub(crate) fn can_change_verdict(scope: Scope, action: &str) -> bool {
+    if scope == Scope::Enrollment {
+        return action.contains("auto")
+            || action == "purge_rollout_token"
+            || catalogue::find(scope, action).is_none();
+    }
+    (scope == Scope::Selfservice && action.starts_with("mfa_"))
+        || (matches!(scope, Scope::Authentication | Scope::Authorization)
+            && !COSMETIC_ACTIONS.contains(&action))
+}
+
+pub(crate) fn decides_logins(policy: &Policy) -> bool {
+    let (Some(scope), Ok(actions)) = (policy.scope, policy.parsed_actions()) else { return false };
+    policy.fields.active && actions.iter().any(|(name, _)| can_change_verdict(scope, name))
+}
+
+/// Returns the value of an action, unless the policy is inactive.
+pub(crate) fn active_value<'a>(policy: &'a Policy, action: &str) -> Option<&'a RawValue> {
+    policy.parsed_actions().ok()?.get(action).filter(|_| policy.fields.active)
+}
+
+pub(crate) fn turns_on(policy: &Policy, action: &str) -> bool {
+    active_value(policy, action).and_then(bool::read) == Some(true)
+}
+
+pub(crate) fn has_time_window(condition: &str) -> bool {
+    condition.contains(char::is_numeric)
 }

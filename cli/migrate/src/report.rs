@@ -172,13 +172,12 @@ impl Report {
 
     pub fn write_csv(&self, mut file: impl io::Write) -> io::Result<()> {
         // Excel needs the byte order mark to recognize UTF-8.
-        file.write_all("\u{feff}kind,name,outcome,weakens_security,becomes,notes\r\n".as_bytes())?;
+        file.write_all("\u{feff}kind,name,outcome,weakens_security,becomes,notes,affects\r\n".as_bytes())?;
         for (kind, name, entry) in self.entries() {
             let security = if entry.weakens_security { "yes" } else { "" };
-            let (new_names, notes) = (entry.new_names.join(", "), entry.notes.iter().cloned());
-            let notes =
-                notes.chain(entry.affects.iter().map(Effect::to_string)).collect::<Vec<_>>().join("; ");
-            let cells = [kind.name(), name, entry.outcome.name(), security, &new_names, &notes];
+            let (new_names, notes) = (entry.new_names.join(", "), entry.notes.join("; "));
+            let affects = entry.affects.iter().map(Effect::to_string).collect::<Vec<_>>().join("; ");
+            let cells = [kind.name(), name, entry.outcome.name(), security, &new_names, &notes, &affects];
             file.write_all(csv::spreadsheet_line(cells).as_bytes())?;
         }
         file.flush()

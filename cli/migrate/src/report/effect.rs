@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde_json::{Value, json};
 use tessera_client::migration::MigratedOwner;
+use tessera_core::policy::PolicyFields;
 
 /// How Tessera's verdict may differ from that of the old server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +52,23 @@ impl Logins {
 
     pub fn with_token_types(types: &[&str]) -> Self {
         Self { token_types: types.iter().map(|name| (*name).to_owned()).collect(), ..Self::all() }
+    }
+
+    /// Returns the logins that a policy in LinOTP's syntax can match.
+    pub(crate) fn under_policy(policy: &PolicyFields) -> Self {
+        let mut users = Self::list(&policy.user);
+        let resolver = |user: &String| user.strip_suffix(':')?.rsplit('.').next().map(str::to_owned);
+        let resolvers = users.iter().map(resolver).collect::<Option<_>>().unwrap_or_default();
+        if policy.user.contains('#') || users.iter().any(|user| user.contains(':')) {
+            users.clear();
+        }
+        Self {
+            realms: Self::list(&policy.realm),
+            clients: Self::list(&policy.client),
+            users,
+            resolvers,
+            ..Self::all()
+        }
     }
 
     /// Reads a policy's comma-separated condition. Exclusions are dropped, so the list may cover too much, but never

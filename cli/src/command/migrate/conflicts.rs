@@ -118,6 +118,9 @@ fn has_same_parameters(planned: &ResolverDefinition, stored: &ResolverDetail) ->
 }
 
 fn skip_settings(stored: &BTreeMap<String, String>, is_repeat: bool, plan: &mut Plan) {
+    if stored.get("policy_time_zone").is_none_or(String::is_empty) {
+        plan.policies.report_unknown_time_zone(&mut plan.report);
+    }
     let fingerprint = plan.settings.get(KEY_PAIR_FINGERPRINT).map(|setting| setting.value.expose());
     let has_other_key_pair = stored.keys().any(|key| is_key_pair_setting(key))
         && stored.get(KEY_PAIR_FINGERPRINT).map(String::as_str) != fingerprint;

@@ -52,6 +52,7 @@ impl Transfer {
     pub(super) async fn check_offline(self, format: Format) -> anyhow::Result<()> {
         let (_, mut plan) = self.source.read().await?;
         plan.drop_dangling_references(BTreeSet::new());
+        plan.policies.report_unknown_time_zone(&mut plan.report);
         output::note(
             "no server specified; run `tessera login` first to also test the resolvers and check what your cluster would reject",
         );
