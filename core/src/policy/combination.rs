@@ -60,6 +60,15 @@ pub(super) fn is_admission(scope: Scope, name: &str) -> bool {
     )
 }
 
+/// Returns what joins the values of an action that adds up among policies with a priority.
+#[must_use]
+pub fn list_separator(scope: Scope, name: &str) -> Option<&'static str> {
+    if is_one_of!(scope, name, [authorization::SERIAL]) {
+        return Some("|");
+    }
+    is_one_of!(scope, name, [authorization::TOKENTYPE, authentication::CHALLENGE_RESPONSE]).then_some(" ")
+}
+
 /// Returns true if `*` turns the action on unless the same policy sets it to false.
 pub(crate) fn is_in_wildcard(scope: Scope, name: &str) -> bool {
     scope.applies_to_administrators()

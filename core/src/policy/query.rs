@@ -2,6 +2,7 @@
 
 mod admission;
 mod explain;
+mod priority;
 
 use std::net::IpAddr;
 
@@ -78,6 +79,8 @@ pub enum Column {
     Realm,
     Client,
     Time,
+    /// The action `policy_priority`.
+    Priority,
 }
 
 impl Column {
@@ -89,6 +92,7 @@ impl Column {
             Self::Realm => "realm",
             Self::Client => "client",
             Self::Time => "time",
+            Self::Priority => "priority",
         }
     }
 }
@@ -160,6 +164,10 @@ impl PolicySet {
             matches.retain(|found| !found.policy.prohibits(action));
         }
         if lookup.precedence == Precedence::Strict && matches.len() > 1 {
+            if priority::adding_separator(&matches, lookup).is_some() {
+                matches.retain(|found| found.policy.priority.is_some());
+                return Ok(matches);
+            }
             keep_most_specific(&mut matches, |found| found.user);
             keep_most_specific(&mut matches, |found| found.realm);
             keep_most_specific(&mut matches, |found| found.client);
@@ -167,7 +175,7 @@ impl PolicySet {
         Ok(matches)
     }
 
-    /// Returns the policies whose conditions match, including prohibitions, regardless of precedence.
+    /// Returns the policies whose conditions match, including prohibitions, regardless of specificity.
     fn matching<'s>(
         &'s self,
         lookup: &Lookup<'_>,
@@ -184,6 +192,7 @@ impl PolicySet {
                 matches.push(found);
             }
         }
+        priority::take_outranked(&mut matches, lookup);
         Ok(matches)
     }
 
@@ -207,10 +216,13 @@ impl PolicySet {
     ) -> Result<Option<PolicyValue<T>>, Stop> {
         let lookup = Lookup::strict(scope, name);
         let mut first: Option<PolicyValue<T>> = None;
-        for found in self.select(&lookup, subject, directory)? {
+        let selected = self.select(&lookup, subject, directory)?;
+        let added = priority::added_list(&selected, &lookup);
+        for found in selected {
             let Some(raw) = found.policy.items.as_ref().ok().and_then(|items| items.get(name)) else {
                 continue;
             };
+            let raw = added.as_ref().unwrap_or(raw);
             let value = T::read(raw).ok_or_else(|| wrong_type_error::<T>(found.policy, name, raw))?;
             match &mut first {
                 None => {

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::action_syntax::{ActionMap, ActionParseError};
-use super::catalogue::authorization::RADIUS_REPLY;
+use super::catalogue;
+use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
 use super::condition::client::{ClientCondition, InvalidClient};
 use super::condition::realm::RealmCondition;
 use super::condition::time::{InvalidTime, TimeCondition};
@@ -92,6 +93,8 @@ pub struct Policy {
     pub role: Option<Assignment>,
     /// The account that the role applies to. If `None`, the user column decides.
     pub(crate) account: Option<BoundAccount>,
+    /// The value of `policy_priority`.
+    pub(crate) priority: Option<i64>,
     /// Whether all columns can be parsed.
     pub(super) is_valid: bool,
     pub(super) items: Result<ActionMap, ColumnError>,
@@ -111,7 +114,9 @@ impl Policy {
             Some(Scope::Reporting) => ActionMap::parse_allowing_duplicates(&fields.action),
             _ => ActionMap::parse(&fields.action),
         };
+        let priority = scope.and_then(|scope| catalogue::find(scope, PRIORITY.name));
         let mut policy = Self {
+            priority: priority.and_then(|action| i64::read(items.as_ref().ok()?.get(action.name)?)),
             role: scope.and_then(|scope| Assignment::from_policy(&name, scope, &fields.user)),
             name,
             scope,

@@ -2,7 +2,7 @@
 
 use super::action_syntax::{ActionMap, RawValue};
 use super::catalogue::authentication::{AUTH_CACHE, OTP_SEPARATOR};
-use super::catalogue::authorization::RADIUS_REPLY;
+use super::catalogue::authorization::{PRIORITY, RADIUS_REPLY};
 use super::catalogue::{self, AllowedValues, Definition, admin};
 use super::condition::time::{self, InvalidTime};
 use super::radius_reply::RadiusReply;
@@ -96,6 +96,8 @@ fn check_grammar(action: &'static str, raw: &RawValue) -> Result<(), InvalidActi
         RadiusReply::parse(&value).err()
     } else if action == AUTH_CACHE.name && AuthCache::read(raw).is_none() {
         Some("a duration of at most one day and a repeat count, such as 10s/2".to_owned())
+    } else if action == PRIORITY.name && i64::read(raw).is_none() {
+        Some("a number".to_owned())
     } else if action == OTP_SEPARATOR.name && OtpSeparator::read(raw).is_none() {
         Some("one punctuation character in quotes, such as \",\"".to_owned())
     } else {

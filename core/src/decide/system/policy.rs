@@ -48,6 +48,8 @@ pub(crate) use write_access::writers;
 const FIELD_BYTES_MAX: usize = 64 * 1024;
 
 const NAME_BYTES_MAX: usize = 255;
+/// Nodes below this format level would ignore a priority, and so decide differently.
+const PRIORITY_LEVEL: u32 = 6;
 
 /// `system/setPolicy`: creates or replaces a policy. The fields are the raw request parameters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -161,6 +163,9 @@ impl PolicyWriter {
         if let Ok(items) = policy.parsed_actions() {
             check_actions(&policy.fields.scope, items, strict)
                 .map_err(|error| invalid(redacted_error(&error, &policy.record.action)))?;
+        }
+        if policy.priority.is_some() && format_level(cx) < PRIORITY_LEVEL {
+            return Err(invalid("a priority can be used once all nodes run this version".to_owned()).into());
         }
         if policy.has_level_5_radius_syntax() && format_level(cx) < RADIUS_OPTIONS_LEVEL {
             return Err(

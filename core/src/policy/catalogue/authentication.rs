@@ -132,6 +132,12 @@ actions! { DEFINITIONS in Authentication;
     /// Whether FIDO2 authenticators verify their user at login: required, preferred or discouraged.
     FIDO2_USER_VERIFICATION: WordList = "fido2_user_verification_requirement",
         OneOf(&["required", "preferred", "discouraged"]);
+    /// Among the matching policies that have a priority, the lowest number wins, however specific the others are.
+    ///
+    /// # Details
+    ///
+    /// See [priorities](policy-matching.md#priorities).
+    PRIORITY: i64 = "policy_priority";
 }
 
 actions! { MESSAGES in Authentication;

@@ -49,4 +49,10 @@ actions! { DEFINITIONS in Authorization;
     /// This is checked at every login, including those without a username. AAGUIDs are not verified, so this prevents
     /// mistakes but not deliberate spoofing.
     FIDO2_ALLOWED_AUTHENTICATORS: Text = "fido2_allowed_authenticators";
+    /// Among the matching policies that have a priority, the lowest number wins, however specific the others are.
+    ///
+    /// # Details
+    ///
+    /// See [priorities](policy-matching.md#priorities).
+    PRIORITY: i64 = "policy_priority";
 }

@@ -83,6 +83,12 @@ actions! { DEFINITIONS in Enrollment;
     VERIFY_ENROLLMENT: bool = "verify_enrollment";
     /// Rollout tokens are deleted once the user logs in with another token.
     PURGE_ROLLOUT_TOKEN: bool = "purge_rollout_token";
+    /// Among the matching policies that have a priority, the lowest number wins, however specific the others are.
+    ///
+    /// # Details
+    ///
+    /// See [priorities](policy-matching.md#priorities).
+    PRIORITY: i64 = "policy_priority";
 }
 
 actions! { AUTHENTICATORS in Enrollment;

@@ -23,7 +23,7 @@ impl PolicySet {
     /// Returns true if policies allow only certain logins, and none of them covers this realm.
     pub(crate) fn shuts_out(&self, realm: &str, resolvers: &[ResolverSpec]) -> bool {
         let policies = self.candidates(AUTHORIZE.scope, Some(AUTHORIZE.name));
-        policies.iter().any(|policy| policy.sets_action(AUTHORIZE.name).unwrap_or(true))
+        policies.iter().any(|policy| policy.starts_allow_list())
             && !policies.iter().any(|policy| {
                 policy.grants(AUTHORIZE.name)
                     && policy.realm.specificity(realm).is_some()
@@ -43,13 +43,13 @@ impl PolicySet {
             !is_admin_login || policy.realm.specificity(ADMIN_REALM) == Some(Specificity::Exact)
         };
         let mut governing = self.candidates(scope, Some(action)).iter().filter(|policy| governs(policy));
-        let has_allow_list = governing.clone().any(|policy| policy.sets_action(action).unwrap_or(true));
+        let has_allow_list = governing.clone().any(|policy| policy.starts_allow_list());
         if !has_allow_list && !governing.any(|policy| policy.prohibits(action)) {
             return Ok(Authorization::Allowed);
         }
         let lookup = Lookup { skip_false_actions: true, ..Lookup::strict(scope, action) };
         let mut matches = self.matching(&lookup, subject, directory)?;
-        let is_listed = matches.iter().any(|found| found.policy.grants(action));
+        let is_listed = matches.iter().any(|found| found.policy.starts_allow_list());
         matches.retain(|found| governs(found.policy));
         Ok(match winning_prohibition(&matches, action) {
             Some(found) => Authorization::Prohibited(found.policy),
@@ -73,6 +73,11 @@ pub(super) fn winning_prohibition<'s>(matches: &[Match<'s>], action: &str) -> Op
 }
 
 impl Policy {
+    /// With a priority, `authorize` only makes an exception to prohibitions.
+    pub(crate) fn starts_allow_list(&self) -> bool {
+        self.priority.is_none() && self.sets_action(AUTHORIZE.name).unwrap_or(true)
+    }
+
     /// Returns true if the policy names the action, or has a `*` that includes it.
     pub(super) fn supplies(&self, action: &str) -> bool {
         self.items.as_ref().is_ok_and(|items| {
@@ -95,7 +100,7 @@ impl Match<'_> {
     }
 
     /// Returns true if the match depends on a column that was not compared.
-    fn is_conditional(&self) -> bool {
+    pub(super) fn is_conditional(&self) -> bool {
         self.columns().contains(&(None, false))
     }
 

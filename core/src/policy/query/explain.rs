@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::admission::winning_prohibition;
+use super::priority::{added_list, adding_separator, take_outranked};
 use super::{Applicability, Column, Directory, Lookup, Match, Precedence, Subject};
 use crate::decision::Stop;
 use crate::policy::action_syntax::RawValue;
@@ -47,10 +48,10 @@ impl PolicySet {
         if let Some(found) = winning_prohibition(&self.matching(&lookup, &subject, directory)?, action) {
             return Ok(Some((found.policy, RawValue::Off)));
         }
-        let mut selected = self.select(&lookup, &subject, directory)?.into_iter().map(|found| found.policy);
-        Ok(selected.find(|policy| policy.supplies(action)).map(|policy| {
+        let selected = self.select(&lookup, &subject, directory)?;
+        Ok(selected.iter().map(|found| found.policy).find(|policy| policy.supplies(action)).map(|policy| {
             let written = policy.items.as_ref().ok().and_then(|items| items.get(action));
-            (policy, written.cloned().unwrap_or(RawValue::On))
+            (policy, added_list(&selected, &lookup).or_else(|| written.cloned()).unwrap_or(RawValue::On))
         }))
     }
 
@@ -66,7 +67,10 @@ impl PolicySet {
         for policy in self.iter().filter(|policy| policy.is_relevant_to(lookup)) {
             results.push((policy, policy.explain_match(lookup, &subject, directory)?));
         }
-        let matches: Vec<Match<'_>> = results.iter().filter_map(|(_, result)| result.clone().ok()).collect();
+        let mut matches: Vec<Match<'_>> =
+            results.iter().filter_map(|(_, result)| result.clone().ok()).collect();
+        let outranked = take_outranked(&mut matches, lookup);
+        let adds_up = adding_separator(&matches, lookup).is_some();
         let action = lookup.action.unwrap_or_default();
         let prohibition = winning_prohibition(&matches, action);
         // A prohibition for certain clients overrides nothing as long as no client is given.
@@ -74,6 +78,12 @@ impl PolicySet {
         let best = prohibition
             .or_else(|| others.max_by_key(|found| (found.user, found.realm, found.client)).copied());
         let applicability = |found: Match<'_>| {
+            if outranked.iter().any(|other| other.policy.name == found.policy.name) {
+                return Applicability::Overridden(Column::Priority);
+            }
+            if adds_up && found.policy.priority.is_some() {
+                return Applicability::Applies;
+            }
             let is_prohibition = found.policy.prohibits(action);
             let is_prohibited = prohibition.is_some() && !is_prohibition;
             let competes = lookup.precedence == Precedence::Strict || is_prohibition || is_prohibited;

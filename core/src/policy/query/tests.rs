@@ -244,3 +244,40 @@ fn only_a_prohibition_that_names_the_admin_realm_rejects_administrators() {
         assert_eq!(matches!(outcome, Authorization::Allowed), is_allowed, "{realm}");
     }
 }
+
+#[test]
+fn priorities_rank_only_the_policies_that_have_one() {
+    let set = policy_set(
+        "authentication",
+        &[
+            ("a", "hans", "*", "*", "smstext=a, challenge_response=hmac, policy_priority=2"),
+            ("b", "*", "*", "10.0.0.0/8", "smstext=b, challenge_response=totp, policy_priority=1"),
+            ("c", "max", "*", "*", "smstext=c, challenge_response=pw"),
+        ],
+    );
+    let directory = &mut FakeDirectory::empty();
+    for (user, client, action, value, applying) in [
+        ("hans", "10.0.0.1", "smstext", "b", "b"),
+        ("hans", "192.0.2.1", "smstext", "a", "a"),
+        ("max", "10.0.0.1", "smstext", "c", "c"),
+        ("hans", "10.0.0.1", "challenge_response", "hmac totp", "ab"),
+        ("max", "10.0.0.1", "challenge_response", "pw", "c"),
+    ] {
+        let (scope, subject) = (Scope::Authentication, subject(identity(user, "realm", "res1"), client));
+        let found = set.named_value::<Box<str>>(scope, action, &subject, directory).unwrap().unwrap();
+        assert_eq!((&*found.value, found.contradicted_by), (value, None));
+        let effective = set.effective_value(scope, action, &subject, directory).unwrap().unwrap();
+        assert_eq!(effective.1, RawValue::Text(value.into()));
+        let mut explained = set.explain(&Lookup::for_action(scope, action), &subject, directory).unwrap();
+        explained.retain(|(_, result)| *result == Applicability::Applies);
+        assert_eq!(explained.iter().map(|(policy, _)| policy.name.as_str()).collect::<String>(), applying);
+    }
+}
+
+#[test]
+fn priorities_do_not_extend_an_allow_list() {
+    let rows = [("a", "*", "*", "*", "authorize, policy_priority=1"), ("b", "max", "*", "*", "authorize")];
+    let (set, hans) =
+        (policy_set("authorization", &rows), subject(identity("hans", "realm", "res1"), "10.0.0.1"));
+    assert!(matches!(set.authorize(&hans, false, &mut FakeDirectory::empty()), Ok(Authorization::NotListed)));
+}

@@ -351,6 +351,7 @@ fn describe_verdict(verdict: &Applicability) -> String {
     match verdict {
         Applicability::Applies => "counts".to_owned(),
         Applicability::Overridden(Column::Action) => "overridden by a prohibition".to_owned(),
+        Applicability::Overridden(Column::Priority) => "overridden by a policy that has priority".to_owned(),
         Applicability::Mismatch(Column::Action) => "neither allows nor prohibits the action".to_owned(),
         Applicability::Overridden(column) => {
             format!("overridden by a policy with a more specific {}", column.name())

@@ -173,7 +173,7 @@ impl DryRun<'_> {
             Applicability::Applies => String::new(),
             Applicability::Inactive => language.say("it is disabled", "sie ist deaktiviert").to_owned(),
             Applicability::Unparsable(problem) | Applicability::NeverMatches(problem) => problem.clone(),
-            Applicability::Mismatch(Column::Action) => language
+            Applicability::Mismatch(Column::Action | Column::Priority) => language
                 .say("it neither allows nor prohibits this", "sie erlaubt und verbietet dies nicht")
                 .to_owned(),
             Applicability::Mismatch(Column::User) => {
@@ -212,7 +212,9 @@ const fn precedence_reason(language: Language, column: Column) -> &'static str {
             "eine Richtlinie für diesen Client hat Vorrang",
         ),
         Column::Action => language.say("a prohibition takes precedence", "ein Verbot hat Vorrang"),
-        Column::Time => language.say("another policy takes precedence", "eine andere Richtlinie hat Vorrang"),
+        Column::Time | Column::Priority => {
+            language.say("another policy takes precedence", "eine andere Richtlinie hat Vorrang")
+        }
     }
 }
 

@@ -147,7 +147,10 @@ pub fn narrowing_policies(
             && (is_anywhere || own.iter().any(|network| policy.may_match_network(network)))
     };
     let is_allow_list = |policy: &Policy| {
-        policy.fields.active && policy.scope == Some(AUTHORIZE.scope) && policy.grants(AUTHORIZE.name)
+        policy.fields.active
+            && policy.scope == Some(AUTHORIZE.scope)
+            && policy.grants(AUTHORIZE.name)
+            && policy.starts_allow_list()
     };
     let listing: Vec<_> = policies.iter().filter(|policy| is_allow_list(policy) && reaches(policy)).collect();
     let lists_everyone = listing.iter().any(|policy| {

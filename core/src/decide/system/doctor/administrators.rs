@@ -221,7 +221,11 @@ fn policy_gap(
     else {
         return Some(MfaGap::NoPolicy);
     };
-    let exemption = exemptions.iter().find(|found| specificity(found) >= required)?;
+    let outranks = |found: &Match<'_>| {
+        found.policy.priority.is_some()
+            && on.iter().any(|other| found.policy.priority < other.policy.priority)
+    };
+    let exemption = exemptions.iter().find(|found| specificity(found) >= required || outranks(found))?;
     Some(MfaGap::OverriddenBy(exemption.policy.name.clone()))
 }
 

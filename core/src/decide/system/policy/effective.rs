@@ -10,6 +10,7 @@ use crate::masking::mask;
 use crate::policy::Scope;
 use crate::policy::action_syntax::RawValue;
 use crate::policy::catalogue::access::SystemRight;
+use crate::policy::catalogue::authorization::PRIORITY;
 use crate::policy::masking::action_syntax;
 use crate::policy::query::{Lookup, Precedence};
 use crate::user::PolicyName;
@@ -57,6 +58,7 @@ impl Request for GetEffectiveRules {
                     action_names.extend(items.iter().map(|(key, _)| key.into()));
                 }
             }
+            action_names.remove(PRIORITY.name);
             for action in action_names {
                 let found = configuration.policies.effective_value(scope, &action, &subject, cx)?;
                 let Some((policy, value)) = found else { continue };
