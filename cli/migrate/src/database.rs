@@ -125,6 +125,17 @@ impl Database {
         Ok(rows)
     }
 
+    pub(crate) async fn distinct(
+        &mut self,
+        table: &'static str,
+        column: &str,
+    ) -> Result<Vec<String>, MigrationError> {
+        let sql = format!("SELECT DISTINCT {} FROM {}", self.quote(column), self.quoted_table(table)?);
+        let mut values = Vec::new();
+        self.query(sql, &mut |row| values.push(row.text(column).to_owned())).await?;
+        Ok(values)
+    }
+
     /// Reads a table that exists only in some versions.
     pub(crate) async fn optional_rows(&mut self, table: &'static str) -> Result<Vec<Row>, MigrationError> {
         if self.has_table(table) { self.rows(table).await } else { Ok(Vec::new()) }

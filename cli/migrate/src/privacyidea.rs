@@ -35,8 +35,7 @@ pub(crate) async fn read(
     let directory = Directory::read(database, &installation.keys.config, config, plan).await?;
     let servers = Servers::read(database, &installation.keys.config).await?;
     providers::translate(database, installation, plan).await?;
-    let conditions = database.rows("policycondition").await?;
-    policies::translate(&database.rows("policy").await?, &conditions, &directory, &servers, plan);
+    policies::read(database, &directory, &servers, plan).await?;
     for admin in database.rows("admin").await? {
         if let Some(pepper) = config.value("PI_PEPPER") {
             plan.add_admin(admin.text("username"), admin.text("password"), pepper);

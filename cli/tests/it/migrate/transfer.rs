@@ -53,7 +53,8 @@ async fn mg23_mg24_a_privacyidea_pin_is_rehashed_and_a_revoked_token_is_rejected
     let output = migration.migrate_ok(&["run", "--accept=all", "--audit=audit.csv"]);
     let unsupported = ["4EY0001", "ASPW0001", "DYPW0001", "PIIX0001", "PITQ0001", "QUST0001", "SSHK0001"];
     assert_eq!(left_out(&output, "token"), unsupported, "{output:#}");
-    assert_eq!(left_out(&output, "policy"), ["register"], "{output:#}");
+    // `cond` applies `contains` to a string, which is an error in privacyIDEA and so admitted no one.
+    assert_eq!(left_out(&output, "policy"), ["cond", "register"], "{output:#}");
     assert_eq!(output["counts"]["provider"]["copied"], 3, "{output:#}");
     assert_eq!(std::fs::read_to_string(migration.old.path("audit.csv")).unwrap().lines().count(), 41);
 

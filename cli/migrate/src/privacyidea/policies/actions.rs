@@ -1,13 +1,16 @@
 //! Translates the actions of a policy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tessera_core::policy::Scope;
+use tessera_core::policy::condition::pattern::UnanchoredRegex;
 
 use super::conditions::{is_pattern, list_matches};
 use crate::privacyidea::servers::Servers;
-use crate::privacyidea::token_types::{TYPES, policy_type};
+use crate::privacyidea::token_types::{TYPES, policy_type, tessera_type};
+
+pub(super) const PUSH_WAIT_MAX: u32 = 60;
 
 /// Maps action names to values. A switch has an empty value.
 pub(super) type Actions = BTreeMap<String, String>;
@@ -33,10 +36,9 @@ const EQUIVALENTS: [(&str, Scope, &str); 7] = [
     (
         "authentication",
         Scope::Authentication,
-        "passOnNoToken smsautosend>autosms push_wait edupush_wait>push_wait \
-         webauthn_user_verification_requirement>fido2_user_verification_requirement",
+        "smsautosend>autosms webauthn_user_verification_requirement>fido2_user_verification_requirement",
     ),
-    ("authorization", Scope::Authorization, "serial setrealm add_user_in_response>detail_on_success"),
+    ("authorization", Scope::Authorization, "setrealm add_user_in_response>detail_on_success"),
     (
         "enrollment",
         Scope::Enrollment,
@@ -77,6 +79,9 @@ pub(super) fn parse(scope: &str, column: &str) -> Actions {
         for right in granted {
             actions.entry(right).or_default();
         }
+    } else if actions.is_empty() {
+        // A policy without actions turns on every switch of its scope.
+        actions.insert("*".to_owned(), String::new());
     }
     actions
 }
@@ -90,33 +95,12 @@ pub(super) fn translate(
     servers: &Servers,
 ) -> Option<Vec<(Scope, String, String)>> {
     use Scope::{Admin, Authentication, Authorization, Enrollment, Selfservice};
-    let one = |scope, name: &str, value: &str| Some(vec![(scope, name.to_owned(), value.to_owned())]);
     let position = |choices: &[&str]| choices.iter().position(|choice| *choice == value);
     if let Some((_, scope, name)) = equivalents(scope).find(|(old, ..)| *old == name) {
         return one(scope, name, value);
     }
     match (scope, name) {
-        ("authentication", "otppin") => {
-            one(Authentication, name, &position(&["tokenpin", "userstore", "none"])?.to_string())
-        }
-        ("authentication", "challenge_response") => one(Authentication, name, &token_types(value)),
-        ("authentication", "passthru") if matches!(value, "" | "userstore") => one(Authentication, name, ""),
-        ("authentication", "passthru") => {
-            let (address, secret) = servers.radius(value)?;
-            let url = format!("radius://{address}/?secret={}", utf8_percent_encode(secret, NON_ALPHANUMERIC));
-            Some(
-                [
-                    one(Authentication, "forward_server", &url)?,
-                    one(Authentication, "forward_on_no_token", "")?,
-                ]
-                .concat(),
-            )
-        }
-        ("authentication", "smstext" | "emailtext" | "emailsubject") => {
-            one(Authentication, name, &template(value, &[("{otp}", "<otp>"), ("{serial}", "<serial>")])?)
-        }
-        ("authentication", "push_require_presence") => one(Authentication, "push_confirmation", "presence"),
-        ("authentication", "push_code_to_phone") => one(Authentication, "push_confirmation", "code"),
+        ("authentication", _) => authentication(name, value, servers),
         ("enrollment", "push_registration_url" | "edupush_registration_url") => Some(
             [
                 one(Authentication, "pushtoken_pairing_callback_url", value)?,
@@ -124,7 +108,13 @@ pub(super) fn translate(
             ]
             .concat(),
         ),
-        ("authentication", "set_realm") => one(Authorization, "setrealm", value),
+        ("authorization", "authorized") => {
+            one(Authorization, "authorize", if value == "deny_access" { "false" } else { "" })
+        }
+        ("authorization", "serial") => {
+            let expression = value.split_whitespace().collect::<Vec<_>>().join("|");
+            UnanchoredRegex::parse(&expression).ok().and_then(|_| one(Authorization, name, &expression))
+        }
         ("authorization", "tokentype") => one(Authorization, name, &token_types(value)),
         ("authorization", "no_detail_on_fail" | "no_detail_on_success") => Some(Vec::new()),
         ("enrollment", "encrypt_pin") => one(Enrollment, "otp_pin_encrypt", "1"),
@@ -157,10 +147,59 @@ pub(super) fn translate(
     }
 }
 
+fn one(scope: Scope, name: &str, value: &str) -> Option<Vec<(Scope, String, String)>> {
+    Some(vec![(scope, name.to_owned(), value.to_owned())])
+}
+
+fn authentication(name: &str, value: &str, servers: &Servers) -> Option<Vec<(Scope, String, String)>> {
+    use Scope::{Authentication, Authorization};
+    let position = |choices: &[&str]| choices.iter().position(|choice| *choice == value);
+    match name {
+        "otppin" => one(Authentication, name, &position(&["tokenpin", "userstore", "none"])?.to_string()),
+        "challenge_response" => one(Authentication, name, &token_types(&value.to_lowercase())),
+        "passthru" if matches!(value, "" | "userstore") => one(Authentication, name, ""),
+        "passthru" => {
+            let (address, secret) = servers.radius(value)?;
+            let url = format!("radius://{address}/?secret={}", utf8_percent_encode(secret, NON_ALPHANUMERIC));
+            Some(
+                [
+                    one(Authentication, "forward_server", &url)?,
+                    one(Authentication, "forward_on_no_token", "")?,
+                ]
+                .concat(),
+            )
+        }
+        "smstext" | "emailtext" | "emailsubject" => {
+            one(Authentication, name, &template(value, &[("{otp}", "<otp>"), ("{serial}", "<serial>")])?)
+        }
+        "push_require_presence" => one(Authentication, "push_confirmation", "presence"),
+        "push_code_to_phone" => one(Authentication, "push_confirmation", "code"),
+        "set_realm" => one(Authorization, "setrealm", value),
+        // The old server takes even `passOnNoToken=False` as on, which its author cannot have meant.
+        "passOnNoToken" if value.is_empty() => one(Authentication, name, ""),
+        "auth_cache" => one(Authentication, name, &auth_cache(value)?),
+        "push_wait" | "edupush_wait" => {
+            one(Authentication, "push_wait", &value.parse::<u32>().ok()?.min(PUSH_WAIT_MAX).to_string())
+        }
+        "push_allow_polling" | "edupush_allow_polling" if value == "allow" => Some(Vec::new()),
+        "push_ssl_verify" | "edupush_ssl_verify" if value == "1" => Some(Vec::new()),
+        "webauthn_usernameless_authn" => Some(Vec::new()),
+        "disabled_token_types" => {
+            let disabled: Vec<_> = value.split_whitespace().filter_map(tessera_type).collect();
+            let others: BTreeSet<_> =
+                TYPES.iter().map(|row| row.1).filter(|name| !disabled.contains(name)).collect();
+            one(Authorization, "tokentype", &Vec::from_iter(others).join(" ").to_uppercase())
+        }
+        _ => None,
+    }
+}
+
 /// Unknown types stay in the list, where they match no token. Dropping them could leave the list empty, which would
 /// lift the restriction.
 fn token_types(list: &str) -> String {
-    let types = list.split_whitespace().map(|name| policy_type(name).unwrap_or_else(|| name.to_uppercase()));
+    // The old server compares names literally, so that `HOTP`, `hmac` and `*` are unknown too.
+    let known = |name: &str| policy_type(name).filter(|_| !name.contains(char::is_uppercase));
+    let types = list.split_whitespace().map(|name| known(name).unwrap_or_else(|| format!("old_{name}")));
     types.collect::<Vec<_>>().join(" ")
 }
 
@@ -172,14 +211,29 @@ fn template(text: &str, placeholders: &[(&str, &str)]) -> Option<String> {
     (!is_unsupported).then_some(text)
 }
 
-/// Returns true if omitting the action may allow something that the old server denied.
-pub(super) fn is_protective(scope: &str, name: &str) -> bool {
-    match scope {
-        "authorization" | "hardening" | "conditional_access" => true,
-        "authentication" => {
-            !name.contains("text") && !matches!(name, "emailsubject" | "auth_cache" | "passOnNoUser")
-        }
-        "webui" => name == "login_mode",
-        _ => ["pin_", "max_", "verify", "force", "require"].iter().any(|part| name.contains(part)),
-    }
+/// Returns true if the action admits users or waives a factor.
+pub(super) fn is_permissive(name: &str, value: &str) -> bool {
+    matches!(
+        (name, value),
+        ("passthru" | "passOnNoToken" | "passOnNoUser" | "auth_cache" | "autoassignment", _)
+            | ("otppin", "none")
+            | ("authorized", "grant_access")
+    )
+}
+
+/// Translates `4h`, `4h/3` (reuses) or `4h/5m` (idle time). Tessera has no idle time, so the shorter time counts.
+fn auth_cache(value: &str) -> Option<String> {
+    const DAY: u64 = 86_400;
+    let seconds = |text: &str| {
+        let units = [('s', 1), ('m', 60), ('h', 3600), ('d', DAY), ('y', 365 * DAY)];
+        units.iter().find_map(|(unit, size)| {
+            Some(text.strip_suffix(*unit)?.parse::<u64>().ok()?.saturating_mul(*size).min(DAY))
+        })
+    };
+    let (time, limit) = value.split_once('/').unwrap_or((value, "0"));
+    Some(match limit.parse::<u32>() {
+        Ok(0) => format!("{}s", seconds(time)?),
+        Ok(reuses) => format!("{}s/{reuses}", seconds(time)?),
+        Err(_) => format!("{}s", seconds(time)?.min(seconds(limit)?)),
+    })
 }

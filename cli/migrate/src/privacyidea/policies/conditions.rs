@@ -1,61 +1,137 @@
-//! Translates the conditions of a policy. If a condition has no equivalent, the whole policy is left out, because it
-//! would otherwise apply to more requests than before.
+//! Translates the conditions of a policy.
 
 use std::collections::BTreeSet;
 
 use regex::Regex;
 use tessera_core::record::PolicyV1;
 
+use super::attributes::Filter;
+use super::source::{OldServer, Version};
+use super::users;
 use crate::database::Row;
-use crate::names::{resolver_name, split_list};
-use crate::privacyidea::directory::Directory;
+use crate::names::split_list;
 
 const DAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
-/// Returns a policy that has only its conditions set.
-pub(super) fn translate(policy: &Row, extra: &[&Row], directory: &Directory) -> Result<PolicyV1, String> {
+#[derive(Default)]
+pub(super) struct Conditions {
+    /// A policy that has only its conditions set.
+    pub(super) record: PolicyV1,
+    /// Why a condition is missing from `record`, which then matches more than the old policy did.
+    pub(super) unsupported: Option<String>,
+    /// The resolvers to which the policy is limited, if any.
+    pub(super) resolvers: Vec<String>,
+    /// The resolvers for whose users a condition could make the old server's request fail.
+    pub(super) failing_resolvers: Vec<String>,
+}
+
+impl Conditions {
+    pub(super) fn never_match(&self) -> bool {
+        self.record.realm.is_empty() || self.record.user.is_empty()
+    }
+
+    fn or_unsupported<T>(&mut self, result: Result<T, String>, wider: T) -> T {
+        result.unwrap_or_else(|reason| {
+            self.unsupported = Some(reason);
+            wider
+        })
+    }
+}
+
+/// `on_error` is the result of a comparison that made the old server's request fail.
+pub(super) fn translate(policy: &Row, extra: &[&Row], old: &OldServer<'_>, on_error: bool) -> Conditions {
+    let mut result = Conditions::default();
     let is_admin = policy.text("scope") == "admin";
     // In the admin scope, `user` and `resolver` select the users whom the administrator may manage.
     let targets: &[&str] = if is_admin { &["user", "resolver"] } else { &[] };
     for column in ["pinode", "edumfanode", "user_agents"].iter().chain(targets) {
         if !is_unrestricted(policy.text(column)) {
-            return Err(format!("the condition {column} has no equivalent"));
+            result.unsupported = Some(format!("the condition {column} has no equivalent"));
         }
     }
-    if policy.flag("check_all_resolvers") {
-        return Err("check_all_resolvers has no equivalent".to_owned());
-    }
-    let attribute = match extra {
-        [] => String::new(),
-        [condition] if !is_admin => attribute_test(condition)?,
-        _ => return Err("the additional conditions have no equivalent".to_owned()),
-    };
-    let (logins, resolvers) = if is_admin {
-        let realms = select(policy.text("adminrealm"), &directory.admin_realms);
-        if realms.as_ref().is_some_and(BTreeSet::is_empty) {
-            return Err("the admin realm is not in SUPERUSER_REALM; pass pi.cfg with --config".to_owned());
-        }
-        let members = |realms: BTreeSet<&str>| {
-            realms
-                .iter()
-                .filter_map(|realm| directory.realms.get(*realm))
-                .flatten()
-                .map(String::as_str)
-                .collect()
+    let mut realms = select(policy.text("realm"), old.directory.realms.keys());
+    let resolvers = if is_admin {
+        result.or_unsupported(admin_resolvers(policy, extra, old), None)
+    } else if policy.flag("check_all_resolvers") {
+        // The old server only tests whether the realm has a listed resolver, not whether the user is in it.
+        let list = resolver_list(policy, old);
+        let is_listed = |name: &&str| {
+            members(Some(&[*name].into()), old).iter().any(|own| list_matches(split_list(&list), own))
         };
-        (policy.text("adminuser"), realms.map(members))
+        let candidates = realms.unwrap_or_else(|| old.directory.realms.keys().map(String::as_str).collect());
+        realms = Some(candidates.into_iter().filter(is_listed).collect());
+        None
     } else {
-        (policy.text("user"), select(policy.text("resolver"), directory.realms.values().flatten()))
+        select(&resolver_list(policy, old), old.directory.realms.values().flatten())
     };
-    let realms = select(policy.text("realm"), directory.realms.keys());
-    Ok(PolicyV1 {
+    result.resolvers = resolvers.iter().flatten().map(|name| (*name).to_owned()).collect();
+    let mut filters = Vec::new();
+    for resolver in resolvers.clone().unwrap_or_else(|| members(realms.as_ref(), old)) {
+        let filter = Filter::new(extra, old.attributes.get(resolver), on_error);
+        result.failing_resolvers.extend(filter.may_fail.then(|| resolver.to_owned()));
+        result.unsupported = result.unsupported.or_else(|| filter.unsupported.clone());
+        filters.push((Some(resolver), filter));
+    }
+    if resolvers.is_none()
+        && filters.iter().all(|(_, filter)| filters.first().is_some_and(|first| first.1 == *filter))
+    {
+        filters =
+            vec![(None, filters.pop().map_or_else(|| Filter::new(extra, None, on_error), |last| last.1))];
+    }
+    let logins = policy.text(if is_admin { "adminuser" } else { "user" });
+    let all_users = users::column("*", &filters, false).unwrap_or_else(|_| "*".to_owned());
+    let user = result
+        .or_unsupported(users::column(logins, &filters, policy.flag("user_case_insensitive")), all_users);
+    let time = time_windows(policy.text("time")).ok_or_else(|| "the time range is invalid".to_owned());
+    let time = result.or_unsupported(time, String::new());
+    if result.unsupported.is_none() && time.is_empty() && !policy.text("time").trim().is_empty() {
+        realms = Some(BTreeSet::new());
+    }
+    result.record = PolicyV1 {
         active: if policy.flag("active") { "True" } else { "False" }.into(),
         realm: realms.map_or_else(|| "*".to_owned(), |realms| Vec::from_iter(realms).join(", ")).into(),
-        user: users(logins, resolvers, &attribute, policy.flag("user_case_insensitive"))?.into(),
+        user: user.into(),
         client: policy.text("client").replace('!', "-").into(),
-        time: time_windows(policy.text("time")).ok_or("the time range is invalid")?.into(),
+        time: time.into(),
         ..PolicyV1::default()
-    })
+    };
+    result
+}
+
+/// Older versions ignore the exclusions in a list of resolvers.
+fn resolver_list(policy: &Row, old: &OldServer<'_>) -> String {
+    let list = policy.text("resolver");
+    let included: Vec<&str> = split_list(list).filter(|item| !item.starts_with(['!', '-'])).collect();
+    if old.version == Version::Since3_14 || included.is_empty() {
+        list.to_owned()
+    } else {
+        included.join(",")
+    }
+}
+
+/// Returns the resolvers of some realms, or of all.
+fn members<'a>(realms: Option<&BTreeSet<&str>>, old: &OldServer<'a>) -> BTreeSet<&'a str> {
+    let selected = old
+        .directory
+        .realms
+        .iter()
+        .filter(|(name, _)| realms.is_none_or(|realms| realms.contains(name.as_str())));
+    selected.flat_map(|(_, resolvers)| resolvers).map(String::as_str).collect()
+}
+
+fn admin_resolvers<'a>(
+    policy: &Row,
+    extra: &[&Row],
+    old: &OldServer<'a>,
+) -> Result<Option<BTreeSet<&'a str>>, String> {
+    if !extra.is_empty() || policy.flag("check_all_resolvers") {
+        return Err("the additional conditions have no equivalent".to_owned());
+    }
+    let realms = select(policy.text("adminrealm"), &old.directory.admin_realms);
+    if realms.as_ref().is_some_and(BTreeSet::is_empty) {
+        return Err("the admin realm is not in SUPERUSER_REALM; pass pi.cfg with --config".to_owned());
+    }
+    Ok(realms.map(|realms| members(Some(&realms), old)))
 }
 
 pub(super) fn is_unrestricted(list: &str) -> bool {
@@ -80,65 +156,13 @@ pub(super) fn list_matches<'a, L: IntoIterator<Item = &'a str>>(list: L, name: &
 }
 
 pub(super) fn is_pattern(item: &str) -> bool {
-    item.contains(['*', '.', '+', '?', '[', '(', '|', '\\'])
+    item.contains(['*', '.', '+', '?', '[', '(', '|', '\\', '^', '$', '{'])
 }
 
 /// Returns the names that a list matches, or `None` if the list matches any name.
 fn select<'a>(list: &str, names: impl IntoIterator<Item = &'a String>) -> Option<BTreeSet<&'a str>> {
     let matching = names.into_iter().map(String::as_str).filter(|name| list_matches(split_list(list), name));
     (!is_unrestricted(list)).then(|| matching.collect())
-}
-
-fn users(
-    logins: &str,
-    resolvers: Option<BTreeSet<&str>>,
-    attribute: &str,
-    ignore_case: bool,
-) -> Result<String, String> {
-    let resolvers: Vec<String> = match resolvers {
-        Some(names) if names.is_empty() => return Err("the policy matches no resolver".to_owned()),
-        Some(names) => names.into_iter().map(|name| format!("{}:", resolver_name(name))).collect(),
-        None => Vec::new(),
-    };
-    let flags = if ignore_case { "(?i)" } else { "" };
-    let mut conditions = Vec::new();
-    for login in split_list(if is_unrestricted(logins) { "*" } else { logins }) {
-        let login = login.strip_prefix("regex:").unwrap_or(login);
-        // The characters `*`, `@`, `#` and `:` have a different meaning in Tessera.
-        let has_repetition = login != "*" && login.replace(".*", "").contains('*');
-        let has_domain = login.contains('@') && (!resolvers.is_empty() || login.contains('*'));
-        if has_repetition || has_domain || login.contains(['#', ':']) {
-            return Err(format!("the user pattern {login} has no equivalent"));
-        }
-        if let Some(excluded) = login.strip_prefix(['!', '-']) {
-            conditions.insert(0, format!("!{flags}{excluded}"));
-        } else if resolvers.is_empty() {
-            conditions.push(format!("{}{login}{attribute}", if login == "*" { "" } else { flags }));
-        } else {
-            let prefix = if login == "*" { String::new() } else { format!("{flags}{login}.") };
-            conditions.extend(resolvers.iter().map(|resolver| format!("{prefix}{resolver}{attribute}")));
-        }
-    }
-    Ok(conditions.join(", "))
-}
-
-fn attribute_test(condition: &Row) -> Result<String, String> {
-    let [section, key, comparator, value] =
-        ["section", "Key", "comparator", "Value"].map(|column| condition.text(column));
-    let unsupported = || format!("the condition '{section} {key} {comparator}' has no equivalent");
-    // In Tessera, a comma starts a new condition, except within a distinguished name.
-    let would_split = value.contains(',') && !value.split(',').all(|part| part.contains('='));
-    if section != "userinfo" || would_split {
-        return Err(unsupported());
-    }
-    // In Tessera, if a user lacks the attribute, `!=` is true and all other comparisons are false.
-    match (comparator, condition.text("handle_missing_data") == "condition_is_true") {
-        // privacyIDEA's `contains` tests for an element of a list, not for a substring.
-        ("equals" | "contains", false) => Ok(format!("#{key} == {value}")),
-        ("!equals" | "!contains", true) => Ok(format!("#{key} != {value}")),
-        ("matches", false) => Ok(format!("#{key} ~= ^{value}$")),
-        _ => Err(unsupported()),
-    }
 }
 
 /// Translates ranges such as `Mon-Fri: 7:30-19` into cron-style windows.
@@ -156,8 +180,9 @@ fn time_windows(ranges: &str) -> Option<String> {
         let (first_day, last_day) = (day(first_day)?, day(last_day)?);
         let (start, end) = times.split_once('-')?;
         let (mut start, end) = (minute_of_day(start)?, minute_of_day(end)?);
+        // Ranges do not wrap around.
         if first_day > last_day || start > end {
-            return None;
+            continue;
         }
         // The range includes its last minute.
         while start <= end {
@@ -183,8 +208,8 @@ mod tests {
         for (ranges, expected) in [
             ("Mon-Fri: 7:30-19", Some("30-59 7 * * 1-5 *; * 8-18 * * 1-5 *; 0-0 19 * * 1-5 *")),
             ("Sat:0-23:59, sun: 9:10-9:20", Some("* 0-23 * * 6-6 *; 10-20 9 * * 7-7 *")),
-            ("Fri-Mon: 7-8", None),
-            ("Mon: 22-6", None),
+            ("Fri-Mon: 7-8", Some("")),
+            ("Mon: 22-6", Some("")),
             ("Mon: 7-4294967295", None),
         ] {
             assert_eq!(time_windows(ranges).as_deref(), expected, "{ranges}");
