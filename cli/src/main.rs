@@ -8,6 +8,7 @@
 mod command;
 mod exit;
 mod impact;
+mod input;
 mod output;
 mod private_file;
 mod terminal;

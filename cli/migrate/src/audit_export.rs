@@ -36,9 +36,9 @@ pub async fn export_audit_log(location: &Location, path: &Path) -> Result<String
     written.and_then(|()| file.flush()).map_err(failed)?;
     database.close().await?;
     if let Some(key) = location.config.audit_key() {
-        let pem = fs::read(&key).map_err(|error| MigrationError::Read(key, error))?;
+        let pem = crate::server_config::read_first_mib(&key)?;
         let copy = path.with_added_extension("pem");
-        fs::write(&copy, pem).map_err(|error| MigrationError::Write(copy, error))?;
+        fs::write(&copy, pem.as_slice()).map_err(|error| MigrationError::Write(copy, error))?;
     }
     Ok(HEXLOWER.encode(&digest.finalize()))
 }

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use tessera_client::{
     Client, DraftChange, PoliciesPreview, Policy as PolicyEntry, PolicyChange, PolicyFilter, PolicyQuestion,
 };
+use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::policy::unknown_realms::KnownRealms;
 use tessera_core::policy::{Scope, import_export, nondefault_otp_parameters};
 use tessera_core::text_encoding::decode_text;
@@ -20,6 +21,7 @@ use super::side_request;
 use super::suggested_values::SuggestedValues;
 use super::what_changed;
 use crate::impact;
+use crate::input;
 use crate::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
@@ -392,8 +394,7 @@ impl Export {
 
 impl Import {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let content =
-            std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
+        let content = input::read(&self.file, FILE_BYTES_MAX)?;
         let text = decode_text(content, self.encoding.as_deref().unwrap_or_default())?;
         let realms = known_realms(client).await;
         // Syntax errors are ignored here, because the server reports them.

@@ -1,6 +1,6 @@
 //! Interactive prompts: questions, confirmations and hidden input.
 
-use std::io::{BufRead as _, IsTerminal as _, stdin};
+use std::io::{IsTerminal as _, stdin};
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -11,7 +11,7 @@ use tessera_core::text_encoding::decode_text;
 use tessera_core::user_input::trim_secret_line;
 
 use crate::exit::UsageError;
-use crate::{output, terminal};
+use crate::{input, output, terminal};
 
 /// Returns true if standard input and standard error are both terminals.
 pub(super) fn is_interactive() -> bool {
@@ -79,7 +79,7 @@ pub(super) fn warn_about_whitespace(secret: &str) {
 /// Reads a user-specified text file in UTF-8 or UTF-16, which is what `>` writes in Windows PowerShell.
 pub(super) fn read_text(path: impl AsRef<Path>) -> anyhow::Result<String> {
     let name = path.as_ref().display();
-    let bytes = std::fs::read(&path).with_context(|| format!("cannot read {name}"))?;
+    let bytes = input::read(path.as_ref(), input::TEXT_BYTES_MAX)?;
     let text = decode_text(bytes, "").ok();
     let mut text = text.with_context(|| format!("cannot read {name}: it is not valid UTF-8 or UTF-16"))?;
     if text.starts_with('\u{feff}') {
@@ -93,11 +93,9 @@ pub(super) fn secret_from_stdin(description: &str) -> anyhow::Result<Secret> {
     if stdin().is_terminal() {
         return prompt_secret(description);
     }
-    let mut line = String::new();
-    stdin()
-        .read_line(&mut line)
+    let line = input::line(stdin().lock())
         .with_context(|| format!("cannot read the {} from standard input", description.to_lowercase()))?;
-    Ok(Secret::new(trim_secret_line(&line)))
+    Ok(Secret::new(trim_secret_line(&line.unwrap_or_default())))
 }
 
 /// Like [`secret_from_stdin`], but asks twice on a terminal to catch typos in a new secret.
@@ -117,8 +115,7 @@ pub(super) fn prompt_for_new_secret(description: &str) -> anyhow::Result<Secret>
 /// Asks a yes/no question that defaults to no.
 pub(super) fn ask_yes_no(question: &str) -> anyhow::Result<bool> {
     output::print_prompt(&format!("{question} [y/N] "));
-    let mut answer = String::new();
-    stdin().read_line(&mut answer).context("cannot read the input")?;
+    let answer = input::line(stdin().lock()).context("cannot read the input")?.unwrap_or_default();
     Ok(matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes"))
 }
 
@@ -178,8 +175,5 @@ pub(super) fn prompt_secret(question: &str) -> anyhow::Result<Secret> {
 }
 
 fn line() -> anyhow::Result<String> {
-    let mut line = String::new();
-    let length = stdin().lock().read_line(&mut line).context("cannot read the input")?;
-    anyhow::ensure!(length > 0, "unexpected end of input");
-    Ok(line)
+    input::line(stdin().lock()).context("cannot read the input")?.context("unexpected end of input")
 }

@@ -10,10 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 use tessera_client::{Client, ImportedUsers, Method, ShowRequest, UserQuery, UserRow, UsersPreview};
+use tessera_core::import::FILE_BYTES_MAX;
 
 use self::end_sessions::EndSessions;
 use super::prompt::Confirmation;
@@ -22,6 +22,7 @@ use super::side_request;
 use super::token_search;
 use super::what_changed;
 use super::{realm, resolver};
+use crate::input;
 use crate::output::{self, Format};
 
 /// Timeout for checking whether a user exists. The check is only used to print a hint when a list is empty.
@@ -135,8 +136,7 @@ fn parse_column(text: &str) -> Result<(String, usize), String> {
 
 impl Import {
     async fn run(&self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let content =
-            std::fs::read(&self.file).with_context(|| format!("cannot read {}", self.file.display()))?;
+        let content = input::read(&self.file, FILE_BYTES_MAX)?;
         anyhow::ensure!(
             self.dry_run
                 || self.confirmation.is_confirmed()

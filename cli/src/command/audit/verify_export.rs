@@ -1,7 +1,7 @@
 //! `tessera audit verify --file`: verify an exported audit log offline.
 
 use std::fs::File;
-use std::io::{BufRead as _, BufReader};
+use std::io::BufReader;
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -13,7 +13,9 @@ use tessera_node::audit::ExportVerifier;
 use tessera_node::audit::signing::PublicKey;
 use tessera_node::store::HistoryHead;
 
+use crate::command::prompt;
 use crate::exit::CheckFailed;
+use crate::input;
 use crate::output::{self, Format};
 
 /// The error for an unsigned export. Anyone can recompute the hashes, so an unsigned chain proves nothing.
@@ -76,12 +78,13 @@ pub(super) fn verify(
     allowed_gaps: &[(u64, u64)],
     format: Format,
 ) -> anyhow::Result<()> {
-    let pem = std::fs::read_to_string(key).with_context(|| format!("cannot read {}", key.display()))?;
-    let key = PublicKey::from_pem(pem.trim_start_matches('\u{feff}')).with_context(|| {
+    let pem = prompt::read_text(key)?;
+    let key = PublicKey::from_pem(&pem).with_context(|| {
         format!("{} is not an Ed25519 public key; export one with `tessera audit key`", key.display())
     })?;
     let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
-    let mut lines = BufReader::new(file).lines();
+    let mut reader = BufReader::new(file);
+    let mut lines = std::iter::from_fn(|| input::line(&mut reader).transpose());
     // Editors may add a byte order mark and trailing blank lines when they save the file.
     let first = lines.next().transpose()?.unwrap_or_default();
     let head: ExportHeader = serde_json::from_str(first.trim_start_matches('\u{feff}'))

@@ -258,7 +258,7 @@ impl KubernetesApi {
     fn new(server: &str, account: &Path) -> anyhow::Result<Self> {
         let read = |name: &str| {
             let path = account.join(name);
-            std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))
+            crate::command::prompt::read_text(path)
         };
         let (ca, namespace) = (read("ca.crt")?, read("namespace")?);
         let http = reqwest::Client::builder()
@@ -279,7 +279,7 @@ impl KubernetesApi {
         object: Option<&Value>,
     ) -> Result<(StatusCode, Value), ApiError> {
         let failed = |error: anyhow::Error| ApiError::Transient(exit::explain_error(&error));
-        let token = std::fs::read_to_string(&self.token)
+        let token = crate::command::prompt::read_text(&self.token)
             .with_context(|| format!("cannot read {}", self.token.display()))
             .map_err(failed)?;
         let url = name.map_or_else(|| self.url.clone(), |name| format!("{}/{name}", self.url));

@@ -242,7 +242,7 @@ impl Machine {
         if !start_request::is_admitted(data) {
             return Ok(None);
         }
-        let text = std::fs::read_to_string(&self.id_file).with_context(|| {
+        let text = crate::command::prompt::read_text(&self.id_file).with_context(|| {
             format!("{} contains a node's data, but {} is missing", data.display(), self.id_file.display())
         })?;
         let id = text.trim().parse();

@@ -14,10 +14,11 @@ use tessera_core::user_input::trim_secret_line;
 
 use super::changes::{ChangeFlags, print_report};
 use crate::command::prompt;
+use crate::input;
 use crate::output::{self, Format};
 
 /// Twice the server's limit, to allow for UTF-16.
-const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
+const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 const HEADER: &str = r#"# Tessera configuration. Apply it with `tessera config apply FILE`.
 #
@@ -106,12 +107,16 @@ fn read_file(path: &Path) -> anyhow::Result<String> {
 }
 
 fn read_text(source: impl Read) -> anyhow::Result<String> {
-    let mut bytes = Vec::new();
-    source.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
-    ensure!(bytes.len() as u64 <= FILE_BYTES_MAX, "the file is larger than 4 MiB");
+    let bytes = input::read_from(source, FILE_BYTES_MAX)?;
     let text = decode_text(bytes, "").map_err(|_| anyhow!("the file is neither UTF-8 nor UTF-16"))?;
     // A checkout on Windows must give the same multi-line values as one on Linux.
     Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+}
+
+struct References<'a> {
+    directory: &'a Path,
+    /// The total size of the values read so far.
+    bytes: usize,
 }
 
 /// Converts a file to JSON. Relative references start at `directory`.
@@ -122,22 +127,23 @@ fn parse(text: &str, directory: &Path) -> anyhow::Result<Value> {
         let line = 1 + text.bytes().take(offset).filter(|byte| *byte == b'\n').count();
         anyhow!("line {line}: {}", error.message())
     })?;
+    let mut references = References { directory, bytes: 0 };
     let convert = |(section, items): (String, toml::Value)| {
         let toml::Value::Table(items) = items else {
             bail!("{section}: expected a section such as [settings]")
         };
-        table_to_json(items, &section, directory).map(|items| (section, items))
+        table_to_json(items, &section, &mut references).map(|items| (section, items))
     };
     sections.into_iter().map(convert).collect()
 }
 
-fn table_to_json(table: toml::Table, path: &str, directory: &Path) -> anyhow::Result<Value> {
+fn table_to_json(table: toml::Table, path: &str, references: &mut References<'_>) -> anyhow::Result<Value> {
     let convert =
-        |(name, value)| to_json(value, &format!("{path}.{name}"), directory).map(|value| (name, value));
+        |(name, value)| to_json(value, &format!("{path}.{name}"), references).map(|value| (name, value));
     table.into_iter().map(convert).collect()
 }
 
-fn to_json(value: toml::Value, path: &str, directory: &Path) -> anyhow::Result<Value> {
+fn to_json(value: toml::Value, path: &str, references: &mut References<'_>) -> anyhow::Result<Value> {
     Ok(match value {
         toml::Value::String(text) => text.into(),
         toml::Value::Integer(number) => number.into(),
@@ -145,20 +151,21 @@ fn to_json(value: toml::Value, path: &str, directory: &Path) -> anyhow::Result<V
         toml::Value::Float(_) => bail!("{path}: expected a finite number"),
         toml::Value::Boolean(flag) => flag.into(),
         toml::Value::Datetime(time) => time.to_string().into(),
-        toml::Value::Array(elements) => {
-            elements.into_iter().map(|element| to_json(element, path, directory)).collect::<Result<_, _>>()?
-        }
+        toml::Value::Array(elements) => elements
+            .into_iter()
+            .map(|element| to_json(element, path, references))
+            .collect::<Result<_, _>>()?,
         toml::Value::Table(table) if table.keys().any(|name| is_reference_key(name)) => {
-            resolve(&table, directory).with_context(|| path.to_owned())?.into()
+            resolve(&table, references).with_context(|| path.to_owned())?.into()
         }
-        toml::Value::Table(table) => table_to_json(table, path, directory)?,
+        toml::Value::Table(table) => table_to_json(table, path, references)?,
     })
 }
 
-fn resolve(reference: &toml::Table, directory: &Path) -> anyhow::Result<String> {
+fn resolve(reference: &toml::Table, references: &mut References<'_>) -> anyhow::Result<String> {
     let source = |key| reference.get(key).and_then(toml::Value::as_str).filter(|_| reference.len() == 1);
     let (name, text) = if let Some(file) = source("from_file") {
-        let path = directory.join(file);
+        let path = references.directory.join(file);
         (file, read_file(&path).with_context(|| format!("failed to read {}", path.display()))?)
     } else if let Some(variable) = source("from_env") {
         // `VarError` would print the value.
@@ -173,5 +180,7 @@ fn resolve(reference: &toml::Table, directory: &Path) -> anyhow::Result<String> 
     let value = trim_secret_line(&text);
     // CI systems pass a secret that does not exist as an empty string.
     ensure!(!value.is_empty(), "{name} is empty");
+    references.bytes += value.len();
+    ensure!(references.bytes <= FILE_BYTES_MAX, "the referenced values are larger than 4 MiB in total");
     Ok(value.to_owned())
 }

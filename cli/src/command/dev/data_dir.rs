@@ -124,8 +124,8 @@ impl DevDir {
             tls::new_ca(&self.state.cluster_id)?.create(&ca_file, &ca_key_file)?;
         }
         let ca = tls::IssuedCertificate {
-            certificate_pem: fs::read_to_string(&ca_file)?,
-            private_key_pem: fs::read_to_string(&ca_key_file)?.into(),
+            certificate_pem: crate::command::prompt::read_text(&ca_file)?,
+            private_key_pem: crate::command::prompt::read_text(&ca_key_file)?.into(),
         };
         for id in 1..=self.state.nodes {
             let layout = self.node(id);

@@ -6,12 +6,14 @@ use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
 use tessera_client::{Client, TokenSelector, UserRef};
+use tessera_core::import::FILE_BYTES_MAX;
 use tessera_core::import::assignments::{Assignment, parse};
 use tessera_core::secret::SecretText;
 use tessera_core::text_encoding::decode_text;
 use zeroize::Zeroizing;
 
 use super::{batch_runner, changes};
+use crate::input;
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -76,7 +78,7 @@ impl Assign {
 }
 
 fn read(path: &Path, encoding: &str) -> anyhow::Result<Vec<Assignment>> {
-    let content = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let content = input::read(path, FILE_BYTES_MAX)?;
     let problem = || format!("cannot parse {}", path.display());
     let text = Zeroizing::new(decode_text(content, encoding).with_context(problem)?);
     parse(&text).with_context(problem)

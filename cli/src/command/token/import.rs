@@ -15,6 +15,7 @@ use self::file_format::FileFormat;
 use super::export::line;
 use crate::command::{prompt, what_changed};
 use crate::exit::UsageError;
+use crate::input;
 use crate::output::{self, Format};
 
 pub(super) const EXAMPLES: &str = "Examples:
@@ -189,24 +190,9 @@ impl Progress {
     }
 }
 
-/// Reads the file, failing early if it exceeds the server's size limit.
-fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
-    const MIB: u64 = 1024 * 1024;
-    let problem = || format!("cannot read {}", path.display());
-    let length = std::fs::metadata(path).with_context(problem)?.len();
-    anyhow::ensure!(
-        length <= FILE_BYTES_MAX as u64,
-        "{} is {} MiB, but the limit is {} MiB; split the file",
-        path.display(),
-        length.div_ceil(MIB),
-        FILE_BYTES_MAX as u64 / MIB
-    );
-    std::fs::read(path).with_context(problem)
-}
-
 impl Import {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
-        let content = read(&self.file)?;
+        let content = input::read(&self.file, FILE_BYTES_MAX)?;
         let file_format = self.file_format(&content)?;
         let secret = self.secret()?;
         let parameters = self.parameters(file_format, secret.as_deref());
@@ -463,16 +449,5 @@ mod tests {
         let mut progress = Progress { stop_reason: Some("busy".to_owned()), ..Progress::default() };
         progress.record(ImportLine::Retryable);
         assert!(progress.ensure_complete().unwrap_err().to_string().ends_with("run it again"));
-    }
-
-    #[test]
-    fn an_oversized_file_is_not_sent() {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("tokens.csv");
-        std::fs::File::create(&path).unwrap().set_len(300 * 1024 * 1024).unwrap();
-        let text = read(&path).unwrap_err().to_string();
-        assert!(text.ends_with("tokens.csv is 300 MiB, but the limit is 256 MiB; split the file"), "{text}");
-        std::fs::write(&path, "a").unwrap();
-        assert_eq!(read(&path).unwrap(), b"a");
     }
 }

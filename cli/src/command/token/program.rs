@@ -42,9 +42,8 @@ fn hex(bytes: &[u8]) -> String {
 /// Waits until the operator has inserted the next device. Returns `false` if the operator quits.
 fn prompt_for_next_device(description: &str) -> anyhow::Result<bool> {
     output::note(&format!("Insert the next {description} and press Enter, or type x and Enter to quit."));
-    let mut line = String::new();
-    let length = std::io::stdin().read_line(&mut line).context("cannot read standard input")?;
-    Ok(length > 0 && !line.trim().eq_ignore_ascii_case("x"))
+    let line = crate::input::line(std::io::stdin().lock()).context("cannot read standard input")?;
+    Ok(line.is_some_and(|line| !line.trim().eq_ignore_ascii_case("x")))
 }
 
 /// Runs a vendor tool with the given input and returns its output.
