@@ -39,6 +39,13 @@ pub enum ImportLine {
         /// The assumptions, as English sentences.
         warnings: Vec<String>,
     },
+    /// Follows [`Self::Read`] if the file has more invalid rows than that line lists.
+    Unlisted {
+        /// Number of further rows that do not describe a token.
+        skipped: usize,
+        /// Number of further rows that could not be parsed.
+        failed: usize,
+    },
 }
 
 /// The result for one row of the file.
@@ -68,11 +75,18 @@ struct RawLine {
     first: Vec<PreviewedToken>,
     ignored: Vec<String>,
     warnings: Vec<String>,
+    unlisted: Option<RawUnlisted>,
     rows: Option<Vec<ImportRow>>,
     done: Option<bool>,
     error: Option<String>,
     /// Present if the error is transient.
     stop_code: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct RawUnlisted {
+    skipped: usize,
+    failed: usize,
 }
 
 /// Error messages that count as transient if the server is too old to send a `stop_code`.
@@ -85,11 +99,16 @@ impl ImportLine {
         let raw: RawLine = serde_json::from_slice(line)
             .map_err(|_| ClientError::bad_reply(path, "the import report contains invalid JSON"))?;
         let line = match raw {
-            RawLine { total: Some(total), skipped, failed, first, ignored, warnings, .. } => {
+            RawLine { total: Some(total), skipped, failed, first, ignored, warnings, unlisted, .. } => {
+                let unlisted =
+                    unlisted.map(|RawUnlisted { skipped, failed }| Self::Unlisted { skipped, failed });
                 let first = Some(Self::First(first)).filter(|first| *first != Self::First(Vec::new()));
                 let notes = (!ignored.is_empty() || !warnings.is_empty())
                     .then_some(Self::Notes { ignored, warnings });
-                return Ok((Self::Read { total, skipped, failed }, first.into_iter().chain(notes).collect()));
+                return Ok((
+                    Self::Read { total, skipped, failed },
+                    first.into_iter().chain(notes).chain(unlisted).collect(),
+                ));
             }
             RawLine { rows: Some(rows), .. } => Self::Rows(rows),
             RawLine { done: Some(true), .. } => Self::Done { error: None },

@@ -9,6 +9,7 @@ pub mod detect;
 pub mod device;
 pub mod dpw;
 pub mod duo_csv;
+mod duplicates;
 pub mod etoken;
 pub mod format;
 pub mod google_authenticator;
@@ -36,6 +37,8 @@ pub use problem::ImportProblem;
 pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// Maximum number of tokens per file.
 pub const TOKENS_MAX: usize = 1_000_000;
+/// Maximum number of skipped rows, and of failed rows, in a report. Further ones are only counted.
+pub const LISTED_ROWS_MAX: usize = 1000;
 /// Maximum line length in bytes.
 pub const LINE_MAX: usize = 16 * 1024;
 
@@ -94,6 +97,10 @@ pub struct ParsedTokens {
     /// Tokens that failed to parse. They do not affect the others.
     pub failures: Vec<ImportError>,
     pub notes: notes::ImportNotes,
+    duplicate_rule: duplicates::DuplicateRule,
+    /// The number of rows after duplicates were last removed.
+    distinct_rows: usize,
+    invalid_seeds: usize,
 }
 
 /// An error in a token file. It gives the line number but never a value that may be secret.
@@ -124,6 +131,18 @@ impl ParsedTokens {
             self.skip(row.line_number, ImportProblem::NoKey);
             return Ok(());
         }
+        if let Some(error) = row.token.seed_error() {
+            // The first of these rows fail at enrollment instead, which reports and audits them by serial.
+            self.invalid_seeds += 1;
+            if self.invalid_seeds > LISTED_ROWS_MAX {
+                self.record_error(ImportError::new(row.line_number, error.to_string()));
+                return Ok(());
+            }
+        }
+        // Doubling the interval keeps both the duplicates in memory and the work proportional to the tokens.
+        if self.rows.len() > 2 * self.distinct_rows + LISTED_ROWS_MAX {
+            duplicates::remove(self);
+        }
         if self.rows.len() >= TOKENS_MAX {
             return Err(ImportError::new(
                 row.line_number,
@@ -135,10 +154,7 @@ impl ParsedTokens {
     }
 
     fn record_error(&mut self, error: ImportError) {
-        // Limit memory use.
-        if self.failures.len() < TOKENS_MAX {
-            self.failures.push(error);
-        }
+        push_or_count(&mut self.failures, error, &mut self.notes.unlisted.failed);
     }
 
     /// Returns a row's line number and cells, or records the error if the row is malformed.
@@ -157,10 +173,17 @@ impl ParsedTokens {
     }
 
     fn skip(&mut self, line_number: usize, reason: impl Into<ImportProblem>) {
-        // Limit memory use; the first entries are enough to diagnose the file.
-        if self.skipped.len() < TOKENS_MAX {
-            self.skipped.push(SkippedRow { line_number, reason: reason.into() });
-        }
+        let row = SkippedRow { line_number, reason: reason.into() };
+        push_or_count(&mut self.skipped, row, &mut self.notes.unlisted.skipped);
+    }
+}
+
+/// Adds a row to a report, or only counts it if the report is full.
+pub fn push_or_count<T>(listed: &mut Vec<T>, row: T, unlisted: &mut usize) {
+    if listed.len() < LISTED_ROWS_MAX {
+        listed.push(row);
+    } else {
+        *unlisted += 1;
     }
 }
 

@@ -11,10 +11,10 @@ use tessera_core::decide::tokens::import::{ImportOutcome, RowReport};
 use tessera_core::decision::{ErrorKind, Refusal};
 use tessera_core::import::duo_csv::TokenModel;
 use tessera_core::import::format::{Format, Options};
-use tessera_core::import::notes::ImportNotes;
+use tessera_core::import::notes::{ImportNotes, UnlistedRows};
 use tessera_core::import::owner_mode::OwnerMode;
 use tessera_core::import::pskc::KeyProtection;
-use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken};
+use tessera_core::import::{ImportError, ParsedTokens, SkippedRow, etoken, push_or_count};
 use tessera_core::secret::SecretText;
 use tessera_core::text_encoding::decode_text;
 use tessera_core::user::RealmName;
@@ -261,13 +261,15 @@ impl Summary {
                     self.unchanged += 1;
                 }
                 ImportOutcome::Failed(problem) => {
-                    self.failed_rows.push(ImportError { line_number, problem });
+                    let error = ImportError { line_number, problem };
+                    push_or_count(&mut self.failed_rows, error, &mut self.notes.unlisted.failed);
                 }
             }
         }
     }
 
     pub fn reply(&self, reply_format: &ImportReplyFormat, dry_run: bool) -> Reply {
+        let failed = self.failed_rows.len() + self.notes.unlisted.failed;
         let (verb, negated) = if dry_run { ("can be", "cannot") } else { ("were", "were not") };
         let name = if let ImportReplyFormat::Xml(name) = reply_format {
             format!(" '{name}'")
@@ -281,7 +283,7 @@ impl Summary {
         if !self.failed_rows.is_empty() {
             let details: Vec<String> =
                 self.failed_rows.iter().take(LISTED_FAILURES_MAX).map(ToString::to_string).collect();
-            message.push_str(&format!("; {} {negated}: {}", self.failed_rows.len(), details.join("; ")));
+            message.push_str(&format!("; {} {negated}: {}", failed, details.join("; ")));
         }
         if !self.notes.ignored.is_empty() {
             let names: Vec<&str> = self.notes.ignored.iter().map(String::as_str).collect();
@@ -291,7 +293,7 @@ impl Summary {
         message.extend(self.notes.why_empty.iter().map(|problem| format!("; {problem}")));
         let mut options = vec![("imported", self.imported.to_string())];
         if !self.failed_rows.is_empty() {
-            options.push(("failed", self.failed_rows.len().to_string()));
+            options.push(("failed", failed.to_string()));
         }
         match reply_format {
             ImportReplyFormat::Xml(_) => xml_success(&message, &options),
@@ -310,6 +312,9 @@ impl Summary {
 fn add_notes(report: &mut Value, notes: &ImportNotes) {
     if let Some(members) = report.as_object_mut() {
         members.insert("ignored".to_owned(), json!(notes.ignored));
+        if notes.unlisted != UnlistedRows::default() {
+            members.insert("unlisted".to_owned(), json!(notes.unlisted));
+        }
         members.insert("warnings".to_owned(), notes.warnings.iter().map(ToString::to_string).collect());
     }
 }

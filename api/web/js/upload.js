@@ -23,7 +23,7 @@ function uploadBody(form, params) {
 async function previewFile(form, isNew = false) {
   const focused = document.activeElement?.id;
   const body = uploadBody(form, { action: "preview" });
-  if (isNew) body.delete("type");
+  if (isNew) for (const name of ["type", "columns", "update"]) body.delete(name);
   await replacePart(formUrl(form), "preview", { method: "POST", body });
   if (focused) document.getElementById(focused)?.focus();
 }
@@ -56,11 +56,12 @@ async function readReport(stream, show) {
   const counts = { created: 0, replaced: 0, unchanged: 0 };
   /** @type {number[]} */
   const left = [];
-  let [done, total] = [0, 0];
+  let [done, total, unlisted] = [0, 0, 0];
   for await (const line of linesOf(stream)) {
     const report = JSON.parse(line);
     if ("total" in report) {
       total = report.total;
+      if (report.unlisted) unlisted = report.unlisted.skipped + report.unlisted.failed;
       for (const row of [...report.skipped, ...report.failed]) left.push(row.line);
     }
     for (const row of report.rows ?? []) {
@@ -71,7 +72,7 @@ async function readReport(stream, show) {
     show(done, total);
     if (report.done) {
       const lines = left.sort((one, other) => one - other).slice(0, 20).join(",");
-      return new URLSearchParams({ ...counts, left: String(left.length), lines });
+      return new URLSearchParams({ ...counts, left: String(left.length + unlisted), lines });
     }
   }
   return null;

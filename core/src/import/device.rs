@@ -7,6 +7,7 @@ use zeroize::Zeroizing;
 
 use crate::record::TokenType;
 use crate::secret::{SecretText, hmac_sha256};
+use crate::seed::{SeedError, clean_hex, key_bytes};
 use crate::token::init::{Init, OcraParams, SeedSource};
 
 /// Common strings that are shared instead of allocated for each row.
@@ -93,6 +94,14 @@ impl Device {
         };
         self.assignment =
             (assignment.user.is_some() || assignment.pin.is_some()).then(|| Box::new(assignment));
+    }
+
+    /// Returns why the seed is invalid, for the token types whose seed is hexadecimal.
+    pub(super) fn seed_error(&self) -> Option<SeedError> {
+        if !matches!(&*self.token_type, "hmac" | "totp" | "ocra2" | "yubikey") {
+            return None;
+        }
+        clean_hex(&self.seed).and_then(|hex| key_bytes(hex.expose().as_bytes())).err()
     }
 
     /// Returns the enrollment parameters, without the owner.

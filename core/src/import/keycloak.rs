@@ -76,8 +76,10 @@ pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
         ImportError::new(error.line().max(1), problem)
     })?;
     federated_users.notes.ignored.iter().for_each(|name| parsed.notes.ignore(name));
-    parsed.failures.extend(federated_users.failures);
-    parsed.skipped.extend(federated_users.skipped);
+    federated_users.failures.into_iter().for_each(|error| parsed.record_error(error));
+    federated_users.skipped.into_iter().for_each(|row| parsed.skip(row.line_number, row.reason));
+    parsed.notes.unlisted.failed += federated_users.notes.unlisted.failed;
+    parsed.notes.unlisted.skipped += federated_users.notes.unlisted.skipped;
     federated_users.rows.into_iter().try_for_each(|row| parsed.add(row))?;
     if parsed.rows.is_empty() && parsed.failures.is_empty() {
         let problem =

@@ -13,6 +13,14 @@ pub struct ImportNotes {
     pub warnings: BTreeSet<ImportWarning>,
     /// Why the file yields no tokens.
     pub why_empty: Option<super::ImportError>,
+    pub unlisted: UnlistedRows,
+}
+
+/// The numbers of rows that did not fit into a report.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
+pub struct UnlistedRows {
+    pub skipped: usize,
+    pub failed: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
@@ -28,6 +36,13 @@ pub enum ImportWarning {
          from the key length; prefer the PSKC export or tessera migrate"
     )]
     NoCountersOrHashes,
+}
+
+impl UnlistedRows {
+    #[must_use]
+    pub const fn total(self) -> usize {
+        self.skipped.saturating_add(self.failed)
+    }
 }
 
 impl ImportNotes {

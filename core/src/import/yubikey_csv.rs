@@ -1,6 +1,7 @@
 //! Parser for the two CSV formats that Yubico's tools produce.
 
 use super::csv_reader::{self, column_name};
+use super::duplicates::DuplicateRule;
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, SerialCollision, YubikeyIdentity};
 use crate::algo::yubikey::decode_modhex;
 use crate::facts::Random;
@@ -11,6 +12,7 @@ const IGNORED_LOG_COLUMNS: &str = "date, private ID, access codes, initial count
 /// Parses a file. Keys without a public ID get a random serial number.
 pub fn parse(text: &str, random: &mut Random) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
+    parsed.duplicate_rule = DuplicateRule::LastSlotWins;
     for row in csv_reader::rows(text) {
         let Some((line_number, cells)) = parsed.cells(row?) else { continue };
         let columns: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();

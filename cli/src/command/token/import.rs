@@ -10,6 +10,7 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken};
 use tessera_core::import::FILE_BYTES_MAX;
+use tessera_core::import::notes::UnlistedRows;
 
 use self::file_format::FileFormat;
 use super::export::line;
@@ -97,6 +98,8 @@ pub(crate) struct Import {
     #[arg(long)]
     disabled: bool,
     /// Write the result for each row to this CSV file
+    ///
+    /// Of the rows that cannot be parsed, it lists the first 1,000 skipped and the first 1,000 failed ones.
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// How to interpret user names in the file; tokens are assigned to these users with the file's PINs
@@ -145,6 +148,7 @@ struct Progress {
     preview: Vec<PreviewedToken>,
     ignored: Vec<String>,
     warnings: Vec<String>,
+    unlisted: UnlistedRows,
     stop_reason: Option<String>,
     is_retryable: bool,
 }
@@ -166,6 +170,7 @@ impl Progress {
             ImportLine::First(first) => self.preview = first,
             ImportLine::Done { error } => self.stop_reason = error,
             ImportLine::Notes { ignored, warnings } => (self.ignored, self.warnings) = (ignored, warnings),
+            ImportLine::Unlisted { skipped, failed } => self.unlisted = UnlistedRows { skipped, failed },
             ImportLine::Retryable => self.is_retryable = true,
             // `ImportLine` is non-exhaustive; ignore unknown variants.
             _ => {}
@@ -173,7 +178,12 @@ impl Progress {
     }
 
     fn count(&self, outcome: &str) -> usize {
-        self.rows.iter().filter(|row| row.outcome == outcome).count()
+        let unlisted = match outcome {
+            "skipped" => self.unlisted.skipped,
+            "failed" => self.unlisted.failed,
+            _ => 0,
+        };
+        unlisted + self.rows.iter().filter(|row| row.outcome == outcome).count()
     }
 
     /// Returns an error unless the whole file was imported.
@@ -182,10 +192,13 @@ impl Progress {
             anyhow::ensure!(!self.is_retryable, "the import stopped early: {reason}; run it again");
             anyhow::bail!("the import was rejected: {reason}");
         }
-        let (failed, skipped) = (self.count("failed"), self.count("skipped"));
+        let failed = self.count("failed");
         anyhow::ensure!(failed != 1, "1 row was not imported");
         anyhow::ensure!(failed == 0, "{failed} rows were not imported");
-        anyhow::ensure!(skipped < self.rows.len(), "the file contains no importable tokens");
+        anyhow::ensure!(
+            self.rows.iter().any(|row| row.outcome != "skipped"),
+            "the file contains no importable tokens"
+        );
         Ok(())
     }
 }
@@ -275,6 +288,10 @@ impl Import {
         }
         for warning in &progress.warnings {
             output::note(&format!("warning: {warning}"));
+        }
+        let unlisted = progress.unlisted.total();
+        if unlisted > 0 {
+            output::note(&format!("warning: too many invalid rows to list; {unlisted} are only counted"));
         }
         let outcomes = ["created", "replaced", "unchanged", "failed", "skipped"];
         let counts = outcomes.map(|outcome| (outcome, progress.count(outcome)));

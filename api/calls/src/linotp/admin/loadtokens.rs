@@ -27,8 +27,10 @@ use tessera_node::{ImportJob, ImportJobError};
 #[expect(dead_code, reason = "only used for the schema")]
 struct TokenImport {
     imported: u64,
-    /// The `line` and `reason` of each row that was not imported.
+    /// The `line` and `reason` of the first 1,000 rows that were not imported.
     failed: Vec<JsonObject>,
+    /// The numbers of further `failed` and `skipped` rows, if there are any.
+    unlisted: Option<JsonObject>,
     ignored: Vec<String>,
     warnings: Vec<String>,
 }

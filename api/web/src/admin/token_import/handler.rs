@@ -218,9 +218,9 @@ async fn preview_import(
     file_fingerprint: &str,
 ) -> Result<Preview, ImportJobError> {
     let ParsedFile { job, skipped, failed, has_owners, notes } = parsed;
-    let mut summary = Summary { failed_rows: failed, ..Summary::default() };
+    let mut summary = Summary { failed_rows: failed, notes, ..Summary::default() };
     call.shared.node.dry_run_import(&job, &call.caller, &mut |reports| summary.add(reports)).await?;
-    let Summary { imported, unchanged, replaced, failed_rows: failed, .. } = summary;
+    let Summary { imported, unchanged, replaced, failed_rows: failed, notes, .. } = summary;
     Ok(Preview {
         created: to_u64(imported - unchanged - replaced),
         replaced: to_u64(replaced),
@@ -257,24 +257,24 @@ async fn import(
     if call.params.text("report") == Some("lines") {
         return Ok(token_import::stream_progress(call, parsed, false, permit));
     }
-    let ParsedFile { job, skipped, failed, .. } = parsed;
+    let ParsedFile { job, skipped, failed, notes, .. } = parsed;
     let (node, caller) = (call.shared.node.clone(), call.caller.clone());
     let import = token_import::Import { node, job, dry_run: false, caller, permit };
-    let mut summary = Summary { failed_rows: failed, ..Summary::default() };
+    let mut summary = Summary { failed_rows: failed, notes, ..Summary::default() };
     // Run in a separate task so that the import continues if the client disconnects.
     let task = tokio::spawn(async move {
         import.run(&mut |reports| summary.add(reports)).await?;
         Ok::<_, ImportJobError>(summary)
     });
     let summary = task.await.map_err(|_| RunError::Unavailable)??;
-    let Summary { imported, unchanged, replaced, failed_rows: failed, .. } = summary;
+    let Summary { imported, unchanged, replaced, failed_rows: failed, notes, .. } = summary;
     let rejected = skipped_lines(&skipped, &failed);
     let lines: Vec<String> =
         rejected.iter().take(MAX_LISTED_LINES).map(|(line, _)| line.to_string()).collect();
     Ok(see_other(&format!(
         "{PAGE}?created={}&replaced={replaced}&unchanged={unchanged}&left={}&lines={}",
         imported - unchanged - replaced,
-        rejected.len(),
+        rejected.len() + notes.unlisted.total(),
         lines.join(",")
     )))
 }

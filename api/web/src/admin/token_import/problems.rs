@@ -50,8 +50,8 @@ fn german_message(problem: &ImportProblem) -> Option<String> {
     Some(text.to_owned())
 }
 
-pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)]) -> Markup {
-    let more = errors.len().saturating_sub(MAX_LISTED_ERRORS);
+pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)], unlisted: usize) -> Markup {
+    let more = errors.len().saturating_sub(MAX_LISTED_ERRORS) + unlisted;
     html! {
         @if !errors.is_empty() {
             section {

@@ -121,7 +121,7 @@ impl Import<'_> {
                 (self.upload_option_fields(language))
             }
             @if let Some(preview) = self.preview {
-                (line_errors(language, &preview.line_errors))
+                (line_errors(language, &preview.line_errors, preview.notes.unlisted.total()))
                 (samples(language, &preview.sample))
             }
         }
@@ -129,7 +129,8 @@ impl Import<'_> {
 
     fn summary(&self, language: Language, preview: &Preview) -> Markup {
         let Preview { created, replaced, unchanged, line_errors: errors, fingerprint, .. } = preview;
-        let (to_import, skipped) = (created + replaced, to_u64(errors.len()));
+        let (to_import, skipped) =
+            (created + replaced, to_u64(errors.len() + preview.notes.unlisted.total()));
         let number = |count: u64| language.number(count);
         let parts = [
             (*created, say!(language, "{0} new", "{0} neu", number(*created))),
