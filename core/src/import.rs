@@ -4,6 +4,7 @@
 //! panic, and error messages never contain a seed.
 
 pub mod assignments;
+pub mod columns;
 pub(crate) mod csv_reader;
 pub mod detect;
 pub mod device;
@@ -24,6 +25,7 @@ pub mod privacyidea_csv;
 mod problem;
 pub mod pskc;
 pub mod safenet;
+mod unread_columns;
 mod xml_reader;
 pub mod yubikey_csv;
 
@@ -187,11 +189,25 @@ pub fn push_or_count<T>(listed: &mut Vec<T>, row: T, unlisted: &mut usize) {
     }
 }
 
+/// Strips a byte order mark, and the logo and version that privacyIDEA 3.10 prints before an export. Also returns the
+/// number of removed lines.
+fn strip_banner(text: &str) -> (usize, &str) {
+    const BANNER_BYTES_MAX: usize = 1024;
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let logo_length =
+        text.bytes().take(BANNER_BYTES_MAX).take_while(|byte| b" \r\n_/\\|()`.,".contains(byte)).count();
+    let (logo, rest) = text.split_at(logo_length);
+    match rest.strip_prefix('v').filter(|_| logo.contains("/___/")).and_then(|rest| rest.split_once('\n')) {
+        Some((_, export)) => (logo.matches('\n').count() + 1, export),
+        None => (0, text),
+    }
+}
+
 /// Returns numbered lines, split at LF, CRLF or CR. Strips a leading byte order mark.
 fn numbered_lines(text: &str) -> impl Iterator<Item = Result<(usize, &str), ImportError>> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let (banner_lines, text) = strip_banner(text);
     let lines = text.lines().flat_map(|line| line.split('\r'));
-    lines.enumerate().map(|(number, line)| {
+    (banner_lines..).zip(lines).map(|(number, line)| {
         if line.len() > LINE_MAX {
             return Err(ImportError::new(number + 1, format!("longer than {LINE_MAX} bytes")));
         }

@@ -315,11 +315,8 @@ fn find_header(
     for (index, (line, row)) in rows.iter().enumerate().take(TITLE_ROWS_MAX) {
         let (mut columns, mut known) = (Columns::new(), 0);
         for (column, field) in row.iter().enumerate() {
-            let name = csv_reader::column_name(field);
-            let matches_name =
-                |(field, others): &&(&str, &[&str])| *field == name || others.contains(&name.as_str());
-            if let Some((field, _)) = COLUMN_ALIASES.iter().find(matches_name) {
-                columns.entry((*field).to_owned()).or_insert(column);
+            if let Some(field) = field_named(field) {
+                columns.entry(field.to_owned()).or_insert(column);
                 known += 1;
             }
         }
@@ -339,7 +336,29 @@ fn find_header(
             Some(_) => {}
         }
     }
-    Ok(None)
+    Ok(rows.first().filter(|_| skips_first_row).map(|(_, header)| (0, columns_of_skipped_header(header))))
+}
+
+fn field_named(header: &str) -> Option<&'static str> {
+    let name = csv_reader::column_name(header);
+    COLUMN_ALIASES
+        .iter()
+        .find(|(field, others)| *field == name || others.contains(&name.as_str()))
+        .map(|(field, _)| *field)
+}
+
+/// Returns the default order, without the columns that the header contradicts. An unknown name contradicts only the
+/// password, where a wrong guess would let others log in.
+fn columns_of_skipped_header(header: &[String]) -> Columns {
+    let mut columns = default_columns();
+    columns.retain(|field, column| {
+        let is_required = matches!(field.as_str(), "username" | "userid");
+        is_required
+            || header
+                .get(*column)
+                .is_none_or(|name| field_named(name).map_or(field != "password", |named| named == field))
+    });
+    columns
 }
 
 fn from_row(

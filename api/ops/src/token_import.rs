@@ -196,6 +196,12 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
             .flag("nonstandard")
             .map_err(ReadError::Json)?
             .unwrap_or(format.is_from_linotp()),
+        columns: params
+            .text("columns")
+            .filter(|_| format == Format::OathCsv)
+            .unwrap_or_default()
+            .parse()
+            .map_err(ReadError::Formatted)?,
         allows_empty: false,
     };
     let realm =

@@ -2,6 +2,7 @@
 
 use super::csv_reader::{self, column_name, strip_apostrophe};
 use super::normalize::{self, OWNER_COLUMN_HEADERS, PIN_HEADERS, SERIAL_HEADERS};
+use super::notes::ImportNotes;
 use super::{ImportError, TOKENS_MAX};
 use crate::secret::SecretText;
 
@@ -16,7 +17,8 @@ pub struct Assignment {
 
 /// Parses an assignment list. Fails if the list is empty or any line is invalid, because a partial import would leave
 /// it unclear which users got a token.
-pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
+pub fn parse(text: &str) -> Result<(Vec<Assignment>, ImportNotes), ImportError> {
+    let mut notes = ImportNotes::default();
     let mut all: Vec<Assignment> = Vec::new();
     let (mut serial_at, mut login_at, mut pin_at) = (0, 1, Some(2));
     let mut width = None;
@@ -31,6 +33,11 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
         {
             (serial_at, login_at, pin_at) = (serial, login, find_column(&PIN_HEADERS));
             width = Some(cells.len());
+            for (index, name) in cells.iter().enumerate() {
+                if ![Some(serial), Some(login), pin_at].contains(&Some(index)) {
+                    notes.ignore(name);
+                }
+            }
             continue;
         }
         if all.is_empty() && width.is_none() && find_column(&SERIAL_HEADERS).is_some() {
@@ -67,7 +74,7 @@ pub fn parse(text: &str) -> Result<Vec<Assignment>, ImportError> {
             pin: Some(SecretText::from(pin)).filter(|_| !pin.is_empty()),
         });
     }
-    if all.is_empty() { Err(ImportError::new(1, "the list contains no tokens")) } else { Ok(all) }
+    if all.is_empty() { Err(ImportError::new(1, "the list contains no tokens")) } else { Ok((all, notes)) }
 }
 
 #[cfg(test)]
@@ -76,7 +83,7 @@ mod tests {
 
     fn read(text: &str) -> Vec<(String, String, Option<String>)> {
         let pin = |pin: Option<SecretText>| pin.map(|pin| pin.expose().to_owned());
-        parse(text).unwrap().into_iter().map(|row| (row.serial, row.login, pin(row.pin))).collect()
+        parse(text).unwrap().0.into_iter().map(|row| (row.serial, row.login, pin(row.pin))).collect()
     }
 
     #[test]

@@ -5,7 +5,7 @@ use super::format::{Format, Options, read};
 use super::xml_reader::Document;
 use super::{
     ImportError, ImportProblem, ParsedTokens, Row, dpw, google_authenticator, numbered_lines, oath_csv,
-    otpauth, pam_oath, privacyidea_csv, yubikey_csv,
+    otpauth, pam_oath, privacyidea_csv, strip_banner, yubikey_csv,
 };
 use crate::facts::Random;
 use crate::seed::key_bytes;
@@ -39,6 +39,10 @@ pub fn read_or_suggest_format(
     random: &mut Random,
 ) -> Result<ParsedTokens, ImportError> {
     let result = read(format, text, options, random);
+    // Format detection does not know the mapping.
+    if result.is_err() && !options.columns.is_empty() {
+        return result;
+    }
     let Some(problem) = find_problem(format, text, result.as_ref().ok()) else { return result };
     match result {
         Ok(mut parsed) if options.allows_empty && parsed.rows.is_empty() => {
@@ -79,7 +83,7 @@ fn find_problem(format: Format, text: &str, parsed: Option<&ParsedTokens>) -> Op
 /// daily password format matches any line with two words, so it is tried last.
 #[must_use]
 pub fn detect_format(text: &str) -> Option<Format> {
-    let text = text.trim_start_matches('\u{feff}').trim_start();
+    let text = strip_banner(text.trim_start_matches('\u{feff}')).1.trim_start();
     if text.starts_with('<') {
         return detect_xml_format(text);
     }
@@ -101,6 +105,9 @@ pub fn detect_format(text: &str) -> Option<Format> {
     if text.contains("sccAuthenticatorId") {
         return Some(Format::EToken);
     }
+    if duo_csv::is_yubikey_list(text) {
+        return Some(Format::DuoCsv);
+    }
     if oath_csv::has_header(text) {
         return Some(Format::OathCsv);
     }
@@ -117,6 +124,9 @@ pub fn detect_format(text: &str) -> Option<Format> {
         if count > best.1 {
             best = (Some(format), count);
         }
+    }
+    if matches!(best.0, None | Some(Format::DuoCsv)) && oath_csv::partial_header(text).is_some() {
+        return Some(Format::OathCsv);
     }
     let is_dpw = || dpw::parse(text).is_ok_and(|parsed| !parsed.rows.is_empty());
     best.0.or_else(|| is_dpw().then_some(Format::Dpw))

@@ -1,5 +1,6 @@
 //! Token file formats and the entry point for parsing them.
 
+use super::columns::ColumnMapping;
 use super::duo_csv::{self, TokenModel};
 use super::pskc::KeyProtection;
 use super::{
@@ -102,6 +103,8 @@ pub struct Options {
     pub owner: String,
     /// `tokentype` and `otplen`: the token type and OTP length for a file in Duo's format, which does not specify them.
     pub model: TokenModel,
+    /// `columns`: the meaning of an OATH CSV file's columns.
+    pub columns: ColumnMapping,
     /// `nonstandard`: allows OTP lengths and time steps that `admin/init` rejects.
     pub allows_nonstandard: bool,
     /// Reports a file without tokens in the notes instead of failing.
@@ -124,7 +127,7 @@ pub fn read(
 ) -> Result<ParsedTokens, ImportError> {
     let mut parsed = match format {
         Format::SafeNet => safenet::parse(text, &options.hashlib),
-        Format::OathCsv => oath_csv::parse(text),
+        Format::OathCsv => oath_csv::parse_mapped(text, &options.columns),
         Format::YubikeyCsv => yubikey_csv::parse(text, random),
         Format::Feitian => pskc::parse_feitian(text),
         Format::Pskc => pskc::parse(text, &options.protection, options.checks_serials),

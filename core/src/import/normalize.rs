@@ -39,8 +39,8 @@ static BASE32: LazyLock<Encoding> = LazyLock::new(|| {
 /// Returns the token type for a name such as `HOTP` or `OATH-TOTP`.
 pub(super) fn oath_type(name: &str) -> Option<&'static str> {
     match column_name(name).as_str() {
-        "hotp" | "oathhotp" | "eventbased" => Some("hmac"),
-        "totp" | "oathtotp" | "timebased" => Some("totp"),
+        "hotp" | "oathhotp" | "eventbased" | "event" | "counterbased" | "ereignisbasiert" => Some("hmac"),
+        "totp" | "oathtotp" | "timebased" | "time" | "zeitbasiert" => Some("totp"),
         _ => None,
     }
 }
@@ -54,6 +54,20 @@ pub(super) fn number<T: std::str::FromStr>(
         "" => Ok(None),
         text => strip_zero_decimals(text).parse().map(Some).map_err(|_| problem),
     }
+}
+
+/// Strips the unit from a time step such as `60 s`.
+pub(super) fn strip_seconds(text: &str) -> &str {
+    let (number, unit) = text.split_at(text.trim_end_matches(char::is_alphabetic).len());
+    let is_seconds =
+        ["s", "sec", "secs", "seconds", "sek", "sekunden"].iter().any(|name| name.eq_ignore_ascii_case(unit));
+    if is_seconds && !number.is_empty() { number } else { text }
+}
+
+/// Returns true if `text` has this many hexadecimal digits, which may be grouped by spaces.
+pub(super) fn is_hex(text: &str, length: usize) -> bool {
+    let mut digits = strip_apostrophe(text).chars().filter(|digit| !digit.is_whitespace());
+    digits.clone().count() == length && digits.all(|digit| digit.is_ascii_hexdigit())
 }
 
 /// Normalizes a hash name such as `SHA-256`, `HmacSHA256` or `sha2-256`.

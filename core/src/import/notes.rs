@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use super::columns::Field;
+
 const NAMES_MAX: usize = 50;
 const NAME_CHARS_MAX: usize = 60;
 
@@ -23,7 +25,7 @@ pub struct UnlistedRows {
     pub failed: usize,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum ImportWarning {
     #[error("the file does not state the token type; assuming TOTP, with the time step in the third column")]
     AssumedTotp,
@@ -36,6 +38,11 @@ pub enum ImportWarning {
          from the key length; prefer the PSKC export or tessera migrate"
     )]
     NoCountersOrHashes,
+    #[error("the file has no public IDs; assuming the usual 12 characters, so that an OTP has 44")]
+    AssumedPublicIdLength,
+    #[error("column '{name}' was read as the {}, going by its position and values; \
+         if that is wrong, pass --column 'ignore={name}'", .field.label())]
+    ReadByPosition { name: String, field: Field },
 }
 
 impl UnlistedRows {
@@ -48,7 +55,7 @@ impl UnlistedRows {
 impl ImportNotes {
     pub(super) fn ignore(&mut self, name: &str) {
         if !name.is_empty() && self.ignored.len() < NAMES_MAX && !self.ignored.contains(name) {
-            self.ignored.insert(name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect());
+            self.ignored.insert(printable(name));
         }
     }
 
@@ -63,4 +70,9 @@ impl ImportNotes {
             self.ignore_column(index);
         }
     }
+}
+
+/// Shortens a name from the file and removes its control characters.
+pub(super) fn printable(name: &str) -> String {
+    name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect()
 }

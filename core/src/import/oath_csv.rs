@@ -6,221 +6,175 @@
 
 use std::borrow::Cow;
 
-use super::csv_reader::{self, column_name, strip_apostrophe};
+use super::columns::{ColumnMapping, Columns, Field};
+use super::csv_reader::{self, strip_apostrophe};
+use super::notes::ImportWarning;
+use super::unread_columns::{Suspect, UnreadColumns};
 use super::{Device, ImportError, ImportProblem, ParsedTokens, Row, hash_for_seed_length, normalize};
 use crate::record::TokenType;
-
-#[derive(Clone, Copy)]
-struct Columns {
-    serial: usize,
-    key: usize,
-    kind: Option<usize>,
-    /// The OTP length or OCRA suite.
-    otp_length: Option<usize>,
-    step: Option<usize>,
-    hash: Option<usize>,
-    /// Vendors use this column for either the hash or the token type.
-    algorithm: Option<usize>,
-    counter: Option<usize>,
-    owner: Option<usize>,
-    pin: Option<usize>,
-    has_header: bool,
-    /// Whether all keys are in base32, even those that could be hexadecimal.
-    is_base32: bool,
-    /// Whether the file is for Microsoft Entra, where the hash defaults to SHA-1 regardless of key length.
-    is_entra: bool,
-    count: usize,
-}
-
-/// The layout of files without a header.
-const DEFAULT_COLUMNS: Columns = Columns {
-    serial: 0,
-    key: 1,
-    kind: Some(2),
-    otp_length: Some(3),
-    step: Some(4),
-    hash: Some(5),
-    algorithm: None,
-    counter: None,
-    owner: None,
-    pin: None,
-    has_header: false,
-    is_base32: false,
-    is_entra: false,
-    count: 6,
-};
 
 /// For HOTP tokens, the time step column holds the counter, unless it contains one of these common time steps.
 const TIME_STEPS: [u64; 3] = [0, 30, 60];
 
 const SERIAL_IS_SPREADSHEET_ERROR: &str = "the serial number column contains a spreadsheet error";
 
-impl Columns {
-    /// Parses a header row. Returns `None` if the row is not a header.
-    fn from_header(cells: &[Cow<'_, str>]) -> Option<Self> {
-        // Units are often given in brackets, as in `Time Step (s)`.
-        let names: Vec<String> =
-            cells.iter().map(|cell| column_name(cell.split(['(', '[']).next().unwrap_or_default())).collect();
-        let find = |known: &[&str]| names.iter().position(|name| known.contains(&name.as_str()));
-        let key = find(&[
-            "key",
-            "secret",
-            "secretkey",
-            "seed",
-            "otpkey",
-            "tokenseed",
-            "secretkeybase32",
-            "schlüssel",
-        ])?;
-        let serial = find(&normalize::SERIAL_HEADERS)?;
-        // A UPN column identifies Microsoft's format, which always uses base32 keys.
-        let upn = find(&["upn", "userprincipalname"]);
-        let algorithm = find(&["algorithm"]);
-        let mut columns = Self {
-            serial,
-            key,
-            kind: find(&["type", "tokentype", "otptype", "typ"]),
-            otp_length: find(&[
-                "digits",
-                "otplen",
-                "otplength",
-                "length",
-                "otpdigits",
-                "digitsorsuite",
-                "suite",
-                "stellen",
-            ]),
-            step: find(&[
-                "timestep",
-                "timeinterval",
-                "interval",
-                "period",
-                "step",
-                "timeintervalseconds",
-                "timestepseconds",
-            ]),
-            hash: find(&["hash", "hashlib", "hashfunction", "hashalgorithm"]).or(algorithm),
-            algorithm,
-            counter: find(&["counter", "count", "movingfactor", "eventcounter"]),
-            owner: find(&normalize::OWNER_COLUMN_HEADERS),
-            pin: find(&normalize::PIN_HEADERS),
-            has_header: true,
-            is_base32: upn.is_some()
-                || cells.get(key).is_some_and(|name| column_name(name).contains("base32")),
-            is_entra: upn.is_some(),
-            count: names.len(),
-        };
-        if (columns.serial, columns.key, columns.kind)
-            == (DEFAULT_COLUMNS.serial, DEFAULT_COLUMNS.key, DEFAULT_COLUMNS.kind)
-        {
-            // If the first columns are in default order, columns with unrecognized headers are identified by position.
-            let taken = [
-                columns.otp_length,
-                columns.step,
-                columns.algorithm,
-                columns.hash,
-                columns.counter,
-                columns.owner,
-                columns.pin,
-            ];
-            let free =
-                |default_value: Option<usize>| default_value.filter(|_| !taken.contains(&default_value));
-            columns.otp_length = columns.otp_length.or(free(DEFAULT_COLUMNS.otp_length));
-            columns.step = columns.step.or(free(DEFAULT_COLUMNS.step));
-            columns.hash = columns.hash.or(free(DEFAULT_COLUMNS.hash));
-        }
-        Some(columns)
-    }
-
-    fn is_used(&self, index: usize) -> bool {
-        let optional = [
-            self.kind,
-            self.otp_length,
-            self.step,
-            self.hash,
-            self.algorithm,
-            self.counter,
-            self.owner,
-            self.pin,
-        ];
-        index == self.serial || index == self.key || optional.contains(&Some(index))
-    }
-}
-
-pub(super) fn is_header(cells: &[Cow<'_, str>]) -> bool {
-    Columns::from_header(cells).is_some()
+pub(super) fn header(cells: &[Cow<'_, str>]) -> Option<Columns> {
+    Columns::from_header(cells, &ColumnMapping::default())
 }
 
 pub(super) fn has_header(text: &str) -> bool {
-    csv_reader::rows(text).any(|row| matches!(row, Ok((_, Ok(cells))) if is_header(&cells)))
+    csv_reader::rows(text).any(|row| matches!(row, Ok((_, Ok(cells))) if header(&cells).is_some()))
+}
+
+/// Returns the line of a first row that has no numbers and names the serial or the key.
+pub(super) fn partial_header(text: &str) -> Option<usize> {
+    let mut rows =
+        csv_reader::rows(text).map_while(Result::ok).filter_map(|(line, cells)| Some((line, cells.ok()?)));
+    let (line, cells) = rows.find(|(_, cells)| cells.iter().filter(|cell| !cell.is_empty()).count() > 1)?;
+    let has_name =
+        cells.iter().any(|cell| matches!(Field::of_header(cell), Some(Field::Serial | Field::Key)));
+    let has_number =
+        cells.iter().take(2).any(|cell| cell.to_lowercase().replace("base32", "").contains(char::is_numeric));
+    (has_name && !has_number).then_some(line)
 }
 
 pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
-    let mut parsed = ParsedTokens::with_capacity_for(text);
-    let mut columns = DEFAULT_COLUMNS;
-    for row in csv_reader::rows(text) {
-        let Some((line_number, cells)) = parsed.cells(row?) else { continue };
-        if parsed.rows.is_empty()
-            && let Some(named) = Columns::from_header(&cells)
-        {
-            columns = named;
-            for (index, name) in cells.iter().enumerate().filter(|(index, _)| !columns.is_used(*index)) {
-                if name.is_empty() { parsed.notes.ignore_column(index) } else { parsed.notes.ignore(name) }
+    parse_mapped(text, &ColumnMapping::default())
+}
+
+/// Parses a file. Fails if a column that probably affects the OTPs is neither known nor in `mapping`.
+pub(super) fn parse_mapped(text: &str, mapping: &ColumnMapping) -> Result<ParsedTokens, ImportError> {
+    let mut by_position = Vec::new();
+    // Each round reads one more of the three optional columns of the default layout.
+    loop {
+        let mut reader = Reader {
+            columns: Columns::without_header(),
+            parsed: ParsedTokens::with_capacity_for(text),
+            unread: UnreadColumns::default(),
+            header: None,
+        };
+        reader.read(text, mapping, &by_position)?;
+        let Some((line, header)) = reader.header else {
+            return match partial_header(text).or((!mapping.is_empty()).then_some(1)) {
+                Some(line) => Err(ImportError::new(line, ImportProblem::IncompleteHeader)),
+                None => Ok(reader.parsed),
+            };
+        };
+        match reader.unread.suspect(&reader.columns, &header) {
+            None => return Ok(reader.parsed),
+            // Existing scripts rely on files in the default layout, whatever their headers.
+            Some(suspect) if suspect.has_default_layout => by_position.push(suspect),
+            Some(Suspect { name, field, .. }) => {
+                return Err(ImportError::new(line, ImportProblem::UnreadColumn { name, field }));
             }
-            continue;
         }
+    }
+}
+
+struct Reader<'t> {
+    columns: Columns,
+    /// The header's line number and cells.
+    header: Option<(usize, Vec<Cow<'t, str>>)>,
+    unread: UnreadColumns,
+    parsed: ParsedTokens,
+}
+
+impl<'t> Reader<'t> {
+    fn read(
+        &mut self,
+        text: &'t str,
+        mapping: &ColumnMapping,
+        by_position: &[Suspect],
+    ) -> Result<(), ImportError> {
+        for row in csv_reader::rows(text) {
+            let Some((line_number, cells)) = self.parsed.cells(row?) else { continue };
+            let named = self.parsed.rows.is_empty().then(|| Columns::from_header(&cells, mapping));
+            let Some(mut columns) = named.flatten() else {
+                self.read_row(line_number, &cells)?;
+                continue;
+            };
+            if let Some(name) = mapping.missing_from(&cells) {
+                return Err(ImportError::new(line_number, format!("the header has no column '{name:.60}'")));
+            }
+            let notes = &mut self.parsed.notes;
+            for Suspect { index, name, field, .. } in by_position {
+                columns.fields.insert(*field, *index);
+                notes.warnings.insert(ImportWarning::ReadByPosition { name: name.clone(), field: *field });
+            }
+            for (index, name) in cells.iter().enumerate().filter(|(index, _)| !columns.is_read(*index)) {
+                if name.is_empty() { notes.ignore_column(index) } else { notes.ignore(name) }
+            }
+            (self.columns, self.header) = (columns, Some((line_number, cells)));
+        }
+        Ok(())
+    }
+
+    fn read_row(&mut self, line_number: usize, cells: &[Cow<'_, str>]) -> Result<(), ImportError> {
+        let (columns, parsed) = (&self.columns, &mut self.parsed);
         // An unquoted comma, as in `Adams, Bob`, shifts the columns, so a PIN could be read as a user name.
-        if columns.owner.or(columns.pin).is_some()
+        if columns.of(Field::User).or(columns.of(Field::Pin)).is_some()
             && cells.iter().skip(columns.count).any(|cell| !cell.is_empty())
         {
             parsed.record_error(ImportError::new(line_number, ImportProblem::TooManyColumns));
-            continue;
+            return Ok(());
         }
-        let cell = |column: usize| cells.get(column).map_or("", |cell| cell.as_ref());
-        let serial = cell(columns.serial);
+        let cell = |column: Option<usize>| {
+            column.and_then(|index| cells.get(index)).map_or("", |cell| cell.as_ref())
+        };
+        let serial = cell(columns.of(Field::Serial));
         if csv_reader::is_spreadsheet_error(serial) {
             parsed.record_error(ImportError::new(line_number, SERIAL_IS_SPREADSHEET_ERROR));
-            continue;
+            return Ok(());
         }
-        if serial.is_empty() && !cell(columns.key).is_empty() {
+        if serial.is_empty() && !cell(columns.of(Field::Key)).is_empty() {
             parsed.skip(line_number, ImportProblem::NoSerial);
-            continue;
+            return Ok(());
         }
         // LinOTP only treats a lone `#` as a comment, but no real serial starts with `#`.
         if serial.is_empty() || serial.starts_with('#') {
-            continue;
+            return Ok(());
         }
-        if cell(columns.key).is_empty() {
+        if cell(columns.of(Field::Key)).is_empty() {
             parsed.skip(line_number, ImportProblem::NoKey);
-            continue;
+            return Ok(());
         }
-        let cell = |column: Option<usize>| column.map_or("", cell);
-        parsed.notes.ignore_columns_from(columns.count, &cells);
-        let kind = match token_type(&columns, &cell) {
-            Some("ocra2") if cell(columns.otp_length).is_empty() => {
+        for index in (columns.count..cells.len())
+            .filter(|index| !columns.is_read(*index) && !cell(Some(*index)).is_empty())
+        {
+            parsed.notes.ignore_column(index);
+        }
+        let mut observe = |row: Option<&Row>| {
+            if columns.has_header {
+                self.unread.observe(columns, cells, row);
+            }
+        };
+        let kind = match token_type(columns, &cell) {
+            Some("ocra2") if cell(columns.of(Field::Digits)).is_empty() => {
+                observe(None);
                 parsed.skip(line_number, "the OCRA suite is missing from the fourth column");
-                continue;
+                return Ok(());
             }
             Some(kind) => kind,
             None => {
                 // Do not echo the value: if the columns are mixed up, it may be the seed.
                 parsed.record_error(ImportError::new(line_number, ImportProblem::UnknownTokenType));
-                continue;
+                return Ok(());
             }
         };
-        parsed.add_result(parse_token(line_number, kind, &columns, &cell))?;
+        let row = parse_token(line_number, kind, columns, &cell);
+        observe(row.as_ref().ok());
+        parsed.add_result(row)
     }
-    Ok(parsed)
 }
 
 /// Returns a row's token type. Without a type column, a time step and no counter mean TOTP.
 fn token_type<'c>(columns: &Columns, cell: &impl Fn(Option<usize>) -> &'c str) -> Option<&'static str> {
-    let has_only_step = match columns.counter {
-        None => columns.step.is_some(),
-        Some(_) => cell(columns.counter).is_empty() && !cell(columns.step).is_empty(),
+    let has_only_step = match columns.of(Field::Counter) {
+        None => columns.of(Field::Step).is_some(),
+        Some(_) => cell(columns.of(Field::Counter)).is_empty() && !cell(columns.of(Field::Step)).is_empty(),
     };
-    let default = if columns.kind.is_none() && has_only_step { "totp" } else { "hmac" };
-    match cell(columns.kind) {
+    let default = if columns.of(Field::Type).is_none() && has_only_step { "totp" } else { "hmac" };
+    match cell(columns.of(Field::Type)) {
         "" => normalize::oath_type(cell(columns.algorithm)).or(Some(default)),
         name => normalize::oath_type(name)
             .or_else(|| TokenType::find(&name.to_ascii_lowercase()).map(TokenType::name)),
@@ -233,8 +187,8 @@ fn parse_token<'c>(
     columns: &Columns,
     cell: &impl Fn(Option<usize>) -> &'c str,
 ) -> Result<Row, ImportError> {
-    let key = cell(Some(columns.key));
-    let serial = checked_serial(cell(Some(columns.serial)), key)
+    let key = cell(columns.of(Field::Key));
+    let serial = checked_serial(cell(columns.of(Field::Serial)), key)
         .map_err(|problem| ImportError::new(line_number, problem))?;
     let mut token = Device::new(kind, serial, key);
     let is_oath = matches!(kind, "hmac" | "totp" | "ocra2");
@@ -242,17 +196,23 @@ fn parse_token<'c>(
         token.seed = normalize::normalize_seed(key, columns.is_base32)
             .map_err(|problem| ImportError::new(line_number, problem))?;
     }
-    let (length, step) = (cell(columns.otp_length), cell(columns.step));
+    let (length, step) = (cell(columns.of(Field::Digits)), cell(columns.of(Field::Step)));
     if kind == "ocra2" {
         token.ocra_suite = Some(length.into());
     } else {
         token.otplen = Some(parse_number(line_number, ImportProblem::InvalidOtpLength, length, 6)?);
     }
     if kind == "totp" {
-        token.time_step = Some(parse_number(line_number, ImportProblem::InvalidTimeStep, step, 30)?);
+        token.time_step = Some(parse_number(
+            line_number,
+            ImportProblem::InvalidTimeStep,
+            normalize::strip_seconds(step),
+            30,
+        )?);
     }
-    let hash_name =
-        Some(cell(columns.hash)).filter(|name| normalize::oath_type(name) != Some(kind)).unwrap_or_default();
+    let hash_name = Some(cell(columns.of(Field::Hash).or(columns.algorithm)))
+        .filter(|name| normalize::oath_type(name) != Some(kind))
+        .unwrap_or_default();
     let hash = if hash_name.is_empty() && columns.is_entra {
         "sha1"
     } else if hash_name.is_empty() {
@@ -263,13 +223,14 @@ fn parse_token<'c>(
         normalize::hash(hash_name).or((!is_oath).then_some("sha1")).ok_or_else(unknown)?
     };
     token.hashlib = Some(Cow::Borrowed(hash));
-    let owner = cell(columns.owner);
+    let owner = cell(columns.of(Field::User));
     if csv_reader::is_spreadsheet_error(owner) {
         return Err(ImportError::new(line_number, "the user column contains a spreadsheet error"));
     }
-    let pin = normalize::pin(cell(columns.pin)).map_err(|problem| ImportError::new(line_number, problem))?;
+    let pin = normalize::pin(cell(columns.of(Field::Pin)))
+        .map_err(|problem| ImportError::new(line_number, problem))?;
     token.set_assignment(owner, pin);
-    let counter = match cell(columns.counter) {
+    let counter = match cell(columns.of(Field::Counter)) {
         "" if kind == "hmac" && !columns.has_header => {
             step.parse().ok().filter(|step| !TIME_STEPS.contains(step))
         }

@@ -1,5 +1,6 @@
 //! The CSV export of privacyIDEA's token janitor: `owner, serial, key, type, digits, time step`.
 
+use super::columns::Field;
 use super::notes::ImportWarning;
 use super::{
     Device, ImportError, ImportProblem, ParsedTokens, Row, csv_reader, hash_for_seed_length, normalize,
@@ -8,13 +9,20 @@ use super::{
 
 /// The owner column of an unassigned token.
 const NO_OWNER: &str = "n/a";
+const LAYOUT: [Field; 6] = [Field::User, Field::Serial, Field::Key, Field::Type, Field::Digits, Field::Step];
 
 pub fn parse(text: &str) -> Result<ParsedTokens, ImportError> {
     let mut parsed = ParsedTokens::with_capacity_for(text);
     parsed.notes.warnings.insert(ImportWarning::NoCountersOrHashes);
     for row in csv_reader::rows(text) {
         let Some((line_number, cells)) = parsed.cells(row?) else { continue };
-        if cells.iter().all(|cell| cell.is_empty()) || oath_csv::is_header(&cells) {
+        if let Some(header) = oath_csv::header(&cells) {
+            if header.contradicts(&LAYOUT, &[]) {
+                return Err(ImportError::new(line_number, ImportProblem::WrongFormat("oathcsv")));
+            }
+            continue;
+        }
+        if cells.iter().all(|cell| cell.is_empty()) {
             continue;
         }
         let columns @ [_, serial, key, ..]: [&str; 6] =

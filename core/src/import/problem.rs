@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use super::columns::Field;
 use crate::decision::Refusal;
 use crate::seed::SeedError;
 
@@ -44,6 +45,17 @@ pub enum ImportProblem {
          owners=without-domain (--owners without-domain)"
     )]
     UnknownOwnerWithDomain { login: String, realm: String },
+    #[error(
+        "column '{name}' probably holds the {}; pass --column '{}={name}' to read it, or --column \
+         'ignore={name}' (in the API: columns)",
+        .field.label(),
+        .field.name()
+    )]
+    UnreadColumn { name: String, field: Field },
+    #[error(
+        "the header does not name both the serial and the key; pass --column serial=NAME or --column key=NAME"
+    )]
+    IncompleteHeader,
     #[error("{0}")]
     Other(Cow<'static, str>),
 }

@@ -84,9 +84,10 @@ pub(super) struct Document<'a> {
 impl<'a> Document<'a> {
     /// Reads up to and including the root's start tag.
     pub(super) fn open(text: &'a str) -> Result<Self, ImportError> {
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        let (banner_lines, text) = super::strip_banner(text);
         let reader = Reader::from_str(text);
-        let mut document = Self { text, reader, root: String::new(), line_cursor: (0, 1), finished: false };
+        let mut document =
+            Self { text, reader, root: String::new(), line_cursor: (0, banner_lines + 1), finished: false };
         loop {
             match document.next()? {
                 Event::Start(start) => document.root = local_name(&start),

@@ -224,7 +224,7 @@ fn a_keycloak_export_with_other_credentials_and_federated_users_is_read() {
 #[test]
 fn ignored_parts_are_named() {
     for (file, name) in [
-        ("Serial,Secret,Takt\nX1,$HEX,60", "Takt"),
+        ("Serial,Secret,Batch\nX1,$HEX,2024", "Batch"),
         ("X1,$HEX,totp,6,30,sha1,more", "column 7"),
         ("otpauth://totp/alice?secret=$B32&image=x", "image"),
         ("$B32\n\" RATE_LIMIT 3 30\n\" TOTP_AUTH", "RATE_LIMIT"),

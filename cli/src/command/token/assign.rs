@@ -81,5 +81,9 @@ fn read(path: &Path, encoding: &str) -> anyhow::Result<Vec<Assignment>> {
     let content = input::read(path, FILE_BYTES_MAX)?;
     let problem = || format!("cannot parse {}", path.display());
     let text = Zeroizing::new(decode_text(content, encoding).with_context(problem)?);
-    parse(&text).with_context(problem)
+    let (rows, notes) = parse(&text).with_context(problem)?;
+    if !notes.ignored.is_empty() {
+        output::note(&format!("ignored: {}", Vec::from_iter(notes.ignored).join(", ")));
+    }
+    Ok(rows)
 }

@@ -10,6 +10,7 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 use tessera_client::{Client, ClientError, ImportLine, ImportRow, PreviewedToken};
 use tessera_core::import::FILE_BYTES_MAX;
+use tessera_core::import::columns::ColumnMapping;
 use tessera_core::import::notes::UnlistedRows;
 
 use self::file_format::FileFormat;
@@ -112,6 +113,16 @@ pub(crate) struct Import {
     /// File encoding if not Unicode, such as `windows-1252` (Windows ANSI)
     #[arg(long, value_name = "ENCODING")]
     encoding: Option<String>,
+    /// oathcsv: read the column NAME as FIELD, or dismiss it with `ignore=NAME`; may be repeated
+    ///
+    /// The fields are `serial`, `key`, `type`, `digits`, `step`, `hash`, `counter`, `user` and `pin`. A column without
+    /// a header is called `column N`, counting from 1.
+    ///
+    /// Columns with unknown headers are ignored and listed. If one would probably change the OTPs, for example
+    /// because it holds 30 or 60, the import stops until you map or dismiss it. The exception is a file in the default
+    /// order with only usual values in that column: it is read by position, with a warning.
+    #[arg(long, value_name = "FIELD=NAME", value_parser = parse_column)]
+    column: Vec<String>,
     /// pskc: pre-shared key in hexadecimal; `-` reads it from standard input
     #[arg(long, value_name = "KEY", conflicts_with = "file_password")]
     preshared_key: Option<String>,
@@ -133,9 +144,15 @@ pub(crate) struct Import {
     /// duo-csv: token type [default: inferred from the third column]
     #[arg(long = "type", value_name = "TYPE", value_parser = ["hotp", "totp"])]
     token_type: Option<String>,
-    /// duo-csv: OTP length [default: 6]
+    /// duo-csv: OTP length [default: 6, or 44 for YubiKeys]
     #[arg(long, value_name = "NUMBER")]
     digits: Option<u32>,
+}
+
+fn parse_column(text: &str) -> Result<String, String> {
+    // Commas separate the entries of a mapping, and punctuation in a name does not count.
+    let entry = text.replace(',', " ");
+    entry.parse::<ColumnMapping>().map(|_| entry)
 }
 
 /// The results received from the server so far.
@@ -228,14 +245,18 @@ impl Import {
 
     /// Returns the specified or detected format. Fails if an option was given that this format would ignore.
     fn file_format(&self, content: &[u8]) -> anyhow::Result<FileFormat> {
-        let format = self.format.map_or_else(|| FileFormat::detect(content, self.encoding.as_deref()), Ok)?;
+        let given = self.format.or((!self.column.is_empty()).then_some(FileFormat::OathCsv));
+        let format = given.map_or_else(|| FileFormat::detect(content, self.encoding.as_deref()), Ok)?;
+        if !self.column.is_empty() && format != FileFormat::OathCsv {
+            return Err(UsageError("--column requires --format oathcsv".to_owned()).into());
+        }
         if self.owner.is_some() && format != FileFormat::GoogleAuthenticator {
             return Err(UsageError("--owner requires --format google-authenticator".to_owned()).into());
         }
         if (self.token_type.is_some() || self.digits.is_some()) && format != FileFormat::DuoCsv {
             return Err(UsageError("--type and --digits require --format duo-csv".to_owned()).into());
         }
-        if let Some(value) = format.to_possible_value().filter(|_| self.format.is_none()) {
+        if let Some(value) = format.to_possible_value().filter(|_| given.is_none()) {
             output::note(&format!("detected format: {}", value.get_name()));
         }
         Ok(format)
@@ -261,6 +282,7 @@ impl Import {
             ("enable", flag(!self.disabled)),
         ];
         all.extend(self.nonstandard.then(|| ("nonstandard", flag(true))));
+        all.extend((!self.column.is_empty()).then(|| ("columns", self.column.join(","))));
         all.extend(self.realm.clone().map(|realm| ("realm", realm)));
         all.extend(self.encoding.clone().map(|encoding| ("encoding", encoding)));
         all.extend(self.hashlib.clone().map(|hash| ("aladdin_hashlib", hash)));

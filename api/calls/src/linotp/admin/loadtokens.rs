@@ -97,6 +97,7 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
     optional("user", Text, "owner of a `google-authenticator` file"),
     optional("tokentype", OneOf(&["hotp", "totp"]), "token type for `duo-csv` (default: inferred)"),
     optional("otplen", Number, "OTP length for `duo-csv` (default: 6)"),
+    optional("columns", Text, "maps or dismisses columns of `oathcsv`, such as `step=Takt,ignore=Batch`"),
     optional("transportkey", Secret, "ignored"),
 ]])
 .upload()

@@ -102,6 +102,7 @@ impl Upload {
             owners: text("owners"),
             user: text("user"),
             token_type: text("tokentype"),
+            columns: text("columns"),
             digits: text("otplen"),
             enable: params.text("enable") != Some("false"),
         };
@@ -170,7 +171,7 @@ fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Optio
         "{file} {} {} {enable} {realm} {hash} {start} {:?} {}",
         format.name(),
         owners.name(),
-        options.model,
+        (options.model, &options.columns),
         options.owner
     );
     keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))

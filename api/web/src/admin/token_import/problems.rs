@@ -45,7 +45,9 @@ fn german_message(problem: &ImportProblem) -> Option<String> {
         ImportProblem::WrongFormat(name) => {
             return Some(format!("die Datei hat offenbar das Format {name}; wählen Sie dieses Format"));
         }
-        ImportProblem::Other(_) => return None,
+        ImportProblem::UnreadColumn { .. } | ImportProblem::IncompleteHeader | ImportProblem::Other(_) => {
+            return None;
+        }
     };
     Some(text.to_owned())
 }
@@ -69,6 +71,18 @@ pub(super) fn line_errors(language: Language, errors: &[(usize, ImportProblem)],
 
 /// Describes an error that concerns the whole file.
 pub(super) fn file_error(language: Language, error: &ImportError) -> String {
+    if let ImportProblem::UnreadColumn { name, field } = &error.problem {
+        let field = field.name();
+        return say!(
+            language,
+            "The column “{name}” probably affects the codes. Under Columns, enter {field}={name} or ignore={name}.",
+            "Die Spalte „{name}“ beeinflusst wohl die Codes. Geben Sie unter Spalten {field}={name} oder ignore={name} ein."
+        );
+    }
+    if error.problem == ImportProblem::IncompleteHeader {
+        return language.say("The serial or key column was not found. Under Columns, enter serial=NAME, key=NAME.",
+"Seriennummer oder Schlüssel nicht gefunden. Geben Sie unter Spalten serial=NAME, key=NAME ein.").to_owned();
+    }
     match german_message(&error.problem).filter(|_| language == Language::German) {
         Some(problem) => format!("Zeile {}: {problem}", error.line_number),
         None => error.to_string(),
@@ -78,15 +92,27 @@ pub(super) fn file_error(language: Language, error: &ImportError) -> String {
 pub(super) fn notes(language: Language, notes: &ImportNotes) -> Markup {
     let ignored: Vec<&str> = notes.ignored.iter().map(String::as_str).collect();
     html! {
-        @for warning in &notes.warnings { p { b { (warning_text(language, *warning)) } } }
+        @for warning in &notes.warnings { p { b { (warning_text(language, warning)) } } }
         @if !ignored.is_empty() {
             p.soft { (language.say("Ignored in this file: ", "In dieser Datei ignoriert: ")) (ignored.join(", ")) }
         }
     }
 }
 
-fn warning_text(language: Language, warning: ImportWarning) -> &'static str {
-    match warning {
+fn warning_text(language: Language, warning: &ImportWarning) -> String {
+    let text = match warning {
+        ImportWarning::ReadByPosition { name, field } => {
+            let field = field.name();
+            return say!(
+                language,
+                "The column “{name}” is read as “{field}”. If that is wrong, enter ignore={name} under Columns.",
+                "Die Spalte „{name}“ wird als „{field}“ gelesen. Falls nicht gewollt, geben Sie unter Spalten ignore={name} ein."
+            );
+        }
+        ImportWarning::AssumedPublicIdLength => language.say(
+            "The file has no public IDs, so codes of 44 characters are assumed.",
+            "Die Datei nennt keine öffentlichen IDs, daher werden Codes mit 44 Zeichen angenommen.",
+        ),
         ImportWarning::AssumedTotp => language.say(
             "The third column is read as the time step of TOTP tokens.",
             "Die dritte Spalte wird als Zeitschritt von TOTP-Token gelesen.",
@@ -105,5 +131,6 @@ fn warning_text(language: Language, warning: ImportWarning) -> &'static str {
             "Dieser Export enthält weder Zähler noch Hash-Algorithmen, daher werden benutzte Codes wieder \
              gültig. Verwenden Sie möglichst den PSKC-Export.",
         ),
-    }
+    };
+    text.to_owned()
 }

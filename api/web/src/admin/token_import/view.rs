@@ -41,6 +41,8 @@ pub(crate) struct UploadOptions {
     /// The type and OTP length of the tokens in a Duo CSV file.
     pub(crate) token_type: String,
     pub(crate) digits: String,
+    /// The column mapping of an OATH CSV file.
+    pub(crate) columns: String,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -171,7 +173,8 @@ impl Import<'_> {
     }
 
     fn upload_option_fields(&self, language: Language) -> Markup {
-        let UploadOptions { format, realm, owners, enable, user, token_type, digits } = self.upload_options;
+        let UploadOptions { format, realm, owners, enable, user, token_type, digits, columns } =
+            self.upload_options;
         let mut formats: Vec<(&str, &str)> =
             FORMATS.iter().map(|(code, [english, german])| (*code, language.say(english, german))).collect();
         if format.is_empty() {
@@ -180,6 +183,11 @@ impl Import<'_> {
         let realms: Vec<(&str, &str)> =
             self.realms.iter().map(|(code, name)| (code.as_str(), name.as_str())).collect();
         let has_owners = self.preview.is_some_and(|preview| preview.has_owners);
+        let has_unknown_columns = self
+            .preview
+            .is_none_or(|preview| !preview.notes.ignored.is_empty() || !preview.notes.warnings.is_empty());
+        let columns_help =
+            language.say("For example: step=Takt, ignore=Batch", "Zum Beispiel: step=Takt, ignore=Charge");
         let states = [
             ("true", language.say("Enabled", "Aktiviert")),
             ("false", language.say("Disabled", "Deaktiviert")),
@@ -191,6 +199,9 @@ impl Import<'_> {
                 (field("enable", language.say("Initial status", "Status nach dem Import"), "", None, &dropdown("enable", &states, if *enable { "true" } else { "false" })))
                 @if format == "google-authenticator" {
                     (field("user", language.say("Owner's username", "Benutzername des Besitzers"), "", None, &text("user", "text", user)))
+                }
+                @if format == "oathcsv" && (has_unknown_columns || !columns.is_empty()) {
+                    (field("columns", language.say("Columns", "Spalten"), columns_help, None, &text("columns", "text", columns)))
                 }
                 @if format == "duo-csv" {
                     @let unknown = ("", language.say("Not specified", "Nicht angegeben"));

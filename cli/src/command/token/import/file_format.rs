@@ -27,7 +27,7 @@ pub(super) enum FileFormat {
     Dat,
     /// CSV export of privacyIDEA; use pskc for its XML export
     PrivacyideaCsv,
-    /// Vendor CSV for Duo: serial, key, time step or counter
+    /// Vendor CSV for Duo: serial, key, time step or counter; or serial, private ID, key
     DuoCsv,
     /// One otpauth:// URI per line
     Otpauth,
