@@ -68,7 +68,7 @@ pub async fn parse_file(
     text: SecretText,
 ) -> Result<ParsedFile, ImportError> {
     let ImportOptions { format, options, realm, owner_mode: owners, enable } = options;
-    let ParsedTokens { mut rows, skipped, failures: failed, notes } =
+    let ParsedTokens { mut rows, skipped, failures: failed, notes, .. } =
         node.read_tokens(TokenFile { format, text, options }).await?;
     let has_owners = rows.iter().any(|row| row.token.assignment.is_some());
     owners.apply(&mut rows);
@@ -202,6 +202,7 @@ pub fn options(params: &mut Params, format: Format) -> Result<ImportOptions, Rea
             .unwrap_or_default()
             .parse()
             .map_err(ReadError::Formatted)?,
+        updates: params.flag("update").map_err(ReadError::Json)?.unwrap_or(false),
         allows_empty: false,
     };
     let realm =
@@ -245,7 +246,7 @@ pub struct Summary {
     pub imported: usize,
     /// Imported tokens that already existed with the same seed.
     pub unchanged: usize,
-    /// Imported tokens that already existed with a different seed.
+    /// Imported tokens that already existed with a different seed or different OTP parameters.
     pub replaced: usize,
     pub failed_rows: Vec<ImportError>,
     /// A preview of the first tokens; filled only in a dry run.
@@ -258,7 +259,7 @@ impl Summary {
         for RowReport { line: line_number, outcome, .. } in reports {
             match outcome {
                 ImportOutcome::Created => self.imported += 1,
-                ImportOutcome::Replaced => {
+                ImportOutcome::Replaced | ImportOutcome::Corrected(_) => {
                     self.imported += 1;
                     self.replaced += 1;
                 }
@@ -333,13 +334,17 @@ fn rows_json(reports: &[RowReport]) -> Vec<Value> {
     let row = |report: &RowReport| {
         let (outcome, reason) = match &report.outcome {
             ImportOutcome::Created => ("created", None),
-            ImportOutcome::Replaced => ("replaced", None),
+            ImportOutcome::Replaced | ImportOutcome::Corrected(_) => ("replaced", None),
             ImportOutcome::Unchanged => ("unchanged", None),
             ImportOutcome::Failed(problem) => ("failed", Some(problem)),
         };
+        let other_owner = "the token already exists, so it was not assigned to the user in the file";
+        let reason = reason
+            .map(ToString::to_string)
+            .or_else(|| report.has_other_owner.then(|| other_owner.to_owned()));
         let mut row = json!({ "line": report.line, "serial": report.serial, "outcome": outcome });
         if let (Some(members), Some(reason)) = (row.as_object_mut(), reason) {
-            members.insert("reason".to_owned(), reason.to_string().into());
+            members.insert("reason".to_owned(), reason.into());
         }
         row
     };

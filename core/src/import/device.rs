@@ -39,6 +39,8 @@ pub struct Device {
     pub is_disabled: bool,
     /// Whether the token may have an OTP length or a time step that `admin/init` rejects.
     pub may_be_nonstandard: bool,
+    /// Whether these OTP parameters may replace those of a stored token with the same seed.
+    pub may_update: bool,
 }
 
 /// The last login with a TOTP token in the exporting system.

@@ -107,6 +107,8 @@ pub struct Options {
     pub columns: ColumnMapping,
     /// `nonstandard`: allows OTP lengths and time steps that `admin/init` rejects.
     pub allows_nonstandard: bool,
+    /// `update`: corrects the OTP parameters of stored tokens with the same seed.
+    pub updates: bool,
     /// Reports a file without tokens in the notes instead of failing.
     pub allows_empty: bool,
 }
@@ -142,6 +144,7 @@ pub fn read(
     }?;
     for row in &mut parsed.rows {
         row.token.may_be_nonstandard = options.allows_nonstandard;
+        row.token.may_update = options.updates;
     }
     duplicates::remove(&mut parsed);
     Ok(parsed)

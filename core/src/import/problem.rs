@@ -56,6 +56,8 @@ pub enum ImportProblem {
         "the header does not name both the serial and the key; pass --column serial=NAME or --column key=NAME"
     )]
     IncompleteHeader,
+    #[error("the token already exists with {0}; import with --update to apply the file's values")]
+    OtherParameters(String),
     #[error("{0}")]
     Other(Cow<'static, str>),
 }

@@ -95,6 +95,12 @@ pub(crate) struct Import {
     /// This allows 4 to 10 digits and 10 to 86,400 seconds. LinOTP's formats include PSKC and OATH CSV.
     #[arg(long)]
     nonstandard: bool,
+    /// Correct the OTP length, hash, time step or OCRA suite of tokens that already have the file's seed
+    ///
+    /// These tokens count as replaced. They keep their owner, PIN and realms, and used OTPs stay used. Without this
+    /// option, such a row fails and names the difference.
+    #[arg(long)]
+    update: bool,
     /// Import the tokens as disabled
     #[arg(long)]
     disabled: bool,
@@ -144,7 +150,7 @@ pub(crate) struct Import {
     /// duo-csv: token type [default: inferred from the third column]
     #[arg(long = "type", value_name = "TYPE", value_parser = ["hotp", "totp"])]
     token_type: Option<String>,
-    /// duo-csv: OTP length [default: 6, or 44 for YubiKeys]
+    /// duo-csv: OTP length [default: 6, or 44 for a YubiKey]
     #[arg(long, value_name = "NUMBER")]
     digits: Option<u32>,
 }
@@ -283,6 +289,7 @@ impl Import {
         ];
         all.extend(self.nonstandard.then(|| ("nonstandard", flag(true))));
         all.extend((!self.column.is_empty()).then(|| ("columns", self.column.join(","))));
+        all.extend(self.update.then(|| ("update", flag(true))));
         all.extend(self.realm.clone().map(|realm| ("realm", realm)));
         all.extend(self.encoding.clone().map(|encoding| ("encoding", encoding)));
         all.extend(self.hashlib.clone().map(|hash| ("aladdin_hashlib", hash)));

@@ -3,6 +3,7 @@
 //! Batches are idempotent: a token that already has the file's seed keeps its owner and PIN, and its counter never
 //! decreases. An interrupted import can therefore be rerun in full without making any OTP valid again.
 
+mod correction;
 mod known_seeds;
 mod limits;
 mod owners;
@@ -36,6 +37,7 @@ use crate::token::init::Init;
 use crate::token::{TokenDraft, UriNames, tan};
 use crate::user::{Owner, RealmName, Serial};
 
+use correction::Correction;
 use known_seeds::KnownSeeds;
 pub use limits::AddedTokens;
 use limits::{IncomingToken, Limits};
@@ -102,7 +104,15 @@ pub enum ImportOutcome {
     Replaced,
     /// A token with this serial, type and seed already exists.
     Unchanged,
+    /// Such a token got the file's OTP parameters. Holds the differences.
+    Corrected(String),
     Failed(ImportProblem),
+}
+
+impl ImportOutcome {
+    const fn keeps_owner(&self) -> bool {
+        matches!(self, Self::Unchanged | Self::Corrected(_))
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,6 +120,8 @@ pub struct RowReport {
     pub line: usize,
     pub serial: String,
     pub outcome: ImportOutcome,
+    /// Whether the token already existed and does not belong to the user in the file.
+    pub has_other_owner: bool,
 }
 
 impl Request for ImportBatch {
@@ -161,7 +173,12 @@ impl ImportBatch {
             stored += usize::from(outcome == ImportOutcome::Created);
             // Do not echo an invalid serial: if the columns are mixed up, it may be a seed.
             let safe_serial = serial::parse(serial).map_or("", |_| serial);
-            let report = RowReport { line: row.line_number, serial: safe_serial.to_owned(), outcome };
+            let has_other_owner = outcome.keeps_owner()
+                && target.owners.for_row(row).ok().flatten().zip(cx.view.token(&serial.into())).is_some_and(
+                    |(user, token)| user.owners().all(|owner| token.owner.as_ref() != Some(owner)),
+                );
+            let report =
+                RowReport { has_other_owner, line: row.line_number, serial: safe_serial.to_owned(), outcome };
             if !self.dry_run {
                 let action_detail = format_token_count(stored).into();
                 cx.rows.push(AuditRowV1 { action_detail, ..audit_row(row, &report, target) });
@@ -236,8 +253,7 @@ impl ImportBatch {
         if let (Some(stored), Some(seed)) = (&stored, &draft.seed)
             && has_seed(cx, &serial, stored, seed)?
         {
-            used_otps::advance_counter(cx, &serial, stored, row);
-            return Ok(ImportOutcome::Unchanged);
+            return reimport(cx, target, row, stored, draft);
         }
         let user = target.owners.for_row(row)?;
         if user.is_some() || self.realm.is_some() || draft.token.owner.is_none() {
@@ -265,6 +281,30 @@ impl ImportBatch {
         used_otps::advance_counter(cx, &serial, &token, row);
         Ok(if stored.is_some() { ImportOutcome::Replaced } else { ImportOutcome::Created })
     }
+}
+
+/// Handles a row whose token already has its seed. A correction needs the operator's consent, because the file may be
+/// the outdated side.
+fn reimport(
+    cx: &mut Context<'_>,
+    target: &ImportTarget<'_>,
+    row: &Row,
+    stored: &TokenV1,
+    mut draft: TokenDraft,
+) -> Result<ImportOutcome, Stop> {
+    let Some(correction) = Correction::between(stored, &draft.token, &row.token) else {
+        used_otps::advance_counter(cx, &draft.serial, stored, row);
+        return Ok(ImportOutcome::Unchanged);
+    };
+    let differences = correction.differences.join(", ");
+    if !row.token.may_update {
+        return Ok(ImportOutcome::Failed(ImportProblem::OtherParameters(differences)));
+    }
+    draft.token.clone_from(&correction.token);
+    target.check_reach(cx, Some(stored), &draft)?;
+    correction.apply(cx, &draft.serial, stored);
+    used_otps::advance_counter(cx, &draft.serial, &draft.token, row);
+    Ok(ImportOutcome::Corrected(differences))
 }
 
 /// Sets a random PIN if a policy requires it, as LinOTP does, or else the PIN from the file. Without a PIN, anyone who
@@ -299,12 +339,12 @@ fn audit_row(row: &Row, report: &RowReport, target: &ImportTarget<'_>) -> AuditR
     let info = match &report.outcome {
         ImportOutcome::Created => "imported".to_owned(),
         ImportOutcome::Replaced => "imported, replacing the existing seed".to_owned(),
+        ImportOutcome::Corrected(differences) => format!("imported, replacing {differences}"),
         ImportOutcome::Unchanged => "already imported".to_owned(),
         ImportOutcome::Failed(problem) => format!("line {}: {problem}", row.line_number),
     };
     // An unchanged token keeps its owner, so do not audit the user named in the file.
-    let user =
-        target.owners.for_row(row).ok().flatten().filter(|_| report.outcome != ImportOutcome::Unchanged);
+    let user = target.owners.for_row(row).ok().flatten().filter(|_| !report.outcome.keeps_owner());
     let realm = user.map(|user| &user.realm).or(target.realm.as_ref());
     AuditRowV1 {
         success: !matches!(report.outcome, ImportOutcome::Failed(_)),

@@ -30,6 +30,7 @@ struct TokenImport {
     /// The `line` and `reason` of the first 1,000 rows that were not imported.
     failed: Vec<JsonObject>,
     /// The numbers of further `failed` and `skipped` rows, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
     unlisted: Option<JsonObject>,
     ignored: Vec<String>,
     warnings: Vec<String>,
@@ -79,6 +80,11 @@ pub(crate) const LOADTOKENS: Doc = Doc::new(
         "nonstandard",
         Flag,
         "allow OTP lengths and time steps that `/admin/init` rejects (default: true for LinOTP's formats)",
+    ),
+    optional(
+        "update",
+        Flag,
+        "apply the file's OTP parameters to tokens with the same seed; otherwise a row that differs fails",
     ),
     optional("dryrun", Flag, "only report what would change"),
     optional("report", OneOf(&["lines"]), "reply format"),

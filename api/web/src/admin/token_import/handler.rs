@@ -103,6 +103,7 @@ impl Upload {
             user: text("user"),
             token_type: text("tokentype"),
             columns: text("columns"),
+            update: text("update"),
             digits: text("otplen"),
             enable: params.text("enable") != Some("false"),
         };
@@ -171,7 +172,7 @@ fn fingerprint(node: &Node, text: &SecretText, options: &ImportOptions) -> Optio
         "{file} {} {} {enable} {realm} {hash} {start} {:?} {}",
         format.name(),
         owners.name(),
-        (options.model, &options.columns),
+        (options.model, &options.columns, options.updates),
         options.owner
     );
     keyring.fingerprint(all.as_bytes()).ok().map(|print| HEXLOWER.encode(&print))

@@ -15,6 +15,9 @@ fn reason(language: Language, problem: &ImportProblem) -> Markup {
         (Language::English, ImportProblem::UnknownOwnerWithDomain { login, realm }, _) => html! {
             "user " (login) " not found in realm " (realm) "; try “Assign tokens, ignoring @domain”"
         },
+        (_, ImportProblem::OtherParameters(differences), _) => html! {
+            (language.say("the token already exists with ", "das Token existiert bereits mit ")) span lang="en" { (differences) }
+        },
         (Language::English, ..) => html! { (problem) },
         (.., Some(text)) => html! { (text) },
         (.., None) => html! { span lang="en" { (problem) } },
@@ -45,7 +48,10 @@ fn german_message(problem: &ImportProblem) -> Option<String> {
         ImportProblem::WrongFormat(name) => {
             return Some(format!("die Datei hat offenbar das Format {name}; wählen Sie dieses Format"));
         }
-        ImportProblem::UnreadColumn { .. } | ImportProblem::IncompleteHeader | ImportProblem::Other(_) => {
+        ImportProblem::UnreadColumn { .. }
+        | ImportProblem::IncompleteHeader
+        | ImportProblem::OtherParameters(_)
+        | ImportProblem::Other(_) => {
             return None;
         }
     };

@@ -43,6 +43,8 @@ pub(crate) struct UploadOptions {
     pub(crate) digits: String,
     /// The column mapping of an OATH CSV file.
     pub(crate) columns: String,
+    /// `true` to correct the OTP parameters of existing tokens.
+    pub(crate) update: String,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -140,8 +142,8 @@ impl Import<'_> {
                 *replaced,
                 say!(
                     language,
-                    "{0} existing, seed will be replaced",
-                    "{0} vorhanden, Seed wird ersetzt",
+                    "{0} existing, seed or parameters will be replaced",
+                    "{0} vorhanden, Seed oder Parameter werden ersetzt",
                     number(*replaced)
                 ),
             ),
@@ -173,7 +175,7 @@ impl Import<'_> {
     }
 
     fn upload_option_fields(&self, language: Language) -> Markup {
-        let UploadOptions { format, realm, owners, enable, user, token_type, digits, columns } =
+        let UploadOptions { format, realm, owners, enable, user, token_type, digits, columns, update } =
             self.upload_options;
         let mut formats: Vec<(&str, &str)> =
             FORMATS.iter().map(|(code, [english, german])| (*code, language.say(english, german))).collect();
@@ -188,6 +190,11 @@ impl Import<'_> {
             .is_none_or(|preview| !preview.notes.ignored.is_empty() || !preview.notes.warnings.is_empty());
         let columns_help =
             language.say("For example: step=Takt, ignore=Batch", "Zum Beispiel: step=Takt, ignore=Charge");
+        let has_differences = self
+            .preview
+            .iter()
+            .flat_map(|preview| &preview.line_errors)
+            .any(|(_, problem)| matches!(problem, ImportProblem::OtherParameters(_)));
         let states = [
             ("true", language.say("Enabled", "Aktiviert")),
             ("false", language.say("Disabled", "Deaktiviert")),
@@ -207,6 +214,12 @@ impl Import<'_> {
                     @let unknown = ("", language.say("Not specified", "Nicht angegeben"));
                     (field("tokentype", language.say("Token type", "Token-Typ"), "", None, &dropdown("tokentype", &[unknown, ("totp", "TOTP"), ("hotp", "HOTP")], token_type)))
                     (field("otplen", language.say("Digits", "Ziffern"), "", None, &dropdown("otplen", &[unknown, ("6", "6"), ("8", "8")], digits)))
+                }
+                @if has_differences || update == "true" {
+                    (field("update", language.say("Existing tokens that differ", "Abweichende vorhandene Token"), "", None, &dropdown("update", &[
+                        ("false", language.say("Keep", "Beibehalten")),
+                        ("true", language.say("Apply the file's values", "Werte der Datei übernehmen")),
+                    ], update)))
                 }
                 @if has_owners {
                     (field("owners", language.say("Users in the file", "Benutzer in der Datei"), "", None, &dropdown("owners", &[
