@@ -42,6 +42,8 @@ fn imports_can_be_previewed() {
     user_import_previews_removals(&files);
     token_import_assigns_owners(&files);
     token_import_detects_the_format(&files);
+    token_import_maps_corrects_and_counts(&files);
+    oversized_files_are_not_read(&files);
     token_init_takes_base32_and_uris(&files.operator);
     token_init_resets_a_counter_on_request(&files.operator);
     policy_import_previews_changes(&files);
@@ -173,5 +175,43 @@ fn token_init_resets_a_counter_on_request(operator: &Operator<'_>) {
     for flags in [&[][..], &["--reset-counter"]] {
         operator.run_ok(&[&init[..], flags].concat());
         assert!(operator.run_ok(&["token", "check", "--serial", "AGAIN", "089858"]).contains("accepted"));
+    }
+}
+
+fn token_import_maps_corrects_and_counts(files: &ImportFixture<'_>) {
+    let file = files.write("size.csv", format!("Serial,Secret,Size\nM1,{},8\n", "cd".repeat(20)));
+    assert!(files.import(&file, "token", &[]).1.contains("--column 'digits=Size'"));
+    for (options, expected) in [
+        (&["--column", "ignore=Size"][..], "1 created"),
+        (&["--column", "digits=Size"], "1 failed"),
+        (&["--column", "digits=Size", "--update"], "1 replaced"),
+        (&["--column", "digits=Size"], "1 unchanged"),
+    ] {
+        let (output, problem) = files.import(&file, "token", options);
+        assert!(output.contains(expected), "{options:?}: {output} {problem}");
+    }
+    let file = files.write("noise", format!("otpauth://totp/?secret={BASE32_SEED}\n{}", "x\n".repeat(1500)));
+    let (output, notes) = files.import(&file, "token", &["--dry-run"]);
+    assert!(output.ends_with("1500 skipped") && notes.contains("500 are only counted"), "{output} {notes}");
+}
+
+fn oversized_files_are_not_read(files: &ImportFixture<'_>) {
+    let huge = files.write("huge", "");
+    std::fs::File::create(&huge).unwrap().set_len(4 << 30).unwrap();
+    files.write("part", "x".repeat(3 << 20));
+    let config =
+        files.write("parts.toml", "[settings]\na = { from_file = 'part' }\nb = { from_file = 'part' }");
+    for (command, file) in [
+        ("token import", &huge),
+        ("token assign --file", &huge),
+        ("user import --resolver staff", &huge),
+        ("policy import", &huge),
+        ("radius client add vpn --address 192.0.2.1 --secret-file", &huge),
+        ("config apply", &huge),
+        ("config apply", &config),
+    ] {
+        let arguments: Vec<&str> = command.split(' ').chain(file.to_str()).collect();
+        let (code, _, problem) = files.operator.run_script(&arguments);
+        assert!(code != Some(0) && problem.contains("larger than"), "{command}: {problem}");
     }
 }

@@ -21,30 +21,30 @@ const ENCRYPTED_COUNTER: &str = include_str!("../token_files/pskc-encrypted-coun
 const DRAFT_PSKC: &str = include_str!("../token_files/pskc-usage.xml");
 
 /// Replaces `$HEX` and `$B32` with the seed.
-fn with_seed(template: &str) -> String {
+pub(crate) fn with_seed(template: &str) -> String {
     template.replace("$HEX", RFC_SEED).replace("$B32", BASE32_SEED)
 }
 
-fn read_as(format: Format, template: &str) -> Result<ParsedTokens, ImportError> {
+pub(crate) fn read_as(format: Format, template: &str) -> Result<ParsedTokens, ImportError> {
     let protection = KeyProtection::Key("12345678901234567890123456789012".into());
     let options = Options { protection, owner: "alice".to_owned(), ..Options::default() };
     read_or_suggest_format(format, &with_seed(template), &options, &mut Random::new(&[1; 32]))
 }
 
 #[track_caller]
-fn read(template: &str) -> ParsedTokens {
+pub(crate) fn read(template: &str) -> ParsedTokens {
     read_as(detect_format(&with_seed(template)).expect(template), template).expect(template)
 }
 
 /// Returns a state in time step 2, in which a TOTP token shows `RFC_OTPS[2]`.
-fn state() -> TestState {
+pub(crate) fn state() -> TestState {
     let mut state = TestState::with_users();
     state.set_format_level(GUARDS_LEVEL);
     state.now = UnixMillis::from_seconds(65);
     state
 }
 
-fn import(state: &mut TestState, template: &str) -> Vec<ImportOutcome> {
+pub(crate) fn import(state: &mut TestState, template: &str) -> Vec<ImportOutcome> {
     let batch = ImportBatch {
         rows: read(template).rows.into(),
         realm: Some("corp".into()),
@@ -69,7 +69,7 @@ fn keycloak_hotp(enabled: bool) -> String {
 }
 
 /// Returns the type, digits, hash, time step or counter, and owner.
-fn describe(Row { token, counter, .. }: &Row) -> String {
+pub(crate) fn describe(Row { token, counter, .. }: &Row) -> String {
     assert!(token.seed.expose().starts_with(RFC_SEED));
     let owner = token.assignment.as_ref().and_then(|assignment| assignment.user.as_deref()).unwrap_or("-");
     let (hash, number) = (token.hashlib.as_deref().unwrap_or("-"), token.time_step.or(*counter).unwrap_or(0));

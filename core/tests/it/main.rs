@@ -19,6 +19,7 @@ mod idempotency;
 mod import;
 mod import_batch;
 mod import_formats;
+mod import_meaning;
 mod lockout;
 mod losttoken;
 mod oath;
