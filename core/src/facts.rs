@@ -18,6 +18,7 @@ use crate::resolver_failure::{Outage, ResolverFailure};
 use crate::roster::{Freshness, Roster};
 use crate::secret::{Keyring, SecretText};
 use crate::time::UnixMillis;
+use crate::upstream_request::HttpOptions;
 use crate::user::{Owner, ResolverSpec, Serial, UserEntry, UserId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -322,15 +323,16 @@ pub struct ForwardedLogin {
     pub parameters: Vec<(String, String)>,
     /// How long to wait for the reply, or `None` for the default.
     pub timeout_seconds: Option<u64>,
+    pub http: HttpOptions,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RemoteReply {
-    /// The raw body of an HTTP 200 response.
+    /// The raw body of an HTTP 200 response, or of a rejection that privacyIDEA sends as a client error.
     Http(String),
     /// RADIUS Access-Accept.
     Accepted,
-    /// RADIUS Access-Reject.
+    /// RADIUS Access-Reject, or an HTTP server that lacks an optional endpoint.
     Rejected,
     /// RADIUS Access-Challenge.
     Challenged {

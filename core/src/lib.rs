@@ -68,6 +68,7 @@ pub mod token;
 pub mod token_info;
 pub mod txn;
 mod upstream_reply;
+pub mod upstream_request;
 pub mod url_password;
 pub mod user;
 pub mod user_input;

@@ -11,7 +11,7 @@ use crate::url_password::{SECRET_MASK, UrlParts};
 const PUBLIC_NAMES: &str = "accept account api_version application_name channel charset client_encoding coding \
     connect_timeout content_type encoding encsecret flash format from lang language message originator realm \
     require_message_authenticator route sender ssl_ca ssl_mode sslmode sslrootcert text timeout to type unix_socket \
-    user user_agent username verify_ssl_certificate version";
+    service_account user user_agent username verify_ssl_certificate version";
 
 /// The words that public segments of an endpoint's path consist of.
 const PUBLIC_PATH_WORDS: &str = "api aspx audit bin call calls cgi collector event events gateway hook hooks http \

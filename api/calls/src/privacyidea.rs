@@ -9,6 +9,7 @@ mod check_reply;
 mod encoding;
 mod offline;
 mod plugin;
+mod relay;
 pub(crate) mod routes;
 mod service_account;
 

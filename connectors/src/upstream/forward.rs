@@ -1,49 +1,23 @@
 //! Forwards logins to remote HTTP and RADIUS servers.
 
+mod error;
+mod http;
+
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use reqwest::Url;
 use serde_json::Value;
 use tessera_core::facts::{ForwardedLogin, RemoteReply, RemoteServer};
+use tessera_core::upstream_request::Endpoint;
 use tokio::time::Instant;
 
-use super::radius::{self, Outcome, RadiusError, RadiusState, Request, Server};
-use super::{TIMEOUT, host_and_port, root_cause, spawn_with_timeout};
-use crate::tls::{Trust, TrustError};
+pub(crate) use self::error::ForwardError;
+use self::http::HttpServer;
+use super::radius::{self, Outcome, RadiusState, Request, Server};
+use super::{TIMEOUT, host_and_port, spawn_with_timeout};
+use crate::tls::Trust;
 use crate::upstream_health::{ServerHealth, ServerKey, ServerReply, UNRESPONSIVE_AFTER};
-
-/// Maximum reply size in bytes.
-const REPLY_BYTES_MAX: usize = 64 * 1024;
-
-/// Forwarding failed. The messages contain no passwords or secrets.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum ForwardError {
-    #[error(transparent)]
-    Tls(#[from] TrustError),
-    #[error("failed to set up the HTTP client")]
-    Client(#[source] reqwest::Error),
-    #[error("forward_server contains an invalid URL")]
-    Url,
-    #[error("the server replied with HTTP status {0}")]
-    Status(u16),
-    #[error("the server's reply is too long or not valid UTF-8")]
-    Reply,
-    #[error("the server did not reply in time")]
-    Timeout,
-    #[error("the server closed the connection or sent invalid HTTP")]
-    MalformedReply,
-    #[error("RADIUS server")]
-    Radius(#[from] RadiusError),
-    #[error("{server} cannot be reached: {problem}")]
-    Unreachable { server: String, problem: String },
-    #[error(
-        "ignored a reply from RADIUS server {0}: it has no Message-Authenticator and may be forged (CVE-2024-3596)"
-    )]
-    Unsigned(String),
-    #[error("no server can be reached")]
-    NoResponse,
-}
 
 type ForwardResult = Result<RemoteReply, ForwardError>;
 
@@ -166,22 +140,13 @@ impl Servers {
         deadline: Instant,
     ) -> ForwardResult {
         let url = Url::parse(url).map_err(|_| ForwardError::Url)?;
-        // Omit the `user` parameter for a login by token serial, which has no user name.
-        let user = Some(("user", login.user.as_str())).filter(|(_, user)| !user.is_empty());
-        let own = user.into_iter().chain([("pass", login.pass.expose())]);
-        let others = login.parameters.iter().map(|(name, text)| (name.as_str(), text.as_str()));
-        let client = login.client.map(|address| address.to_string());
-        let form: Vec<(&str, &str)> =
-            own.chain(others).chain(client.as_deref().map(|address| ("client", address))).collect();
-        let server = url.host_str().unwrap_or_default().to_owned();
-        let limit = deadline.saturating_duration_since(Instant::now());
-        let sent = self.client(verify_tls)?.post(url).timeout(limit).form(&form).send().await;
-        match sent {
-            Ok(response) => read(response).await.map(RemoteReply::Http),
-            Err(error) if error.is_connect() => {
-                Err(ForwardError::Unreachable { server, problem: root_cause(&error) })
+        let server = HttpServer { client: self.client(verify_tls)?, url, deadline };
+        match server.forward(login).await {
+            // LinOTP and privacyIDEA each lack the other's endpoints.
+            Err(ForwardError::Status(404)) if login.http.endpoint != Endpoint::Check => {
+                Ok(RemoteReply::Rejected)
             }
-            Err(error) => Err(transfer_error(&error)),
+            reply => reply.map(RemoteReply::Http),
         }
     }
 
@@ -198,10 +163,6 @@ impl Servers {
         *cached = Some(client.clone());
         Ok(client)
     }
-}
-
-fn transfer_error(error: &reqwest::Error) -> ForwardError {
-    if error.is_timeout() { ForwardError::Timeout } else { ForwardError::MalformedReply }
 }
 
 const fn is_response(decision: &ForwardResult) -> bool {
@@ -223,21 +184,8 @@ fn classify_reply(reply: RemoteReply) -> ServerReply<ForwardResult> {
         RemoteReply::Http(body) => serde_json::from_str::<Value>(body).map_or(true, |reply| {
             reply.pointer("/result/value") != Some(&Value::Bool(true))
                 && reply.pointer("/detail/transactionid").is_none()
+                && reply.pointer("/detail/multi_challenge/0").is_none()
         }),
     };
     if is_reject { ServerReply::Reject(Ok(reply)) } else { ServerReply::Accept(Ok(reply)) }
-}
-
-async fn read(mut response: reqwest::Response) -> Result<String, ForwardError> {
-    if response.status().as_u16() != 200 {
-        return Err(ForwardError::Status(response.status().as_u16()));
-    }
-    let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|error| transfer_error(&error))? {
-        body.extend_from_slice(&chunk);
-        if body.len() > REPLY_BYTES_MAX {
-            return Err(ForwardError::Reply);
-        }
-    }
-    String::from_utf8(body).map_err(|_| ForwardError::Reply)
 }

@@ -71,6 +71,7 @@ async fn forward_login_to(urls: Vec<String>) -> Answer {
         transaction: None,
         parameters: vec![("realm".to_owned(), "r1".to_owned()), ("data".to_owned(), "10 €".to_owned())],
         timeout_seconds: None,
+        http: Default::default(),
     };
     ask_once(&Question::ForwardLogin { servers, login: Box::new(login) }).await
 }
@@ -87,6 +88,14 @@ async fn login_is_posted_to_first_reachable_server() {
     assert!(request.contains("content-type: application/x-www-form-urlencoded"), "{request}");
     let (_, form) = request.split_once("\r\n\r\n").unwrap();
     assert_eq!(form, "user=h%2Bns&pass=a+b%26c%3D%C3%BC&realm=r1&data=10+%E2%82%AC&client=203.0.113.9");
+}
+
+#[tokio::test]
+async fn denial_by_a_privacyidea_policy_is_not_an_outage() {
+    let _clock = Clock::stop();
+    let body = r#"{"result":{"status":false,"error":{"code":303}}}"#;
+    let (url, _task) = server(reply("403 Forbidden", body)).await;
+    assert_eq!(forward_login_to(vec![url]).await, Answer::Remote(RemoteReply::Http(body.to_owned())));
 }
 
 /// An unavailable node returns 503, and a load balancer without backends returns 502.
@@ -113,7 +122,15 @@ async fn invalid_replies_are_reported_without_the_password() {
     for (first, expected) in [
         (reply("500 Oops", ""), "the server replied with HTTP status 500"),
         (reply("302 Found", ""), "the server replied with HTTP status 302"),
-        (reply("200 OK", &"x".repeat(70_000)), "the server's reply is too long or not valid UTF-8"),
+        (
+            reply("403 Forbidden", r#"{"result":{"status":true,"value":true}}"#),
+            "the server replied with HTTP status 403",
+        ),
+        (
+            reply("400 Bad", r#"{"result":{"status":false,"error":{"code":907}}}"#),
+            "the server replied with HTTP status 400",
+        ),
+        (reply("200 OK", &"x".repeat(1024 * 1024 + 1)), "the server's reply is too long or not valid UTF-8"),
         ("nonsense\r\n\r\n".to_owned(), "the server closed the connection or sent invalid HTTP"),
     ] {
         let (first, _task) = server(first).await;

@@ -23,6 +23,7 @@ pub(crate) fn question(servers: Vec<RemoteServer>, user: &str, pass: &str, state
         transaction: state.map(str::to_owned),
         parameters: vec![("realm".to_owned(), "r1".to_owned())],
         timeout_seconds: None,
+        http: Default::default(),
     };
     Question::ForwardLogin { servers, login: Box::new(login) }
 }

@@ -1,5 +1,6 @@
 //! Challenges: finding and answering them. [`issue`] creates them, and [`origin`] binds them to their login.
 
+pub(crate) mod forwarded;
 mod issue;
 pub(crate) mod origin;
 

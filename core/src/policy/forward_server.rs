@@ -129,6 +129,15 @@ fn parse_server(url: &str) -> Option<Server> {
     }
 }
 
+/// Returns the name and password in `?service_account=NAME&secret=PASSWORD`. A URL has only one secret, so it cannot
+/// also have a user.
+pub(crate) fn service_account(url: &str) -> Option<(String, Sealed)> {
+    let (_, query) =
+        url.split_once('?').filter(|(base, _)| base.starts_with("http") && !base.contains('@'))?;
+    let name = percent_decode_str(query_parameter(query, "service_account")?).decode_utf8_lossy();
+    Some((name.into_owned(), parse_sealed_secret(url)?))
+}
+
 const RADIUS_PORT: u16 = 1812;
 
 /// Parses `host`, `host:port`, `[address]` or `[address]:port`.

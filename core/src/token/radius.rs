@@ -61,6 +61,7 @@ impl Upstream for Radius {
             transaction: remote_transaction_id(attempt),
             parameters: Vec::new(),
             timeout_seconds: None,
+            http: Default::default(),
         };
         let must_sign = attempt.settings.requires_message_authenticator();
         let secret = SecretText::new(secret);

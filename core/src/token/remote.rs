@@ -202,6 +202,7 @@ impl Upstream for Remote {
             transaction,
             parameters,
             timeout_seconds: None,
+            http: Default::default(),
         };
         Ok(Question::ForwardLogin { servers, login: Box::new(login) })
     }
@@ -278,6 +279,7 @@ pub(crate) fn autoassignment_query(
         transaction: None,
         parameters: realm.into_iter().collect(),
         timeout_seconds: None,
+        http: Default::default(),
     };
     Some(Question::ForwardLogin { servers, login: Box::new(login) })
 }

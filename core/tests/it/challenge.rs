@@ -274,7 +274,7 @@ fn concurrent_answers_conflict() {
 /// See `types/yubikey.rs` for the source of this OTP.
 #[test]
 fn yubikey_otp_identifies_its_token() {
-    use tessera_core::decide::login::transaction::CheckYubikey;
+    use tessera_core::decide::login::yubikey::CheckYubikey;
     let key = "9163508031b20d2fbb1868954e041729";
     let request =
         Init { token_type: Some("yubikey".to_owned()), ..init("UBAM01382015_1", key, "pin", "alice") };

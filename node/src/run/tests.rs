@@ -337,6 +337,7 @@ impl Request for FailoverRequest {
                 transaction: None,
                 parameters: Vec::new(),
                 timeout_seconds: None,
+                http: Default::default(),
             }),
         };
         if cx.facts.answers.is_empty() {
@@ -367,6 +368,7 @@ impl Request for SlowForward {
             transaction: None,
             parameters: Vec::new(),
             timeout_seconds: Some(15),
+            http: Default::default(),
         };
         cx.ask(Question::ForwardLogin { servers: Vec::new(), login: Box::new(login) }).map(drop)
     }

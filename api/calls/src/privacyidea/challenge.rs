@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use tessera_api_http::reply::png_uri;
 use tessera_core::decide::challenge::ChallengedToken;
+use tessera_core::decide::login::passkey::PasskeyChallenge;
 use tessera_core::decide::login::validate::Verdict;
 use tessera_core::record::TokenType;
 use tessera_core::token::parse_push_prompt;
@@ -68,6 +69,16 @@ pub(super) fn detail_for_pam(verdict: &Verdict, mut entries: Vec<Value>) -> Valu
         merge(&mut detail, json!({ "multi_challenge": entries, "message": message }));
     }
     detail
+}
+
+/// Builds eduMFA's challenge for a login without a username.
+pub(super) fn usernameless_entry(issued: &PasskeyChallenge) -> Value {
+    let PasskeyChallenge { challenge, rp_id, user_verification } = issued;
+    let request = json!({ "challenge": challenge, "rpId": rp_id, "userVerification": user_verification });
+    let attributes = json!({ "hideResponseInput": false, "webAuthnSignRequest": request });
+    let mut entry = interactive_entry(challenge, "", "", "");
+    merge(&mut entry, json!({ "client_mode": "webauthn", "attributes": attributes }));
+    entry
 }
 
 fn interactive_entry(transaction: &str, serial: &str, token_type: &str, message: &str) -> Value {

@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use http::header::{ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue};
-use serde_json::json;
+use serde_json::{Value, json};
 use tessera_api_http::admin_auth::identify_service_account;
 use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{
@@ -11,6 +11,7 @@ use tessera_api_http::endpoint_doc::{
 use tessera_api_http::error::Failure;
 use tessera_api_http::params::Params;
 use tessera_api_http::reply::{Reply, ReplyOutcome};
+use tessera_core::base64url;
 use tessera_core::decide::login::ambiguous_encoding::EitherReading;
 use tessera_core::decide::login::passkey::CheckPasskey;
 use tessera_core::decide::login::privacyidea::{
@@ -20,7 +21,7 @@ use tessera_core::decide::login::validate::Check;
 use tessera_core::secret::SecretText;
 
 use super::plugin::Plugin;
-use super::{ENVELOPE, answer, check_reply, decode_params, normalize, requested_type};
+use super::{ENVELOPE, answer, check_reply, decode_params, normalize, relay, requested_type};
 use crate::linotp::validate::login_source::{CALLING_STATION_ID, source};
 use crate::linotp::validate::passkey::{self, Detail};
 use crate::linotp::validate::push_wait;
@@ -125,6 +126,7 @@ pub(super) fn base_check_request(call: &Call) -> Check {
         serial: call.params.get_owned("serial"),
         token_type: requested_type(call),
         source: source(call),
+        plugin: Some(Box::new(relay::read_request(call))),
         ..Check::default()
     }
 }
@@ -136,19 +138,30 @@ async fn read_credential(call: &mut Call) -> Result<Credential, Failure> {
         let pass = call.params.take_secret("pass");
         return Ok(Credential::OtpOnly(Check { pass, ..base_check_request(call) }));
     }
-    let transaction_id = call.params.transaction().map(str::to_owned);
+    // eduMFA's usernameless login needs no transaction ID, and its plugins decode the challenge before signing it.
+    let signed = signed_challenge(&call.params);
+    let is_usernameless = ["user", "serial"].iter().all(|name| call.params.non_empty(name).is_none());
+    let transaction_id =
+        call.params.transaction().or(signed.as_deref().filter(|_| is_usernameless)).map(str::to_owned);
+    let signed_as_text = signed != transaction_id;
     // Challenges from `initialize` are not stored. They can be recognised by their non-numeric transaction ID.
     let is_stored = transaction_id.iter().flat_map(|id| id.chars()).all(|c| c.is_ascii_digit() || c == '.');
     Ok(match read_assertion(&call.params) {
         Some(answer) if !is_stored => {
             let Check { user, serial, .. } = base_check_request(call);
-            Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signed_as_text: true })
+            Credential::Passkey(CheckPasskey { transaction_id, answer, user, serial, signed_as_text })
         }
         answer => {
             let pass = answer.or_else(|| call.params.take_secret("pass")).unwrap_or_default();
             Credential::UserOrSerial(Check { pass: Some(pass), transaction_id, ..base_check_request(call) })
         }
     })
+}
+
+fn signed_challenge(params: &Params) -> Option<String> {
+    let client_data: Value =
+        serde_json::from_slice(&base64url::decode(params.non_empty("clientdata")?)?).ok()?;
+    client_data.get("challenge")?.as_str().map(str::to_owned)
 }
 
 /// Reads the browser's assertion under either set of parameter names. Ignores the user handle: older plugins garble it,

@@ -10,18 +10,25 @@ use tessera_core::decide::login::validate::Verdict;
 use tessera_core::resolver_name::name_of;
 
 use super::plugin::Plugin;
+use super::relay::RelayedReply;
 use super::{answer, challenge, envelope, merge, offline, privacyidea_type, result};
 
 /// Renders a challenge or a rejection. `is_probe` means that the request had an empty `pass` and no transaction.
 pub(super) fn not_accepted_reply(call: &Call, plugin: Plugin, verdict: &Verdict, is_probe: bool) -> Reply {
     let entries = challenge::entries(verdict);
-    let (authentication, detail) = match (entries.is_empty(), plugin == Plugin::Pam) {
+    let relayed = verdict.relayed.as_deref().map(RelayedReply::parse);
+    let (authentication, detail) = match (&relayed, entries.is_empty(), plugin == Plugin::Pam) {
         // With `sendEmptyPass`, the message must be empty, because it would otherwise replace the module's own OTP
         // prompt.
-        (true, true) if is_probe => ("REJECT", json!({ "message": "" })),
-        (true, _) => ("REJECT", failure_detail(verdict)),
-        (false, true) => ("CHALLENGE", challenge::detail_for_pam(verdict, entries)),
-        (false, false) => ("CHALLENGE", challenge::detail(&entries)),
+        (_, true, true) if is_probe => ("REJECT", json!({ "message": "" })),
+        (Some(relayed), ..) => {
+            let mut detail = failure_detail(verdict);
+            merge(&mut detail, relayed.detail());
+            (relayed.authentication(), detail)
+        }
+        (None, true, _) => ("REJECT", failure_detail(verdict)),
+        (None, false, true) => ("CHALLENGE", challenge::detail_for_pam(verdict, entries)),
+        (None, false, false) => ("CHALLENGE", challenge::detail(&entries)),
     };
     answer(call, false, authentication, &detail).outcome(ReplyOutcome::Rejected)
 }
@@ -45,6 +52,10 @@ pub(super) async fn accepted_reply(
     let PrivacyideaVerdict { verdict, user, token, offline } = login;
     let mut members = json!({ "result": result(true, "ACCEPT") });
     let mut detail = json!({ "message": verdict.warning.as_deref().unwrap_or("matching 1 tokens") });
+    if let Some(relayed) = verdict.relayed.as_deref().map(RelayedReply::parse) {
+        merge(&mut detail, relayed.detail());
+        merge(&mut members, relayed.offline_members());
+    }
     if let Some(LoginDetail::Success(success)) = verdict.detail {
         let attributes = success.user.into_iter().flatten();
         let attributes: Value = attributes.map(|(name, value)| (name, value.unwrap_or_default())).collect();
@@ -62,6 +73,12 @@ pub(super) async fn accepted_reply(
             &mut detail,
             json!({ "username": username, "user-realm": user.realm, "user-resolver": resolver }),
         );
+        // eduMFA's plugins read the owner of a passkey from here.
+        if is_passkey && call.params.iter().any(|param| param == ("type", "webauthn")) {
+            let mut owner = detail.get("user").cloned().unwrap_or_else(|| json!({}));
+            merge(&mut owner, json!({ "username": user.login, "realm": user.realm, "resolver": resolver }));
+            merge(&mut detail, json!({ "user": owner }));
+        }
         if let Some((offline, token)) = offline.zip(token) {
             // The PAM plugin looks up offline data by the username that it sent. The Windows plugin uses the name
             // without the domain.

@@ -15,6 +15,7 @@ use tessera_core::secret::SecretText;
 use tessera_node::RunError;
 use uuid::Uuid;
 
+use super::relay::{self, RelayedReply};
 use super::{ENVELOPE, envelope, error, merge, normalize};
 
 /// The number of hashing rounds, matching privacyIDEA's default.
@@ -36,6 +37,7 @@ pub(crate) async fn refill(call: Call) -> Result<Reply, Failure> {
         serial: call.params.text("serial").unwrap_or_default().into(),
         refill_token: call.params.take_secret("refilltoken").unwrap_or_default(),
         pass: call.params.take_secret("pass").unwrap_or_default(),
+        plugin: Some(Box::new(relay::read_request(&call))),
     };
     let item = json!({ "serial": request.serial });
     let refused = match call.run(request).await {
@@ -59,7 +61,10 @@ pub(super) async fn build_auth_items(
     mut item: Value,
     is_passkey: bool,
 ) -> Result<Value, RunError> {
-    let OfflineCredentials { refill_token, codes, key } = offline;
+    let OfflineCredentials { refill_token, codes, key, relayed } = offline;
+    if let Some(reply) = relayed {
+        return Ok(RelayedReply::parse(&reply).offline_members());
+    }
     let response = match key {
         Some(key) => {
             let field = |name| key.get(name).and_then(Value::as_str).unwrap_or_default();

@@ -7,6 +7,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Number, SERIAL, Secret, Text, USER, optional, required};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{Reply, png_uri};
+use tessera_core::decide::login::passkey::BeginPasskey;
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::tokens::show::{ShowTokens, TokenRow};
 use tessera_core::decision::ErrorKind;
@@ -14,6 +15,7 @@ use tessera_core::resolver_name::name_of;
 use tessera_core::token::init::{Init, SeedSource};
 
 use super::check::{TOKEN_FILTER_PARAMS, base_check_request};
+use super::relay::RelayedReply;
 use super::{
     ENVELOPE, answer, challenge, decode_params, envelope, error, merge, normalize, privacyidea_type,
     requested_type,
@@ -66,15 +68,34 @@ pub(crate) async fn auth(call: Call) -> Result<Reply, Failure> {
     Ok(answer(&call, value, "ACCEPT", &json!({})))
 }
 
-pub(crate) const TRIGGER: Doc =
-    Doc::new("Triggers challenges for a user's tokens without a PIN and returns the count.", ENVELOPE)
-        .with_params(&[USER, TOKEN_FILTER_PARAMS]);
+pub(crate) const TRIGGER: Doc = Doc::new(
+    "Triggers challenges for a user's tokens without a PIN and returns the count.",
+    ENVELOPE,
+)
+.notes("With `type=webauthn` and no user, issues a challenge that any passkey can answer, as eduMFA does.")
+.with_params(&[USER, TOKEN_FILTER_PARAMS]);
 
 pub(crate) async fn trigger(call: Call) -> Result<Reply, Failure> {
     let call = normalize(call, "validate/triggerchallenge");
-    let entries = challenge::entries(&call.run(TriggerChallenge(base_check_request(&call))).await?);
-    let authentication = if entries.is_empty() { "REJECT" } else { "CHALLENGE" };
-    Ok(answer(&call, entries.len(), authentication, &challenge::detail(&entries)))
+    let check = base_check_request(&call);
+    if check.user.user.is_empty() && check.serial.is_none() && call.params.text("type") == Some("webauthn") {
+        let issued = call.run(BeginPasskey { realm: check.user.realm }).await?;
+        return Ok(answer(
+            &call,
+            1,
+            "CHALLENGE",
+            &challenge::detail(&[challenge::usernameless_entry(&issued)]),
+        ));
+    }
+    let verdict = call.run(TriggerChallenge(check)).await?;
+    let (count, detail) = if let Some(relayed) = verdict.relayed.as_deref().map(RelayedReply::parse) {
+        (json!(relayed.challenge_count()), relayed.detail())
+    } else {
+        let entries = challenge::entries(&verdict);
+        (json!(entries.len()), challenge::detail(&entries))
+    };
+    let authentication = if count == 0 { "REJECT" } else { "CHALLENGE" };
+    Ok(answer(&call, count, authentication, &detail))
 }
 
 pub(crate) const LIST: Doc = Doc::new("Lists the tokens of a user.", ENVELOPE)

@@ -74,7 +74,7 @@ pub(super) fn remove(cx: &mut Context<'_>, root: TransactionId) {
     }
 }
 
-fn load(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>> {
+pub(super) fn load(cx: &mut Context<'_>, id: &TransactionId) -> Option<Arc<ChallengeOriginV1>> {
     load_with_application(cx, id).map(|(origin, _)| origin)
 }
 

@@ -4,7 +4,7 @@ use super::setrealm;
 use crate::audit::reason::FailureReason;
 use crate::context::Context;
 use crate::decide::auth_context::{AuthContext, LoginSource};
-use crate::decide::challenge::{self, origin};
+use crate::decide::challenge::{self, forwarded, origin};
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{
     KnownUser, RequestUser, UserLookup, UserParams, UserResolution, identify_user, realms_of, user_by_login,
@@ -22,7 +22,7 @@ use crate::policy::value::{ActionValue, words};
 use crate::policy::{Identity, Scope};
 use crate::record::{EntryPoint, TokenType};
 use crate::resolver_name::{ADMIN_REALM, name_of};
-use crate::user::{RealmName, Serial};
+use crate::user::{Owner, RealmName, Serial};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LoginUser {
@@ -222,18 +222,28 @@ fn challenged_realm(
         }
         let Some(token) = cx.view.token(&challenge.record.serial) else { continue };
         let Some(owner) = &token.owner else { continue };
-        // Let the resolver match the name, since it may accept several spellings of the same name.
-        let is_owner = match user_by_login(cx, &owner.resolver, login)? {
-            UserLookup::Entry(entry) => entry.user_id == owner.user_id,
-            // Stay in this realm, so that the failure does not count against a same-named user in another realm.
-            UserLookup::Unavailable(_) => true,
-            UserLookup::Absent => false,
-        };
-        if is_owner {
+        if may_be_login_of(cx, owner, login)? {
             return Ok(origin::realm(cx, &challenge.id).or_else(|| realm_of_owner(cx, &token, owner)));
         }
     }
+    if let Some((owner, realm)) =
+        forwarded::find(cx, transaction, auth.entry).and_then(|found| found.user.clone())
+        && origin::is_opened_by(cx, &forwarded::origin_id(transaction), auth)
+        && may_be_login_of(cx, &owner, login)?
+    {
+        return Ok(Some(realm));
+    }
     Ok(None)
+}
+
+/// Lets the resolver match the name, since it may accept several spellings of the same name.
+fn may_be_login_of(cx: &mut Context<'_>, owner: &Owner, login: &str) -> Result<bool, Stop> {
+    Ok(match user_by_login(cx, &owner.resolver, login)? {
+        UserLookup::Entry(entry) => entry.user_id == owner.user_id,
+        // Stay in this realm, so that the failure does not count against a same-named user in another realm.
+        UserLookup::Unavailable(_) => true,
+        UserLookup::Absent => false,
+    })
 }
 
 /// Returns true if the user may log in. If no policy uses `authorize`, only the account status is checked.

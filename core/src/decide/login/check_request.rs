@@ -7,6 +7,7 @@ use crate::decide::auth_context::LoginSource;
 use crate::decide::directory::user::{UserParams, non_empty};
 use crate::record::TokenType;
 use crate::secret::{SecretText, constant_time_eq};
+use crate::upstream_request::PluginRequest;
 use crate::user::Serial;
 
 /// `validate/check` and related endpoints: authenticates a user.
@@ -36,9 +37,15 @@ pub struct Check {
     /// Whether the node has waited for the phone, so that an unanswered push is a rejection.
     pub follows_wait: bool,
     pub source: LoginSource,
+    /// Read only if the login is forwarded.
+    pub plugin: Option<Box<PluginRequest>>,
 }
 
 impl Check {
+    pub(super) fn relies_on_transaction(&self) -> bool {
+        self.plugin.as_ref().is_some_and(|plugin| plugin.relies_on_transaction())
+    }
+
     /// Returns the type of the local tokens to check. The user's choice does not override the client's restriction.
     pub(super) fn local_token_type(&self) -> Option<&str> {
         non_empty(self.token_type.as_deref()).or(self.chosen_type.map(TokenType::name))

@@ -138,6 +138,13 @@ fn to_record(
     request: crate::secret::PinHash,
     expires_at: crate::time::UnixMillis,
 ) -> Option<ReplyV1> {
+    // The images and links in privacyIDEA's challenges are large, and may hold the seed of a new token.
+    if let Some(LoginDetail::Remote(text)) = &verdict.detail
+        && text.contains("multi_challenge")
+        && ["data:image/", "otpauth://"].iter().any(|prefix| text.contains(prefix))
+    {
+        return None;
+    }
     let root = match &verdict.challenge {
         Some(ChallengeReply::Several { transaction_id, .. }) => Some(transaction_id.clone()),
         Some(ChallengeReply::One(_)) | None => None,
@@ -247,6 +254,7 @@ fn from_record(stored: &ReplyV1) -> Verdict {
             Some(OfflineData { serial, token_type: TokenType::find(&name)?.stored_name(), info })
         }),
         ms_chap: None,
+        relayed: None,
         wait: None,
         auth_info: auth_info
             .map(|all| all.iter().map(|(name, length)| (name.to_string(), *length)).collect()),

@@ -12,6 +12,7 @@ use super::attempt::append_audit_detail;
 use super::authorize::{LoginUser, implied_user, may_log_in};
 use super::check_request::Check;
 use super::detail::add_detail;
+use super::forward_relay;
 use super::passkey::CheckPasskey;
 use super::verdict::Verdict;
 use super::without_pin::{effective_token, is_usable_by};
@@ -20,7 +21,7 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge::{self, TokenToChallenge, origin};
-use crate::decide::directory::user::{KnownUser, non_empty};
+use crate::decide::directory::user::{KnownUser, UserParams, non_empty};
 use crate::decide::policy_lookup::resolve_owner;
 use crate::decide::rights::require_user;
 use crate::decide::rights::token_selection::audit_serials;
@@ -82,13 +83,13 @@ impl Request for PrivacyideaCheck {
         application::identify(cx, None);
         let (verdict, serial, user, submitted) = match &self.credential {
             Credential::UserOrSerial(check) => {
-                // Reject a request that has neither a user nor a serial, because `PassOnUserNoToken` would otherwise
-                // accept it.
+                let mut privacyidea_check =
+                    Check { source: privacyidea_source(&check.source), ..check.clone() };
+                // A request needs a user or a serial, because `PassOnUserNoToken` would otherwise accept it.
                 if check.user.user.is_empty() && non_empty(check.serial.as_deref()).is_none() {
-                    return Err(Refusal::NoSelection.into());
+                    privacyidea_check.user = forwarded_user(cx, check)?.ok_or(Refusal::NoSelection)?;
                 }
                 check.identify_source(cx);
-                let privacyidea_check = Check { source: privacyidea_source(&check.source), ..check.clone() };
                 let (verdict, login_user) = privacyidea_check.restrict_to_push(cx).check_and_authorize(cx)?;
                 let serial = verdict.token.as_ref().map(|used| used.serial.clone());
                 let verdict = add_detail(cx, &login_user, verdict)?;
@@ -107,16 +108,7 @@ impl Request for PrivacyideaCheck {
                 (add_detail(cx, &login_user, verdict)?, serial, login_user.as_known_user().cloned(), None)
             }
             Credential::Passkey(check) => {
-                // Plugins read only the login name from the reply, so a user with the same name in another realm must
-                // be rejected.
-                let mut check = check.clone();
-                if check.user.user.is_empty()
-                    && check.user.realm().is_none()
-                    && cx.login.application().is_none()
-                {
-                    check.user.realm =
-                        cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
-                }
+                let check = CheckPasskey { user: with_default_realm(cx, &check.user), ..check.clone() };
                 let (found, user) = check.log_in(cx, EntryPoint::Plugin)?;
                 (found.verdict, found.user.map(|user| user.serial), user, None)
             }
@@ -140,6 +132,24 @@ impl Request for PrivacyideaCheck {
         reply.token = Some(AcceptedToken { serial, token_type: token.token_type, digits: token.digits });
         Ok(reply)
     }
+}
+
+/// Names the user of another server's transaction, if the plugin omits the name as it does for passkeys.
+fn forwarded_user(cx: &mut Context<'_>, check: &Check) -> Result<Option<UserParams>, Stop> {
+    let Some(transaction) = check.transaction_id.as_deref().filter(|_| check.relies_on_transaction()) else {
+        return Ok(None);
+    };
+    let Some(user) = forward_relay::find_user(cx, transaction, EntryPoint::Plugin)? else { return Ok(None) };
+    Ok(Some(UserParams { user: user.login, ..with_default_realm(cx, &check.user) }))
+}
+
+/// Plugins read only the login name from the reply, so a user with the same name in another realm must be rejected.
+fn with_default_realm(cx: &mut Context<'_>, params: &UserParams) -> UserParams {
+    let mut params = params.clone();
+    if params.user.is_empty() && params.realm().is_none() && cx.login.application().is_none() {
+        params.realm = cx.view.configuration().settings.default_realm().map(|realm| realm.to_string());
+    }
+    params
 }
 
 /// `validate/triggerchallenge`: challenges the tokens of a user whose password the caller has already verified.
@@ -176,6 +186,10 @@ impl Request for TriggerChallenge {
         {
             return Ok(Verdict::default());
         }
+        let check = Check { source: privacyidea_source(&self.0.source), ..self.0.clone() };
+        if let Some(verdict) = forward_relay::trigger(cx, user, &check)? {
+            return Ok(verdict);
+        }
         let serials = self.0.tokens(cx, Some(user))?;
         let Some(serials) = application::allowed_tokens(cx, &serials)? else { return Ok(Verdict::default()) };
         let tokens: Vec<TokenToChallenge> =
@@ -184,8 +198,7 @@ impl Request for TriggerChallenge {
             cx.record_failure_reason(FailureReason::NoMatchingToken);
             return Ok(Verdict::default());
         }
-        let source = privacyidea_source(&self.0.source);
-        let auth = AuthContext::new(cx, &source, Some(user));
+        let auth = AuthContext::new(cx, &check.source, Some(user));
         let issued = challenge::create(cx, &tokens, auth, &BTreeMap::new())?;
         audit_serials(cx, &tokens.into_iter().map(|token| token.serial).collect::<Vec<_>>());
         append_audit_detail(cx, CHALLENGE_CREATED);
@@ -224,6 +237,9 @@ impl Request for PollTransaction {
     fn decide(&self, cx: &mut Context<'_>) -> Result<Option<bool>, Stop> {
         let auth = AuthContext::direct(cx, EntryPoint::Plugin, None);
         let challenges = challenge::find_by_transaction(cx, &self.0);
+        if challenges.is_empty() {
+            return forward_relay::poll(cx, &self.0);
+        }
         let visible = challenges.iter().filter(|stored| origin::may_poll(cx, &stored.id, auth));
         Ok(visible.filter_map(|stored| stored.record.confirmed).max())
     }

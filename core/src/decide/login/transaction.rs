@@ -1,7 +1,6 @@
-//! Validation requests that identify a challenge or token instead of a user.
+//! Validation requests that identify a challenge instead of a user.
 //!
-//! `validate/check_t` answers a challenge, `validate/check_status` polls one, and `validate/check_yubikey` finds the
-//! token by its OTP.
+//! `validate/check_t` answers a challenge, and `validate/check_status` polls one.
 
 use super::application;
 use crate::application::LoginClient;
@@ -17,26 +16,26 @@ use std::collections::BTreeMap;
 
 use super::attempt::{LoginInput, append_audit_detail, check_login_if_decodable};
 use super::authorize::{LoginUser, implied_user};
+use super::check_request::Check;
 use super::detail::add_detail;
-use super::grant::{Claim, admit};
+use super::forward_relay;
+use super::grant::Claim;
 use super::offline;
 use super::polled_push;
 use super::validate::filter_by_type;
 use super::verdict::{LoginDetail, Verdict, log_in};
-use crate::algo::yubikey::{OTP_CHARS, decode_modhex};
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, LoginSource};
 use crate::decide::challenge;
 use crate::decide::challenge::StoredChallenge;
 use crate::decide::challenge::origin::{self, Responder};
-use crate::decide::directory::user::{UserLookup, UserParams, UserResolution, user_by_id};
+use crate::decide::directory::user::{KnownUser, UserParams, UserResolution};
 use crate::decide::pin::{PinCheck, otp_pin_mode};
 use crate::decide::usage::lockout;
 use crate::policy::value::OtpPinMode;
 use crate::record::{EntryPoint, TokenType};
 use crate::secret::SecretText;
 use crate::user::{RealmName, Serial, TransactionId};
-use crate::user_input::strip_whitespace;
 
 /// `validate/check_t`: verifies the answer to a challenge.
 #[derive(Clone, Debug, Default)]
@@ -83,6 +82,11 @@ impl Request for CheckTransaction {
         let auth = AuthContext::new(cx, &self.source, None);
         application::identify(cx, None);
         let challenged = challenged_serials(cx, auth, requested);
+        if challenged.is_empty()
+            && let Some(user) = forward_relay::find_user(cx, requested, auth.entry)?
+        {
+            return self.forward(cx, &user);
+        }
         let mut serials = challenged.clone();
         filter_by_type(cx, &mut serials, self.token_type.as_deref());
         let anonymous = LoginUser::anonymous(cx);
@@ -139,8 +143,24 @@ impl Request for CheckTransaction {
     }
 }
 
+impl CheckTransaction {
+    fn forward(&self, cx: &mut Context<'_>, user: &KnownUser) -> Result<TransactionVerdict, Stop> {
+        let Self { transaction_id, pass, token_type, auth_info, options, source } = self.clone();
+        let check =
+            Check { transaction_id, pass, token_type, auth_info, options, source, ..Check::default() };
+        let verdict = forward_relay::answer(cx, user, &check)?;
+        let serial = verdict.remote_serial().unwrap_or_else(|| Serial::from(&*cx.audit.serial));
+        let token_type = cx.view.token(&serial).map_or("", |token| token.token_type.stored_name());
+        Ok(TransactionVerdict::Checked {
+            verdict: Box::new(verdict),
+            token: (serial, token_type),
+            fail_count: 0,
+        })
+    }
+}
+
 /// Records the realm of a login that names no user, so that the realm's statistics and help desk include it.
-fn audit_realm(cx: &mut Context<'_>, realm: Option<&RealmName>, serial: &Serial) {
+pub(super) fn audit_realm(cx: &mut Context<'_>, realm: Option<&RealmName>, serial: &Serial) {
     if let Some(realm) = realm.filter(|_| cx.audit.realm.is_empty()) {
         cx.audit.realm = realm.as_str().into();
     } else if let Some(token) = cx.view.token(serial) {
@@ -200,7 +220,8 @@ pub struct ChallengeStatus {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransactionStatus {
-    /// The challenges visible to the caller. If there are none, the result is false.
+    /// The challenges visible to the caller. If there are none, the result is false, unless `detail` lists
+    /// those of another server.
     pub challenges: Vec<ChallengeStatus>,
     /// Login details, if enabled by policy. Set only after a correct answer or if `challenges` is empty.
     pub detail: Option<LoginDetail>,
@@ -218,6 +239,14 @@ impl Request for CheckStatus {
         }
         let login_user = LoginUser::find(cx, &self.user)?;
         login_user.record_login(cx);
+        if let Some(user) = forward_relay::find_user(cx, requested, EntryPoint::Validate)? {
+            let Self { transaction_id, pass, serial, offline, .. } = self.clone();
+            let options =
+                offline.then(|| ("use_offline".to_owned(), "true".to_owned())).into_iter().collect();
+            let check = Check { transaction_id, pass, serial, options, ..Check::default() };
+            let detail = forward_relay::status(cx, &login_user, &user, &check)?;
+            return Ok(TransactionStatus { challenges: Vec::new(), detail });
+        }
         let mut challenges = self.visible_challenges(cx, &login_user, (requested, pin))?;
         let answered = challenges.iter().find(|challenge| !challenge.open && challenge.valid);
         let token = answered.and_then(|answered| {
@@ -332,137 +361,5 @@ pub(crate) fn status(found: &StoredChallenge, token_type: &'static str) -> Chall
         serial: record.serial.clone(),
         token_type,
         offline_data: None,
-    }
-}
-
-/// `validate/check_yubikey`: verifies a Yubikey OTP, whose prefix identifies the token.
-#[derive(Clone, Debug, Default)]
-pub struct CheckYubikey {
-    /// The submitted PIN and OTP.
-    pub pass: Option<SecretText>,
-    /// All remaining parameters, which are passed to the token type.
-    pub options: BTreeMap<String, String>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct YubikeyVerdict {
-    pub accepted: bool,
-    /// Login and realm of the token's owner after a success; empty if the token has no owner.
-    pub owner: Option<(String, String)>,
-    pub detail: Option<LoginDetail>,
-}
-
-impl Request for CheckYubikey {
-    type Reply = YubikeyVerdict;
-
-    fn decide(&self, cx: &mut Context<'_>) -> Result<YubikeyVerdict, Stop> {
-        let submitted = self.pass.as_ref().ok_or(Refusal::MissingParameter("pass"))?;
-        let mut serials = candidate_serials(strip_whitespace(submitted.expose()).expose());
-        serials.retain(|serial| cx.view.token(serial).is_some());
-        let anonymous = LoginUser::anonymous(cx);
-        let auth = AuthContext::direct(cx, EntryPoint::Validate, None);
-        application::identify(cx, None);
-        let verdict = if !application::admits_client(cx) || !keep_admitted_slots(cx, auth, &mut serials)? {
-            Verdict::default()
-        } else if serials.is_empty() {
-            cx.record_failure_reason(FailureReason::NoMatchingToken);
-            Verdict::default()
-        } else {
-            let login = LoginInput { options: &self.options, ..LoginInput::new(auth, submitted) };
-            let verdict = check_login_if_decodable(cx, login, &serials)?;
-            // The slots of one key may have different owners, so only the OTP shows who is logging in.
-            match verdict.token.clone().filter(|_| verdict.is_verified()) {
-                Some(used) => {
-                    let claim = Claim { token: Some(&used.serial), ..Claim::from(&anonymous) };
-                    cx.audit.success = false;
-                    log_in(cx, auth, claim, |_| Ok(verdict))?
-                }
-                None => verdict,
-            }
-        };
-        let used = verdict.token.clone();
-        if let Some(used) = &used {
-            audit_realm(cx, None, &used.serial);
-        }
-        let (accepted, detail) = (verdict.accepted(), add_detail(cx, &anonymous, verdict)?.detail);
-        if !accepted {
-            return Ok(YubikeyVerdict { accepted, owner: None, detail });
-        }
-        let token = used.and_then(|used| cx.view.token(&used.serial));
-        let owner = match token.as_ref().and_then(|token| token.owner.as_ref()) {
-            Some(owner) => match user_by_id(cx, owner)? {
-                UserLookup::Entry(entry) => Some(entry.login.clone()),
-                UserLookup::Absent | UserLookup::Unavailable(_) => None,
-            },
-            None => None,
-        };
-        let realm = cx.login.application().map(|found| &found.record.realm);
-        let realm =
-            realm.or_else(|| token.as_ref()?.realms.first()).map(ToString::to_string).unwrap_or_default();
-        Ok(YubikeyVerdict { accepted, owner: Some((owner.unwrap_or_default(), realm)), detail })
-    }
-}
-
-/// At an application, keeps the slots of the first owner whom it admits. Returns false if it admits none of them.
-fn keep_admitted_slots(
-    cx: &mut Context<'_>,
-    auth: AuthContext<'_>,
-    serials: &mut Vec<Serial>,
-) -> Result<bool, Stop> {
-    if cx.login.application().is_none() || serials.is_empty() {
-        return Ok(true);
-    }
-    let anonymous = LoginUser::anonymous(cx);
-    for serial in serials.clone() {
-        (cx.audit.action_detail, cx.login.failure) = ("".into(), None);
-        if admit(cx, auth, Claim { token: Some(&serial), ..Claim::from(&anonymous) })?.is_some() {
-            let mut owner_of = |serial: &Serial| cx.view.token(serial).and_then(|token| token.owner.clone());
-            serials.retain(|other| owner_of(other) == owner_of(&serial));
-            return Ok(true);
-        }
-    }
-    Ok(false)
-}
-
-/// Returns the possible serials for a Yubikey OTP. All but its last 32 characters encode the serial number in modhex.
-fn candidate_serials(submitted: &str) -> Vec<Serial> {
-    let submitted = submitted.to_ascii_lowercase();
-    let prefix =
-        submitted.len().checked_sub(OTP_CHARS).and_then(|at| submitted.get(..at)).unwrap_or_default();
-    let from = prefix.len().saturating_sub(PREFIX_MAX);
-    let digits = prefix
-        .get(from..)
-        .filter(|prefix| !prefix.is_empty())
-        .and_then(decode_modhex)
-        .filter(|digits| digits.iter().all(u8::is_ascii_digit))
-        .and_then(|digits| String::from_utf8(digits).ok());
-    let Some(digits) = digits else { return Vec::new() };
-    let serial = format!("UBAM{digits}");
-    ["", "_0", "_1", "_2"].iter().map(|suffix| Serial::from(format!("{serial}{suffix}"))).collect()
-}
-
-/// Maximum length of the prefix that identifies the token.
-const PREFIX_MAX: usize = 16;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// The prefix encodes `01382015`.
-    #[test]
-    fn serial_is_derived_from_the_otp_prefix() {
-        let otp = "c".repeat(32);
-        let first_serial = |prefix: &str| {
-            candidate_serials(&format!("{prefix}{otp}")).first().map(|serial| serial.as_str().to_owned())
-        };
-        assert_eq!(first_serial("ecebeeejedecebeg").as_deref(), Some("UBAM01382015"));
-        assert_eq!(first_serial("pinECEBEEEJEDECEBEG").as_deref(), Some("UBAM01382015"));
-        for invalid in ["", "cc", "ecebeeejedecebe", "üecebeeejedecebe"] {
-            assert_eq!(first_serial(invalid), None, "{invalid}");
-        }
-        assert_eq!(candidate_serials("short"), []);
-        let all: Vec<String> =
-            candidate_serials(&format!("eb{otp}")).iter().map(|serial| serial.as_str().to_owned()).collect();
-        assert_eq!(all, ["UBAM1", "UBAM1_0", "UBAM1_1", "UBAM1_2"]);
     }
 }

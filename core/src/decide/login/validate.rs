@@ -21,13 +21,13 @@ use super::auth_cache::CacheSlot;
 use super::authorize::LoginUser;
 pub use super::check_request::{Check, CredentialForm};
 use super::detail::add_detail;
-use super::forward_server::try_forward;
+use super::forward_server::{is_forwarded, transactions::challenged_here};
 use super::grant::Claim;
 use super::idempotency::with_idempotency;
 use super::token_ownership::{Enrollment, TokenOwnership};
 use super::verdict::log_in;
 pub use super::verdict::{UsedToken, Verdict};
-use super::{application, autoassign, credential, forward_learn, tokenless_user, unknown_user};
+use super::{application, autoassign, credential, forward_relay, tokenless_user, unknown_user};
 use crate::application::LoginClient;
 use crate::context::{Context, Request};
 use crate::decide::auth_context::{AuthContext, CallingStation};
@@ -255,9 +255,14 @@ impl Check {
         if let CredentialForm::RecoveredFromHash { tokens, .. } = &self.form {
             return self.check_selected(cx, Some(user), tokens);
         }
-        if let Some(verdict) = try_forward(cx, user, self)? {
-            forward_learn::learn(cx, user, self, &verdict)?;
-            return Ok(verdict);
+        if is_forwarded(cx, user)? {
+            let challenged = challenged_here(cx, user, self);
+            if challenged.is_empty() {
+                return forward_relay::forward_and_learn(cx, user, self);
+            }
+            let mut serials = self.tokens(cx, Some(user))?;
+            serials.retain(|serial| challenged.contains(serial));
+            return self.check_selected(cx, Some(user), &serials);
         }
         if application::is_in_grace(cx, user)? {
             cx.record_rule(TokenlessRule::GracePeriod);

@@ -14,6 +14,7 @@ use crate::decide::challenge::{ChallengeReply, ChallengedToken};
 use crate::decide::messages::compose::NOT_SENT;
 use crate::decision::Stop;
 use crate::record::TokenType;
+use crate::secret::SecretText;
 use crate::token::parse_push_prompt;
 use crate::user::{Serial, TransactionId};
 
@@ -62,6 +63,8 @@ pub struct Verdict {
     pub detail: Option<LoginDetail>,
     /// The token involved, if there is exactly one. Cleared when the details are added.
     pub token: Option<UsedToken>,
+    /// privacyIDEA's whole reply to a plugin's forwarded request. It may contain offline codes, and is never stored.
+    pub relayed: Option<Box<SecretText>>,
 }
 
 impl Verdict {
@@ -115,6 +118,12 @@ impl Verdict {
                 && parse_push_prompt(&token.message) == ("", false)
         };
         self.challenges().iter().find(is_one_tap)
+    }
+
+    /// Returns the transaction ID and prompt if an upstream server has asked for more input.
+    #[must_use]
+    pub fn remote_challenge(&self) -> Option<(String, String)> {
+        self.detail.as_ref().filter(|_| self.status == LoginStatus::Rejected)?.remote_challenge()
     }
 
     /// Returns the serial of the token that was used, if an upstream server handled the login and reported it.

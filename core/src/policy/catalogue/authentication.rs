@@ -54,6 +54,10 @@ actions! { DEFINITIONS in Authentication;
     /// An HTTP server receives all request parameters as a form, and its `detail` reaches the client unchanged.
     /// Add `?verify_ssl_certificate=false` to accept any certificate.
     ///
+    /// The server that issues a challenge checks its answer, and receives the polls for it. Add
+    /// `?service_account=NAME&secret=PASSWORD` to forward `triggerchallenge` too, as that administrator of privacyIDEA.
+    /// Such a URL cannot also have `user:password@`. Without a service account, Tessera challenges its own tokens.
+    ///
     /// A RADIUS server receives a PAP request, and the `State` of its challenge becomes the `transactionid`.
     /// Percent-encode commas, spaces, `&` and `%` in the secret. Add `&require_message_authenticator=yes` to reject
     /// unsigned replies.

@@ -192,6 +192,7 @@ fn privacyidea_clients_get_no_offline_codes_or_challenges() {
     let refill = Refill {
         serial: "C1".into(),
         refill_token: offline.refill_token,
+        plugin: None,
         pass: pin_and_otp(1).as_str().into(),
     };
     site.set_account_statuses(DISABLED);

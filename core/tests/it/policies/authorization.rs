@@ -1,7 +1,8 @@
 //! Policies in the `authorization` scope.
 
 use tessera_core::decide::login::detail::LoginDetail;
-use tessera_core::decide::login::transaction::{CheckYubikey, TransactionVerdict};
+use tessera_core::decide::login::transaction::TransactionVerdict;
+use tessera_core::decide::login::yubikey::CheckYubikey;
 use tessera_core::secret::SecretText;
 use tessera_core::token::init::{Init, SeedSource};
 

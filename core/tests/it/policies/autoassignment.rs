@@ -54,6 +54,7 @@ cases! {
         let question = |server: &str, pass: &str| {
             let url = format!("https://{server}.example/validate/check");
             let login = ForwardedLogin {
+                http: Default::default(),
 client: Some([127, 0, 0, 1].into()),
                 user: "eva".to_owned(),
                 pass: pass.into(),

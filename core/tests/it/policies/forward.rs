@@ -25,6 +25,7 @@ fn login(user: &str, pass: &str) -> ForwardedLogin {
         transaction: None,
         parameters,
         timeout_seconds: None,
+        http: Default::default(),
     }
 }
 

@@ -8,6 +8,7 @@ mod chap;
 mod directory_lockout;
 mod entry_points;
 mod familiar_networks;
+mod forwarded_challenges;
 mod forwarding;
 mod guesses;
 mod limits;

@@ -58,6 +58,7 @@ impl Site {
             transaction: None,
             parameters: vec![("realm".to_owned(), realm.to_owned())],
             timeout_seconds: None,
+            http: Default::default(),
         };
         self.state
             .answers

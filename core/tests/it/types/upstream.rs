@@ -56,6 +56,7 @@ fn http_forward_question(path: &str, user: &str, pass: &str, parameters: &[(&str
         transaction,
         parameters,
         timeout_seconds: None,
+        http: Default::default(),
     };
     Question::ForwardLogin {
         servers: vec![server("https://one.example"), server("https://two.example")],
@@ -240,6 +241,7 @@ fn radius_question(pass: &str, state: Option<&str>) -> Question {
         transaction,
         parameters: Vec::new(),
         timeout_seconds: None,
+        http: Default::default(),
     };
     Question::ForwardLogin { servers: vec![server], login: Box::new(login) }
 }

@@ -11,6 +11,7 @@ use tessera_api_http::endpoint_doc::{
 };
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
+use tessera_core::decide::login::detail::LoginDetail;
 use tessera_core::decide::login::transaction::{CheckStatus, TransactionStatus};
 
 use super::detail::{fields, merge_fields};
@@ -92,6 +93,9 @@ pub(crate) async fn check_status(mut call: Call) -> Result<Reply, Failure> {
 }
 
 pub(crate) fn render(found: &TransactionStatus) -> Reply {
+    if let Some(remote @ LoginDetail::Remote(_)) = &found.detail {
+        return reply::success(true, 0, Some(merge_fields(Vec::new(), Some(remote))));
+    }
     if found.challenges.is_empty() {
         let detail = found.detail.as_ref().map(|detail| merge_fields(Vec::new(), Some(detail)));
         return reply::success(false, 0, detail).outcome(ReplyOutcome::Rejected);

@@ -5,7 +5,7 @@ use tessera_api_http::call::Call;
 use tessera_api_http::endpoint_doc::{Doc, Secret, required, value_with_detail};
 use tessera_api_http::error::Failure;
 use tessera_api_http::reply::{self, Members, Reply, ReplyOutcome};
-use tessera_core::decide::login::transaction::CheckYubikey;
+use tessera_core::decide::login::yubikey::CheckYubikey;
 
 use super::check::options;
 use super::detail::{fields, merge_fields};

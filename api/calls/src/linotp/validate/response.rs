@@ -112,6 +112,12 @@ impl QrOptions {
         Some(Self { form, width: params.number("width").unwrap_or(None), alt: params.get_owned("alt") })
     }
 
+    fn remote_reply(&self, verdict: &Verdict) -> Option<Reply> {
+        let (transaction, message) = verdict.remote_challenge().filter(|(_, message)| !message.is_empty())?;
+        let details = [("transactionid".to_owned(), transaction), ("message".to_owned(), message.clone())];
+        Some(qr_reply(self.form, &message, self.width, self.alt.as_deref().or(Some(&message)), &details))
+    }
+
     fn reply(&self, challenge: &ChallengeReply) -> Option<Reply> {
         let (transaction, message) = prompt(challenge);
         if message.is_empty() {
@@ -166,6 +172,9 @@ const fn outcome(verdict: &Verdict) -> ReplyOutcome {
 
 /// Renders the reply if it has a `detail`.
 fn render_with_detail<V: Serialize>(value: V, verdict: &Verdict, qr: Option<&QrOptions>) -> Option<Reply> {
+    if let Some(reply) = qr.and_then(|qr| qr.remote_reply(verdict)) {
+        return Some(reply);
+    }
     if let Some(challenge) = &verdict.challenge {
         return Some(
             qr.and_then(|qr| qr.reply(challenge))

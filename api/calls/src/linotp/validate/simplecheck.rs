@@ -36,12 +36,11 @@ fn render(verdict: &Verdict) -> Reply {
     if verdict.accepted() {
         return Reply::html(ACCEPTED);
     }
-    let text = match &verdict.challenge {
+    let remote = verdict.remote_challenge();
+    let remote = remote.as_ref().map(|(transaction, message)| (transaction.as_str(), message.as_str()));
+    let text = match verdict.challenge.as_ref().map(prompt).or(remote) {
         None => REJECTED.to_owned(),
-        Some(challenge) => {
-            let (transaction, message) = prompt(challenge);
-            format!("{REJECTED} {transaction} {message}").trim_end().to_owned()
-        }
+        Some((transaction, message)) => format!("{REJECTED} {transaction} {message}").trim_end().to_owned(),
     };
     Reply::html(text).outcome(ReplyOutcome::Rejected)
 }

@@ -28,6 +28,9 @@ pub(crate) async fn smspin(mut call: Call) -> Result<Reply, Failure> {
             Ok(render_as(&true, &Verdict { challenge: Some(challenge), ..Verdict::default() })
                 .outcome(ReplyOutcome::Ok))
         }
+        Ok(verdict) if verdict.remote_challenge().is_some() => {
+            Ok(render_as(&true, &verdict).outcome(ReplyOutcome::Ok))
+        }
         Ok(_) | Err(Failure::Refused { .. }) => Ok(login_failed()),
         Err(other) => Err(other),
     }

@@ -3,10 +3,12 @@
 
 use std::sync::Arc;
 
+use crate::base64url;
 use crate::context::Context;
 use crate::decide::directory::user::{KnownUser, tokens_of};
 use crate::policy::value::OtpPinMode;
-use crate::record::{TokenType, TokenV1, UsageV1};
+use crate::record::{IndexKey, Key, TokenType, TokenV1, UsageV1};
+use crate::token::fido2::Assertion;
 use crate::token::{Attempt, Verification, forward};
 use crate::user::Serial;
 
@@ -22,8 +24,14 @@ pub(super) enum LocalCopy {
     Unused(Serial),
 }
 
-/// Returns the user's token that generates the OTP in `submitted`, preferring an enabled one.
+/// Returns the user's token that generates the OTP or assertion in `submitted`, preferring an enabled one.
 pub(super) fn find(cx: &mut Context<'_>, user: &KnownUser, submitted: &str) -> Option<LocalCopy> {
+    if let Some(assertion) = Assertion::read(submitted) {
+        let keys =
+            cx.view.index(&IndexKey::TokensWithCredential(base64url::encode(&assertion.id).as_str().into()));
+        let mut serials = tokens_of(cx, user).into_iter();
+        return serials.find(|serial| keys.contains(&Key::Token(serial.clone()))).map(LocalCopy::Unused);
+    }
     let settings = &cx.view.configuration().settings;
     let mut found = None;
     for serial in tokens_of(cx, user) {

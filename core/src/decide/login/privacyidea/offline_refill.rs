@@ -10,20 +10,24 @@ use crate::audit::reason::FailureReason;
 use crate::context::{Context, Request};
 use crate::decide::directory::account_status;
 use crate::decide::directory::user::{KnownUser, UserParams, queue_key};
-use crate::decide::login::application;
 use crate::decide::login::authorize::LoginUser;
+use crate::decide::login::check_request::Check;
+use crate::decide::login::forward_server::is_forwarded;
 use crate::decide::login::offline::is_allowed;
 use crate::decide::login::verdict::UsedToken;
 use crate::decide::login::without_pin::is_usable_by;
+use crate::decide::login::{application, forward_relay};
 use crate::decide::pin::PinOtpSplit;
 use crate::decide::policy_lookup::{PolicyTarget, resolve_owner};
 use crate::decide::usage::last_access::record_indirect_use;
 use crate::decision::{Refusal, Stop};
+use crate::policy::catalogue::authentication::FORWARD_SERVER;
 use crate::policy::value::OtpPinMode;
 use crate::record::{InfoValue, Pin, TokenType, TokenV1, UsageV1};
 use crate::secret::{SecretText, constant_time_eq};
 use crate::token::{Attempt, UpcomingOtps};
 use crate::token_info;
+use crate::upstream_request::PluginRequest;
 use crate::user::Serial;
 use crate::user_input::strip_whitespace;
 
@@ -41,6 +45,8 @@ pub struct OfflineCredentials {
     pub codes: Vec<(u64, SecretText)>,
     /// The public part of a passkey, as in [`crate::decide::login::offline::OfflineData`].
     pub key: Option<Value>,
+    /// The reply of the server that a refill was forwarded to. It replaces the other fields.
+    pub relayed: Option<SecretText>,
 }
 
 /// Returns the initial offline credentials for a login, if a policy allows offline use.
@@ -78,6 +84,7 @@ pub struct Refill {
     pub refill_token: SecretText,
     /// The last PIN and code that the client accepted.
     pub pass: SecretText,
+    pub plugin: Option<Box<PluginRequest>>,
 }
 
 impl Request for Refill {
@@ -96,8 +103,7 @@ impl Request for Refill {
             return Err(Refusal::Denied("this client may not log users in".to_owned()).into());
         }
         let Some(token) = cx.view.token(serial).filter(|token| self.matches_refill_token(cx, token)) else {
-            cx.record_failure_reason(FailureReason::RefillTokenUnknown);
-            return Ok(None);
+            return self.forward(cx);
         };
         UsedToken::record(cx, serial, token.token_type);
         let unknown = || Refusal::NotFound("the owner of the token cannot be found".to_owned());
@@ -144,6 +150,36 @@ fn admitted_owner(
 }
 
 impl Refill {
+    /// Handles a refill token that Tessera has not issued. It may come from a forwarded login.
+    fn forward(&self, cx: &mut Context<'_>) -> Result<Option<OfflineCredentials>, Stop> {
+        let serial = &self.serial;
+        if cx.view.configuration().policies.may_set(FORWARD_SERVER.scope, FORWARD_SERVER.name)
+            && let Some(token) = cx.view.token(serial)
+            && let Some(owner) = resolve_owner(cx, &token)?
+            && let Some(owner) = admitted_owner(cx, serial, owner)?
+            && is_forwarded(cx, &owner)?
+            && is_usable_by(cx, &owner, serial)
+            && account_status::account_status_allows(cx, &owner)?
+        {
+            UsedToken::record(cx, serial, token.token_type);
+            owner.record_in(&mut cx.audit);
+            let check = Check {
+                serial: Some(serial.to_string()),
+                pass: Some(self.pass.clone()),
+                plugin: self.plugin.clone(),
+                ..Check::default()
+            };
+            let reply = forward_relay::refill(cx, &owner, &check, &self.refill_token)?;
+            return Ok(reply
+                .map(|reply| OfflineCredentials { relayed: Some(reply), ..OfflineCredentials::default() }));
+        }
+        if cx.resolver_unavailable {
+            return Err(Refusal::Unavailable(FailureReason::ResolverUnavailable.sentence().to_owned()).into());
+        }
+        cx.record_failure_reason(FailureReason::RefillTokenUnknown);
+        Ok(None)
+    }
+
     fn matches_refill_token(&self, cx: &mut Context<'_>, token: &TokenV1) -> bool {
         if token.token_type == TokenType::Fido2 {
             return passkey_credentials(token).refill_token == self.refill_token;
@@ -218,7 +254,7 @@ fn issue_codes(
     record_indirect_use(cx, &mut usage);
     cx.view.put_usage(serial, usage);
     cx.note(&format!("{count} codes issued for offline use"));
-    Ok(OfflineCredentials { refill_token, codes, key: None })
+    Ok(OfflineCredentials { refill_token, codes, ..OfflineCredentials::default() })
 }
 
 fn generate_offline_codes(

@@ -7,8 +7,8 @@ use tessera_core::audit::reason::FailureReason as Reason;
 use tessera_core::decide::login::passkey::{BeginPasskey, CheckPasskey};
 use tessera_core::decide::login::privacyidea::TriggerChallenge;
 use tessera_core::decide::login::privacyidea::offline_refill::Refill;
-use tessera_core::decide::login::transaction::CheckYubikey;
 use tessera_core::decide::login::validate::TestPageCheck;
+use tessera_core::decide::login::yubikey::CheckYubikey;
 use tessera_core::decide::system::settings::SetConfig;
 use tessera_core::decide::tokens::lost_device::ReportLost;
 use tessera_core::decide::tokens::losttoken::LostToken;
@@ -283,8 +283,12 @@ fn offline_codes_are_refilled_only_for_members_at_the_same_application() {
     let credential = Credential::UserOrSerial(request("hans", &both(0)));
     let offline =
         site.state.run(&PrivacyideaCheck { credential, supports_offline: true }).unwrap().offline.unwrap();
-    let refill =
-        Refill { serial: "H1".into(), refill_token: offline.refill_token, pass: both(1).as_str().into() };
+    let refill = Refill {
+        serial: "H1".into(),
+        refill_token: offline.refill_token,
+        plugin: None,
+        pass: both(1).as_str().into(),
+    };
     for (name, groups, is_refilled) in
         [("ssh", vec![], false), ("vpn", vec![group("vpn")], false), ("vpn", vec![], true)]
     {

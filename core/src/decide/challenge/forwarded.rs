@@ -1,0 +1,57 @@
+//! Remembers who opened a challenge on another server, for the requests that name only its transaction.
+
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use sha2::{Digest as _, Sha256};
+
+use super::origin;
+use crate::context::{Context, GUARDS_LEVEL, format_level};
+use crate::decide::auth_context::AuthContext;
+use crate::decide::directory::user::{KnownUser, UserLookup, user_by_id};
+use crate::decision::Stop;
+use crate::record::{ChallengeOriginV1, EntryPoint};
+use crate::user::TransactionId;
+
+/// The other server does not say when its challenge expires.
+pub(crate) const LIFETIME_SECONDS: u64 = 3600;
+
+/// Returns an ID of fixed length that no local transaction has. Sub-transactions share it.
+pub(crate) fn origin_id(transaction: &str) -> TransactionId {
+    let root = transaction.split('.').next().unwrap_or_default();
+    format!("relayed {}", HEXLOWER.encode(&Sha256::digest(root))).into()
+}
+
+pub(crate) fn remember(cx: &mut Context<'_>, transaction: &str, auth: AuthContext<'_>) {
+    if format_level(cx) >= GUARDS_LEVEL {
+        let end = cx.facts.now.plus_seconds(LIFETIME_SECONDS);
+        origin::store(cx, origin_id(transaction), auth, end);
+    }
+}
+
+/// Returns the origin of a transaction that was opened through this entry point.
+pub(crate) fn find(
+    cx: &mut Context<'_>,
+    transaction: &str,
+    entry: EntryPoint,
+) -> Option<Arc<ChallengeOriginV1>> {
+    origin::load(cx, &origin_id(transaction))
+        .filter(|origin| origin.entry == entry && cx.facts.now < origin.expires_at)
+}
+
+pub(crate) fn belongs_to(origin: &ChallengeOriginV1, user: &KnownUser) -> bool {
+    origin.user.as_ref().is_some_and(|(owner, realm)| user.matches_owner(owner) && *realm == user.realm)
+}
+
+/// Looks up the user who opened the transaction.
+pub(crate) fn opener(cx: &mut Context<'_>, origin: &ChallengeOriginV1) -> Result<Option<KnownUser>, Stop> {
+    let Some((owner, realm)) = &origin.user else { return Ok(None) };
+    match user_by_id(cx, owner)? {
+        UserLookup::Entry(entry) => {
+            let login = entry.login.clone();
+            Ok(Some(KnownUser::new(entry, owner.clone(), realm.clone(), &login)))
+        }
+        UserLookup::Absent => Ok(None),
+        UserLookup::Unavailable(outage) => Err(outage.refusal("look up the transaction's user").into()),
+    }
+}

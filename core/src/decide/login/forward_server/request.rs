@@ -1,0 +1,64 @@
+//! Builds the request for the other server.
+
+use crate::context::Context;
+use crate::decide::directory::user::KnownUser;
+use crate::decide::login::check_request::Check;
+use crate::decide::policy_lookup::{PolicyTarget, value};
+use crate::decision::Stop;
+use crate::facts::ForwardedLogin;
+use crate::policy::catalogue::authentication::FORWARD_TIMEOUT;
+use crate::upstream_request::{Endpoint, HttpOptions};
+
+/// The options that are never forwarded.
+const WITHHELD: [&str; 6] = [
+    "init",
+    // The server trusts this node to name the client, and that trust must not pass to the sender of the request.
+    "client",
+    // LinOTP would reply with an image.
+    "qr",
+    // privacyIDEA would skip the PIN, or might accept another user's transaction.
+    "otponly",
+    "cancel_enrollment",
+    "credentialid",
+];
+
+pub(crate) fn build(
+    cx: &mut Context<'_>,
+    user: &KnownUser,
+    check: &Check,
+    endpoint: Endpoint,
+) -> Result<ForwardedLogin, Stop> {
+    let headers = check.plugin.as_ref().map(|plugin| plugin.headers.clone()).unwrap_or_default();
+    Ok(ForwardedLogin {
+        client: cx.facts.caller.address(),
+        // The upstream server resolves users itself, so send the login name as submitted.
+        user: user.upstream_login().to_owned(),
+        pass: check.pass.clone().filter(|_| !check.relies_on_transaction()).unwrap_or_default(),
+        transaction: check.transaction_id.clone(),
+        parameters: parameters(user, check),
+        timeout_seconds: value(cx, &FORWARD_TIMEOUT, PolicyTarget::user(user))?
+            .and_then(|seconds| seconds.try_into().ok()),
+        http: HttpOptions { endpoint, headers },
+    })
+}
+
+/// Returns the parameters to forward besides user and password: the realm and all other request parameters.
+fn parameters(user: &KnownUser, check: &Check) -> Vec<(String, String)> {
+    let mut all = vec![("realm".to_owned(), user.realm.to_string())];
+    let plugin = check.plugin.as_deref();
+    let optional = [
+        ("serial", check.serial.clone()),
+        ("token_type", check.token_type.clone()),
+        ("transactionid", check.transaction_id.clone()),
+        ("state", check.transaction_id.clone()),
+        ("auth_info", check.auth_info.then(|| "true".to_owned())),
+        ("transaction_id", plugin.and(check.transaction_id.clone())),
+        ("type", plugin.and_then(|plugin| plugin.token_type.clone())),
+        ("cancel_enrollment", plugin.filter(|plugin| plugin.cancels_enrollment).map(|_| "true".to_owned())),
+    ];
+    all.extend(optional.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))));
+    all.extend(plugin.into_iter().flat_map(|plugin| plugin.webauthn.clone()));
+    let others = check.options.iter().filter(|(name, _)| !WITHHELD.contains(&name.as_str()));
+    all.extend(others.map(|(name, text)| (name.clone(), text.clone())));
+    all
+}
