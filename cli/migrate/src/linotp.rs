@@ -2,7 +2,9 @@
 
 mod admin_names;
 mod configuration;
+mod differences;
 mod policies;
+mod settings;
 mod tokens;
 
 use self::admin_names::AdminNames;
@@ -38,8 +40,8 @@ pub(crate) async fn read(
     configuration::resolvers(installation, &users, &admins, &config.root().to_string_lossy(), plan);
     configuration::realms(installation, &admins, plan);
     configuration::providers(installation, plan);
-    configuration::settings(installation, &secret_keys, plan);
     policies::translate(installation, &admins, plan);
+    settings::translate(installation, &secret_keys, config, plan);
 
     let hosted_admins = database.optional_rows("admin_users").await?;
     for admin in users.iter().filter(|user| user.text("groupid") == admins.resolver).chain(&hosted_admins) {
@@ -50,5 +52,7 @@ pub(crate) async fn read(
             "administrator accounts were kept in the web server; recreate them with `tessera admin add`";
         plan.report.entry(Kind::Administrator, "web-server").mark_left_out(reason);
     }
-    tokens::read(database, installation, &admins, plan).await
+    tokens::read(database, installation, &admins, plan).await?;
+    differences::report(plan);
+    Ok(())
 }

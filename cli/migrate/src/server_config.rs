@@ -1,5 +1,5 @@
 //! Reads `linotp.ini`, `linotp.cfg`, `pi.cfg` and `edumfa.cfg`. The `.cfg` files are Python programs, but are never
-//! executed: only assignments of string literals are read.
+//! executed: only assignments of string and boolean literals are read.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -18,7 +18,8 @@ const FILE_BYTES_MAX: u64 = 1024 * 1024;
 #[derive(Debug, Default)]
 pub struct ServerConfig {
     directory: PathBuf,
-    values: BTreeMap<String, Vec<Secret>>,
+    /// `None` stands for an expression that only Python can evaluate.
+    values: BTreeMap<String, Option<Vec<Secret>>>,
 }
 
 /// Reads at most the first MiB, because the path that the operator gave may be a large database or dump file.
@@ -54,9 +55,11 @@ impl ServerConfig {
                 // Keys in `linotp.ini` contain lowercase letters; keys in Python configuration files do not.
                 let values = if name.contains(char::is_lowercase) {
                     let value = value.trim().replace("%(here)s", &self.directory.to_string_lossy());
-                    vec![Secret::new(value.replace("%%", "%"))]
+                    Some(vec![Secret::new(value.replace("%%", "%"))])
+                } else if let Some(flag @ ("True" | "False")) = value.split('#').next().map(str::trim) {
+                    Some(vec![flag.into()])
                 } else {
-                    rest.get(name.len() + 1..).and_then(python_strings).unwrap_or_default()
+                    rest.get(name.len() + 1..).and_then(python_strings)
                 };
                 self.values.insert(name.trim().replace("EDUMFA_", "PI_"), values);
             }
@@ -65,11 +68,16 @@ impl ServerConfig {
     }
 
     pub(crate) fn list(&self, name: &str) -> impl Iterator<Item = &str> + use<'_> {
-        self.values.get(name).into_iter().flatten().map(Secret::expose)
+        self.values.get(name).into_iter().flatten().flatten().map(Secret::expose)
     }
 
     pub(crate) fn value(&self, name: &str) -> Option<&str> {
         self.list(name).next()
+    }
+
+    /// Returns true if the value is computed, or if no configuration file was read.
+    pub(crate) fn is_unknown(&self, name: &str) -> bool {
+        self.values.is_empty() || self.values.get(name).is_some_and(Option::is_none)
     }
 
     /// Returns the first of these settings that exists, with LinOTP's `{ROOT_DIR}` filled in.

@@ -2,6 +2,7 @@
 //! of the acceptance cases.
 
 pub(crate) mod fixture;
+mod linotp_meaning;
 mod preflight;
 mod reading;
 mod resolvers;

@@ -140,7 +140,7 @@ impl Policy {
     }
 
     /// Returns the networks that the policy includes or excludes.
-    pub(crate) fn networks(&self) -> impl Iterator<Item = ipnet::IpNet> {
+    pub fn networks(&self) -> impl Iterator<Item = ipnet::IpNet> {
         self.client.iter().flat_map(ClientCondition::networks)
     }
 
@@ -171,7 +171,7 @@ impl Policy {
         &self.realm
     }
 
-    fn nas_identifiers(&self) -> impl Iterator<Item = NasKey> {
+    pub(crate) fn nas_identifiers(&self) -> impl Iterator<Item = NasKey> {
         self.client.iter().flat_map(ClientCondition::nas_identifiers)
     }
 

@@ -1,9 +1,7 @@
-//! LinOTP's `Config` table: resolvers, realms, providers and settings.
+//! LinOTP's `Config` table: resolvers, realms and providers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use data_encoding::HEXLOWER;
-use sha2::{Digest as _, Sha256};
 use tessera_client::Secret;
 use tessera_core::record::{Channel, ResolverKind};
 use tessera_core::resolver_name::type_name;
@@ -14,10 +12,8 @@ use crate::csv;
 use crate::database::Row;
 use crate::installation::Installation;
 use crate::names::split_list;
-use crate::plan::{
-    KEY_PAIR_FINGERPRINT, Plan, ProviderDefinition, ResolverDefinition, Setting, is_key_pair_setting,
-};
-use crate::report::{Kind, Report};
+use crate::plan::{Plan, ProviderDefinition, ResolverDefinition};
+use crate::report::{Direction, Kind, Logins, Report};
 
 const PROVIDERS: [(Channel, &str, &str); 4] = [
     (Channel::Sms, "SMSProvider", "sms_provider"),
@@ -25,12 +21,6 @@ const PROVIDERS: [(Channel, &str, &str); 4] = [
     (Channel::Voice, "VoiceProvider", "voice_provider"),
     (Channel::Push, "PushProvider", "push_provider"),
 ];
-
-/// First segments of keys that are not migrated as settings, because they are migrated as something else or are
-/// LinOTP's own bookkeeping.
-const NON_SETTING_PREFIXES: &str = "Policy Provider SMSProvider SMSProviderConfig EmailProvider EmailProviderConfig \
-    VoiceProvider PushProvider DefaultRealm Config sql_data_model_version welcome_screen \
-    utf8_conversion license";
 
 const USER_COLUMNS: [&str; 8] =
     ["username", "userid", "surname", "givenname", "email", "phone", "mobile", "password"];
@@ -52,7 +42,10 @@ pub(super) fn load(rows: &[Row], installation: &mut Installation, report: &mut R
             installation.config.insert(key.to_owned(), value);
             continue;
         }
-        report.entry(Kind::Setting, key).mark_left_out("the value is incomplete or cannot be decrypted");
+        report
+            .entry(Kind::Setting, key)
+            .mark_left_out("the value is incomplete or cannot be decrypted")
+            .affect(Direction::Either, Logins::all());
         // A policy that is missing a condition would apply to too many users, so remove its action as well. The
         // action's key sorts first, so it has already been loaded.
         if let Some((policy, _)) = key.rsplit_once('.').filter(|_| key.starts_with("Policy.")) {
@@ -149,18 +142,5 @@ pub(super) fn providers(installation: &Installation, plan: &mut Plan) {
             let definition = definition.map_err(|_| "the configuration is not valid JSON".to_owned());
             plan.add_provider(channel, name, name == default, definition);
         }
-    }
-}
-
-pub(super) fn settings(installation: &Installation, secret_keys: &BTreeSet<String>, plan: &mut Plan) {
-    for (key, value) in installation.settings_under("") {
-        let group = key.split('.').next().unwrap_or(key);
-        if !group.ends_with("resolver") && !NON_SETTING_PREFIXES.split(' ').any(|other| other == group) {
-            plan.add_setting(key, value, secret_keys.contains(key) || is_key_pair_setting(key));
-        }
-    }
-    if let Some((_, public_key)) = installation.settings_under("PublicKey.Partition.").next() {
-        let value = Secret::new(HEXLOWER.encode(&Sha256::digest(public_key)));
-        plan.settings.insert(KEY_PAIR_FINGERPRINT.to_owned(), Setting { value, is_secret: false });
     }
 }

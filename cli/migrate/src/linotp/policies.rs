@@ -1,25 +1,18 @@
 //! LinOTP's policies, which Tessera accepts almost unchanged.
 
-use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use tessera_core::policy::action_syntax::{parse_items, replace_legacy_names};
-use tessera_core::policy::validate::check_action;
+mod actions;
+mod time;
+
 use tessera_core::policy::{PolicyFields, Scope};
 use tessera_core::record::PolicyV1;
 
+use self::actions::Actions;
 use super::admin_names::AdminNames;
 use crate::installation::Installation;
-use crate::keys::Key;
-use crate::names::policy_name;
+use crate::names::{policy_name, split_list};
 use crate::plan::Plan;
-use crate::policies::{format_action, is_protective};
-use crate::report::{Entry, Kind};
-
-/// Actions whose meaning differs in Tessera.
-const DIFFERENCES: [(&str, &str); 3] = [
-    ("forward_server", "Tessera verifies the certificates of forwarding targets by default"),
-    ("passthru", "passthru does not apply to users who have a disabled token"),
-    ("passOnNoToken", "passOnNoToken does not apply to users who have a disabled token"),
-];
+use crate::policies::{can_change_verdict, format_action, global_policy, has_time_window, is_protective};
+use crate::report::{Direction, Kind, Logins};
 
 pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, plan: &mut Plan) {
     for name in installation.settings_under("Policy.").filter_map(|(key, _)| key.strip_suffix(".scope")) {
@@ -49,51 +42,146 @@ pub(super) fn translate(installation: &Installation, admins: &AdminNames<'_>, pl
         if fields.active {
             entry.note_client_condition(&fields.client, "mayOverwriteClient");
         }
-        let added = decrypt_secrets(field("action"), &installation.keys.tokens)
-            .and_then(|action| supported_actions(scope, action, entry))
-            .and_then(|action| {
-                plan.policies.add(name, &policy_name(name), PolicyV1 { action: action.into(), ..record })
-            });
-        if let Err(reason) = added {
+        let logins = fields.active.then(|| Logins::under_policy(&fields));
+        let key = &installation.keys.tokens;
+        let actions = actions::translate(scope, field("action"), key, logins.as_ref(), entry).unwrap_or_else(
+            |reason| {
+                entry.mark_left_out(reason);
+                if let Some(logins) = logins.filter(|_| is_protective(scope)) {
+                    // The unreadable actions may include an allow list, which also decides other logins.
+                    entry.affect(
+                        Direction::Either,
+                        if scope == Scope::Authorization { Logins::all() } else { logins },
+                    );
+                }
+                Actions::default()
+            },
+        );
+        record.action = actions.text.as_str().into();
+        OldPolicy { name, scope, record, fields, actions }.add_to(plan);
+    }
+}
+
+struct OldPolicy<'a> {
+    name: &'a str,
+    scope: Scope,
+    record: PolicyV1,
+    fields: PolicyFields,
+    actions: Actions,
+}
+
+impl OldPolicy<'_> {
+    fn add_to(&self, plan: &mut Plan) {
+        let added = self.add_record(&policy_name(self.name), self.record.clone(), plan);
+        let entry = plan.report.entry(Kind::Policy, self.name);
+        if let Err(reason) = &added {
             entry.mark_left_out(reason);
         }
-        entry.weakens_security = entry.is_loss() && fields.active && is_protective(scope);
-    }
-}
-
-/// Replaces each `encsecret=` with a plaintext `secret=`, which the server then encrypts with its own key.
-fn decrypt_secrets(action: &str, key: &Key) -> Result<String, String> {
-    let mut parts = action.split("encsecret=");
-    let mut result = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let end = part.find(|c: char| !c.is_ascii_hexdigit() && c != '%' && c != ':');
-        let (encrypted, rest) = part.split_at(end.unwrap_or(part.len()));
-        let secret = key.decrypt_joined(&percent_decode_str(encrypted).decode_utf8_lossy());
-        let secret = secret.ok_or("the secret of the forwarding target cannot be decrypted")?;
-        result.push_str(&format!("secret={}{rest}", utf8_percent_encode(&secret, NON_ALPHANUMERIC)));
-    }
-    Ok(result)
-}
-
-fn supported_actions(scope: Scope, action: String, entry: &mut Entry) -> Result<String, String> {
-    let action = replace_legacy_names(&action).unwrap_or(action);
-    let items = parse_items(&action).map_err(|_| "the actions cannot be parsed")?;
-    let mut supported = Vec::new();
-    for (name, value) in &items {
-        if matches!(scope, Scope::Ocra | Scope::Ocra2) || check_action(scope, name, value, true).is_ok() {
-            supported.push(format_action(name, value));
-        } else if action.contains("forward_server") {
-            // Do not report the action's name, which could be the remainder of a secret that contains a comma.
-            entry.mark_partial("one of the other actions in this forward_server policy is not supported");
-        } else {
-            entry.mark_partial(format!("the action {name} or its value is not supported"));
+        if !self.fields.active {
+            return;
         }
-        if let Some((_, difference)) = DIFFERENCES.iter().find(|(known, _)| *known == &**name) {
-            entry.note(*difference);
+        entry.weakens_security |= entry.is_loss() && entry.affects.is_empty() && is_protective(self.scope);
+        if !self.actions.items.iter().any(|(name, _)| can_change_verdict(self.scope, name)) {
+            return;
+        }
+        if added.is_err() {
+            entry.affect(Direction::Either, Logins::under_policy(&self.fields));
+            if self.has("authorize") {
+                entry.note("an empty allow list takes its place, so that other users stay out");
+                self.add_part("authorize", global_policy(self.scope, "authorize", "!*"), plan);
+            }
+        }
+        self.translate_ignored_conditions(plan);
+        self.report_user_conditions(plan);
+    }
+
+    fn has(&self, action: &str) -> bool {
+        self.actions.items.iter().any(|(name, _)| &**name == action)
+    }
+
+    fn add_record(&self, name: &str, mut record: PolicyV1, plan: &mut Plan) -> Result<(), String> {
+        if record.action.is_empty() {
+            return Err("none of the policy's actions is supported".to_owned());
+        }
+        // The scopes that ignore the realm ignored the time too, so a narrower window would be further from LinOTP.
+        if !self.scope.ignored_conditions().realm {
+            let time = time::translate(&record.time).ok_or("the time condition never matched in LinOTP")?;
+            if *time != *record.time {
+                plan.report
+                    .entry(Kind::Policy, self.name)
+                    .note(format!("the time condition is now '{time}', as LinOTP read it"));
+            }
+            record.time = time.into();
+        }
+        plan.policies.add(self.name, name, record)
+    }
+
+    /// Adds a further policy for one action.
+    fn add_part(&self, action: &str, record: PolicyV1, plan: &mut Plan) {
+        let name = format!("{}_{action}", policy_name(self.name));
+        let added = self.add_record(&name, record, plan);
+        let entry = plan.report.entry(Kind::Policy, self.name);
+        match added {
+            Ok(()) => entry.translate_to(name),
+            Err(reason) => entry.mark_partial(reason).affect(Direction::Either, Logins::all()),
+        };
+    }
+
+    /// LinOTP ignores the time or the realm for some actions. Those that waive a factor keep the condition anyway.
+    fn translate_ignored_conditions(&self, plan: &mut Plan) {
+        let logins = Logins::under_policy(&self.fields);
+        let (has_time, has_realm) = (has_time_window(&self.fields.time), !logins.realms.is_empty());
+        for (action, value) in &self.actions.items {
+            let mut part = PolicyV1 { action: format_action(action, value).into(), ..self.record.clone() };
+            let entry = plan.report.entry(Kind::Policy, self.name);
+            let note = |condition: &str| format!("LinOTP ignored the {condition} condition for {action}");
+            match &**action {
+                "passOnNoToken" | "trigger_sms" if has_time && !value.is_false() => {
+                    entry.note(note("time")).affect(Direction::MayReject, logins.clone());
+                }
+                "mfa_passOnNoToken" if has_realm => {
+                    entry
+                        .note(note("realm"))
+                        .affect(Direction::MayReject, Logins { realms: Vec::new(), ..logins.clone() });
+                }
+                "serial" | "autosms" | "autoassignment" | "autoenrollment" | "passOnNoToken" if has_time => {
+                    entry.note(note("time"));
+                    part.time = Box::default();
+                    self.add_part(action, part, plan);
+                }
+                "sms_dynamic_mobile_number" | "voice_dynamic_mobile_number" | "dynamic_email_address"
+                    if has_realm =>
+                {
+                    entry.note(note("realm"));
+                    part.realm = "*".into();
+                    self.add_part(action, part, plan);
+                }
+                _ => {}
+            }
         }
     }
-    if supported.is_empty() {
-        return Err("none of the policy's actions is supported".to_owned());
+
+    fn report_user_conditions(&self, plan: &mut Plan) {
+        let sees_only_login = self.has("authorize") || self.has("setrealm");
+        let entry = plan.report.entry(Kind::Policy, self.name);
+        for condition in split_list(&self.fields.user) {
+            let selector = condition.split('#').next().unwrap_or(condition).trim_end();
+            let mut logins = Logins::under_policy(&self.fields);
+            if sees_only_login && condition.contains(['@', '#']) && !selector.ends_with(':') {
+                entry.note(format!(
+                    "for authorize and setrealm, LinOTP compared '{condition}' with the login name only"
+                ));
+                entry.affect(Direction::Either, logins);
+            } else if let Some((_, domain)) = selector.rsplit_once('@')
+                && !selector.contains('*')
+                && !plan.realms.contains_key(&domain.to_lowercase())
+            {
+                logins.users = vec![selector.trim_start_matches(['!', '-']).to_owned()];
+                entry.note(format!(
+                    "LinOTP read {domain} as a realm, but in Tessera it can be part of the login name"
+                ));
+                entry.affect(Direction::Either, logins);
+            }
+        }
     }
-    Ok(if supported.len() == items.len() { action } else { supported.join(", ") })
 }

@@ -54,9 +54,6 @@ pub(super) async fn read(
                 "the LinOTP 3.1 upgrade made one of this token's secrets unreadable; the token works again in Tessera",
             );
         }
-        if token.token_type == "dpw" {
-            entry.note("day passwords change at midnight UTC, not at the old server's local midnight");
-        }
         plan.add_token(id, token, translation);
     };
     database.for_each("token", &mut add).await

@@ -109,7 +109,8 @@ impl Migration {
         // Disable the tokens that would contact an external server, and remove any dependence on the current date or
         // time.
         old.execute(if old.is_linotp {
-            "UPDATE Token SET LinOtpIsactive = 0 WHERE LinOtpTokenType IN ('remote', 'radius', 'yubico');
+            "UPDATE Token SET LinOtpIsactive = 0 WHERE LinOtpTokenType IN ('remote', 'radius', 'yubico', 'DPW');
+             UPDATE Config SET Value = '' WHERE Key LIKE '%Policy.%.time';
              UPDATE Token SET LinOtpTokenInfo = replace(replace(LinOtpTokenInfo, '/30 ', '/68 '), '/26 ', '/20 ')"
         } else {
             "UPDATE token SET active = 0 WHERE tokentype IN ('remote', 'radius', 'yubico');

@@ -112,7 +112,10 @@ async fn mg06_mg07_mg09_only_corrupt_rows_are_left_out() {
     sample.update_token("OATH0002", "LinOtpKeyEnc = 'zz'").await;
     sample.update_token("OATH0003", "LinOtpTokenInfo = '{'").await;
     let plan = sample.read().await;
-    assert_eq!(plan.report.unaccepted_losses(&[]), ["token:OATH0002", "token:OATH0003"]);
+    assert_eq!(
+        plan.report.unaccepted_losses(&[]),
+        ["feature:day-passwords", "token:OATH0002", "token:OATH0003"]
+    );
     assert_eq!(plan.tokens.len(), 38);
     let policy = plan.policies.to_request().into_iter().find(|policy| policy.name == "long_text").unwrap();
     assert_eq!(policy.action, sample.expected["policies"]["long_text"]["action"]);

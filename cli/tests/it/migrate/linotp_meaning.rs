@@ -1,0 +1,219 @@
+//! Where LinOTP reads a policy or setting differently, the migration keeps the meaning or announces the difference.
+
+use std::fs;
+
+use serde_json::json;
+use tessera_migrate::Plan;
+use tessera_migrate::report::Direction::{Either, MayAccept, MayReject};
+use tessera_migrate::report::{Direction, Kind};
+
+use super::fixture::{Migration, Sample};
+
+const OFFICE_HOURS: (&str, &str) = ("time", "* 8-17 * * * *");
+const AUTHORIZATION: (&str, &str) = ("scope", "authorization");
+
+async fn set(sample: &Sample, key: &str, value: &str) {
+    sample.execute(&format!("REPLACE INTO Config (Key, Value) VALUES ('linotp.{key}', '{value}')")).await;
+}
+
+/// Stores a policy, by default for the authentication of everyone in `hauptsitz`.
+async fn add_policy(sample: &Sample, name: &str, action: &str, fields: &[(&str, &str)]) {
+    let defaults = [("scope", "authentication"), ("realm", "hauptsitz"), ("user", "*"), ("action", action)];
+    for (field, value) in defaults.iter().chain(fields) {
+        set(sample, &format!("Policy.{name}.{field}"), value).await;
+    }
+}
+
+async fn plan_with(action: &str, fields: &[(&str, &str)]) -> Plan {
+    let sample = Sample::copy("linotp");
+    add_policy(&sample, "p", action, fields).await;
+    sample.read().await
+}
+
+fn configure(sample: &Sample, lines: &str) {
+    let file = sample.path("old.cfg");
+    fs::write(&file, fs::read_to_string(&file).unwrap() + lines + "\n").unwrap();
+}
+
+fn policy(plan: &Plan, name: &str) -> Option<tessera_client::Policy> {
+    plan.policies.to_request().into_iter().find(|policy| policy.name == name)
+}
+
+fn directions(plan: &mut Plan, kind: Kind, name: &str) -> Vec<Direction> {
+    plan.report.entry(kind, name).affects.iter().map(|effect| effect.direction).collect()
+}
+
+#[tokio::test]
+async fn only_policies_that_can_change_a_verdict_are_announced() {
+    let active = ("active", "True");
+    for (action, fields, expected) in [
+        ("otppin=1", vec![active], None),
+        ("otppin=2", vec![], Some(Either)),
+        ("passthru=false", vec![], Some(MayReject)),
+        ("passthru=false", vec![("active", "False")], None),
+        ("passOnNoToken", vec![], None),
+        ("passOnNoToken", vec![OFFICE_HOURS], Some(MayReject)),
+        ("mfa_passOnNoToken", vec![("scope", "selfservice")], Some(MayReject)),
+        ("otppin=1, plugin_action", vec![], Some(Either)),
+        ("otppin=1, smstext", vec![], None),
+        ("forward_server=https://a.example/", vec![], Some(MayReject)),
+        ("forward_server=https://a.example/?verify_ssl_certificate=true", vec![], None),
+        ("otppin=1", vec![("user", "eve@example.com")], Some(Either)),
+        ("otppin=1", vec![("user", "eve@hauptsitz")], None),
+        ("authorize", vec![AUTHORIZATION, ("user", "*@hauptsitz")], Some(Either)),
+        // The sample has `otppin=1` for 10.20.0.0/16 in this realm.
+        ("otppin=3", vec![("realm", "kunden"), ("client", "10.0.0.0/8")], Some(Either)),
+        ("otppin=3", vec![("realm", "kunden"), ("client", "10.30.0.0/16")], None),
+        ("otppin=3", vec![("realm", "kunden")], None),
+    ] {
+        let mut plan = plan_with(action, &fields).await;
+        assert_eq!(directions(&mut plan, Kind::Policy, "p"), expected.as_slice(), "{action} {fields:?}");
+    }
+}
+
+#[tokio::test]
+async fn time_windows_match_the_same_times() {
+    for (old, new) in [
+        ("* 8-17 * * 1-5 *;", Some("* 8-17 * * 1-5 *;")),
+        ("* 8-24 * * 1-7 *", Some("* 8-23 * * 1-6 *")),
+        ("* 22-6,12 * * * *; !* * * * 7 *", Some("* 12 * * * *")),
+        ("* 22-6 * * * *", None),
+        ("0-30/5 * * * * *", None),
+    ] {
+        let plan = plan_with("passthru", &[("time", old)]).await;
+        assert_eq!(policy(&plan, "p").map(|policy| policy.time).as_deref(), new, "{old}");
+    }
+}
+
+#[tokio::test]
+async fn conditions_that_linotp_ignored_do_not_limit_an_action() {
+    let plan = plan_with("serial=^OATH, tokentype=hmac", &[AUTHORIZATION, OFFICE_HOURS]).await;
+    let serial = policy(&plan, "p_serial").unwrap();
+    assert_eq!(serial.time, "* * * * * *;");
+    assert!(serial.action.contains("^OATH") && !serial.action.contains("tokentype"));
+    let plan = plan_with("sms_dynamic_mobile_number", &[]).await;
+    assert_eq!(policy(&plan, "p_sms_dynamic_mobile_number").unwrap().realm, "*");
+}
+
+#[tokio::test]
+async fn an_allow_list_stays_one_however_it_is_written() {
+    for action in ["authorize=false", "!authorize", "*"] {
+        let plan = plan_with(action, &[AUTHORIZATION]).await;
+        assert_eq!(policy(&plan, "p").unwrap().action.split(',').next(), Some("authorize"), "{action}");
+    }
+}
+
+#[tokio::test]
+async fn passthru_names_the_owners_whose_verdict_may_change() {
+    let sample = Sample::copy("linotp");
+    add_policy(&sample, "p", "passthru", &[("realm", "hauptsitz, archiv")]).await;
+    sample.update_token("OATH0007", "LinOtpIsactive = 0").await;
+    // Its owner has other tokens, but none in `archiv`.
+    sample.update_token("OATH0008", "LinOtpTokenType = 'vasco'").await;
+    let mut plan = sample.read().await;
+    plan.report_tokenless_owners();
+    assert_eq!(directions(&mut plan, Kind::Token, "OATH0008"), [MayReject, MayAccept]);
+    let effects: Vec<_> =
+        plan.report.entry(Kind::Policy, "p").affects.iter().map(ToString::to_string).collect();
+    assert_eq!(effects, ["logins may now be rejected: user ID 1006, realm hauptsitz, resolver personal"]);
+}
+
+#[tokio::test]
+async fn self_service_policies_without_a_way_to_verify_are_named() {
+    // The sample's `self_basic` allows enrollment in all realms.
+    for (action, realm, is_named) in [
+        ("history", "*", true),
+        ("verify", "werk", true),
+        ("verify", "*", false),
+        ("mfa_login", "werk", false),
+    ] {
+        let mut plan = plan_with(action, &[("scope", "selfservice"), ("realm", realm)]).await;
+        let notes = plan.report.entry(Kind::Policy, "self_basic").notes.concat();
+        assert_eq!(notes.contains("add mfa_login or verify"), is_named, "{action} {realm}");
+        assert!(plan.report.entry(Kind::Policy, "p").notes.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn settings_need_acceptance_unless_they_are_known() {
+    let sample = Sample::copy("linotp/2.12");
+    let settings = [
+        ("display_provider", "False", false),
+        ("plugin.strict", "True", true),
+        ("ocra.timeShift", "60", true),
+        ("NewPolicyEvaluation", "False", true),
+        ("PassOnUserNotFound", "True", true),
+    ];
+    for (key, value, _) in settings {
+        set(&sample, key, value).await;
+    }
+    sample.update_token("LSRE0001", "LinOtpTokenInfo = replace(LinOtpTokenInfo, 'http:', 'https:')").await;
+    let mut plan = sample.read().await;
+    for (key, _, is_loss) in settings {
+        assert_eq!(plan.report.entry(Kind::Setting, key).is_loss(), is_loss, "{key}");
+    }
+    assert_eq!(directions(&mut plan, Kind::Setting, "remote.verify_ssl_certificate"), [MayReject]);
+}
+
+#[tokio::test]
+async fn the_configuration_file_decides_who_may_name_the_client() {
+    let sample = Sample::copy("linotp");
+    set(&sample, "mayOverwriteClient", "192.0.2.1").await;
+    configure(&sample, "TRUSTED_PROXIES = []");
+    let mut plan = sample.read().await;
+    assert!(plan.settings.contains_key("mayOverwriteClient"));
+    assert!(!plan.report.entry(Kind::Setting, "TRUSTED_PROXIES").is_loss());
+
+    configure(&sample, "GET_CLIENT_ADDRESS_FROM_POST_DATA = False # off\nTRUSTED_PROXIES = proxies()");
+    let mut plan = sample.read().await;
+    assert!(!plan.settings.contains_key("mayOverwriteClient"));
+    assert_eq!(directions(&mut plan, Kind::Setting, "TRUSTED_PROXIES"), [Either]);
+}
+
+#[tokio::test]
+async fn logins_that_linotp_rejected_stay_rejected() {
+    let migration = Migration::start_without_servers("linotp").await;
+    let old = &migration.old;
+    configure(old, "TRUSTED_PROXIES = ['127.0.0.1']");
+    add_policy(old, "yes", "passOnNoToken=yes", &[]).await;
+    add_policy(old, "inside", "passOnNoToken", &[("realm", "archiv"), ("client", "127.0.0.0/8")]).await;
+    add_policy(old, "serial", "serial=^OATH", &[AUTHORIZATION, ("realm", "archiv"), ("user", "linus")]).await;
+    migration.run();
+    assert_eq!(migration.client.config().await.unwrap()["DefaultLockEnds"], "0");
+    assert!(!migration.can_log_in("notoken", "hauptsitz", "x").await);
+    assert!(migration.can_log_in("aylin", "archiv", "x").await);
+    assert!(!migration.can_log_in("linus", "archiv", "x").await);
+    let tls = tessera_client::tls_config(None, false).unwrap();
+    let http = reqwest::Client::builder().use_preconfigured_tls(tls).no_proxy().build().unwrap();
+    for (client, expected) in [("127.0.0.9", ":-)"), ("203.0.113.7", ":-(")] {
+        let url =
+            format!("{}/validate/simplecheck?user=notoken&realm=archiv&pass=x", migration.cluster.urls[0]);
+        let reply = http.post(url).header("X-Forwarded-For", client).send().await.unwrap();
+        assert_eq!(reply.text().await.unwrap(), expected, "{client}");
+    }
+
+    // Tessera has no look-ahead, so this allow list cannot be copied.
+    add_policy(old, "allowed", "authorize", &[AUTHORIZATION, ("realm", "*"), ("user", "(?!aylin).*")]).await;
+    migration.run();
+    assert!(!migration.can_log_in("aylin", "archiv", "x").await);
+    migration.admin("admin", crate::dev::PASSWORD).await;
+}
+
+#[tokio::test]
+async fn a_time_condition_needs_acceptance_until_the_time_zone_is_set() {
+    let migration = Migration::start_without_servers("linotp").await;
+    add_policy(&migration.old, "p", "otppin=1", &[OFFICE_HOURS, ("user", "aylin, marta")]).await;
+    let (output, error) = migration.migrate(&["run", "--accept=resolver"]);
+    assert!(error.unwrap().contains("--accept 'policy:p'"));
+    let finding = output["findings"].as_array().unwrap().iter().find(|item| item["name"] == "p").unwrap();
+    let effect = json!({
+        "direction": "either", "users": ["aylin", "marta"], "realms": ["hauptsitz"], "user_ids": [], "resolvers": [],
+        "serials": [], "token_types": [], "clients": [], "only_side_by_side": false,
+    });
+    assert_eq!(finding["affects"], json!([effect]));
+    let report = fs::read_to_string(migration.old.path("migration-report.csv")).unwrap();
+    assert!(report.contains("user aylin or marta, realm hauptsitz"), "{report}");
+
+    migration.client.set_config("policy_time_zone", "UTC", None).await.unwrap();
+    migration.migrate_ok(&["run", "--accept=resolver"]);
+}
