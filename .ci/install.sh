@@ -82,13 +82,15 @@ install_for_servers() {
         openvpn:openvpn /usr/lib/openvpn/radiusplugin.so:openvpn-auth-radius \
         rsyslogd:rsyslog '/usr/lib/*/rsyslog/lmnsd_ossl.so:rsyslog-openssl' standardwebhooks==1.4.2 \
         '/usr/lib/postgresql/*/bin/initdb:postgresql' "${SERVERS_PYTHON[@]}"
-    install_privacyidea
+    install_old_server privacyidea
+    install_old_server privacyidea-3.10
+    install_old_server edumfa
     require scim2-server==0.8.3 scim2-models==0.12.4 openapi-python-client==0.29.1
 }
 
-# It gets its own environment, so that its many dependencies cannot conflict with those of other tools.
-install_privacyidea() {
-    local venv=$TOOLS_DIR/privacyidea requirements=.ci/privacyidea.txt
+# Each gets its own environment, so that its many dependencies cannot conflict with those of other tools.
+install_old_server() {
+    local venv=$TOOLS_DIR/$1 requirements=.ci/$1.txt
     cmp --silent "$requirements" "$venv/installed.txt" && return
     echo "will install from PyPI into $venv: the packages of $requirements"
     [ -x "$venv/bin/pip" ] || python3 -m venv "$venv"

@@ -87,7 +87,7 @@ class PrivacyIdea:
         """Posts to the API as the administrator and expects success."""
         headers = {"Authorization": self.token, "Content-Type": "application/json", "Origin": origin}
         status, reply = send(f"{self.url}/{path}", json.dumps(fields), headers)
-        assert status == 200, (path, reply)
+        assert status == 200, (path, reply, self.config.with_name("pi.log").read_text()[-2000:])
         return reply
 
 
@@ -95,7 +95,8 @@ def serve(package, descriptor, admins):
     """Runs in privacyIDEA's environment until standard input is closed."""
     import logging
 
-    from sqlalchemy import Engine, event
+    from sqlalchemy import event
+    from sqlalchemy.engine import Engine
     from werkzeug.serving import make_server
 
     def module(name):
